@@ -1,8 +1,8 @@
 /**
  * Random fleets of unequal provers catch up after an outage of 1 to 12 hours, against the best central queue.
  *
- * The provers are those of `Fleets.ts`. They all restart, so none knows another's speed. A batch comes every minute, and
- * the chain goes on for a quarter of the outage. A latency runs until L1 has settled the batch, and leaves out the
+ * The provers are those of `Fleets.ts`. They all restart, so none knows another's speed. A batch comes every minute,
+ * and the chain goes on for a quarter of the outage. A latency runs until L1 has settled the batch, and leaves out the
  * outage itself, which no scheduler can shorten.
  *
  * Each fleet also plays an outage of the chain alone, after which its nodes still know each other's speeds.
@@ -43,7 +43,10 @@ export const drawBacklog = (seed: string, hours: number = 1 + seededRandom("outa
 const latenciesOf = (blocks: ReadonlyArray<BlockToProve>, wholeAt: ReadonlyArray<number>): Latencies => {
   let last = 0
   const settledAt = wholeAt.map((at) => last = Math.max(last, at) + updateTime)
-  const sum = blocks.reduce((all, { arrivesAt }, i) => all + settledAt[Math.floor(i / mergeUpTo)]! - arrivesAt / 1_000, 0)
+  const sum = blocks.reduce(
+    (all, { arrivesAt }, i) => all + settledAt[Math.floor(i / mergeUpTo)]! - arrivesAt / 1_000,
+    0
+  )
   return { first: settledAt[0]!, mean: sum / blocks.length }
 }
 
@@ -78,7 +81,9 @@ export const playBacklog = (fleet: Fleet, knowsPaces = false): Latencies => {
   return { first: ratioOf("first"), mean: ratioOf("mean") }
 }
 
-export const measureBacklogs = ({ progress, runs, seed }: BenchOptions): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
+export const measureBacklogs = (
+  { progress, runs, seed }: BenchOptions
+): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
   const details = Array.from({ length: fleetsInRun * runs }, (_, i) => {
     progress(`backlog ${i + 1}`)
     const fleet = drawBacklog(`${seed}/${i}`)
@@ -88,7 +93,11 @@ export const measureBacklogs = ({ progress, runs, seed }: BenchOptions): { reado
   const bars = [
     { id: "nine backlogs of ten: first update / central queue", value: ninth("first"), unit: "x", atMost: 1.5 },
     { id: "nine backlogs of ten: mean latency / central queue", value: ninth("mean"), unit: "x", atMost: 1.15 },
-    { id: "nine backlogs of ten, speeds known: first update / central queue", value: ninth("firstWithPaces"), unit: "x" }
+    {
+      id: "nine backlogs of ten, speeds known: first update / central queue",
+      value: ninth("firstWithPaces"),
+      unit: "x"
+    }
   ]
   return { bars, details }
 }

@@ -1,10 +1,10 @@
 /**
  * Random fleets of unequal provers, against the best central queue over the same machines.
  *
- * A fleet has 2 to 12 provers with 1 to 8 workers each, which need from 8 seconds to two hours for a usual block. A worker is *useful* if it
- * is at least a tenth as fast as the fastest. The load and the wasted part count only those. All provers start as strangers, so the first third
- * of the blocks is their warm-up, which has a figure of its own. With merges, a lag runs from the last block of an update until the update has
- * a single proof.
+ * A fleet has 2 to 12 provers with 1 to 8 workers each, which need from 8 seconds to two hours for a usual block. A
+ * worker is *useful* if it is at least a tenth as fast as the fastest. The load and the wasted part count only those.
+ * All provers start as strangers, so the first third of the blocks is their warm-up, which has a figure of its own.
+ * With merges, a lag runs from the last block of an update until the update has a single proof.
  *
  * Half of the fleets are told SP1's stated proof time of 25 minutes. Each fleet proves 900 blocks, and none falls
  * behind. The central queue is the best first-come queue, which may leave slow machines idle. An update has 16 blocks.
@@ -56,17 +56,23 @@ const sum = (values: ReadonlyArray<number>): number => values.reduce((all, value
 
 const uniform = (random: SeededRandom): number => (random.integer(2 ** 32) + 0.5) / 2 ** 32
 
-export const drawProver = (random: SeededRandom): FleetProver => ({ speed: 1_000 ** uniform(random) / 500, capacity: 1 + random.integer(8) })
+export const drawProver = (random: SeededRandom): FleetProver => ({
+  speed: 1_000 ** uniform(random) / 500,
+  capacity: 1 + random.integer(8)
+})
 
 /** The speeds of all workers, the fastest first. */
 export const workersOf = (provers: ReadonlyArray<FleetProver>): ReadonlyArray<number> =>
   provers.flatMap(({ capacity, speed }) => Array<number>(capacity).fill(speed)).sort((a, b) => b - a)
 
-export const usefulOf = (workers: ReadonlyArray<number>): ReadonlyArray<number> => workers.filter((speed) => speed >= usefulPart * workers[0]!)
+export const usefulOf = (workers: ReadonlyArray<number>): ReadonlyArray<number> =>
+  workers.filter((speed) => speed >= usefulPart * workers[0]!)
 
 export const drawFleet = (seed: string, blocks: number = 900): Fleet => {
   const random = seededRandom("fleets", seed)
-  const provers = Array.from({ length: 2 + random.integer(11) }, () => drawProver(random)).sort((a, b) => b.speed - a.speed)
+  const provers = Array.from({ length: 2 + random.integer(11) }, () => drawProver(random)).sort((a, b) =>
+    b.speed - a.speed
+  )
   const pace = { load: 0.4 + 0.45 * uniform(random), provers: sum(usefulOf(workersOf(provers))) }
   return { seed, provers, blocks: blockStream({ seed, blocks, pace }) }
 }
@@ -75,7 +81,11 @@ export const drawFleet = (seed: string, blocks: number = 900): Fleet => {
 export const withMerges = (fleet: Fleet, mergeUpTo: number = 16): Fleet => {
   const blocks = fleet.blocks.slice(0, fleet.blocks.length - fleet.blocks.length % mergeUpTo)
   const stretch = 1 + (1 - 1 / mergeUpTo) * mergeTime * blocks.length / sum(blocks.map(({ work }) => work))
-  return { ...fleet, mergeUpTo, blocks: blocks.map((block) => ({ ...block, arrivesAt: Math.round(stretch * block.arrivesAt) })) }
+  return {
+    ...fleet,
+    mergeUpTo,
+    blocks: blocks.map((block) => ({ ...block, arrivesAt: Math.round(stretch * block.arrivesAt) }))
+  }
 }
 
 const summaryOf = (blocks: ReadonlyArray<BlockToProve>, provenAt: ReadonlyArray<number>): Lags => {
@@ -100,7 +110,8 @@ const summaryOf = (blocks: ReadonlyArray<BlockToProve>, provenAt: ReadonlyArray<
 export const playFleet = ({ blocks, mergeUpTo = 0, provers, seed }: Fleet, stated?: number): Outcome => {
   const workers = workersOf(provers)
   const awaited = mergeUpTo === 0 ? blocks : blocks.filter((_, i) => (i + 1) % mergeUpTo === 0)
-  const queueOf = (some: ReadonlyArray<number>) => mergeUpTo === 0 ? allKnowing(blocks, some)[1]! : mergingQueue(blocks, some, mergeUpTo)
+  const queueOf = (some: ReadonlyArray<number>) =>
+    mergeUpTo === 0 ? allKnowing(blocks, some)[1]! : mergingQueue(blocks, some, mergeUpTo)
   const queues = workers.map((_, i) => summaryOf(awaited, queueOf(workers.slice(0, i + 1))))
   const bestFor = (figure: keyof Lags): Lags => queues.reduce((best, one) => one[figure] < best[figure] ? one : best)
   const speeds = provers.map(({ speed }) => speed)
@@ -126,7 +137,9 @@ const sp1Stated = 25 * 60_000
 const rounded = (value: number): number => Number(value.toPrecision(3))
 
 /** Every other fleet has SP1's stated time. */
-export const measureFleets = ({ progress, runs, seed }: BenchOptions): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
+export const measureFleets = (
+  { progress, runs, seed }: BenchOptions
+): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
   const played = Array.from({ length: fleetsInRun * runs }, (_, i) => {
     progress(`fleet ${i + 1}`)
     const fleet = drawFleet(`${seed}/${i}`)
@@ -136,13 +149,24 @@ export const measureFleets = ({ progress, runs, seed }: BenchOptions): { readonl
     const withFurther = playFleet({ ...fleet, provers: [...fleet.provers, further] }, stated).lag / outcome.lag
     return { ...outcome, withFurther, withMerges: playFleet(withMerges(fleet), stated) }
   })
-  const ninth = (figure: "median" | "p99" | "warmUp" | "waste" | "withFurther"): number => quantile(played.map((one) => one[figure]), 0.9)
+  const ninth = (figure: "median" | "p99" | "warmUp" | "waste" | "withFurther"): number =>
+    quantile(played.map((one) => one[figure]), 0.9)
   const bars: ReadonlyArray<Bar> = [
-    { id: "fleets that fall behind", value: played.filter(({ fallsBehind }) => fallsBehind).length, unit: "fleets", atMost: 0 },
+    {
+      id: "fleets that fall behind",
+      value: played.filter(({ fallsBehind }) => fallsBehind).length,
+      unit: "fleets",
+      atMost: 0
+    },
     { id: "nine fleets of ten: median lag / central queue", value: rounded(ninth("median")), unit: "x", atMost: 1.25 },
     { id: "nine fleets of ten: p99 lag / central queue", value: rounded(ninth("p99")), unit: "x", atMost: 1.5 },
     { id: "nine fleets of ten: waste", value: rounded(100 * ninth("waste")), unit: "%", atMost: 10 },
-    { id: "nine fleets of ten: median lag with a further prover / without", value: rounded(ninth("withFurther")), unit: "x", atMost: 1.1 }
+    {
+      id: "nine fleets of ten: median lag with a further prover / without",
+      value: rounded(ninth("withFurther")),
+      unit: "x",
+      atMost: 1.1
+    }
   ]
   return { bars, details: { warmUp: rounded(ninth("warmUp")), fleets: played } }
 }

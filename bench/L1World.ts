@@ -115,14 +115,30 @@ export const send = (
     return Number(gasUsed)
   })
 
-/** The checkpoint of a block, behind another one. The blocks between them are certified as if each was like the last. */
+/**
+ * The checkpoint of a block, behind another one. The blocks between them are certified as if each was like the last.
+ */
 export const checkpointOf = (parent: Checkpoint, header: Header) =>
-  nextCheckpoint(parent.id, header, addBlocks(parent.totals, Array.from({ length: header.number - parent.number }, () => header)))
+  nextCheckpoint(
+    parent.id,
+    header,
+    addBlocks(parent.totals, Array.from({ length: header.number - parent.number }, () => header))
+  )
 
 /** The certificate of the first so many validators of a world. */
-export const certify = ({ config, deployment }: World, checkpoint: Checkpoint, signers = quorumOf(config.validators)): QuorumCertificate => {
-  const digest = checkpointDigest({ chainId: BigInt(deployment.chainId), registry: deployment.registry, epoch: 0n }, checkpoint.id)
-  return certifyDigest(digest, new Map(devnetValidatorKeys(config).slice(0, signers).map(({ secretKey }, index) => [index, secretKey])))
+export const certify = (
+  { config, deployment }: World,
+  checkpoint: Checkpoint,
+  signers = quorumOf(config.validators)
+): QuorumCertificate => {
+  const digest = checkpointDigest(
+    { chainId: BigInt(deployment.chainId), registry: deployment.registry, epoch: 0n },
+    checkpoint.id
+  )
+  return certifyDigest(
+    digest,
+    new Map(devnetValidatorKeys(config).slice(0, signers).map(({ secretKey }, index) => [index, secretKey]))
+  )
 }
 
 /** Brings a checkpoint to the registry; answers the gas that it used. */
@@ -139,30 +155,41 @@ export const register = (world: World, checkpoint: Checkpoint, { signature, sign
   })
 
 /** Registers a chain of checkpoints behind genesis, each certified by just the quorum; answers the gas of the last. */
-export const registerChain = Effect.fnUntraced(function*(world: World, genesis: Header, headers: ReadonlyArray<Header>) {
-  let last = genesisCheckpoint(refOf(genesis), genesis.stateRoot)
-  let gas = 0
-  const checkpoints: Array<Checkpoint> = []
-  for (const header of headers) {
-    last = checkpointOf(last, header)
-    gas = yield* register(world, last)
-    checkpoints.push(last)
+export const registerChain = Effect.fnUntraced(
+  function*(world: World, genesis: Header, headers: ReadonlyArray<Header>) {
+    let last = genesisCheckpoint(refOf(genesis), genesis.stateRoot)
+    let gas = 0
+    const checkpoints: Array<Checkpoint> = []
+    for (const header of headers) {
+      last = checkpointOf(last, header)
+      gas = yield* register(world, last)
+      checkpoints.push(last)
+    }
+    return { checkpoints, gas }
   }
-  return { checkpoints, gas }
-})
+)
 
 /** Has an account take part in turns (ST-6), the sequencer's unless told; answers the gas that it used. */
 export const joinTurns = (world: World, account: LocalAccount = l1Accounts.sequencer) =>
-  send(world, { address: world.deployment.provers, abi: proverRegistryAbi, functionName: "register", value: defaultParameters.bond }, account)
+  send(world, {
+    address: world.deployment.provers,
+    abi: proverRegistryAbi,
+    functionName: "register",
+    value: defaultParameters.bond
+  }, account)
 
 /** Makes one proof of neighbouring proofs, in the name of `merger`. */
-export const mergeAll = Effect.fnUntraced(function*({ merge }: ProofSystem["Service"], merger: Address, [first, ...rest]: readonly [Proof, ...Array<Proof>]) {
-  let proof = first
-  for (const each of rest) proof = yield* merge(proof, each, merger, () => Effect.void)
-  return proof
-})
+export const mergeAll = Effect.fnUntraced(
+  function*({ merge }: ProofSystem["Service"], merger: Address, [first, ...rest]: readonly [Proof, ...Array<Proof>]) {
+    let proof = first
+    for (const each of rest) proof = yield* merge(proof, each, merger, () => Effect.void)
+    return proof
+  }
+)
 
-/** The update that settles a proof's blocks, with an ancestry proof where END is not the last checkpoint's own block. */
+/**
+ * The update that settles a proof's blocks, with an ancestry proof where END is not the last checkpoint's own block.
+ */
 export const updateOf = Effect.fnUntraced(function*(
   system: ProofSystem["Service"],
   submitter: Address,

@@ -3,8 +3,9 @@
  * against the best central queue over the same machines. `led/play.ts` has the model.
  *
  * The provers are those of `Fleets.ts`. A fleet's useful workers have at least 1.3 times the capacity that the chain
- * needs, and all of them at most 3 times. A latency runs from a batch until L1 has its update. Half of it is the filling
- * of the run, which no fleet changes. So the *delay* after a run's last batch is reported too. The first run is left out.
+ * needs, and all of them at most 3 times. A latency runs from a batch until L1 has its update. Half of it is the
+ * filling of the run, which no fleet changes. So the *delay* after a run's last batch is reported too. The first run is
+ * left out.
  */
 import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import { provers, varied } from "../src/laboratory/market/Experiments.ts"
@@ -34,10 +35,17 @@ const drawFleet = (seed: string): ReadonlyArray<FleetProver> => {
   }
 }
 
-export const marketFor = (fleet: ReadonlyArray<FleetProver>, hours: number, seed: number, chain: Chain = sampleChain): Market => {
+export const marketFor = (
+  fleet: ReadonlyArray<FleetProver>,
+  hours: number,
+  seed: number,
+  chain: Chain = sampleChain
+): Market => {
   const setting = configured(usualSetting(seed), true, sampleSpeed, chain)
   const groups = fleet.map(({ capacity, speed }, i) => provers(setting, 1, { name: `${i}`, workers: capacity, speed }))
-  return marketOf(varied(setting, { hours, baseFee: 1, provers: [groups[0]!, ...groups.slice(1)], demand: { spread: 0.3 } }))
+  return marketOf(
+    varied(setting, { hours, baseFee: 1, provers: [groups[0]!, ...groups.slice(1)], demand: { spread: 0.3 } })
+  )
 }
 
 /** In seconds. */
@@ -55,7 +63,8 @@ const runsIn = ({ blockTime, seconds, terms }: Market): number => {
 const latencyOf = (market: Market, settledAt: ReadonlyArray<number>): Latency => {
   const size = market.terms.settling.blocksPerUpdate
   const batches = Array.from({ length: (runsIn(market) - 1) * size }, (_, i) => size + 1 + i)
-  const waitOf = (batch: number): number => (settledAt[Math.ceil(batch / size) - 1] ?? market.seconds) - market.madeAt(batch)
+  const waitOf = (batch: number): number =>
+    (settledAt[Math.ceil(batch / size) - 1] ?? market.seconds) - market.madeAt(batch)
   const delays = batches.filter((batch) => batch % size === 0).map(waitOf)
   const waits = batches.map(waitOf)
   return { median: quantile(waits, 0.5), delay: quantile(delays, 0.5), longest: quantile(waits, 1) }
@@ -93,11 +102,20 @@ export const playLedFleet = (fleet: ReadonlyArray<FleetProver>, market: Market):
   const queues = workers.map((_, i) => queueOver(market, workers.slice(0, i + 1)))
   const { bookings, missedRuns, settledAt } = playPlanners(market)
   const own = latencyOf(market, settledAt)
-  const ratioOf = (figure: keyof Latency): number => rounded(own[figure] / Math.min(...queues.map((each) => each[figure])))
-  return { median: ratioOf("median"), delay: ratioOf("delay"), longestMinutes: rounded(own.longest / 60), missedRuns, bookings }
+  const ratioOf = (figure: keyof Latency): number =>
+    rounded(own[figure] / Math.min(...queues.map((each) => each[figure])))
+  return {
+    median: ratioOf("median"),
+    delay: ratioOf("delay"),
+    longestMinutes: rounded(own.longest / 60),
+    missedRuns,
+    bookings
+  }
 }
 
-export const measureLedFleets = (options: BenchOptions): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
+export const measureLedFleets = (
+  options: BenchOptions
+): { readonly bars: ReadonlyArray<Bar>; readonly details: unknown } => {
   const { progress, runs, seed } = options
   const played = Array.from({ length: fleetsInRun * runs }, (_, i) => {
     progress(`led fleet ${i + 1}`)

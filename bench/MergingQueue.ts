@@ -1,5 +1,6 @@
 /**
- * A central queue that also merges: a free worker takes the oldest merge whose parts are proven, or else the oldest block.
+ * A central queue that also merges: a free worker takes the oldest merge whose parts are proven, or else the oldest
+ * block.
  */
 import TinyQueue from "tinyqueue"
 import type { Range } from "../src/domain/planning/Atom.ts"

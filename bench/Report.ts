@@ -81,17 +81,38 @@ export const machine = () => ({
 export type Machine = ReturnType<typeof machine>
 
 /** The report as one line of JSON. */
-export const toJson = (bench: string, on: Machine, { runs, seed }: Pick<BenchOptions, "runs" | "seed">, { bars, details }: Measurements): string =>
-  JSON.stringify({ bench, machine: on, seed, runs, bars: bars.map((bar) => ({ ...bar, holds: holds(bar) })), ...details })
+export const toJson = (
+  bench: string,
+  on: Machine,
+  { runs, seed }: Pick<BenchOptions, "runs" | "seed">,
+  { bars, details }: Measurements
+): string =>
+  JSON.stringify({
+    bench,
+    machine: on,
+    seed,
+    runs,
+    bars: bars.map((bar) => ({ ...bar, holds: holds(bar) })),
+    ...details
+  })
 
 const figure = (value: number) => Number.isInteger(value) ? String(value) : value.toPrecision(4)
 
 /** The report as a table. */
-export const toTable = (bench: string, on: Machine, { runs, seed }: Pick<BenchOptions, "runs" | "seed">, { bars, details }: Measurements): string => {
+export const toTable = (
+  bench: string,
+  on: Machine,
+  { runs, seed }: Pick<BenchOptions, "runs" | "seed">,
+  { bars, details }: Measurements
+): string => {
   const rows = bars.map((bar) => [
     bar.id,
     `${figure(bar.value)} ${bar.unit}`,
-    bar.atMost !== undefined ? `at most ${figure(bar.atMost)}` : bar.atLeast !== undefined ? `at least ${figure(bar.atLeast)}` : "",
+    bar.atMost !== undefined
+      ? `at most ${figure(bar.atMost)}`
+      : bar.atLeast !== undefined
+      ? `at least ${figure(bar.atLeast)}`
+      : "",
     holds(bar) ? "holds" : "FAILS"
   ])
   const table = [["what", "median", "bar", ""], ...rows]

@@ -1,8 +1,18 @@
 /**
- * How far proofs lag behind blocks that arrive one by one, with provers that share the work, against what no scheduler could beat.
+ * How far proofs lag behind blocks that arrive one by one, with provers that share the work, against what no scheduler
+ * could beat.
  */
 import type { StrategyName } from "../src/domain/planning/Strategy.ts"
-import { allKnowing, blockStream, earliestProven, harshKillers, lagsOf, measuredKillers, quantile, type StreamOptions } from "./BlockStream.ts"
+import {
+  allKnowing,
+  blockStream,
+  earliestProven,
+  harshKillers,
+  lagsOf,
+  measuredKillers,
+  quantile,
+  type StreamOptions
+} from "./BlockStream.ts"
 import { type Lie, lies } from "./Liars.ts"
 import { race, type RaceOptions } from "./RaceModel.ts"
 import { type Bar, type BenchOptions, median } from "./Report.ts"
@@ -13,7 +23,9 @@ const leastBlocks = 500
 /** So much of the time honest provers would be busy if nothing were wasted. */
 const load = 0.75
 
-interface Case extends Omit<RaceOptions, "seed" | "strategy" | "blocks" | "mergeUpTo">, Pick<StreamOptions, "killers" | "pace"> {
+interface Case
+  extends Omit<RaceOptions, "seed" | "strategy" | "blocks" | "mergeUpTo">, Pick<StreamOptions, "killers" | "pace">
+{
   readonly name: string
   readonly strategy?: StrategyName
   /** The bar: lags are at most so many times what the reference has. */
@@ -24,7 +36,11 @@ const equal = (provers: number) => Array.from({ length: provers }, () => 1)
 
 /** Ethereum's pace: it would keep one prover and a third of another busy. */
 const everySlot = (provers: number) => ({ capacities: equal(provers), pace: 12_000 })
-const withKillers = (provers: number, killers = measuredKillers) => ({ capacities: equal(provers), pace: { load, provers }, killers })
+const withKillers = (provers: number, killers = measuredKillers) => ({
+  capacities: equal(provers),
+  pace: { load, provers },
+  killers
+})
 const liarsOf = (provers: number) => Math.floor(provers / 3)
 
 const otherLies = Object.keys(lies).filter((lie): lie is Lie => lie !== "everything")
@@ -36,21 +52,39 @@ const cases: ReadonlyArray<Case> = [
   { name: "a block every 12 s, 3 provers that share", ...everySlot(3), atMost: 1.25 },
   ...[3, 10, 30].flatMap((provers): ReadonlyArray<Case> => [
     { name: `${provers} provers`, ...withKillers(provers), atMost: 1.25 },
-    { name: `${provers} provers, ${liarsOf(provers)} more that lie`, ...withKillers(provers), liars: liarsOf(provers), atMost: 1.5 }
+    {
+      name: `${provers} provers, ${liarsOf(provers)} more that lie`,
+      ...withKillers(provers),
+      liars: liarsOf(provers),
+      atMost: 1.5
+    }
   ]),
   { name: "10 provers, killers of up to 100 times", ...withKillers(10, harshKillers), atMost: 1.25 },
   ...otherLies.map((lie): Case => ({ name: `10 provers, 3 more that lie: ${lie}`, ...withKillers(10), liars: 3, lie })),
   { name: "10 provers, 1 dies", ...withKillers(10), deaths: { count: 1, at: 600_000 } },
-  { name: "10 provers, 1 hangs and says that it works", ...withKillers(10), deaths: { count: 1, at: 600_000, hangs: true } },
+  {
+    name: "10 provers, 1 hangs and says that it works",
+    ...withKillers(10),
+    deaths: { count: 1, at: 600_000, hangs: true }
+  },
   { name: "10 provers, 5 % of messages lost", ...withKillers(10), loss: 50 },
   { name: "10 provers, messages take 5 s", ...withKillers(10), latency: 5_000 },
-  { name: "10 provers, half of them half as fast", ...withKillers(10), pace: { load, provers: 7.5 }, speeds: equal(10).map((_, i) => 1 / (1 + i % 2)) }
+  {
+    name: "10 provers, half of them half as fast",
+    ...withKillers(10),
+    pace: { load, provers: 7.5 },
+    speeds: equal(10).map((_, i) => 1 / (1 + i % 2))
+  }
 ]
 
 const rounded = (value: number) => Number(value.toPrecision(4))
 
 /** Of lags in seconds. */
-const summary = (lags: ReadonlyArray<number>) => ({ median: rounded(quantile(lags, 0.5)), p99: rounded(quantile(lags, 0.99)), max: rounded(quantile(lags, 1)) })
+const summary = (lags: ReadonlyArray<number>) => ({
+  median: rounded(quantile(lags, 0.5)),
+  p99: rounded(quantile(lags, 0.99)),
+  max: rounded(quantile(lags, 1))
+})
 
 /** The best of several schedules, for each figure by itself. */
 const best = (schedules: ReadonlyArray<ReadonlyArray<number>>) => {
@@ -60,7 +94,10 @@ const best = (schedules: ReadonlyArray<ReadonlyArray<number>>) => {
 }
 
 /** Runs one case over some streams, and looks at the lags of all their blocks together. */
-const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...options }: Case, seeds: ReadonlyArray<string>) => {
+const measure = (
+  { atMost, killers, name, pace, strategy = "rendezvous", ...options }: Case,
+  seeds: ReadonlyArray<string>
+) => {
   const speeds = options.speeds ?? options.capacities
   const streams = seeds.map((seed) => {
     const blocks = blockStream({ seed, blocks: Math.max(blocksForEach * speeds.length, leastBlocks), killers, pace })
@@ -70,7 +107,10 @@ const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...opti
     const schedules = allKnowing(blocks, speeds).map((provenAt) => lagsOf(blocks, provenAt).proven)
     return {
       result,
-      settleable: { planner: planner.settleable, reference: [lagsOf(blocks, earliestProven(blocks, speeds)).settleable] },
+      settleable: {
+        planner: planner.settleable,
+        reference: [lagsOf(blocks, earliestProven(blocks, speeds)).settleable]
+      },
       proven: { planner: planner.proven, reference: schedules },
       usual: { planner: usual(planner.proven), reference: schedules.map(usual) }
     }
@@ -86,7 +126,14 @@ const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...opti
   const proven = lagUntil("proven")
   const usual = lagUntil("usual")
   const bar = (what: string, { planner, reference }: typeof proven, part: "median" | "p99"): ReadonlyArray<Bar> =>
-    atMost === undefined ? [] : [{ id: `${name}: ${part} lag until ${what}`, value: rounded(planner[part] / reference[part]), unit: "x", atMost }]
+    atMost === undefined
+      ? []
+      : [{
+        id: `${name}: ${part} lag until ${what}`,
+        value: rounded(planner[part] / reference[part]),
+        unit: "x",
+        atMost
+      }]
   return {
     bars: [
       ...bar("settleable / least possible", settleable, "median"),
@@ -94,7 +141,9 @@ const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...opti
       ...bar("proven / all-knowing scheduler", proven, "median"),
       ...bar("proven / all-knowing scheduler", proven, "p99"),
       // Liars, and killers beyond all that was measured, delay some usual blocks by more: the details say by how much.
-      ...(options.liars === undefined && killers !== harshKillers ? bar("proven, but for killers / all-knowing scheduler", usual, "p99") : [])
+      ...(options.liars === undefined && killers !== harshKillers
+        ? bar("proven, but for killers / all-knowing scheduler", usual, "p99")
+        : [])
     ],
     details: {
       name,
@@ -111,14 +160,18 @@ const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...opti
 /**
  * What has a bar is measured over three streams a run, the rest over one.
  *
- * A block is settleable when it and all before it are proven: L1 takes blocks in order, so that this is what users wait for. No schedule beats
- * the least possible lag until then. For the lag until a block's own proof there is no such bound that a schedule could come near to for all
- * blocks at once, so that it is held against the best of some schedules that know all costs.
+ * A block is settleable when it and all before it are proven: L1 takes blocks in order, so that this is what users wait
+ * for. No schedule beats the least possible lag until then. For the lag until a block's own proof there is no such
+ * bound that a schedule could come near to for all blocks at once, so that it is held against the best of some
+ * schedules that know all costs.
  */
 export const measureStreams = ({ progress, runs, seed }: BenchOptions) => {
   const measured = cases.map((one) => {
     progress(one.name)
-    return measure(one, Array.from({ length: runs * (one.atMost === undefined ? 1 : 3) }, (_, stream) => `${seed}/${stream}`))
+    return measure(
+      one,
+      Array.from({ length: runs * (one.atMost === undefined ? 1 : 3) }, (_, stream) => `${seed}/${stream}`)
+    )
   })
   return { bars: measured.flatMap(({ bars }) => bars), details: measured.map(({ details }) => details) }
 }

@@ -5,8 +5,8 @@ import { poseidon2 } from "../src/domain/Hash.ts"
 import { cpuTime } from "./Report.ts"
 
 /**
- * Milliseconds of CPU that a fixed calculation takes now. Other programs on the machine slow down both this and what is measured, so
- * their ratio stays comparable.
+ * Milliseconds of CPU that a fixed calculation takes now. Other programs on the machine slow down both this and what is
+ * measured, so their ratio stays comparable.
  */
 export const yardstick = (): number => {
   const before = cpuTime()

@@ -42,20 +42,30 @@ const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<M
   const chosen = flags["acts"]?.split(",") ?? Object.keys(acts)
   if (size === undefined) throw new BadInput(`--size takes "full" or "short"`)
   if (runs !== 1) throw new BadInput("this bench counts and does not time, so it has one run. Vary --seed instead")
-  if (!chosen.every((name) => Object.hasOwn(acts, name))) throw new BadInput(`--acts takes some of ${Object.keys(acts).join()}`)
-  if (spawnSync("go", ["version"]).status !== 0) throw new BadInput("this bench builds CometBFT: install Go 1.25 or newer")
+  if (!chosen.every((name) => Object.hasOwn(acts, name)))
+    throw new BadInput(`--acts takes some of ${Object.keys(acts).join()}`)
+  if (spawnSync("go", ["version"]).status !== 0)
+    throw new BadInput("this bench builds CometBFT: install Go 1.25 or newer")
 
   const network = new Network(await Effect.runPromise(freePorts(portsNeeded)))
   progress(`the logs are in ${network.programs.folder}`)
   const traffic = seeded(`traffic ${seed}`)
-  const users = setInterval(() => void Promise.allSettled([network.comet.send(Math.floor(3 * traffic())), network.noteNewest()]), 1_000)
+  const users = setInterval(
+    () => void Promise.allSettled([network.comet.send(Math.floor(3 * traffic())), network.noteNewest()]),
+    1_000
+  )
   const bars: Array<Bar> = []
   try {
     await network.start()
     await network.settleMore()
-    for (const [name, act] of [...Object.entries(acts).filter(([each]) => chosen.includes(each)), ["books", books] as const]) {
+    for (const [name, act] of [
+      ...Object.entries(acts).filter(([each]) => chosen.includes(each)),
+      ["books", books] as const
+    ]) {
       const found = await act(network, size, seeded(`${name} ${seed}`))
-      progress(`${Math.round(process.uptime())} s, ${name}: ${found.map(({ id, value }) => `${id} ${value}`).join(", ")}`)
+      progress(
+        `${Math.round(process.uptime())} s, ${name}: ${found.map(({ id, value }) => `${id} ${value}`).join(", ")}`
+      )
       bars.push(...found)
     }
   } finally {

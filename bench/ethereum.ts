@@ -24,11 +24,18 @@ const config = { l1: { pollInterval: "500 millis" }, settling: { patience: "5 se
 /** Builds the example's prover, and a key folder that runs it with mainnet's rules. */
 const buildKeys = async (): Promise<void> => {
   await mkdir(keys, { recursive: true })
-  const { error, status } = spawnSync("go", ["build", "-o", join(keys, "prover"), "./prover"], { cwd: example, stdio: ["ignore", 2, 2] })
-  if (status !== 0) throw new BadInput(`cannot build the prover, which needs Go 1.25 or newer: ${error?.message ?? "see above"}`)
+  const { error, status } = spawnSync("go", ["build", "-o", join(keys, "prover"), "./prover"], {
+    cwd: example,
+    stdio: ["ignore", 2, 2]
+  })
+  if (status !== 0)
+    throw new BadInput(`cannot build the prover, which needs Go 1.25 or newer: ${error?.message ?? "see above"}`)
   const manifest = JSON.parse(readFileSync(join(example, "keys", "manifest.json"), "utf8"))
   const verifier = join(example, "keys", manifest.verifier)
-  writeFileSync(join(keys, "manifest.json"), JSON.stringify({ ...manifest, verifier, command: ["./prover", "mainnet", "--withdrawals=allow"] }))
+  writeFileSync(
+    join(keys, "manifest.json"),
+    JSON.stringify({ ...manifest, verifier, command: ["./prover", "mainnet", "--withdrawals=allow"] })
+  )
 }
 
 /** Starts a rollup that continues mainnet with these blocks. Returns when its ledger has them all. */
@@ -60,7 +67,10 @@ const startRollup = Effect.fnUntraced(function*(
     validators: [rigValidator]
   })
   const newest = Effect.map(present, ({ header }) => header)
-  yield* rig.until("the ledger has all blocks", Effect.map(newest, (header) => header.number === number + blocks.length))
+  yield* rig.until(
+    "the ledger has all blocks",
+    Effect.map(newest, (header) => header.number === number + blocks.length)
+  )
   return { rig, last: yield* newest }
 })
 
@@ -77,7 +87,9 @@ const byNode = /WitnessFileDiffers/
 
 /** The first warning of these nodes that matches. */
 const warningOf = (nodes: ReadonlyArray<RigNode>, pattern: RegExp): string | undefined =>
-  nodes.flatMap(({ log }) => log).filter(({ level }) => level !== "INFO").map(plainLine).find((line) => pattern.test(line))
+  nodes.flatMap(({ log }) => log).filter(({ level }) => level !== "INFO").map(plainLine).find((line) =>
+    pattern.test(line)
+  )
 
 const settle = Effect.fnUntraced(function*(blocks: ReadonlyArray<RecordedBlock>) {
   const { last, rig } = yield* startRollup(blocks, recorded)
@@ -122,7 +134,8 @@ const measure = async ({ flags: { inputs }, progress }: BenchOptions): Promise<M
   const last = blocks.at(-1)!
   progress("building the prover, which takes minutes the first time")
   await buildKeys()
-  const run = <A, E>(effect: Effect.Effect<A, E>) => Effect.runPromise(Effect.provideService(effect, References.MinimumLogLevel, "Error"))
+  const run = <A, E>(effect: Effect.Effect<A, E>) =>
+    Effect.runPromise(Effect.provideService(effect, References.MinimumLogLevel, "Error"))
 
   progress(`three nodes settle blocks ${first.number} to ${last.number}`)
   const { gas, root, tip, ...onL1 } = await run(settle(blocks))
@@ -134,9 +147,20 @@ const measure = async ({ flags: { inputs }, progress }: BenchOptions): Promise<M
       { id: "read-root-is-mainnets", value: Number(root === last.stateRoot), unit: "roots", atLeast: 1 },
       { id: "gas-to-read-root", value: gas, unit: "gas", atMost: 15_000 },
       { id: "changed-byte-refused-by-node", value: Number(refusals.node !== undefined), unit: "refusals", atLeast: 1 },
-      { id: "changed-byte-refused-by-prover", value: Number(refusals.prover !== undefined), unit: "refusals", atLeast: 1 }
+      {
+        id: "changed-byte-refused-by-prover",
+        value: Number(refusals.prover !== undefined),
+        unit: "refusals",
+        atLeast: 1
+      }
     ],
-    details: { proofs: "stand-ins after re-execution, no validity proofs", blocks: blocks.map(describe), root, ...onL1, refusals }
+    details: {
+      proofs: "stand-ins after re-execution, no validity proofs",
+      blocks: blocks.map(describe),
+      root,
+      ...onL1,
+      refusals
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 /**
- * What a host's end costs: three hosts of one operator, each a process, over a real Postgres. The one that runs a job is killed, or told
- * to stop, and the time until the same job runs elsewhere is taken; and until another has the settler, where it had that.
+ * What a host's end costs: three hosts of one operator, each a process, over a real Postgres. The one that runs a job
+ * is killed, or told to stop, and the time until the same job runs elsewhere is taken; and until another has the
+ * settler, where it had that.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Option, Schedule } from "effect"
@@ -50,9 +51,15 @@ interface End {
 }
 
 const endOne = Effect.fnUntraced(
-  function*({ beginning, jobs, leases, nextJob }: Cluster, hosts: Effect.Success<ReturnType<typeof keepHosts>>, signal: NodeJS.Signals, pause: number) {
+  function*(
+    { beginning, jobs, leases, nextJob }: Cluster,
+    hosts: Effect.Success<ReturnType<typeof keepHosts>>,
+    signal: NodeJS.Signals,
+    pause: number
+  ) {
     const { prover, spec: blockJob } = yield* nextJob
-    // A prover pool that takes over cancels the blocks' jobs that it does not need. It leaves a job with another name alone.
+    // A prover pool that takes over cancels the blocks' jobs that it does not need. It leaves a job with another name
+    // alone.
     const spec = new JobSpec({ ...blockJob, id: JobId.make(`failover/${prover}`) })
     yield* jobs.submit([spec])
     const { host } = yield* beginning(prover)
@@ -62,7 +69,10 @@ const endOne = Effect.fnUntraced(
     const { sent } = yield* hosts.end(host, signal)
     const elsewhere = yield* beginning(prover, [host])
     const after = before.host === host
-      ? yield* Effect.repeat(holderOf(leases), { schedule: Schedule.spaced("50 millis"), until: ({ epoch }) => epoch > before.epoch })
+      ? yield* Effect.repeat(holderOf(leases), {
+        schedule: Schedule.spaced("50 millis"),
+        until: ({ epoch }) => epoch > before.epoch
+      })
       : undefined
     yield* jobs.cancel([spec.id], "it was run often enough")
     yield* hosts.start(host)
@@ -72,7 +82,12 @@ const endOne = Effect.fnUntraced(
 
 const program = ({ progress, runs, seed }: BenchOptions) =>
   Effect.gen(function*() {
-    const cluster = yield* startCluster({ seed: String(seed), milliseconds: proofTime, drainMilliseconds: drainBound, control: true })
+    const cluster = yield* startCluster({
+      seed: String(seed),
+      milliseconds: proofTime,
+      drainMilliseconds: drainBound,
+      control: true
+    })
     const hosts = yield* keepHosts(cluster)
     const random = seededRandom("failover", seed)
     const endMany = (signal: NodeJS.Signals) =>

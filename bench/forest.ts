@@ -1,8 +1,9 @@
 /**
- * The proof forest over a long backlog: adding one proof and asking for the next 16 atoms, as a planner does after every proof.
+ * The proof forest over a long backlog: adding one proof and asking for the next 16 atoms, as a planner does after
+ * every proof.
  *
- * Every proof of a family is added to one forest, in random order, and every addition is timed with the question after it. The bars
- * take the last tenth, when the forest is full.
+ * Every proof of a family is added to one forest, in random order, and every addition is timed with the question after
+ * it. The bars take the last tenth, when the forest is full.
  */
 import { createHash } from "node:crypto"
 import { Forest, type Piece } from "../src/domain/forest/Forest.ts"
@@ -66,13 +67,20 @@ const families: Readonly<Record<string, (size: ForestSize, drawn: Draw, nth: num
 
 type Atom = { readonly block: number } | { readonly left: Piece; readonly right: Piece }
 
-/** The block that the tree lacks first, blocks that nothing covers, and merges of neighbours in the tree's beginning. */
+/**
+ * The block that the tree lacks first, blocks that nothing covers, and merges of neighbours in the tree's beginning.
+ */
 const nextAtoms = (forest: Forest<Piece>): ReadonlyArray<Atom> => {
   const atoms: Array<Atom> = []
   if (forest.reach < forest.head) atoms.push({ block: forest.reach + 1 })
-  for (let block = forest.uncovered(forest.reach + 1); block !== undefined && atoms.length < atomCount; block = forest.uncovered(block)) atoms.push({ block })
+  for (
+    let block = forest.uncovered(forest.reach + 1);
+    block !== undefined && atoms.length < atomCount;
+    block = forest.uncovered(block)
+  ) atoms.push({ block })
   const shown = forest.heaviest(blocksShown)
-  for (let right = 1; right < shown.length && atoms.length < atomCount; right++) atoms.push({ left: shown[right - 1]!, right: shown[right]! })
+  for (let right = 1; right < shown.length && atoms.length < atomCount; right++)
+    atoms.push({ left: shown[right - 1]!, right: shown[right]! })
   return atoms
 }
 
@@ -92,7 +100,10 @@ const spread = (times: ReadonlyArray<number>) => {
 
 const megabytes = (bytes: number) => Math.round(bytes / 1e6)
 
-/** Adds a family's proofs one by one and asks after each; then moves the tip along the tree, back and on again, and replaces the newest blocks. */
+/**
+ * Adds a family's proofs one by one and asks after each; then moves the tip along the tree, back and on again, and
+ * replaces the newest blocks.
+ */
 const measureFamily = (family: string, size: ForestSize, seed: number) => {
   // What other families left behind is not this one's memory.
   globalThis.gc?.()
@@ -144,7 +155,11 @@ const measureFamily = (family: string, size: ForestSize, seed: number) => {
     addAndAsk: spread(times),
     full: spread(times.slice(-Math.ceil(proofs / 10))),
     /** Milliseconds for each block that the tip moved over, with a question after every move. */
-    tip: { blocks: moved.blocks, forwards: rounded(moved.forwards / moved.blocks), backwards: rounded(moved.backwards / moved.blocks) },
+    tip: {
+      blocks: moved.blocks,
+      forwards: rounded(moved.forwards / moved.blocks),
+      backwards: rounded(moved.backwards / moved.blocks)
+    },
     newestBlocksReplaced: spread(replacing),
     peakMegabytes: megabytes(Math.max(peak, process.memoryUsage.rss()))
   }
@@ -162,8 +177,18 @@ export const measureForest = ({ blocks, proofs }: ForestSize, { progress, runs, 
   const of = (value: (one: (typeof measured)[number]) => number) => median(measured.map(value))
   return {
     bars: [
-      ...names.map((family, i) => ({ id: `add-and-ask-${family}-p99`, value: of((run) => run[i]!.full.p99), unit: "ms", atMost: 1 })),
-      { id: "peak-memory", value: of((run) => Math.max(...run.map(({ peakMegabytes }) => peakMegabytes))), unit: "MB", atMost: 512 }
+      ...names.map((family, i) => ({
+        id: `add-and-ask-${family}-p99`,
+        value: of((run) => run[i]!.full.p99),
+        unit: "ms",
+        atMost: 1
+      })),
+      {
+        id: "peak-memory",
+        value: of((run) => Math.max(...run.map(({ peakMegabytes }) => peakMegabytes))),
+        unit: "MB",
+        atMost: 512
+      }
     ],
     details: {
       blocks,

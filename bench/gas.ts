@@ -30,14 +30,23 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
     progress(`proving ${blockCount} blocks and the ancestry of the last`)
     const quiet = () => Effect.void
     const [proofs, ancestry] = yield* Effect.all([
-      Effect.forEach(executions.slice(0, blockCount), ({ witness }) => system.proveBlock(witness.sealed, prover, quiet), { concurrency: "unbounded" }),
+      Effect.forEach(
+        executions.slice(0, blockCount),
+        ({ witness }) => system.proveBlock(witness.sealed, prover, quiet),
+        { concurrency: "unbounded" }
+      ),
       system.proveAncestry(headers.slice(blockCount - 1), quiet)
     ], { concurrency: "unbounded" })
     const proof = yield* mergeAll(system, prover, [proofs[0]!, ...proofs.slice(1)])
 
     const measure = Effect.fnUntraced(function*(validators: number) {
       const fund = (world: World) =>
-        send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: proof.statement.proverFees })
+        send(world, {
+          address: world.deployment.vault,
+          abi: rewardVaultAbi,
+          functionName: "fund",
+          value: proof.statement.proverFees
+        })
 
       const own = yield* freshWorld(`bench/${seed}`, genesis, validators)
       yield* fund(own)
@@ -74,5 +83,6 @@ const services = Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ k
 
 export const bench: Bench = {
   runs: 1,
-  measure: (options) => Effect.runPromise(program(options).pipe(Effect.provide(services), Effect.provide(NodeServices.layer)))
+  measure: (options) =>
+    Effect.runPromise(program(options).pipe(Effect.provide(services), Effect.provide(NodeServices.layer)))
 }

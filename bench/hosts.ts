@@ -48,7 +48,10 @@ const addHost = Effect.fnUntraced(function*({ ports }: Simulation.Operator, opti
     Context.add(ProvingHost, { name: options.name, sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
   )
   const tables = yield* Effect.provideContext(openTables, own)
-  yield* Effect.provideContext(Layer.build(Layer.provide(ProvingWorker.layer, RoleFibers.layer)), Context.merge(own, tables))
+  yield* Effect.provideContext(
+    Layer.build(Layer.provide(ProvingWorker.layer, RoleFibers.layer)),
+    Context.merge(own, tables)
+  )
 })
 
 const settle = Effect.fnUntraced(function*(seed: string, hosts: number, blockTime: number) {
@@ -69,9 +72,17 @@ const settle = Effect.fnUntraced(function*(seed: string, hosts: number, blockTim
 
 /** The mean time from a block to its settlement, in seconds. */
 export const latencyOf = async (seed: string, hosts: number, blockTime: number): Promise<number> => {
-  const ledger = { hashing: "keccak256", blockTime: Duration.seconds(blockTime), checkpointInterval: 8, length: blocks } as const
+  const ledger = {
+    hashing: "keccak256",
+    blockTime: Duration.seconds(blockTime),
+    checkpointInterval: 8,
+    length: blocks
+  } as const
   const program = Effect.scoped(settle(seed, hosts, blockTime)).pipe(
-    Effect.provide([Simulation.layer({ seed, ledger, funds: 10n ** 24n, chain: { proofSystems: ["ultrahonk"] } }), Logger.layer([])]),
+    Effect.provide([
+      Simulation.layer({ seed, ledger, funds: 10n ** 24n, chain: { proofSystems: ["ultrahonk"] } }),
+      Logger.layer([])
+    ]),
     Effect.provideService(LeaseTerms, { sqlite: terms, postgres: terms })
   )
   const exit = await runVirtual(program, { seed })
@@ -92,7 +103,12 @@ export const bench: Bench = {
       }
     }
     const bars = Object.entries(seconds).map(([id, pairs]) => {
-      return { id, value: median(pairs.map(({ single, spread }) => spread / single)), unit: "times one host's latency", atMost: 1.1 }
+      return {
+        id,
+        value: median(pairs.map(({ single, spread }) => spread / single)),
+        unit: "times one host's latency",
+        atMost: 1.1
+      }
     })
     return { bars, details: { seconds } }
   }

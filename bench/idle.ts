@@ -1,6 +1,6 @@
 /**
- * What a node takes of its machine while there is nothing to do: a process with default settings and two peers, where L1 has a block every
- * 12 seconds and the rollup makes none; and what an open page adds.
+ * What a node takes of its machine while there is nothing to do: a process with default settings and two peers, where
+ * L1 has a block every 12 seconds and the rollup makes none; and what an open page adds.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem, Redacted, Schedule, Schema, Struct } from "effect"
@@ -14,7 +14,8 @@ import { writePrivateFile } from "../src/platform/config/PrivateFile.ts"
 import { type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
 
 const program = fileURLToPath(new URL("../src/main.ts", import.meta.url))
-const lignum = (...args: ReadonlyArray<string>) => runWatched([process.execPath, "--no-warnings", program, ...args], { signal: "INT" })
+const lignum = (...args: ReadonlyArray<string>) =>
+  runWatched([process.execPath, "--no-warnings", program, ...args], { signal: "INT" })
 
 /** Seconds: a start is not measured, and what follows is. */
 const warmUp = 30
@@ -27,13 +28,25 @@ const read = <A, I>(schema: Schema.Codec<A, I>, path: string) =>
   )
 
 /** The configuration of a further operator, with default settings wherever there are any. */
-const withDefaults = ({ gossip, l1, ledger, proving, rollup, rpc, settling }: NodeConfig, data: string, keyFile: string) =>
+const withDefaults = (
+  { gossip, l1, ledger, proving, rollup, rpc, settling }: NodeConfig,
+  data: string,
+  keyFile: string
+) =>
   Schema.decodeEffect(NodeConfig)({
-    ...Schema.encodeSync(Schema.Struct(Struct.pick(NodeConfig.fields, ["rollup", "ledger", "rpc"])))({ rollup, ledger, rpc: rpc! }),
+    ...Schema.encodeSync(Schema.Struct(Struct.pick(NodeConfig.fields, ["rollup", "ledger", "rpc"])))({
+      rollup,
+      ledger,
+      rpc: rpc!
+    }),
     data,
     l1: { ...Struct.pick(l1, ["url", "addressesFile"]), keyFile },
     proving: Struct.pick(proving, ["keys", "workers"]),
-    settling: { ...Struct.pick(settling, ["blocksPerUpdate", "maxBlocks"]), patience: "30 minutes", maxFeePerGas: `${settling.maxFeePerGas}` },
+    settling: {
+      ...Struct.pick(settling, ["blocksPerUpdate", "maxBlocks"]),
+      patience: "30 minutes",
+      maxFeePerGas: `${settling.maxFeePerGas}`
+    },
     gossip: { listen: ["/ip4/127.0.0.1/tcp/0"], bootstrap: [...gossip!.listen, ...gossip!.bootstrap] }
   })
 
@@ -61,13 +74,18 @@ const measure = Effect.fnUntraced(function*({ progress, runs }: BenchOptions) {
   progress("starts a devnet")
   const operator = yield* read(NodeConfigJson, join(folder, "prover-1", "node.json"))
   yield* read(RpcFile, join(folder, "prover-1", rpcFile))
-  yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(operator.l1.url as string) }).setIntervalMining({ interval: 12 }))
+  yield* Effect.promise(() =>
+    createTestClient({ mode: "anvil", transport: http(operator.l1.url as string) }).setIntervalMining({ interval: 12 })
+  )
 
   const config = join(folder, "idle.json")
   const data = join(folder, "idle")
   const key = join(folder, "idle.key")
   yield* writePrivateFile(key, Redacted.make(toHex(77n, { size: 32 })))
-  yield* fs.writeFileString(config, yield* Schema.encodeEffect(NodeConfigJson)(yield* withDefaults(operator, data, key)))
+  yield* fs.writeFileString(
+    config,
+    yield* Schema.encodeEffect(NodeConfigJson)(yield* withDefaults(operator, data, key))
+  )
   yield* lignum("node", "--config", config, "--json")
   const { pid } = yield* read(RpcFile, join(data, rpcFile))
   yield* Effect.sleep(`${warmUp} seconds`)
@@ -88,7 +106,12 @@ const measure = Effect.fnUntraced(function*({ progress, runs }: BenchOptions) {
   return {
     bars: [
       { id: "idle-node", value: Number(median(shares).toPrecision(3)), unit: "% of a core", atMost: 2 },
-      { id: "idle-page", value: Number(Math.max(median(watched) - median(shares), 0).toPrecision(3)), unit: "% of a core", atMost: 0.5 }
+      {
+        id: "idle-page",
+        value: Number(Math.max(median(watched) - median(shares), 0).toPrecision(3)),
+        unit: "% of a core",
+        atMost: 0.5
+      }
     ],
     details: { shares, watched }
   } satisfies Measurements

@@ -1,6 +1,6 @@
 /**
- * Durable jobs: how many a second go from their submission to their output in the submitter's hands. On SQLite in one process; on Postgres
- * with the worker in a second process.
+ * Durable jobs: how many a second go from their submission to their output in the submitter's hands. On SQLite in one
+ * process; on Postgres with the worker in a second process.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Deferred, Effect, FileSystem, Layer, Redacted } from "effect"
@@ -75,10 +75,16 @@ const temporaryFolder = Effect.gen(function*() {
 
 const onSqlite = Effect.fnUntraced(function*(synchronous: "NORMAL" | "FULL", progress: BenchOptions["progress"]) {
   const file = layerSqlite(join(yield* temporaryFolder, "node.db"), { synchronous })
-  return yield* measureWorld(yield* openWorld(SqliteDatabase.layer.pipe(Layer.provide(file)), "here"), `SQLite, synchronous = ${synchronous}`, progress)
+  return yield* measureWorld(
+    yield* openWorld(SqliteDatabase.layer.pipe(Layer.provide(file)), "here"),
+    `SQLite, synchronous = ${synchronous}`,
+    progress
+  )
 }, Effect.scoped)
 
-/** Rows of a job's size that Postgres commits in a second, each by itself, with 64 under way. It measures the machine. */
+/**
+ * Rows of a job's size that Postgres commits in a second, each by itself, with 64 under way. It measures the machine.
+ */
 const bareInserts = Effect.gen(function*() {
   const { sql } = yield* Database
   yield* sql`CREATE TABLE bare (id BIGSERIAL PRIMARY KEY, bytes BYTEA NOT NULL)`
@@ -91,18 +97,28 @@ const bareInserts = Effect.gen(function*() {
 })
 
 const onPostgres = Effect.fnUntraced(function*(progress: BenchOptions["progress"]) {
-  const { url } = yield* startPostgres({ folder: yield* temporaryFolder, settings: { synchronous_commit: "on", fsync: "on" } })
+  const { url } = yield* startPostgres({
+    folder: yield* temporaryFolder,
+    settings: { synchronous_commit: "on", fsync: "on" }
+  })
   const inserts = yield* Effect.provide(bareInserts, PostgresDatabase.layer(url))
   progress(`Postgres, bare inserts: ${inserts}`)
   const world = yield* openWorld(PostgresDatabase.layer(url), "there")
-  const worker = yield* runWatched([process.execPath, "--no-warnings", new URL("jobs/worker.ts", import.meta.url).pathname, Redacted.value(url)])
+  const worker = yield* runWatched([
+    process.execPath,
+    "--no-warnings",
+    new URL("jobs/worker.ts", import.meta.url).pathname,
+    Redacted.value(url)
+  ])
   worker.stderr.pipe(process.stderr)
   yield* Effect.promise(() => once(worker.stdout, "data"))
   return { postgres: yield* measureWorld(world, "Postgres, worker in another process", progress), inserts }
 }, Effect.scoped)
 
 const measureJobs = async ({ progress, runs }: BenchOptions): Promise<Measurements> => {
-  const measured: Array<Readonly<Record<"sqlite" | "sqliteFull" | "postgres", Record<number, number>> & { inserts: number }>> = []
+  const measured: Array<
+    Readonly<Record<"sqlite" | "sqliteFull" | "postgres", Record<number, number>> & { inserts: number }>
+  > = []
   for (let run = 0; run < runs; run++) {
     measured.push(
       await Effect.runPromise(
@@ -122,7 +138,12 @@ const measureJobs = async ({ progress, runs }: BenchOptions): Promise<Measuremen
       { id: "jobs-sqlite-1", value: of(({ sqlite }) => sqlite[1]!), unit: "jobs/s", atLeast: 100 },
       { id: "jobs-postgres-1", value: of(({ postgres }) => postgres[1]!), unit: "jobs/s", atLeast: 33 },
       { id: "jobs-sqlite-64", value: of(({ sqlite }) => sqlite[64]!), unit: "jobs/s", atLeast: 3_200 },
-      { id: "jobs-postgres-64", value: rounded(of(({ inserts, postgres }) => postgres[64]! / inserts)), unit: "jobs per bare insert", atLeast: 0.2 }
+      {
+        id: "jobs-postgres-64",
+        value: rounded(of(({ inserts, postgres }) => postgres[64]! / inserts)),
+        unit: "jobs per bare insert",
+        atLeast: 0.2
+      }
     ],
     details: { inputBytes: jobBytes, counts, measured }
   }

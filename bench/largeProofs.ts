@@ -24,7 +24,8 @@ const parts: Readonly<Record<string, (options: BenchOptions) => Effect.Effect<Me
 const measure = async (options: BenchOptions): Promise<Measurements> => {
   const names = options.flags["only"]?.split(",") ?? Object.keys(parts)
   const unknown = names.find((name) => !Object.hasOwn(parts, name))
-  if (unknown !== undefined) throw new BadInput(`--only knows no part "${unknown}": choose from ${Object.keys(parts).join(", ")}`)
+  if (unknown !== undefined)
+    throw new BadInput(`--only knows no part "${unknown}": choose from ${Object.keys(parts).join(", ")}`)
   const all = await Effect.forEach(names, (name) => {
     options.progress(`${name}, with stand-in proofs`)
     return parts[name]!(options)

@@ -1,15 +1,17 @@
 /**
  * Runs a bench: `npm run -s bench -- <name> [--json] [--seed N] [--runs N]`, and the flags of that bench.
  *
- * Progress goes to stderr. With --json the last line of stdout is one JSON object, otherwise a table. Ends with 0 when every bar
- * holds, with 1 when one does not or the bench broke, and with 2 when it was called wrongly.
+ * Progress goes to stderr. With --json the last line of stdout is one JSON object, otherwise a table. Ends with 0 when
+ * every bar holds, with 1 when one does not or the bench broke, and with 2 when it was called wrongly.
  */
 import { parseArgs } from "node:util"
 import { benches } from "./benches.ts"
 import { BadInput, type Bench, holds, machine, toJson, toTable, wholeNumber } from "./Report.ts"
 
 const usage = (complaint: string, list: ReadonlyArray<string>): never => {
-  process.stderr.write(`${complaint}\n\nnpm run -s bench -- <name> [--json] [--seed N] [--runs N]\n\n${list.join("\n")}\n`)
+  process.stderr.write(
+    `${complaint}\n\nnpm run -s bench -- <name> [--json] [--seed N] [--runs N]\n\n${list.join("\n")}\n`
+  )
   process.exit(2)
 }
 
@@ -17,7 +19,11 @@ const benchList = Object.entries(benches).map(([name, { summary }]) => `  ${name
 
 const flagList = ({ flags = {} }: Bench) => Object.entries(flags).map(([flag, help]) => `  --${flag.padEnd(12)}${help}`)
 
-const commonFlags = { json: { type: "boolean", default: false }, seed: { type: "string" }, runs: { type: "string" } } as const
+const commonFlags = {
+  json: { type: "boolean", default: false },
+  seed: { type: "string" },
+  runs: { type: "string" }
+} as const
 
 const readArguments = ({ flags = {} }: Bench) => {
   const own = Object.fromEntries(Object.keys(flags).map((flag) => [flag, { type: "string" } as const]))

@@ -1,8 +1,8 @@
 /**
  * Blocks proved per second: the worker pool against bare snarkjs, on the same blocks with the same keys.
  *
- * Bare snarkjs has the keys in memory and uses all cores for one proof. The pool's proofs are verified, as they always are;
- * those of bare snarkjs are not.
+ * Bare snarkjs has the keys in memory and uses all cores for one proof. The pool's proofs are verified, as they always
+ * are; those of bare snarkjs are not.
  */
 import { Duration, Effect, Result } from "effect"
 import { curves, groth16 } from "snarkjs"
@@ -43,17 +43,27 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
     return yield* Effect.gen(function*() {
       const { capacity, proveBlock } = yield* ProofSystem
       const provePool = (indices: ReadonlyArray<number>) =>
-        Effect.forEach(indices, (index) => proveBlock(blocks[index]!.witness.sealed, prover, () => Effect.void), { concurrency: "unbounded", discard: true })
+        Effect.forEach(indices, (index) => proveBlock(blocks[index]!.witness.sealed, prover, () => Effect.void), {
+          concurrency: "unbounded",
+          discard: true
+        })
       const proveBare = (indices: ReadonlyArray<number>) =>
         Effect.promise(async () => {
-          for (const index of indices) await groth16.fullProve(inputs[index]!, keys.block.witnessGenerator, keys.block.provingKey)
+          for (const index of indices)
+            await groth16.fullProve(inputs[index]!, keys.block.witnessGenerator, keys.block.provingKey)
         })
-      // As many blocks as the pool takes at once, then the same with bare snarkjs: other programs slow both down equally.
+      // As many blocks as the pool takes at once, then the same with bare snarkjs: other programs slow both down
+      // equally.
       const batches = Array.from(
         { length: Math.ceil(blockCount / capacity) },
-        (_, batch) => Array.from({ length: Math.min(capacity, blockCount - batch * capacity) }, (_, index) => batch * capacity + index)
+        (_, batch) =>
+          Array.from(
+            { length: Math.min(capacity, blockCount - batch * capacity) },
+            (_, index) => batch * capacity + index
+          )
       )
-      const seconds = <E>(prove: Effect.Effect<void, E>) => Effect.map(Effect.timed(prove), ([duration]) => Duration.toSeconds(duration))
+      const seconds = <E>(prove: Effect.Effect<void, E>) =>
+        Effect.map(Effect.timed(prove), ([duration]) => Duration.toSeconds(duration))
 
       progress(`proving ${blockCount} blocks of ${keys.block.constraints} constraints, ${capacity} at once in the pool`)
       // Also the first proofs of each, which find code that is not yet optimised, before anything is timed.
@@ -70,11 +80,15 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
           bare += yield* seconds(proveBare(batch))
           if (!poolFirst) pool += yield* seconds(provePool(batch))
         }
-        measured.push({ pool: rounded(blockCount / pool), bare: rounded(blockCount / bare), ratio: rounded(bare / pool) })
+        measured.push({
+          pool: rounded(blockCount / pool),
+          bare: rounded(blockCount / bare),
+          ratio: rounded(bare / pool)
+        })
         progress(
-          `run ${run} of ${runs}: pool ${(blockCount / pool).toFixed(3)} blocks/s, bare snarkjs ${(blockCount / bare).toFixed(3)} blocks/s, ratio ${
-            (bare / pool).toFixed(3)
-          }`
+          `run ${run} of ${runs}: pool ${(blockCount / pool).toFixed(3)} blocks/s, bare snarkjs ${
+            (blockCount / bare).toFixed(3)
+          } blocks/s, ratio ${(bare / pool).toFixed(3)}`
         )
       }
       const middle = (name: "pool" | "bare" | "ratio") => median(measured.map((each) => each[name]))

@@ -1,7 +1,9 @@
 /**
- * Provers that share work out without talking about it first (OC-3), in virtual time, with real planners and forests; see `RaceModel.ts`.
+ * Provers that share work out without talking about it first (OC-3), in virtual time, with real planners and forests;
+ * see `RaceModel.ts`.
  *
- * - Races: a backlog of equal blocks. How much proving is wasted, and how long it takes over what no plan could beat, for each way to choose.
+ * - Races: a backlog of equal blocks. How much proving is wasted, and how long it takes over what no plan could beat,
+ *   for each way to choose.
  * - Streams: blocks that arrive one by one and cost unequal amounts. How far proofs lag behind; see `Streams.ts`.
  * - Fleets: the same with provers of very unequal speed; see `Fleets.ts`.
  * - Backlogs: such fleets after an outage. How long each block waits until it settles; see `Backlogs.ts`.
@@ -31,16 +33,61 @@ const all: ReadonlyArray<StrategyName> = ["rendezvous", "critical-path", "greedy
 const only: ReadonlyArray<StrategyName> = ["rendezvous"]
 
 const cases: ReadonlyArray<Case> = [
-  ...[1, 2, 10].map((provers) => ({ name: named(provers), strategies: all, capacities: equal(provers), blocks: backlog(1_000), mergeUpTo: 0 })),
+  ...[1, 2, 10].map((provers) => ({
+    name: named(provers),
+    strategies: all,
+    capacities: equal(provers),
+    blocks: backlog(1_000),
+    mergeUpTo: 0
+  })),
   { name: "100 provers", strategies: only, capacities: equal(100), blocks: backlog(1_000), mergeUpTo: 0 },
   // A hundred provers that prove everything hear of ten thousand proofs for a hundred blocks.
-  { name: "100 provers, 200 blocks", strategies: ["rendezvous", "greedy"], capacities: equal(100), blocks: backlog(200), mergeUpTo: 0 },
-  ...[1, 2, 10, 100].map((provers) => ({ name: `${named(provers)}, merges`, strategies: only, capacities: equal(provers), blocks: backlog(1_000), mergeUpTo })),
+  {
+    name: "100 provers, 200 blocks",
+    strategies: ["rendezvous", "greedy"],
+    capacities: equal(100),
+    blocks: backlog(200),
+    mergeUpTo: 0
+  },
+  ...[1, 2, 10, 100].map((provers) => ({
+    name: `${named(provers)}, merges`,
+    strategies: only,
+    capacities: equal(provers),
+    blocks: backlog(1_000),
+    mergeUpTo
+  })),
   { name: "10 provers, 200 blocks, merges", strategies: all, capacities: equal(10), blocks: backlog(200), mergeUpTo },
-  { name: "capacities 1 to 4", strategies: only, capacities: equal(100).map((_, i) => 1 + i % 4), blocks: backlog(1_000), mergeUpTo: 0 },
-  { name: "10 of 100 die", strategies: only, capacities: equal(100), blocks: backlog(1_000), mergeUpTo: 0, deaths: { count: 10, at: 50_000 } },
-  { name: "5 % of messages lost", strategies: only, capacities: equal(100), blocks: backlog(1_000), mergeUpTo: 0, loss: 50 },
-  { name: "a liar hints everything", strategies: only, capacities: equal(100), blocks: backlog(1_000), mergeUpTo: 0, liars: 1 }
+  {
+    name: "capacities 1 to 4",
+    strategies: only,
+    capacities: equal(100).map((_, i) => 1 + i % 4),
+    blocks: backlog(1_000),
+    mergeUpTo: 0
+  },
+  {
+    name: "10 of 100 die",
+    strategies: only,
+    capacities: equal(100),
+    blocks: backlog(1_000),
+    mergeUpTo: 0,
+    deaths: { count: 10, at: 50_000 }
+  },
+  {
+    name: "5 % of messages lost",
+    strategies: only,
+    capacities: equal(100),
+    blocks: backlog(1_000),
+    mergeUpTo: 0,
+    loss: 50
+  },
+  {
+    name: "a liar hints everything",
+    strategies: only,
+    capacities: equal(100),
+    blocks: backlog(1_000),
+    mergeUpTo: 0,
+    liars: 1
+  }
 ]
 
 const rounded = (value: number) => Number(value.toPrecision(4))

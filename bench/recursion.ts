@@ -1,6 +1,7 @@
 /**
- * What a block proof costs in UltraHonk and in Groth16: CPU time of witness, proof and check, for the same blocks in the same run. What
- * lignum adds to the `bb` commands that a shell script would run. And the gas of verifying a merged proof on L1.
+ * What a block proof costs in UltraHonk and in Groth16: CPU time of witness, proof and check, for the same blocks in
+ * the same run. What lignum adds to the `bb` commands that a shell script would run. And the gas of verifying a merged
+ * proof on L1.
  */
 import { findBbBinary } from "@aztec/bb.js/platform"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -30,7 +31,8 @@ import { type Bench, type BenchOptions, type Measurements, median } from "./Repo
 
 const blockCount = 4
 
-const cpuOf = <E, R>(work: Effect.Effect<unknown, E, R>): Effect.Effect<number, E, R> => Effect.map(withProcessorTime(work), ({ cpu }) => cpu)
+const cpuOf = <E, R>(work: Effect.Effect<unknown, E, R>): Effect.Effect<number, E, R> =>
+  Effect.map(withProcessorTime(work), ({ cpu }) => cpu)
 
 /** The same proofs and checks without lignum. */
 const script = `set -e
@@ -47,7 +49,12 @@ const verificationGas = Effect.fnUntraced(
     const { statement, verifier } = merged
     const l1 = yield* Anvil.start({ port: 0, chainId: l1ChainId })
     const gasOf = (address: Address, leaves: ReadonlyArray<Leaf>, mergers: ReadonlyArray<Address>, proof: HexBytes) =>
-      send(l1, { address, abi: ultraHonkVerifierAbi, functionName: "verify", args: [prover, statement.from.hash, leaves, mergers, [], proof] })
+      send(l1, {
+        address,
+        abi: ultraHonkVerifierAbi,
+        functionName: "verify",
+        args: [prover, statement.from.hash, leaves, mergers, [], proof]
+      })
     const two = yield* gasOf(yield* createVerifier(l1, verifier), statement.leaves, merged.mergers, merged.bytes)
 
     const plain = yield* createVerifier(l1, acceptingAll(verifier))
@@ -88,7 +95,10 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
       const groth16 = Effect.forEach(blocks, ({ witness }) => proveBlock(witness, prover, () => Effect.void))
       const proveAndVerify = (witness: Uint8Array, signals: ReadonlyArray<bigint>) =>
         Effect.flatMap(honk.prove(witness), (proof) => honk.verify(signals, proof))
-      const ultraHonk = Effect.forEach(blocks, ({ input, signals }) => Effect.flatMap(honk.witness(input), (witness) => proveAndVerify(witness, signals)))
+      const ultraHonk = Effect.forEach(
+        blocks,
+        ({ input, signals }) => Effect.flatMap(honk.witness(input), (witness) => proveAndVerify(witness, signals))
+      )
       const withoutWitness = Effect.forEach(blocks, ({ signals }, index) => proveAndVerify(witnesses[index]!, signals))
       const shell = Effect.sync(() =>
         execFileSync("sh", ["-c", script, "sh", findBbBinary()!, honk.block.program, honk.block.key, folder], {
@@ -100,9 +110,21 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
       // The first proofs run code that is not optimised yet.
       yield* groth16
       yield* ultraHonk
-      const measured: Array<{ readonly groth16: number; readonly ultraHonk: number; readonly withoutWitness: number; readonly shell: number }> = []
+      const measured: Array<
+        {
+          readonly groth16: number
+          readonly ultraHonk: number
+          readonly withoutWitness: number
+          readonly shell: number
+        }
+      > = []
       for (let run = 1; run <= runs; run++) {
-        const seconds = yield* Effect.all({ groth16: cpuOf(groth16), ultraHonk: cpuOf(ultraHonk), withoutWitness: cpuOf(withoutWitness), shell: cpuOf(shell) })
+        const seconds = yield* Effect.all({
+          groth16: cpuOf(groth16),
+          ultraHonk: cpuOf(ultraHonk),
+          withoutWitness: cpuOf(withoutWitness),
+          shell: cpuOf(shell)
+        })
         measured.push(seconds)
         progress(
           `run ${run} of ${runs}: Groth16 ${(seconds.groth16 / blockCount).toFixed(2)} s of CPU a block, UltraHonk ${
@@ -115,8 +137,18 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
       const middle = (ratio: (run: typeof measured[number]) => number) => rounded(median(measured.map(ratio)))
       return {
         bars: [
-          { id: "ultrahonk-over-groth16", value: middle((run) => run.ultraHonk / run.groth16), unit: "x CPU", atMost: 0.35 },
-          { id: "over-shell-script", value: middle((run) => run.withoutWitness / run.shell), unit: "x CPU", atMost: 1.05 },
+          {
+            id: "ultrahonk-over-groth16",
+            value: middle((run) => run.ultraHonk / run.groth16),
+            unit: "x CPU",
+            atMost: 0.35
+          },
+          {
+            id: "over-shell-script",
+            value: middle((run) => run.withoutWitness / run.shell),
+            unit: "x CPU",
+            atMost: 1.05
+          },
           { id: "verification-of-two-blocks", value: gas.two, unit: "gas", atMost: 830_000 + 2 * 4_100 },
           { id: "verification-of-a-further-block", value: gas.further, unit: "gas", atMost: 4_100 }
         ],

@@ -13,7 +13,10 @@ import { type RollupOptions, slot, type VirtualRollup, withVirtualRollup } from 
 
 const day = Duration.toMillis("1 day")
 
-/** Eight blocks take five minutes, and the last one has a checkpoint. So a node with the default patience settles that often. */
+/**
+ * Eight blocks take five minutes, and the last one has a checkpoint. So a node with the default patience settles that
+ * often.
+ */
 const rollupOf = (seed: string): RollupOptions => ({
   seed,
   blockTime: Duration.millis(37_500),

@@ -127,14 +127,25 @@ const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<M
   const trace = whole.slice(0, wholeNumber("blocks", blocks, whole.length, 1))
   const results = []
   for (let run = 1; run <= runs; run++) {
-    progress(`run ${run} of ${runs}: ${trace.length} blocks in ${Math.round(trace.length * blockTime / factor / 1_000)} s`)
-    results.push(await Effect.runPromise(Effect.provideService(runOnce(trace, factor, uplink), References.MinimumLogLevel, "Error")))
+    progress(
+      `run ${run} of ${runs}: ${trace.length} blocks in ${Math.round(trace.length * blockTime / factor / 1_000)} s`
+    )
+    results.push(
+      await Effect.runPromise(
+        Effect.provideService(runOnce(trace, factor, uplink), References.MinimumLogLevel, "Error")
+      )
+    )
   }
   const work = trace.reduce((sum, { provingMillis }) => sum + slowness * provingMillis, 0)
   return {
     bars: [
       { id: "wasted proving", value: median(results.map((one) => one.wastePercent)), unit: "%", atMost: 5 },
-      { id: "p99 lag / central first-come queue", value: median(results.map((one) => one.lagRatio)), unit: "x", atMost: 1.25 }
+      {
+        id: "p99 lag / central first-come queue",
+        value: median(results.map((one) => one.lagRatio)),
+        unit: "x",
+        atMost: 1.25
+      }
     ],
     details: {
       trace: file ?? "a fitted distribution",

@@ -1,6 +1,7 @@
 /**
- * How proving scales with hosts: 1 to 16 processes of one operator, each of which proves one block at a time, in two seconds of waiting.
- * What is measured is everything around that: submitting, placing, leasing, reporting and accepting, over one Postgres.
+ * How proving scales with hosts: 1 to 16 processes of one operator, each of which proves one block at a time, in two
+ * seconds of waiting. What is measured is everything around that: submitting, placing, leasing, reporting and
+ * accepting, over one Postgres.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Queue } from "effect"
@@ -39,7 +40,12 @@ const rate = Effect.fnUntraced(function*({ jobs, nextJob }: Cluster, hosts: numb
 
 const program = ({ progress, runs, seed }: BenchOptions) =>
   Effect.gen(function*() {
-    const cluster = yield* startCluster({ seed: String(seed), milliseconds: proofTime, drainMilliseconds: 0, control: false })
+    const cluster = yield* startCluster({
+      seed: String(seed),
+      milliseconds: proofTime,
+      drainMilliseconds: 0,
+      control: false
+    })
     const measured: Array<{ readonly hosts: number; readonly rates: ReadonlyArray<number>; readonly rate: number }> = []
     let started = 0
     for (const hosts of hostCounts) {
@@ -53,7 +59,12 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
     }
     const alone = measured[0]!.rate
     return {
-      bars: [{ id: `efficiency-${hostCounts.at(-1)}-hosts`, value: rounded(measured.at(-1)!.rate / (hostCounts.at(-1)! * alone)), unit: "x", atLeast: 0.95 }],
+      bars: [{
+        id: `efficiency-${hostCounts.at(-1)}-hosts`,
+        value: rounded(measured.at(-1)!.rate / (hostCounts.at(-1)! * alone)),
+        unit: "x",
+        atLeast: 0.95
+      }],
       details: {
         unit: "blocks/s",
         proofMilliseconds: proofTime,

@@ -94,10 +94,17 @@ const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: V
 const replay = Effect.fnUntraced(function*(inputs: string, progress: (line: string) => void) {
   const rig = yield* startRig({ prover: yield* makeKeys(inputs) })
   const [receiver] = yield* rig.startNodes(2, { config: { work: { strategy: "greedy" } } })
-  yield* rig.until("the nodes are connected", Effect.sync(() => receiver!.log.some(({ code }) => code === "PeersFound")))
+  yield* rig.until(
+    "the nodes are connected",
+    Effect.sync(() => receiver!.log.some(({ code }) => code === "PeersFound"))
+  )
   return yield* Effect.forEach(
     sent,
-    (variant) => Effect.tap(send(rig, receiver!, variant), ({ refusal }) => Effect.sync(() => progress(`${variant}: ${refusal ?? "valid"}`)))
+    (variant) =>
+      Effect.tap(
+        send(rig, receiver!, variant),
+        ({ refusal }) => Effect.sync(() => progress(`${variant}: ${refusal ?? "valid"}`))
+      )
   )
 }, Effect.scoped)
 
@@ -105,7 +112,12 @@ const barsOf = (runs: ReadonlyArray<ReadonlyArray<Outcome>>, size: number): Read
   const of = (variant: Variant, value: (outcome: Outcome) => number | boolean): number =>
     median(runs.map((outcomes) => Number(value(outcomes.find((it) => it.variant === variant)!))))
   const refused = (variant: Variant, reason: string): ReadonlyArray<Bar> => [
-    { id: `${variant}-refused`, value: of(variant, (it) => !it.isAccepted && it.refusal === reason), unit: "proofs", atLeast: 1 },
+    {
+      id: `${variant}-refused`,
+      value: of(variant, (it) => !it.isAccepted && it.refusal === reason),
+      unit: "proofs",
+      atLeast: 1
+    },
     { id: `${variant}-score`, value: of(variant, ({ points }) => points), unit: "points", atMost: penalty }
   ]
   return [
@@ -119,7 +131,9 @@ const barsOf = (runs: ReadonlyArray<ReadonlyArray<Outcome>>, size: number): Read
 
 export const bench: Bench = {
   runs: 1,
-  flags: { inputs: "the folder with sp1-proof.bin, sp1-program_vk.bin and sp1-public_values.bin: see examples/sp1/README.md" },
+  flags: {
+    inputs: "the folder with sp1-proof.bin, sp1-program_vk.bin and sp1-public_values.bin: see examples/sp1/README.md"
+  },
   measure: async ({ flags, progress, runs }) => {
     if (flags["inputs"] === undefined) throw new BadInput("name the recorded proof's folder with --inputs")
     const inputs = resolve(flags["inputs"])

@@ -1,8 +1,9 @@
 /**
  * What a transfer costs, by the size of blocks and updates, in both proof systems: gas on L1, and CPU time of proving.
  *
- * Gas depends on the number of blocks and not on what is in them. Updates with many merged blocks carry the real proof of two blocks, and the
- * gas of verifying that is added. CPU time comes from one proof of each kind, for each size of blocks.
+ * Gas depends on the number of blocks and not on what is in them. Updates with many merged blocks carry the real proof
+ * of two blocks, and the gas of verifying that is added. CPU time comes from one proof of each kind, for each size of
+ * blocks.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
@@ -37,14 +38,14 @@ const proverOf = (block: number): Address => provers[block % provers.length]!
 const l1Transfer = 21_000
 
 /**
- * Constraints of the Groth16 block circuit for 16 transfers and a million accounts, over those for the devnet's blocks. `lignum keys build`
- * prints both. No keys of that size come with lignum, so its CPU time is computed.
+ * Constraints of the Groth16 block circuit for 16 transfers and a million accounts, over those for the devnet's blocks.
+ * `lignum keys build` prints both. No keys of that size come with lignum, so its CPU time is computed.
  */
 const sixteenOverTwo = 12
 
 /**
- * Registers the checkpoint of a chain's last block, and settles the whole chain. Returns the gas of both transactions, and of the same update
- * by a prover that comes second.
+ * Registers the checkpoint of a chain's last block, and settles the whole chain. Returns the gas of both transactions,
+ * and of the same update by a prover that comes second.
  */
 const settleChain = Effect.fnUntraced(function*<E, R>(
   seed: number,
@@ -69,14 +70,21 @@ const statementOf = (genesis: Header, headers: ReadonlyArray<Header>): Statement
   const [first, ...rest] = headers.map(({ hash, proverFees, proverGasUsed }, i) =>
     new Leaf({ blockHash: hash, prover: proverOf(i), proverFees, proverGas: proverGasUsed })
   )
-  return new Statement({ from: new BlockRef({ number: genesis.number, hash: genesis.hash }), leaves: [first!, ...rest] })
+  return new Statement({
+    from: new BlockRef({ number: genesis.number, hash: genesis.hash }),
+    leaves: [first!, ...rest]
+  })
 }
 
 /** Gas of updates of merged blocks, with their checkpoint. */
 const mergedGas = Effect.fnUntraced(function*(seed: number, merged: Effect.Success<ReturnType<typeof mergeTwo>>) {
   const { blocks, genesis } = fullBlocks(`bench/${seed}`, Math.max(...updateSizes))
   const headers = blocks.map(({ block }) => block.header)
-  const settleMerged = (count: number, verifier: VerifierCode, given?: Pick<typeof merged, "bytes" | "mergers" | "statement">) =>
+  const settleMerged = (
+    count: number,
+    verifier: VerifierCode,
+    given?: Pick<typeof merged, "bytes" | "mergers" | "statement">
+  ) =>
     settleChain(seed, genesis, headers.slice(0, count), verifier, (checkpoints) => {
       const { bytes, mergers } = given ?? asIfMerged(count, merged, provers)
       return Effect.succeed({
@@ -94,10 +102,16 @@ const mergedGas = Effect.fnUntraced(function*(seed: number, merged: Effect.Succe
   const unverified = yield* settleMerged(2, acceptingAll(merged.verifier), merged)
   const verification = real.update - unverified.update
   const rows = yield* Effect.forEach(updateSizes, (count) => settleMerged(count, acceptingAll(merged.verifier)))
-  return { gas: rows.map(({ checkpoint, update }) => checkpoint + update + verification), lost: rows.map(({ lost }) => lost) }
+  return {
+    gas: rows.map(({ checkpoint, update }) => checkpoint + update + verification),
+    lost: rows.map(({ lost }) => lost)
+  }
 })
 
-/** Gas of updates with a Groth16 proof for each block, with their checkpoint. The largest update is computed from the others. */
+/**
+ * Gas of updates with a Groth16 proof for each block, with their checkpoint. The largest update is computed from the
+ * others.
+ */
 const groth16Gas = Effect.fnUntraced(function*(seed: number) {
   const system = yield* ProofSystem
   const [few, many, most] = updateSizes
@@ -119,13 +133,26 @@ const groth16Gas = Effect.fnUntraced(function*(seed: number) {
   })
   const small = yield* gasOf(few)
   const large = yield* gasOf(many)
-  return { cpu: cpu / many, gas: [small.gas, large.gas, large.gas + ((large.gas - small.gas) / (many - few)) * (most - many)], lost: [small.lost, large.lost] }
+  return {
+    cpu: cpu / many,
+    gas: [small.gas, large.gas, large.gas + ((large.gas - small.gas) / (many - few)) * (most - many)],
+    lost: [small.lost, large.lost]
+  }
 })
 
-/** Measures the CPU seconds of each kind of proof, for blocks of so many transfers. Builds the keys if there are none yet. */
+/**
+ * Measures the CPU seconds of each kind of proof, for blocks of so many transfers. Builds the keys if there are none
+ * yet.
+ */
 const mergedCpu = Effect.fnUntraced(function*(transfers: number, progress: BenchOptions["progress"]) {
-  const { keys, setup } = yield* prepareUltraHonk(new DevnetLedgerConfig({ ...ledgerWithBlocksOf(transfers), seed: "bench" }))
-  return yield* measureMerging({ keys, setup, onStep: (_step, _steps, what) => Effect.sync(() => progress(`${transfers} transfers a block: ${what}`)) })
+  const { keys, setup } = yield* prepareUltraHonk(
+    new DevnetLedgerConfig({ ...ledgerWithBlocksOf(transfers), seed: "bench" })
+  )
+  return yield* measureMerging({
+    keys,
+    setup,
+    onStep: (_step, _steps, what) => Effect.sync(() => progress(`${transfers} transfers a block: ${what}`))
+  })
 })
 
 const rounded = (value: number) => Number(value.toPrecision(3))
@@ -160,16 +187,26 @@ const program = ({ progress, seed }: BenchOptions) =>
     for (const { blocks, groth16, transfers, ultrahonk } of table) {
       const other = groth16 === null
         ? ""
-        : `; Groth16: ${groth16.gas} gas, ${groth16.cpu} s of CPU${groth16.computed.length === 0 ? "" : ` (${groth16.computed.join(" and ")} computed)`}`
-      progress(`${transfers} transfers a block, ${blocks} blocks an update: UltraHonk: ${ultrahonk.gas} gas, ${ultrahonk.cpu} s of CPU${other}`)
+        : `; Groth16: ${groth16.gas} gas, ${groth16.cpu} s of CPU${
+          groth16.computed.length === 0 ? "" : ` (${groth16.computed.join(" and ")} computed)`
+        }`
+      progress(
+        `${transfers} transfers a block, ${blocks} blocks an update: UltraHonk: ${ultrahonk.gas} gas, ${ultrahonk.cpu} s of CPU${other}`
+      )
     }
-    const gasAt = (transfers: number, blocks: number) => table.find((row) => row.transfers === transfers && row.blocks === blocks)!.ultrahonk.gas
+    const gasAt = (transfers: number, blocks: number) =>
+      table.find((row) => row.transfers === transfers && row.blocks === blocks)!.ultrahonk.gas
     return {
       bars: [
         { id: "64-transfers-64-blocks", value: gasAt(64, 64), unit: "gas a transfer", atMost: 600 },
         { id: "16-transfers-64-blocks", value: gasAt(16, 64), unit: "gas a transfer", atMost: 2_400 }
       ],
-      details: { table, l1Transfer, cpu: measured, lostRace: { blocks: updateSizes, ultrahonk: lost, groth16: groth16.lost } }
+      details: {
+        table,
+        l1Transfer,
+        cpu: measured,
+        lostRace: { blocks: updateSizes, ultrahonk: lost, groth16: groth16.lost }
+      }
     } satisfies Measurements
   })
 

@@ -1,6 +1,6 @@
 /**
- * Builds what an installed package runs: `dist` has the sources as JavaScript, because Node runs no TypeScript below `node_modules`, the
- * command as a bundle, and the pages. npm runs this by itself: `prepare.js`.
+ * Builds what an installed package runs: `dist` has the sources as JavaScript, because Node runs no TypeScript below
+ * `node_modules`, the command as a bundle, and the pages. npm runs this by itself: `prepare.js`.
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
@@ -57,6 +57,9 @@ writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?
 
 // This changes the committed file only if a contract has changed.
 writeFileSync(committedBuild, `${JSON.stringify(await Effect.runPromise(buildContracts()))}\n`)
-writeFileSync(join(trustedSetup, setupFiles.compressedG1), compressPoints(readFileSync(join(trustedSetup, setupFiles.g1))))
+writeFileSync(
+  join(trustedSetup, setupFiles.compressedG1),
+  compressPoints(readFileSync(join(trustedSetup, setupFiles.g1)))
+)
 await bundlePage(watchPage, join(dist, "rollup", "watch", "built"))
 await bundlePage(nodePage, join(dist, "prover", "api", "page", "built"))

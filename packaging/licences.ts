@@ -10,7 +10,8 @@ interface Manifest {
   readonly author?: string | { readonly name: string }
 }
 
-const packageOf = (module: string): ReadonlyArray<string> => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(relative(packageRoot, module)) ?? []
+const packageOf = (module: string): ReadonlyArray<string> =>
+  /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(relative(packageRoot, module)) ?? []
 
 const noticeOf = (folder: string): string => {
   const read = (file: string): string => readFileSync(join(packageRoot, folder, file), "utf8").trim()
@@ -20,7 +21,9 @@ const noticeOf = (folder: string): string => {
     throw new Error(`${name} cannot be bundled, because it states no licence. Add it to \`unbundled\` in bundle.ts`)
   }
   const by = author ? `, by ${typeof author === "string" ? author : author.name}` : ""
-  const texts = files.length > 0 ? files.toSorted().map(read) : ["It has no licence file. Other entries have the standard text."]
+  const texts = files.length > 0
+    ? files.toSorted().map(read)
+    : ["It has no licence file. Other entries have the standard text."]
   return [`== ${name} ${version}${by} (${license ?? "see below"})`, ...texts].join("\n\n")
 }
 

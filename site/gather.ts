@@ -4,7 +4,17 @@
  * The manual links to source files and folders, which a repository's host shows. The site depends on no such host, so
  * each linked file gets a page of its own.
  */
-import { cpSync, existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from "node:fs"
 import { dirname, extname, join } from "node:path"
 import { entryPoints, referenceOf } from "./reference.ts"
 
@@ -14,7 +24,8 @@ const pages = join(import.meta.dirname, "pages")
 const isFolder = (path: string): boolean => statSync(join(root, path)).isDirectory()
 
 /** VitePress takes a link that ends in `.json` for a file. */
-const pageOf = (path: string): string => path.endsWith(".md") ? path.replace(/README\.md$/, "index.md") : `source/${path.replaceAll(".", "-")}.md`
+const pageOf = (path: string): string =>
+  path.endsWith(".md") ? path.replace(/README\.md$/, "index.md") : `source/${path.replaceAll(".", "-")}.md`
 
 const write = (page: string, text: string): void => {
   mkdirSync(dirname(join(pages, page)), { recursive: true })
@@ -38,7 +49,10 @@ const addressOf = (path: string): string => {
 const codeOrLink = /^```[^]*?^```|`[^`\n]*`|\]\((?!\w+:)([^)#\s]+)/gm
 
 const withAddresses = (path: string, text: string): string =>
-  text.replaceAll(codeOrLink, (found, target?: string) => target ? `](${addressOf(join(dirname(path), target))}` : found)
+  text.replaceAll(
+    codeOrLink,
+    (found, target?: string) => target ? `](${addressOf(join(dirname(path), target))}` : found
+  )
 
 const languages: Readonly<Record<string, string>> = {
   ".sol": "solidity",

@@ -7,7 +7,9 @@ import { join } from "node:path"
 import ts from "typescript"
 import manifest from "../package.json" with { type: "json" }
 
-export const entryPoints: ReadonlyArray<string> = Object.keys(manifest.exports).flatMap((path) => /^\.\/(\w+)$/.exec(path)?.[1] ?? [])
+export const entryPoints: ReadonlyArray<string> = Object.keys(manifest.exports).flatMap((path) =>
+  /^\.\/(\w+)$/.exec(path)?.[1] ?? []
+)
 
 const fileOf = (entry: string): string => join(import.meta.dirname, "..", "src", entry, "index.ts")
 
@@ -22,7 +24,8 @@ const bodiesIn = (node: ts.Node): ReadonlyArray<ts.Node> =>
 const outlineOf = (declaration: ts.Node): string => {
   const node = ts.isVariableDeclaration(declaration) ? declaration.parent : declaration
   const start = node.getStart()
-  const cut = (text: string, body: ts.Node): string => `${text.slice(0, body.getStart() - start)}…${text.slice(body.end - start)}`
+  const cut = (text: string, body: ts.Node): string =>
+    `${text.slice(0, body.getStart() - start)}…${text.slice(body.end - start)}`
   const lines = bodiesIn(node).reduceRight(cut, node.getText()).replace(/^export /, "").split("\n")
   return (lines.length > mostLines ? [...lines.slice(0, mostLines), "  …"] : lines).join("\n")
 }
@@ -39,17 +42,19 @@ const tagOf = ({ name, text = [] }: ts.JSDocTagInfo): string => {
 }
 
 const sectionsOf = (module: ts.Symbol, prefix: string): ReadonlyArray<string> =>
-  checker.getExportsOfModule(module).toSorted((one, other) => one.name.localeCompare(other.name, "en")).flatMap((exported) => {
-    const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
-    const { declarations = [] } = symbol
-    if (declarations.some(ts.isSourceFile)) return sectionsOf(symbol, `${prefix}${exported.name}.`)
-    return [
-      `## ${prefix}${exported.name}`,
-      markdownOf(symbol.getDocumentationComment(checker)),
-      ["````ts", ...declarations.map(outlineOf), "````"].join("\n"),
-      ...symbol.getJsDocTags(checker).map(tagOf)
-    ]
-  })
+  checker.getExportsOfModule(module).toSorted((one, other) => one.name.localeCompare(other.name, "en")).flatMap(
+    (exported) => {
+      const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
+      const { declarations = [] } = symbol
+      if (declarations.some(ts.isSourceFile)) return sectionsOf(symbol, `${prefix}${exported.name}.`)
+      return [
+        `## ${prefix}${exported.name}`,
+        markdownOf(symbol.getDocumentationComment(checker)),
+        ["````ts", ...declarations.map(outlineOf), "````"].join("\n"),
+        ...symbol.getJsDocTags(checker).map(tagOf)
+      ]
+    }
+  )
 
 export const referenceOf = (entry: string): string => {
   const module = checker.getSymbolAtLocation(program.getSourceFile(fileOf(entry))!)!

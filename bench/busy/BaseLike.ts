@@ -46,7 +46,10 @@ const kzg = "KZG_POINT_EVALUATION"
 const sampleCounts = { [addressOf(precompiles["SHA256"]!)]: 0, SHA256: 928, [bulkMark]: 1 }
 
 /** Each block has one transaction, whose hash is the block's. */
-export const serveChain = async (seed: number, kzgOf: KzgGas = () => 0): Promise<{ readonly url: string; readonly server: Server }> => {
+export const serveChain = async (
+  seed: number,
+  kzgOf: KzgGas = () => 0
+): Promise<{ readonly url: string; readonly server: Server }> => {
   const resultOf = (method: string, which: string): unknown => {
     if (method === "debug_traceCall") return sampleCounts
     if (method === "eth_getBlockReceipts") return [{ transactionHash: which, gasUsed: "0x0" }]
@@ -56,7 +59,11 @@ export const serveChain = async (seed: number, kzgOf: KzgGas = () => 0): Promise
     return { ...hashes, number: toHex(height), gasUsed: toHex(gas), timestamp: toHex(timestamp) }
   }
   const server = createServer(async (request, response) => {
-    const { id, method, params: [which = ""] } = await json(request) as { id: number; method: string; params: Array<string> }
+    const { id, method, params: [which = ""] } = await json(request) as {
+      id: number
+      method: string
+      params: Array<string>
+    }
     response.end(JSON.stringify({ jsonrpc: "2.0", id, result: resultOf(method, which) }))
   })
   await once(server.listen(0, "127.0.0.1"), "listening")
@@ -97,7 +104,9 @@ export interface Planned {
 export const plan = async (
   seed: number,
   manifest: object = {},
-  rollup: Readonly<Record<string, unknown>> & { readonly source?: { readonly kind: "evm"; readonly schedule?: GasSchedule | undefined } } = {},
+  rollup: Readonly<Record<string, unknown>> & {
+    readonly source?: { readonly kind: "evm"; readonly schedule?: GasSchedule | undefined }
+  } = {},
   kzgOf: KzgGas = () => 0
 ): Promise<Planned> => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-busy-"))
@@ -113,7 +122,8 @@ export const plan = async (
   const { setting } = cases[0]!
   const { speed, traffic } = setting.source!
   const workload = workloadOf(setting.terms, traffic, setting.system, speed)
-  const proverGasOf = (block: SourceBlock): number => Number(block.gas) + (rollup.source?.schedule?.[kzg] ?? 0) * kzgOf(block)
+  const proverGasOf = (block: SourceBlock): number =>
+    Number(block.gas) + (rollup.source?.schedule?.[kzg] ?? 0) * kzgOf(block)
   const gas = Array.from({ length: blocksADay }, (_, i) => proverGasOf(blockAt(seed, startHeight + i)))
   return {
     usual: forecast(workload, sizesOf(setting.terms)),
@@ -121,7 +131,12 @@ export const plan = async (
     marketFor: (workers, given, baseFee = 10n ** 9n) => {
       const share = (index: number) => ({ workers: Math.max(Math.floor((workers + index) / 3), 1) })
       const scenario = Schema.decodeSync(Scenario)({ seed, provers: [share(0), share(1), share(2)], ...given })
-      return marketOf({ ...setting, scenario, baseFees: () => baseFee, source: { speed, traffic: { blockTime: 2_000, gas } } })
+      return marketOf({
+        ...setting,
+        scenario,
+        baseFees: () => baseFee,
+        source: { speed, traffic: { blockTime: 2_000, gas } }
+      })
     }
   }
 }

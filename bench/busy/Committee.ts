@@ -50,7 +50,12 @@ export class Committee {
    *
    * @param fields of `rollup.json`
    */
-  static async run<A>(size: number, shape: ChainShape, play: (committee: Committee) => Promise<A>, fields: object = {}): Promise<A> {
+  static async run<A>(
+    size: number,
+    shape: ChainShape,
+    play: (committee: Committee) => Promise<A>,
+    fields: object = {}
+  ): Promise<A> {
     const committee = new Committee(shape)
     const result = await committee.#start(size, fields).then(() => play(committee)).finally(() => committee.#stop())
     rmSync(committee.programs.folder, { recursive: true, maxRetries: 5 })
@@ -93,10 +98,13 @@ export class Committee {
       programs.write(name, toHex(accountOf(i).getHdKey().privateKey!))
     }
     for (let i = 0; i < size; i++) this.#startProxy(i, ports[size + i]!, ports[i]!)
-    const entries = Effect.forEach(this.urls, (url, i) =>
-      Effect.map(provideValidatorKey(programs.at(`${i}.key`)), (key) => {
-        return { url, publicKey: key.publicKey, possession: provePossession(key) }
-      }))
+    const entries = Effect.forEach(
+      this.urls,
+      (url, i) =>
+        Effect.map(provideValidatorKey(programs.at(`${i}.key`)), (key) => {
+          return { url, publicKey: key.publicKey, possession: provePossession(key) }
+        })
+    )
     writeStandIn(programs.at("keys"), { seconds: { prove: 2 } })
     programs.write("node.json", {
       join: "join.json",

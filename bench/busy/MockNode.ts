@@ -51,7 +51,8 @@ const witnessOf = (bytes: number): object => {
 }
 
 /** A hash ends with its block's height, so the node needs no index. */
-const hashAt = (height: number): string => `0x${digits(`block ${height}`, 56)}${(height >>> 0).toString(16).padStart(8, "0")}`
+const hashAt = (height: number): string =>
+  `0x${digits(`block ${height}`, 56)}${(height >>> 0).toString(16).padStart(8, "0")}`
 
 const heightOf = (hashOrNumber: string): number => Number.parseInt(hashOrNumber.slice(2).slice(-8), 16)
 

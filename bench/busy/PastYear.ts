@@ -9,7 +9,13 @@ import { DatabaseSync } from "node:sqlite"
 import { concat, type Hex, keccak256, toHex } from "viem"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Header } from "../../src/domain/Block.ts"
-import { CertifiedCheckpoint, type Checkpoint, nextCheckpoint, noTotals, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
+import {
+  CertifiedCheckpoint,
+  type Checkpoint,
+  nextCheckpoint,
+  noTotals,
+  QuorumCertificate
+} from "../../src/domain/Checkpoint.ts"
 import { Batch } from "../../src/domain/source/Batch.ts"
 import type { Contracts } from "../chain/Contracts.ts"
 

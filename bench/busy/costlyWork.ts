@@ -44,7 +44,8 @@ const playDay = async (seed: number, kzgOf: KzgGas, schedule: GasSchedule | unde
   const { marketFor, usual } = await plan(seed, capped, { source: { kind: "evm", schedule } }, kzgOf)
   const market = withTrueWork(marketFor(usual.workers, { duration: "1 day" }), seed, kzgOf)
   const { blocks, gas, longestWait } = play(market)
-  const total = (of: (batch: number) => number): number => Array.from({ length: blocks }, (_, i) => of(i + 1)).reduce((sum, each) => sum + each)
+  const total = (of: (batch: number) => number): number =>
+    Array.from({ length: blocks }, (_, i) => of(i + 1)).reduce((sum, each) => sum + each)
   const proverGas = total((batch) => Number(market.demand(batch, 0n)))
   const pay = proverGas * Number(market.rollup.price.floor) / total((batch) => market.provingTime(batch, 0n))
   // The forecast samples 100 blocks. A larger one among the day's blocks adds its further proving time.
@@ -70,5 +71,9 @@ export const costlyWork: Act = async ({ seed }) => {
     ].map((bar) => ({ ...bar, id: `KZG ${name}: ${bar.id}` })))
   }
   const { pay } = await playDay(seed, patterns[even]!, undefined)
-  return [...bars, { id: "KZG without a schedule: pay for a second of work", value: pay / usual.pay, unit: "of the usual" }]
+  return [...bars, {
+    id: "KZG without a schedule: pay for a second of work",
+    value: pay / usual.pay,
+    unit: "of the usual"
+  }]
 }

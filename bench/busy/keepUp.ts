@@ -76,13 +76,19 @@ const longestLag = ({ samples }: Outcome, from: number, to: number): number => {
   return Math.max(...samples.filter(({ second }) => second >= from * hour && second < to * hour).map(({ lag }) => lag))
 }
 
-const waitBar = (id: string, { longestWait }: Outcome): Bar => ({ id, value: longestWait / 60, unit: "min", atMost: 60 })
+const waitBar = (id: string, { longestWait }: Outcome): Bar => ({
+  id,
+  value: longestWait / 60,
+  unit: "min",
+  atMost: 60
+})
 const gasRow = (id: string, gas: number): Bar => ({ id, value: gas / 1e6, unit: "million gas" })
 const errorBar = (id: string, printed: number, counted: number): Bar => {
   return { id, value: 100 * Math.abs(printed / counted - 1), unit: "%", atMost: 20 }
 }
 
-const named = (prefix: string, bars: ReadonlyArray<Bar>): Array<Bar> => bars.map((bar) => ({ ...bar, id: `${prefix}: ${bar.id}` }))
+const named = (prefix: string, bars: ReadonlyArray<Bar>): Array<Bar> =>
+  bars.map((bar) => ({ ...bar, id: `${prefix}: ${bar.id}` }))
 
 export const days: Act = async ({ seed }) => {
   const bars: Array<Bar> = []
@@ -97,7 +103,12 @@ export const days: Act = async ({ seed }) => {
       waitBar("longest wait in a day", once),
       waitBar("longest wait at twice the traffic", twice),
       { id: "lag at twice the traffic, last six hours over first six", value: level, unit: "times", atMost: 1.1 },
-      { id: "false alarms", value: [once, twice].filter(({ alarmAt }) => alarmAt < Infinity).length, unit: "", atMost: 0 },
+      {
+        id: "false alarms",
+        value: [once, twice].filter(({ alarmAt }) => alarmAt < Infinity).length,
+        unit: "",
+        atMost: 0
+      },
       errorBar("error of the printed batches", day / usual.batch.time, countBatches(seed, market)),
       errorBar("error of the printed gas", usual.gasADay, once.gas),
       gasRow("a day", once.gas),
@@ -105,9 +116,16 @@ export const days: Act = async ({ seed }) => {
       gasRow("beside that, the provers' redundant proofs and claims", once.proversGas)
     ]))
   }
-  const byHand = await plan(seed, {}, { blockGas: 120e6, blockTime: "1 minute", checkpointInterval: 10, settleWithin: undefined })
+  const byHand = await plan(
+    seed,
+    {},
+    { blockGas: 120e6, blockTime: "1 minute", checkpointInterval: 10, settleWithin: undefined }
+  )
   const counted = countBatches(seed, byHand.marketFor(3, {}))
-  return [...bars, errorBar("batches of 120 million gas: error of the printed batches", day / byHand.usual.batch.time, counted)]
+  return [
+    ...bars,
+    errorBar("batches of 120 million gas: error of the printed batches", day / byHand.usual.batch.time, counted)
+  ]
 }
 
 /** The traffic rises after three hours. Either the printed workers or the updates are the limit. */
@@ -123,7 +141,9 @@ export const overload: Act = async ({ seed }) => {
     const ofUpdates = 2 * room * busy.updateSpan / busy.updateTime
     bars.push(...named(`final proof of ${encode}`, [
       alarmBar("alarm at twice the derived capacity", busy.workers, 2 * room),
-      ...encode === "5 minutes" ? [alarmBar("alarm at twice the updates' capacity, with 900 workers", 900, ofUpdates)] : []
+      ...encode === "5 minutes"
+        ? [alarmBar("alarm at twice the updates' capacity, with 900 workers", 900, ofUpdates)]
+        : []
     ]))
   }
   return bars

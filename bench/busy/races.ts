@@ -15,7 +15,12 @@ const blocksPerUpdate = 4
 
 /** A batch a minute, which takes 30 seconds to prove. So a short run has many updates. */
 const quickMarket = async (seed: number, scenario: ScenarioJson): Promise<Market> => {
-  const sizes = { blockGas: 2e9, blockTime: "1 minute", checkpointInterval: 4, settling: { blocksPerUpdate, maxBlocks: 64 } }
+  const sizes = {
+    blockGas: 2e9,
+    blockTime: "1 minute",
+    checkpointInterval: 4,
+    settling: { blocksPerUpdate, maxBlocks: 64 }
+  }
   const { marketFor } = await plan(seed, { maxBlockGas: 2e9, gasPerSecond: 45e6 }, sizes)
   return marketFor(3, scenario)
 }
@@ -39,7 +44,10 @@ const play = async (market: Market): Promise<Played> => {
     proveForL1: (...inputs) => Effect.andThen(note(account), model.proveForL1(...inputs))
   })))
   const updates = blocks.flatMap(({ events }) => events).filter((event) => event._tag === "StateUpdated")
-  return { proofs, updates: updates.map(({ at, submitter, to }) => ({ by: submitter, second: Number(at.timestamp), to: to.number })) }
+  return {
+    proofs,
+    updates: updates.map(({ at, submitter, to }) => ({ by: submitter, second: Number(at.timestamp), to: to.number }))
+  }
 }
 
 /** Redundant proofs would count as proofs for L1, too. */
@@ -47,7 +55,10 @@ const prover = { workers: 2, settling: { redundancy: false } }
 
 /** Each begins while a proof for L1 is made, at a base fee of 1 gwei. The fund refunds up to 100 gwei. */
 export const spikes = {
-  "above the fee cap": { provers: [{ ...prover, count: 2 }], shocks: [{ at: "13 minutes", for: "21 minutes", baseFee: 300 }] },
+  "above the fee cap": {
+    provers: [{ ...prover, count: 2 }],
+    shocks: [{ at: "13 minutes", for: "21 minutes", baseFee: 300 }]
+  },
   "beyond the budget": {
     provers: [{ ...prover, settling: { ...prover.settling, dailyBudget: "20000000000000000" } }],
     shocks: [{ at: "13 minutes", for: "21 minutes", baseFee: 50 }]
@@ -63,7 +74,8 @@ export const proofsInSpike = async (seed: number, scenario: ScenarioJson): Promi
   const { proofs, updates } = await play(await quickMarket(seed, { duration: "40 minutes", ...scenario }))
   if ((updates.at(-1)?.to ?? 0) < 32) return NaN
   const begunFor = (index: number): number => {
-    return proofs.filter(({ second }) => second > (updates[index - 1]?.second ?? 0) && second <= updates[index]!.second).length
+    return proofs.filter(({ second }) => second > (updates[index - 1]?.second ?? 0) && second <= updates[index]!.second)
+      .length
   }
   return Math.max(...updates.map(({ second }, index) => second > 13 * 60 ? begunFor(index) : 0))
 }
@@ -71,7 +83,12 @@ export const proofsInSpike = async (seed: number, scenario: ScenarioJson): Promi
 export const spike: Act = async ({ seed }) => {
   const bars: Array<Bar> = []
   for (const [name, scenario] of Object.entries(spikes)) {
-    bars.push({ id: `a spike ${name}: final proofs for one update`, value: await proofsInSpike(seed, scenario), unit: "", atMost: 2 })
+    bars.push({
+      id: `a spike ${name}: final proofs for one update`,
+      value: await proofsInSpike(seed, scenario),
+      unit: "",
+      atMost: 2
+    })
   }
   return bars
 }

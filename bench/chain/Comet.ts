@@ -13,7 +13,11 @@ export const four = [0, 1, 2, 3] as const
 /** A block takes two transactions, so a full mempool makes each block a full batch. */
 export const transactionsPerBlock = 2
 
-const settings = { CMT_CONSENSUS_TIMEOUT_COMMIT: "500ms", CMT_CONSENSUS_TIMEOUT_PROPOSE: "1s", CMT_MEMPOOL_RECHECK: "false" }
+const settings = {
+  CMT_CONSENSUS_TIMEOUT_COMMIT: "500ms",
+  CMT_CONSENSUS_TIMEOUT_PROPOSE: "1s",
+  CMT_MEMPOOL_RECHECK: "false"
+}
 
 export class Comet {
   readonly rpcPorts: ReadonlyArray<number>
@@ -35,7 +39,9 @@ export class Comet {
     for (const i of four) {
       const genesis = `node${i}/config/genesis.json`
       programs.write(genesis, programs.read(genesis).replace(`"max_gas": "-1"`, `"max_gas": "${transactionsPerBlock}"`))
-      this.#peers.push(`${await programs.run([cometbft, "show-node-id", "--home", `node${i}`])}@127.0.0.1:${this.#peerPorts[i]}`)
+      this.#peers.push(
+        `${await programs.run([cometbft, "show-node-id", "--home", `node${i}`])}@127.0.0.1:${this.#peerPorts[i]}`
+      )
     }
     for (const i of four) this.start(i)
     await until("CometBFT's blocks", () => this.appHashAfter(2))
@@ -53,7 +59,14 @@ export class Comet {
   /** Restarts a node without its old blocks. */
   async prune(i: number): Promise<void> {
     await this.#programs.kill(`comet${i}`)
-    await this.#programs.run(["go", "run", "-C", example, join(import.meta.dirname, "prune.go"), this.#programs.at(`node${i}`)])
+    await this.#programs.run([
+      "go",
+      "run",
+      "-C",
+      example,
+      join(import.meta.dirname, "prune.go"),
+      this.#programs.at(`node${i}`)
+    ])
     this.start(i)
   }
 
@@ -61,7 +74,11 @@ export class Comet {
   async restartFromGenesis(height: number): Promise<void> {
     const programs = this.#programs
     await programs.kill(...four.map((i) => `comet${i}`))
-    const changes = { chain_id: `from-${height}`, initial_height: String(height), genesis_time: new Date().toISOString() }
+    const changes = {
+      chain_id: `from-${height}`,
+      initial_height: String(height),
+      genesis_time: new Date().toISOString()
+    }
     for (const i of four) {
       const genesis = `node${i}/config/genesis.json`
       programs.write(genesis, { ...JSON.parse(programs.read(genesis)), ...changes })

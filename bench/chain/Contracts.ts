@@ -31,7 +31,10 @@ export class Contracts {
   }
 
   async stateUpdate(): Promise<{ readonly address: `0x${string}`; readonly abi: typeof stateUpdateAbi }> {
-    return { address: await this.client.readContract({ ...this.registry, functionName: "stateUpdate" }), abi: stateUpdateAbi }
+    return {
+      address: await this.client.readContract({ ...this.registry, functionName: "stateUpdate" }),
+      abi: stateUpdateAbi
+    }
   }
 
   async tip(): Promise<number> {
@@ -86,7 +89,8 @@ export class Contracts {
     const checkpoints = await this.checkpoints()
     const events = await this.client.getContractEvents({ ...this.#vault, ...ever })
     const tipIn = (block: bigint): bigint =>
-      events.flatMap((event) => event.eventName === "Credited" && event.blockNumber <= block ? [event.args.number] : []).at(-1) ?? 0n
+      events.flatMap((event) => event.eventName === "Credited" && event.blockNumber <= block ? [event.args.number] : [])
+        .at(-1) ?? 0n
     let fund = 0n
     let needless = 0
     for (const event of events) {

@@ -19,9 +19,22 @@ import { clientOf, Contracts } from "./Contracts.ts"
 import { lignum, Programs, until } from "./Programs.ts"
 import { Proxy } from "./Proxy.ts"
 
-export const accountOf = (addressIndex: number): HDAccount => mnemonicToAccount(`${"test ".repeat(11)}junk`, { addressIndex })
+export const accountOf = (addressIndex: number): HDAccount =>
+  mnemonicToAccount(`${"test ".repeat(11)}junk`, { addressIndex })
 
-const servers = ["l1", "validator0", "validator1", "validator2", "validator3", "validator4", "post0", "post1", "watch", "node proxy", "validator proxy"]
+const servers = [
+  "l1",
+  "validator0",
+  "validator1",
+  "validator2",
+  "validator3",
+  "validator4",
+  "post0",
+  "post1",
+  "watch",
+  "node proxy",
+  "validator proxy"
+]
 export const portsNeeded = 8 + servers.length
 
 const fastClock = "--import=data:text/javascript,const%20now=Date.now;Date.now=()=>now()+3e5"
@@ -85,7 +98,9 @@ export class Network {
   }
 
   async createValidator(i: number): Promise<void> {
-    const entry = await this.programs.run(lignum(`validator create --key-file validator-${i}.key --url http://${this.hostOf(i)}`))
+    const entry = await this.programs.run(
+      lignum(`validator create --key-file validator-${i}.key --url http://${this.hostOf(i)}`)
+    )
     this.programs.write(`validator-${i}.json`, entry)
   }
 
@@ -93,12 +108,24 @@ export class Network {
     const { comet, programs } = this
     const l1 = this.url("l1")
     // L1 finalises a block after six more.
-    programs.start("l1", [Effect.runSync(findBinary("anvil", "LIGNUM_ANVIL")), "--port", this.port("l1"), "--slots-in-an-epoch", 3, "--silent"])
-    for (const [i, name] of ["l1.key", "prover.key"].entries()) programs.write(name, toHex(accountOf(i).getHdKey().privateKey!))
+    programs.start("l1", [
+      Effect.runSync(findBinary("anvil", "LIGNUM_ANVIL")),
+      "--port",
+      this.port("l1"),
+      "--slots-in-an-epoch",
+      3,
+      "--silent"
+    ])
+    for (const [i, name] of ["l1.key", "prover.key"].entries())
+      programs.write(name, toHex(accountOf(i).getHdKey().privateKey!))
     programs.write("node.json", proverFile(l1))
     writeStandIn(programs.at("keys"))
     this.configure({})
-    await Promise.all([comet.create(), ...four.map((i) => this.createValidator(i)), until("L1", () => clientOf(l1).getChainId())])
+    await Promise.all([
+      comet.create(),
+      ...four.map((i) => this.createValidator(i)),
+      until("L1", () => clientOf(l1).getChainId())
+    ])
     await programs.run(lignum(`deploy --config rollup.json --source http://127.0.0.1:${comet.rpcPorts[0]}`))
     await programs.run(lignum("register --config node.json --proving-keys keys"))
     this.contracts = new Contracts(l1, Schema.decodeSync(Schema.fromJsonString(JoinFile))(programs.read("join.json")))
@@ -113,7 +140,9 @@ export class Network {
   /** Validator 4 is the newcomer on machine 3. */
   startValidator(i: number, ...further: ReadonlyArray<string>): void {
     const source = `http://127.0.0.1:${i < 3 ? this.comet.rpcPorts[i] : this.port("node proxy")}`
-    const flags = `--key-file validator-${i}.key --source ${source} --l1 ${this.url("l1")} --port ${this.port(`validator${i}`)}`
+    const flags = `--key-file validator-${i}.key --source ${source} --l1 ${this.url("l1")} --port ${
+      this.port(`validator${i}`)
+    }`
     const command = lignum(`validator run --join join.json --data data${i} ${flags}`)
     this.programs.start(`validator${i}`, [...command, ...further], i === 2 ? { NODE_OPTIONS: fastClock } : {})
   }
@@ -144,23 +173,32 @@ export class Network {
 
   /** Waits for an alarm whose message has all these words. */
   alarm(server: string, code: string, ...words: ReadonlyArray<string>): Promise<unknown> {
-    return until(`${code} of ${server}`, async () => (await this.alarms(server, code)).some((text) => words.every((word) => text.includes(word))))
+    return until(
+      `${code} of ${server}`,
+      async () => (await this.alarms(server, code)).some((text) => words.every((word) => text.includes(word)))
+    )
   }
 
   async alarms(server: string, code: string): Promise<ReadonlyArray<string>> {
-    const { alarms }: { alarms: ReadonlyArray<{ code: string; message: string }> } = JSON.parse(await this.ask(server, "status"))
+    const { alarms }: { alarms: ReadonlyArray<{ code: string; message: string }> } = JSON.parse(
+      await this.ask(server, "status")
+    )
     return alarms.flatMap((alarm) => alarm.code === code ? [alarm.message] : [])
   }
 
   async batches(validator: number, from: number): Promise<ReadonlyArray<Batch>> {
-    const page = Schema.decodeSync(Schema.fromJsonString(Schema.Array(Batch)))(await this.ask(`validator${validator}`, `batches?from=${from}`))
+    const page = Schema.decodeSync(Schema.fromJsonString(Schema.Array(Batch)))(
+      await this.ask(`validator${validator}`, `batches?from=${from}`)
+    )
     return page.length < 64 ? page : [...page, ...await this.batches(validator, from + page.length)]
   }
 
   /** The lines of headers that provers get, up to a number. */
   ledger(validator: number, last: number): Promise<ReadonlyArray<string>> {
     return until(`the ledger of validator ${validator}`, async () => {
-      const { body } = await fetch(`${this.url(`validator${validator}`)}/blocks?from=1`, { signal: AbortSignal.timeout(60_000) })
+      const { body } = await fetch(`${this.url(`validator${validator}`)}/blocks?from=1`, {
+        signal: AbortSignal.timeout(60_000)
+      })
       let text = ""
       for await (const chunk of body!) {
         const lines = (text += Buffer.from(chunk)).match(/.*"parentHash".*\n/g) ?? []

@@ -41,14 +41,22 @@ export class Programs {
 
   /** Runs a command to its end, and returns its output. */
   async run([program, ...words]: Words): Promise<string> {
-    return (await promisify(execFile)(String(program), words.map(String), { cwd: this.folder, env: environment() })).stdout.trim()
+    return (await promisify(execFile)(String(program), words.map(String), { cwd: this.folder, env: environment() }))
+      .stdout.trim()
   }
 
   /** Starts a server, whose output goes to NAME.log. */
   start(name: string, command: Words, variables: NodeJS.ProcessEnv = {}): void {
     const log = openSync(this.at(`${name}.log`), "a")
     const words = ["--pdeathsig", "KILL", ...command.map(String)]
-    this.#running.set(name, spawn("setpriv", words, { cwd: this.folder, env: { ...environment(), ...variables }, stdio: ["ignore", log, log] }))
+    this.#running.set(
+      name,
+      spawn("setpriv", words, {
+        cwd: this.folder,
+        env: { ...environment(), ...variables },
+        stdio: ["ignore", log, log]
+      })
+    )
     closeSync(log)
   }
 

@@ -9,9 +9,13 @@ import { accountOf, type Network } from "./Network.ts"
 import { lignum, until } from "./Programs.ts"
 
 const provenBatches = ({ programs }: Network): ReadonlyArray<number> =>
-  readRequests(programs.at("keys")).flatMap(({ block, outcome }) => block !== undefined && outcome === "done" ? [block] : [])
+  readRequests(programs.at("keys")).flatMap(({ block, outcome }) =>
+    block !== undefined && outcome === "done" ? [block] : []
+  )
 
-/** Moves L1's clock to nine tenths of a limit of idleness, and waits for an alarm. Returns the seconds that are left. */
+/**
+ * Moves L1's clock to nine tenths of a limit of idleness, and waits for an alarm. Returns the seconds that are left.
+ */
 const warnedBefore = async (network: Network, code: string, limit: number): Promise<number> => {
   const { contracts, contracts: { client } } = network
   const since = await client.readContract({ ...await contracts.stateUpdate(), functionName: "idleSince" })
@@ -24,7 +28,9 @@ const warnedBefore = async (network: Network, code: string, limit: number): Prom
 const revertUnproven = async ({ contracts, contracts: { client, join } }: Network): Promise<void> => {
   const call = { ...await contracts.stateUpdate(), account: accountOf(9), gas: 1_000_000n }
   await contracts.passTime(join.rollup.parameters.proofDeadline)
-  await client.waitForTransactionReceipt({ hash: await client.writeContract({ ...call, functionName: "announceRevert" }) })
+  await client.waitForTransactionReceipt({
+    hash: await client.writeContract({ ...call, functionName: "announceRevert" })
+  })
   await contracts.passTime(join.rollup.parameters.proofDeadline)
   const all = await contracts.checkpoints()
   const tip = await contracts.tip()
@@ -40,7 +46,10 @@ export const revert: Act = async (network) => {
   // Without ether, the prover proves batches that it cannot settle.
   const { address } = accountOf(1)
   await contracts.client.setBalance({ address, value: 0n })
-  await until("proofs that wait", async () => Math.min(await contracts.head(), ...provenBatches(network).slice(-1)) > await contracts.tip() + 8)
+  await until(
+    "proofs that wait",
+    async () => Math.min(await contracts.head(), ...provenBatches(network).slice(-1)) > await contracts.tip() + 8
+  )
   await programs.kill("prover")
   // The kill may have come between the last proofs and the node's store.
   const tip = await contracts.tip()
@@ -60,7 +69,11 @@ export const revert: Act = async (network) => {
     some("warned-before-revert", beforeRevert, "s"),
     none("changed-by-revert", differing(headers, await network.ledger(1, headers.length)), "headers"),
     some("proven-before-revert", waiting.size, "batches"),
-    none("proven-twice", provenBatches(network).slice(proofs.length).filter((batch) => waiting.has(batch)).length, "batches")
+    none(
+      "proven-twice",
+      provenBatches(network).slice(proofs.length).filter((batch) => waiting.has(batch)).length,
+      "batches"
+    )
   ]
 }
 
@@ -70,7 +83,9 @@ export const decide = async (network: Network, decision: string, ...words: Reado
   const { programs } = network
   await programs.run([...lignum(`propose ${decision} --config rollup.json --out ${decision}.json`), ...words])
   for (const i of [0, 1, 2]) {
-    const approve = `validator approve ${decision}.json --key-file validator-${i}.key --join join.json --l1 ${network.url("l1")} --yes`
+    const approve = `validator approve ${decision}.json --key-file validator-${i}.key --join join.json --l1 ${
+      network.url("l1")
+    } --yes`
     programs.write(`approval-${i}.json`, await programs.run(lignum(approve)))
   }
   await programs.run(sum)

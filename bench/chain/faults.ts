@@ -12,7 +12,8 @@ import { until } from "./Programs.ts"
 /** Waits until both posters have nothing against any validator. */
 const allWork = (network: Network): Promise<unknown> =>
   until("four working validators", async () => {
-    return [...await network.alarms("post0", "ValidatorFailing"), ...await network.alarms("post1", "ValidatorFailing")].length === 0
+    return [...await network.alarms("post0", "ValidatorFailing"), ...await network.alarms("post1", "ValidatorFailing")]
+      .length === 0
   })
 
 /** Machine 0 posts, and has the ledger that the prover reads. */
@@ -29,7 +30,11 @@ export const lostMachines: Act = async (network, { missedIntervals }) => {
   const head = await contracts.head()
   const known = (await contracts.checkpoints()).length
   const missed = head + missedIntervals * checkpointInterval
-  await until("the missed intervals", async () => (await network.batches(1, missed)).length > 0, 240 + 3 * (missed - head))
+  await until(
+    "the missed intervals",
+    async () => (await network.batches(1, missed)).length > 0,
+    240 + 3 * (missed - head)
+  )
   const withTwo = (await contracts.checkpoints()).length - known
 
   for (const i of [0, 2]) network.startValidator(i)
@@ -41,7 +46,12 @@ export const lostMachines: Act = async (network, { missedIntervals }) => {
   return [
     some("settled-without-one-machine", withThree, "batches"),
     none("registered-without-two", withTwo, "checkpoints"),
-    { id: "catching-up", value: numbers.findIndex((number) => number >= missed), unit: "checkpoints", atMost: missedIntervals },
+    {
+      id: "catching-up",
+      value: numbers.findIndex((number) => number >= missed),
+      unit: "checkpoints",
+      atMost: missedIntervals
+    },
     { id: "longest-skip", value: Math.max(...steps), unit: "batches", atMost: maxBlocks }
   ]
 }
@@ -56,18 +66,29 @@ const forkNode = async (network: Network, mark: number): Promise<void> => {
 }
 
 /** @param firstWrong the first number for which validator 3 has gone wrong */
-const leftOut = async (network: Network, name: string, firstWrong: () => Promise<number>): Promise<ReadonlyArray<Bar>> => {
+const leftOut = async (
+  network: Network,
+  name: string,
+  firstWrong: () => Promise<number>
+): Promise<ReadonlyArray<Bar>> => {
   const { contracts } = network
   await Promise.any(["post0", "post1"].map((post) => network.alarm(post, "ValidatorFailing", network.hostOf(3))))
   const untilNamed = await contracts.checkpoints()
   const first = await firstWrong()
   await network.settleMore()
-  const signed = (await contracts.checkpoints()).filter(({ number, signers }) => number >= first && signers >> 3n === 1n)
+  const signed = (await contracts.checkpoints()).filter(({ number, signers }) =>
+    number >= first && signers >> 3n === 1n
+  )
   network.nodeProxy.change = network.validatorProxy.change = undefined
   await allWork(network)
   return [
     none(`${name}-in-certificates`, signed.length, "checkpoints"),
-    { id: `${name}-named-within`, value: untilNamed.filter(({ number }) => number >= first).length, unit: "checkpoints", atMost: 1 }
+    {
+      id: `${name}-named-within`,
+      value: untilNamed.filter(({ number }) => number >= first).length,
+      unit: "checkpoints",
+      atMost: 1
+    }
   ]
 }
 
@@ -80,7 +101,10 @@ export const forkedNode: Act = async (network) => {
     return own.find(({ header }, i) => header.hash !== right[i]?.header.hash)!.header.number
   })
   const head = await network.contracts.head()
-  return [...bars, none("differs-after-fork", differing(await network.ledger(3, head), await network.ledger(1, head)), "headers")]
+  return [
+    ...bars,
+    none("differs-after-fork", differing(await network.ledger(3, head), await network.ledger(1, head)), "headers")
+  ]
 }
 
 export const wrongSignatures: Act = (network) => {
@@ -100,7 +124,8 @@ export const wrongSignatures: Act = (network) => {
 const collect = async (network: Network, hashes: Map<number, Set<string>>): Promise<void> => {
   for (const { number, parent } of JSON.parse(await network.ask("validator3", "offer")).checkpoints) {
     const answer = await network.ask("validator3", `signature?parent=${parent}&number=${number}`).catch(() => undefined)
-    if (answer !== undefined) hashes.set(number, new Set([...hashes.get(number) ?? [], JSON.parse(answer).checkpoint.blockHash]))
+    if (answer !== undefined)
+      hashes.set(number, new Set([...hashes.get(number) ?? [], JSON.parse(answer).checkpoint.blockHash]))
   }
 }
 

@@ -11,7 +11,10 @@ import { until } from "./Programs.ts"
 export const agreement: Act = async (network, { batches }) => {
   const { comet, contracts } = network
   const { client, join } = contracts
-  await until("a raised multiplier", async () => (await network.batches(1, 1)).some(({ header }) => header.signalMultiplier > 1_000_000n))
+  await until(
+    "a raised multiplier",
+    async () => (await network.batches(1, 1)).some(({ header }) => header.signalMultiplier > 1_000_000n)
+  )
   // The reorganisation takes back a checkpoint, with its payment.
   const head = await contracts.head()
   await until("a checkpoint", async () => await contracts.head() > head)
@@ -25,7 +28,9 @@ export const agreement: Act = async (network, { batches }) => {
   // An update that catches up may end between two checkpoints, where no bridge can read.
   const checkpointed = (await contracts.checkpoints()).findLast(({ number }) => number <= tip)!
   const { header, height } = settled[Number(checkpointed.number) - 1]!
-  const { root } = await Effect.runPromise(Effect.provide(readRoot({ deployment: join, url: network.url("l1") }, header), NodeServices.layer))
+  const { root } = await Effect.runPromise(
+    Effect.provide(readRoot({ deployment: join, url: network.url("l1") }, header), NodeServices.layer)
+  )
   return [
     some("settled", tip, "batches", batches),
     some("multipliers", new Set(settled.map((batch) => batch.header.signalMultiplier)).size, "values", 2),
@@ -39,9 +44,15 @@ export const fullBatches: Act = async (network, size) => {
   const { blockGas, price } = contracts.join.rollup
   await comet.send(transactionsPerBlock * (size.fullBatches + 30))
   const first = (await network.batches(1, await contracts.tip())).at(-1)!.header.number + 6
-  await until("the full batches", async () => await contracts.tip() >= first + size.fullBatches, 240 + 3 * size.fullBatches)
+  await until(
+    "the full batches",
+    async () => await contracts.tip() >= first + size.fullBatches,
+    240 + 3 * size.fullBatches
+  )
   const headers = (await network.batches(1, first)).slice(0, size.fullBatches).map(({ header }) => header)
-  const exact = headers.filter(({ proverFees, signalMultiplier }) => proverFees * 1_000_000n === blockGas * price.floor * signalMultiplier)
+  const exact = headers.filter(({ proverFees, signalMultiplier }) =>
+    proverFees * 1_000_000n === blockGas * price.floor * signalMultiplier
+  )
   return [some("full-at-floor-times-multiplier", exact.length, "batches", size.fullBatches)]
 }
 
@@ -60,7 +71,9 @@ export const slowL1: Act = async (network, { slots }) => {
     late = Math.max(late, (made.at(-2) ?? 0) - head)
     made.push((await network.batches(1, head)).at(-1)!.header.number)
   }
-  const used = new Set((await contracts.checkpoints()).map(({ blockNumber }) => blockNumber).filter((block) => block > before))
+  const used = new Set(
+    (await contracts.checkpoints()).map(({ blockNumber }) => blockNumber).filter((block) => block > before)
+  )
   // A deposit into the settlement fund takes an L1 block of its own.
   const deposits = new Set(await contracts.depositBlocksAfter(before)).difference(used)
   await client.setIntervalMining({ interval: 1 })
@@ -79,7 +92,9 @@ export const books: Act = async (network) => {
   await until("the last checkpoint", async () => {
     const head = await contracts.head()
     const tip = await contracts.tip()
-    const next = await Promise.all([0, 1, 2].map((i) => network.batches(i, head + contracts.join.rollup.checkpointInterval)))
+    const next = await Promise.all(
+      [0, 1, 2].map((i) => network.batches(i, head + contracts.join.rollup.checkpointInterval))
+    )
     return head === tip && next.filter(({ length }) => length > 0).length < 2
   })
   return [

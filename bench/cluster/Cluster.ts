@@ -1,5 +1,6 @@
 /**
- * A cluster for benches: a Postgres of its own, host processes (`host.ts`), and this process, which submits jobs as a prover pool does.
+ * A cluster for benches: a Postgres of its own, host processes (`host.ts`), and this process, which submits jobs as a
+ * prover pool does.
  */
 import { Context, Effect, FileSystem, Layer, Option, Redacted, Schema, Stream, SubscriptionRef } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
@@ -76,7 +77,9 @@ export const startCluster = Effect.fnUntraced(function*(options: ClusterOptions)
       control: options.control
     })
     const child = yield* Effect.acquireRelease(
-      Effect.sync(() => spawn(process.execPath, ["--no-warnings", program, told], { stdio: ["pipe", "pipe", "inherit"] })),
+      Effect.sync(() =>
+        spawn(process.execPath, ["--no-warnings", program, told], { stdio: ["pipe", "pipe", "inherit"] })
+      ),
       (child) =>
         exited(child) ? Effect.void : Effect.promise(async () => {
           child.kill("SIGKILL")
@@ -87,9 +90,17 @@ export const startCluster = Effect.fnUntraced(function*(options: ClusterOptions)
       createInterface({ input: child.stdout }).on("line", (line) => {
         const heard = Schema.decodeSync(HostSays)(line)
         if (heard.says === "runs") return resume(Effect.void)
-        run(SubscriptionRef.update(begun, (all) => [...all.slice(-99), { host: name, prover: heard.prover, at: heard.at }]))
+        run(
+          SubscriptionRef.update(
+            begun,
+            (all) => [...all.slice(-99), { host: name, prover: heard.prover, at: heard.at }]
+          )
+        )
       })
-      child.once("exit", (code, signal) => resume(Effect.fail(new Error(`the host ${name} ended with ${signal ?? code} before it ran`))))
+      child.once(
+        "exit",
+        (code, signal) => resume(Effect.fail(new Error(`the host ${name} ended with ${signal ?? code} before it ran`)))
+      )
     })
     return {
       name,

@@ -1,6 +1,6 @@
 /**
- * A host of a cluster as a process of its own, with proofs that take time and no work: what `lignum node` is, but for its proofs and
- * for L1. Started by `Cluster.ts`, it says on standard output when it runs, and when it begins a proof.
+ * A host of a cluster as a process of its own, with proofs that take time and no work: what `lignum node` is, but for
+ * its proofs and for L1. Started by `Cluster.ts`, it says on standard output when it runs, and when it begins a proof.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -13,7 +13,8 @@ import { eager } from "../../test/laboratory/simulation/EagerOperator.ts"
 import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { HostOptions, HostSays } from "./HostProtocol.ts"
 
-const say = (line: typeof HostSays.Type) => Effect.sync(() => void process.stdout.write(`${Schema.encodeSync(HostSays)(line)}\n`))
+const say = (line: typeof HostSays.Type) =>
+  Effect.sync(() => void process.stdout.write(`${Schema.encodeSync(HostSays)(line)}\n`))
 
 /** Model proofs that say when they are begun. */
 const proofs = (milliseconds: number) =>
@@ -30,12 +31,16 @@ const proofs = (milliseconds: number) =>
       }))
   ).pipe(Layer.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(milliseconds) })))
 
-const controlPorts = operatorPorts(simulatedAccount(1), eager()).pipe(Layer.provideMerge(modelRollup({ seed: "bench", ledger: { length: 0 } })))
+const controlPorts = operatorPorts(simulatedAccount(1), eager()).pipe(
+  Layer.provideMerge(modelRollup({ seed: "bench", ledger: { length: 0 } }))
+)
 
 // If the parent process is gone, so is the database, and an orderly stop is impossible.
 process.stdin.resume().once("close", () => process.exit(1))
 
-const { control, database, drainMilliseconds, milliseconds, name, secret } = Schema.decodeSync(HostOptions)(process.argv[2]!)
+const { control, database, drainMilliseconds, milliseconds, name, secret } = Schema.decodeSync(HostOptions)(
+  process.argv[2]!
+)
 
 const program = Effect.gen(function*() {
   yield* startModelHost({

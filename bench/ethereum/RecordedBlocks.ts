@@ -128,10 +128,16 @@ export const readRecordedBlocks = (folder: string, note: (line: string) => void)
   }
   const [longest] = [...runs.values()].sort((a, b) => b.length - a.length)
   if (longest === undefined) {
-    throw new BadInput(`${folder} has no recorded block: name a folder with inputs of zisk-eth-client's stateless validator`)
+    throw new BadInput(
+      `${folder} has no recorded block: name a folder with inputs of zisk-eth-client's stateless validator`
+    )
   }
   for (const { number, path } of blocks.filter((block) => !longest.includes(block))) {
-    note(`passing over ${path}: block ${number} does not continue blocks ${longest[0]!.number} to ${longest.at(-1)!.number}`)
+    note(
+      `passing over ${path}: block ${number} does not continue blocks ${longest[0]!.number} to ${
+        longest.at(-1)!.number
+      }`
+    )
   }
   return longest
 }

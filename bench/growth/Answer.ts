@@ -8,7 +8,9 @@ import type { L1Event } from "../../src/chains/l1/logs/Events.ts"
 import { checkResult } from "../../src/chains/l1/providers/Replies.ts"
 import type { History } from "./History.ts"
 
-/** L1 blocks whose logs the provider writes without yielding. A real one works on another machine, and holds up no role. */
+/**
+ * L1 blocks whose logs the provider writes without yielding. A real one works on another machine, and holds up no role.
+ */
 const writtenAtOnce = 128
 
 const hex = (number: bigint | number | null): string => `0x${number!.toString(16)}`

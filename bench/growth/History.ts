@@ -1,7 +1,9 @@
 /**
- * A long history of the contracts on L1, made up as it is read: one update for every eight blocks, each at a checkpoint of its own.
+ * A long history of the contracts on L1, made up as it is read: one update for every eight blocks, each at a checkpoint
+ * of its own.
  *
- * Its logs are encoded as L1 encodes them. So a reader pays what it pays for real ones, and two million of them take no memory.
+ * Its logs are encoded as L1 encodes them. So a reader pays what it pays for real ones, and two million of them take no
+ * memory.
  */
 import { type AbiEvent, toEventSelector } from "viem"
 import { BlockNumber, Wei } from "../../src/domain/Amount.ts"
@@ -34,24 +36,35 @@ export interface HistoryOptions {
   readonly spacing: number
   /** The account whose node reads. */
   readonly account: Address
-  /** Whether that account proved and submitted everything. Otherwise a stranger did, and the account has all redundancy turns. */
+  /**
+   * Whether that account proved and submitted everything. Otherwise a stranger did, and the account has all redundancy
+   * turns.
+   */
   readonly own: boolean
 }
 
 /** A number or an address, as a word of 32 bytes without `0x`. */
-const word = (value: number | bigint | string): string => (typeof value === "string" ? value.slice(2).toLowerCase() : value.toString(16)).padStart(64, "0")
+const word = (value: number | bigint | string): string =>
+  (typeof value === "string" ? value.slice(2).toLowerCase() : value.toString(16)).padStart(64, "0")
 
-const events = [...checkpointRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi].filter((item): item is typeof item & AbiEvent => item.type === "event")
+const events = [...checkpointRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi].filter((
+  item
+): item is typeof item & AbiEvent => item.type === "event")
 const selectors = new Map(events.map((event) => [event.name, toEventSelector(event)]))
 
 /** Hashes of different things differ by their tag. */
 const hashOf = (tag: number, number: number): Bytes32 => toHex32((BigInt(tag) << 64n) + BigInt(number) + 1n)
 
 /** A block of the rollup in every history. */
-export const rollupBlock = (number: number): BlockRef => new BlockRef({ number: BlockNumber.make(number), hash: BlockHash.make(hashOf(1, number)) })
+export const rollupBlock = (number: number): BlockRef =>
+  new BlockRef({ number: BlockNumber.make(number), hash: BlockHash.make(hashOf(1, number)) })
 
 /** A block of L1 in every history. */
-export const l1Block = (number: number): L1Block => ({ number, hash: hashOf(2, number), timestamp: BigInt(slot * number) })
+export const l1Block = (number: number): L1Block => ({
+  number,
+  hash: hashOf(2, number),
+  timestamp: BigInt(slot * number)
+})
 
 /** The transaction of an update in every history. */
 export const updateHash = (update: number): Bytes32 => hashOf(3, update)
@@ -74,7 +87,11 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
 
   const logOf =
     (block: L1Block, transaction: Bytes32) =>
-    (event: typeof events[number]["name"], indexed: ReadonlyArray<number | bigint | string>, data: string): TimedLog => ({
+    (
+      event: typeof events[number]["name"],
+      indexed: ReadonlyArray<number | bigint | string>,
+      data: string
+    ): TimedLog => ({
       address: sequencer,
       blockHash: block.hash,
       blockNumber: BigInt(block.number),
@@ -90,7 +107,9 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
   const checkpointLogs = (block: L1Block, checkpoint: number): ReadonlyArray<TimedLog> => {
     const log = logOf(block, hashOf(4, checkpoint))
     const number = checkpoint * blocksPerUpdate
-    const data = [rollupBlock(number).hash, hashOf(5, number), BigInt(number) * blockFees, 32_000 * number, 7, 192, 128].map(word).join("") + "ab".repeat(128)
+    const data =
+      [rollupBlock(number).hash, hashOf(5, number), BigInt(number) * blockFees, 32_000 * number, 7, 192, 128].map(word)
+        .join("") + "ab".repeat(128)
     return [
       ...(checkpoint === 0 ? [] : [log("Funded", [sequencer], word(perUpdate * blockFees))]),
       log("CheckpointRegistered", [hashOf(6, checkpoint), hashOf(6, checkpoint - 1), number], data)
@@ -105,15 +124,22 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
     const span = word(from.number + 1) + word(to.number)
     const list = (value: number | bigint | string) => word(blocksPerUpdate) + word(value).repeat(blocksPerUpdate)
     return [
-      log("StateUpdated", [to.hash, prover, hashOf(6, update)], [from.hash, from.number, to.number, 1, 0].map(word).join("")),
-      ...creditsOf(blocks).map(({ amount, block, kind }) => log("Credited", [block, prover], word(creditKinds.indexOf(kind)) + word(amount))),
+      log(
+        "StateUpdated",
+        [to.hash, prover, hashOf(6, update)],
+        [from.hash, from.number, to.number, 1, 0].map(word).join("")
+      ),
+      ...creditsOf(blocks).map(({ amount, block, kind }) =>
+        log("Credited", [block, prover], word(creditKinds.indexOf(kind)) + word(amount))
+      ),
       log("Reserved", [reserves.indexOf("redundancy")], span + word(perUpdate * split.redundancy)),
       log("Reserved", [reserves.indexOf("protocol")], span + word(perUpdate * split.reserve)),
       // Its two lists lie behind the time and their places.
       log(
         "RedundancyOpened",
         [to.hash, own ? stranger : account],
-        word(block.timestamp + BigInt(defaultParameters.redundancyWindow)) + word(96) + word(96 + 32 * (1 + blocksPerUpdate)) + list(prover) +
+        word(block.timestamp + BigInt(defaultParameters.redundancyWindow)) + word(96) +
+          word(96 + 32 * (1 + blocksPerUpdate)) + list(prover) +
           list(split.redundancy)
       )
     ]
@@ -122,13 +148,19 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
   const logsAt = (number: number): ReadonlyArray<TimedLog> => {
     const block = l1Block(number)
     if (number === deployedAt) {
-      return [logOf(block, hashOf(4, 0))("ValidatorSetChanged", [0], word(4) + word(64) + word(keys.length / 2) + keys), ...checkpointLogs(block, 0)]
+      return [
+        logOf(block, hashOf(4, 0))("ValidatorSetChanged", [0], word(4) + word(64) + word(keys.length / 2) + keys),
+        ...checkpointLogs(block, 0)
+      ]
     }
     // The checkpoint comes with the first of the update's L1 blocks, and the update with the last.
     const update = Math.ceil((number - deployedAt) / spacing)
     const place = (number - deployedAt - 1) % spacing
     if (number < deployedAt || update > updates) return []
-    return [...(place === 0 ? checkpointLogs(block, update) : []), ...(place === spacing - 1 ? updateLogs(block, update) : [])]
+    return [
+      ...(place === 0 ? checkpointLogs(block, update) : []),
+      ...(place === spacing - 1 ? updateLogs(block, update) : [])
+    ]
   }
 
   return {

@@ -1,6 +1,6 @@
 /**
- * Starts a node in a process of its own, so that its memory can be measured. Takes the name of a function in `life.ts` and its options as JSON.
- * Prints the result.
+ * Starts a node in a process of its own, so that its memory can be measured. Takes the name of a function in `life.ts`
+ * and its options as JSON. Prints the result.
  */
 import { Effect, Scope } from "effect"
 import { useLittleMemory } from "../../src/platform/process/Memory.ts"

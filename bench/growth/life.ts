@@ -1,5 +1,6 @@
 /**
- * A node that has lived for long: its first reading of L1, its restart, and what an L1 block costs it in which nothing happens.
+ * A node that has lived for long: its first reading of L1, its restart, and what an L1 block costs it in which nothing
+ * happens.
  */
 import { Cause, Duration, Effect, Exit, Layer, Logger, Stream } from "effect"
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs"
@@ -36,8 +37,9 @@ const account = toAddress(`0x${"11".repeat(20)}`)
 const idle = 2 * defaultParameters.redundancyWindow / slot
 
 /**
- * Runs what a fiber does in one go, and remembers how much CPU the longest took: all other fibers wait for as long. The machine stalls now
- * and then, for some 100 ms, which counts as CPU. So the third longest is taken: work that takes long does so each time.
+ * Runs what a fiber does in one go, and remembers how much CPU the longest took: all other fibers wait for as long. The
+ * machine stalls now and then, for some 100 ms, which counts as CPU. So the third longest is taken: work that takes
+ * long does so each time.
  */
 const makeStopwatch = () => {
   let longest = [0, 0, 0]
@@ -96,7 +98,11 @@ const makeNode = ({ file, ...options }: Life) => {
   )
   /** Runs the whole node from an L1 block on, for as long as the work takes. */
   const run = async <A>(from: number, work: Effect.Effect<A, unknown, RewardAuditor>): Promise<A> => {
-    const life = Effect.andThen(startRoles(), work).pipe(Effect.provide(connectRoles), Effect.provide(ports), Effect.scoped)
+    const life = Effect.andThen(startRoles(), work).pipe(
+      Effect.provide(connectRoles),
+      Effect.provide(ports),
+      Effect.scoped
+    )
     const exit = await runVirtual(life, { seed: "growth", start: 1_000 * slot * from, step: stopwatch.step })
     if (Exit.isFailure(exit)) throw Cause.squash(exit.cause)
     return exit.value
@@ -116,7 +122,10 @@ const makeNode = ({ file, ...options }: Life) => {
 /** Waits until every role has seen L1: the auditor reports last. */
 const upToDate = Effect.flatMap(RewardAuditor, (auditor) => Stream.runHead(auditor.changes()))
 
-/** Starts a node for the first time, so that it reads the whole history. Leaves the store of a node that lived through it. */
+/**
+ * Starts a node for the first time, so that it reads the whole history. Leaves the store of a node that lived through
+ * it.
+ */
 export const read = async (life: Life) => {
   const { end, measured, run } = makeNode(life)
   const first = await run(end + idle, measured(upToDate))
@@ -137,7 +146,10 @@ export const restart = async ({ quietBlocks, ...life }: Life & { readonly quietB
         yield* Effect.sleep(Duration.seconds(slot * replaceable))
         yield* quiet
         const stretch = measured(Effect.andThen(Effect.sleep(Duration.seconds(slot * quietBlocks)), quiet))
-        const parts = yield* Effect.replicateEffect(Effect.map(stretch, (part) => ({ ...part, yardsticks: part.cpu / yardstick() })), quietParts)
+        const parts = yield* Effect.replicateEffect(
+          Effect.map(stretch, (part) => ({ ...part, yardsticks: part.cpu / yardstick() })),
+          quietParts
+        )
         return {
           ...start,
           // The L1 blocks since the first start are new.

@@ -36,7 +36,12 @@ export interface LongRead {
 const latency = 80
 
 const event = new Funded({
-  at: new L1Position({ block: 1, blockHash: l1Block(1).hash, timestamp: 12n, transaction: TransactionHash.make(toHex32(1n)) }),
+  at: new L1Position({
+    block: 1,
+    blockHash: l1Block(1).hash,
+    timestamp: 12n,
+    transaction: TransactionHash.make(toHex32(1n))
+  }),
   by: toAddress(`0x${"f0".repeat(20)}`),
   amount: Wei.make(1n)
 })
@@ -84,7 +89,11 @@ export const readThrough = async ({ density, l1Blocks, provider }: LongRead, see
       }
     } as never as typeof L1.Service
     const done = yield* Deferred.make<number>()
-    const follow = followL1({ initial: 0, step: (count) => count + 1, publish: (count) => Deferred.succeed(done, count) })
+    const follow = followL1({
+      initial: 0,
+      step: (count) => count + 1,
+      publish: (count) => Deferred.succeed(done, count)
+    })
     const events = yield* Effect.raceFirst(Deferred.await(done), Effect.provideService(follow, L1, l1))
     return { events, seconds: Math.round((yield* Clock.currentTimeMillis) / 1_000) }
   }).pipe(Effect.provide(Logger.layer([])))

@@ -1,5 +1,6 @@
 /**
- * The store of a node that proved and settled every update of a long history: what is left of them once L1 has settled them for good.
+ * The store of a node that proved and settled every update of a long history: what is left of them once L1 has settled
+ * them for good.
  */
 import { Cause, Context, Effect, Exit, Layer, Logger } from "effect"
 import { DatabaseSync } from "node:sqlite"
@@ -22,13 +23,21 @@ const sample = 100
 const proofBytes = `0x${"ab".repeat(256)}` as const
 const transactionBytes = `0x${"ab".repeat(1_900)}` as const
 
-const blocksOf = (update: number) => Array.from({ length: blocksPerUpdate }, (_, i) => BlockNumber.make((update - 1) * blocksPerUpdate + i + 1))
+const blocksOf = (update: number) =>
+  Array.from({ length: blocksPerUpdate }, (_, i) => BlockNumber.make((update - 1) * blocksPerUpdate + i + 1))
 
 const proofOf = (block: number, prover: Address) =>
   new Proof({
     statement: new Statement({
       from: rollupBlock(block - 1),
-      leaves: [new Leaf({ blockHash: rollupBlock(block).hash, prover, proverFees: blockFees, proverGas: ProverGas.make(32_000n) })]
+      leaves: [
+        new Leaf({
+          blockHash: rollupBlock(block).hash,
+          prover,
+          proverFees: blockFees,
+          proverGas: ProverGas.make(32_000n)
+        })
+      ]
     }),
     system: "groth16",
     bytes: proofBytes
@@ -75,9 +84,12 @@ export const fillStore = async (file: string, updates: number, account: Address)
   const db = new DatabaseSync(file)
   const number = (sql: string) => Number(Object.values(db.prepare(sql).get()!)[0])
   const bytes = () => (number("PRAGMA page_count") - number("PRAGMA freelist_count")) * number("PRAGMA page_size")
-  const tables = (db.prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%'").all() as Array<{ name: string }>).map((
-    { name }
-  ) => name)
+  const tables =
+    (db.prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%'").all() as Array<
+      { name: string }
+    >).map((
+      { name }
+    ) => name)
   const rows = () => Object.fromEntries(tables.map((name) => [name, number(`SELECT count(*) FROM ${name}`)]))
   const empty = bytes()
   const before = rows()
@@ -93,10 +105,16 @@ export const fillStore = async (file: string, updates: number, account: Address)
   if (grown.length !== 1 || grown[0]![0] !== "earnings" || grown[0]![1] !== count) {
     throw new Error(`${count} settled updates left more than a row each: ${JSON.stringify(Object.fromEntries(grown))}`)
   }
-  const columns = (db.prepare("SELECT name FROM pragma_table_info('earnings')").all() as Array<{ name: string }>).map(({ name }) => name)
-  const copied = columns.map((name) => name === "nonce" ? "n" : name.endsWith("_block") ? `${name} + (n - nonce) * ${blocksPerUpdate}` : name)
+  const columns = (db.prepare("SELECT name FROM pragma_table_info('earnings')").all() as Array<{ name: string }>).map((
+    { name }
+  ) => name)
+  const copied = columns.map((name) =>
+    name === "nonce" ? "n" : name.endsWith("_block") ? `${name} + (n - nonce) * ${blocksPerUpdate}` : name
+  )
   db.exec(`WITH RECURSIVE copies (n) AS (SELECT ${count} UNION ALL SELECT n + 1 FROM copies WHERE n + 1 < ${updates})
-    INSERT INTO earnings (${columns.join(", ")}) SELECT ${copied.join(", ")} FROM copies JOIN earnings ON nonce = n % ${count} WHERE n < ${updates}`)
+    INSERT INTO earnings (${columns.join(", ")}) SELECT ${
+      copied.join(", ")
+    } FROM copies JOIN earnings ON nonce = n % ${count} WHERE n < ${updates}`)
   const kept = (bytes() - empty) / (updates * blocksPerUpdate)
   db.close()
   return kept

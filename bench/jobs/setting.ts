@@ -26,8 +26,12 @@ export const job = (id: string, place: Place): JobSpec => {
 
 const check = Layer.succeed(OutputCheck, OutputCheck.of(() => Effect.void))
 
-export const openJobs = (database: Layer.Layer<Database, unknown>): Effect.Effect<Jobs["Service"], never, Scope.Scope> =>
-  Layer.build(SqlJobs.layer.pipe(Layer.provide(check), Layer.provide(database), Layer.orDie)).pipe(Effect.map((built) => Context.get(built, Jobs)))
+export const openJobs = (
+  database: Layer.Layer<Database, unknown>
+): Effect.Effect<Jobs["Service"], never, Scope.Scope> =>
+  Layer.build(SqlJobs.layer.pipe(Layer.provide(check), Layer.provide(database), Layer.orDie)).pipe(
+    Effect.map((built) => Context.get(built, Jobs))
+  )
 
 /** Takes jobs and reports each as done, for ever. */
 export const doAtOnce = Effect.fnUntraced(function*(jobs: Jobs["Service"], place: Place, onReady: () => void) {

@@ -38,7 +38,12 @@ type Run = Effect.Success<ReturnType<typeof settle>>
 const barsOf = (database: string, runs: ReadonlyArray<Run>): ReadonlyArray<Bar> => {
   const of = (figure: keyof Run) => median(runs.map((run) => run[figure]))
   return [
-    { id: `updates of ${perUpdate} blocks, ${database}`, value: of("fullUpdates"), unit: "updates", atLeast: blocks / perUpdate },
+    {
+      id: `updates of ${perUpdate} blocks, ${database}`,
+      value: of("fullUpdates"),
+      unit: "updates",
+      atLeast: blocks / perUpdate
+    },
     { id: `points that honest peers lose, ${database}`, value: of("pointsLost"), unit: "points", atMost: 0 },
     { id: `peak memory of a node, ${database}`, value: of("peakMiB"), unit: "MiB", atMost: 500 }
   ]
@@ -54,7 +59,12 @@ export const measureSettling = Effect.fnUntraced(function*(
   const cpu = (all: ReadonlyArray<Run>) => median(all.map(({ cpuPerProof }) => cpuPerProof))
   const id = `a node's CPU for a large proof, over that for ${smallBytes} bytes`
   return {
-    bars: [...barsOf("SQLite", sqlite), ...barsOf("Postgres", postgres), { id, value: cpu(sqlite) / cpu(small), unit: "times", atMost: 3 }],
+    bars: [...barsOf("SQLite", sqlite), ...barsOf("Postgres", postgres), {
+      id,
+      value: cpu(sqlite) / cpu(small),
+      unit: "times",
+      atMost: 3
+    }],
     details: { cpuSecondsPerProof: { small: cpu(small), sqlite: cpu(sqlite), postgres: cpu(postgres) } }
   }
 })

@@ -23,7 +23,10 @@ const countStarts = Effect.fnUntraced(function*(startUp: number, blocks: number,
   const rig = yield* startRig({ prover: { proofBytes, seconds: { start: startUp } } })
   yield* rig.startNodes(1, { config })
   yield* rig.addBlocks(blocks)
-  const proofs = Effect.map(rig.requests, (all) => all.filter(({ outcome, request }) => request === "prove" && outcome === "done"))
+  const proofs = Effect.map(
+    rig.requests,
+    (all) => all.filter(({ outcome, request }) => request === "prove" && outcome === "done")
+  )
   yield* rig.until("all blocks are proven", Effect.map(proofs, ({ length }) => length >= blocks))
   return (yield* rig.requests).filter(({ request, role }) => request === "start" && role === "prove").length
 }, Effect.scoped)
@@ -44,10 +47,22 @@ const countEncodes = Effect.fnUntraced(function*(encode: number, updates: number
 export const slowProverBars = (
   { encode = 8, proofBytes, requests = 100, startUp = 20, updates = 10 }: SlowProverOptions
 ): Effect.Effect<ReadonlyArray<Bar>> =>
-  Effect.all([countStarts(startUp, requests, proofBytes), countEncodes(encode, updates, proofBytes)], { concurrency: 2 }).pipe(
+  Effect.all([countStarts(startUp, requests, proofBytes), countEncodes(encode, updates, proofBytes)], {
+    concurrency: 2
+  }).pipe(
     Effect.map(([starts, encodes]) => [
-      { id: `starts of a prover with a start-up of ${startUp} s, for ${requests} requests`, value: starts, unit: "starts", atMost: 1 },
-      { id: `runs of an encode of ${encode} s by three nodes, for ${updates} updates`, value: encodes, unit: "runs", atMost: updates + 2 }
+      {
+        id: `starts of a prover with a start-up of ${startUp} s, for ${requests} requests`,
+        value: starts,
+        unit: "starts",
+        atMost: 1
+      },
+      {
+        id: `runs of an encode of ${encode} s by three nodes, for ${updates} updates`,
+        value: encodes,
+        unit: "runs",
+        atMost: updates + 2
+      }
     ]),
     Effect.provideService(References.MinimumLogLevel, "Error")
   )

@@ -19,12 +19,19 @@ const domain = { chainId: 31_337n, stateUpdate: zeroAddress }
 const statement = new Statement({
   from: new BlockRef({ number: BlockNumber.make(0), hash: BlockHash.make(toHex32(0n)) }),
   leaves: [
-    new Leaf({ blockHash: BlockHash.make(toHex32(1n)), prover: zeroAddress, proverFees: Wei.make(1n), proverGas: ProverGas.make(1n) })
+    new Leaf({
+      blockHash: BlockHash.make(toHex32(1n)),
+      prover: zeroAddress,
+      proverFees: Wei.make(1n),
+      proverGas: ProverGas.make(1n)
+    })
   ]
 })
 
-const statusWhen = (gossip: ProofGossip["Service"], holds: (status: GossipStatus) => boolean): Effect.Effect<GossipStatus> =>
-  Effect.map(Stream.runHead(Stream.filter(gossip.changes, holds)), Option.getOrThrow)
+const statusWhen = (
+  gossip: ProofGossip["Service"],
+  holds: (status: GossipStatus) => boolean
+): Effect.Effect<GossipStatus> => Effect.map(Stream.runHead(Stream.filter(gossip.changes, holds)), Option.getOrThrow)
 
 const start = (bootstrap: ReadonlyArray<string>) => make({ ...defaultLibp2pGossip, domain, bootstrap })
 
@@ -41,7 +48,10 @@ export const measureWithholding = Effect.fnUntraced(
     yield* Effect.forkScoped(withholder.serveFiles(() => Effect.never))
     yield* Effect.forkScoped(
       receiver.receive((_message, _from, fetchFile) =>
-        Effect.flatMap(fetchFile, (bytes) => Effect.as(Option.isSome(bytes) ? Deferred.succeed(arrived, undefined) : Effect.void, "ignore"))
+        Effect.flatMap(
+          fetchFile,
+          (bytes) => Effect.as(Option.isSome(bytes) ? Deferred.succeed(arrived, undefined) : Effect.void, "ignore")
+        )
       )
     )
     yield* statusWhen(receiver, ({ peers }) => peers.length === 2)

@@ -30,7 +30,11 @@ const settleWith = Effect.fnUntraced(function*(seed: number, size: number) {
   const node = (yield* rig.startNodes(1))[0]!
   yield* rig.addBlocks(blocks, (block) => withFile(`${seed}/${block}`, size))
   yield* rig.settled(blocks, "15 minutes")
-  const cost: Cost = { peakMiB: yield* node.peakMiB, cpuSeconds: yield* node.cpuSeconds, storedBytes: bytesIn(node.data) }
+  const cost: Cost = {
+    peakMiB: yield* node.peakMiB,
+    cpuSeconds: yield* node.cpuSeconds,
+    storedBytes: bytesIn(node.data)
+  }
   return cost
 }, Effect.scoped)
 

@@ -19,7 +19,8 @@ import type { Group, Market } from "../../src/laboratory/market/Market.ts"
 import { hashOf } from "../../src/laboratory/market/pure/PureChain.ts"
 import type { Ledger } from "../../src/laboratory/market/pure/Ledger.ts"
 
-export const refOf = (number: number): BlockRef => new BlockRef({ number: BlockNumber.make(number), hash: hashOf(number) })
+export const refOf = (number: number): BlockRef =>
+  new BlockRef({ number: BlockNumber.make(number), hash: hashOf(number) })
 
 interface Job {
   readonly atom: Atom
@@ -96,7 +97,10 @@ export class Prover {
     const hasChanged = (isDue && this.#plan(now)) || made.length > 0
     if (!hasChanged && now < this.#hintedAt + hintsEvery) return made
     this.#hintedAt = now
-    const atoms = [...this.#jobs.values()].map(({ atom }) => ({ from: refOf(atom.from).number, to: refOf(atom.to).number }))
+    const atoms = [...this.#jobs.values()].map(({ atom }) => ({
+      from: refOf(atom.from).number,
+      to: refOf(atom.to).number
+    }))
     const expiresAt = now + defaultHintRules.lifetime
     return [...made, { prover: this.address, capacity: this.#group.workers, atoms, issuedAt: now, expiresAt }]
   }

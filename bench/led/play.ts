@@ -61,7 +61,9 @@ class Play {
       prover.hasNews = true
     }
     for (const { from, message } of this.#mail) {
-      const isNews = message instanceof Proof ? from !== prover && planner.add(message, now) : planner.hear(message, now)
+      const isNews = message instanceof Proof
+        ? from !== prover && planner.add(message, now)
+        : planner.hear(message, now)
       prover.hasNews ||= isNews
     }
   }

@@ -51,7 +51,8 @@ export const poor = (setting: Setting): ProverGroup => {
 type Shocks = NonNullable<Variation["shocks"]>
 
 /** A shock after 3 hours, and again after 13. */
-export const twice = (shock: Omit<Shocks[number], "at">): Shocks => [3, 13].map((at) => ({ at: `${at} hours`, ...shock }))
+export const twice = (shock: Omit<Shocks[number], "at">): Shocks =>
+  [3, 13].map((at) => ({ at: `${at} hours`, ...shock }))
 
 /** The setting with a player in the seat. Its first group is the seat, and its second the honest provers. */
 export const seated = (setting: Setting, surroundings: Surroundings, player: PlayerName): Setting => {
@@ -66,14 +67,16 @@ export interface Seat {
   readonly play: (player: PlayerName) => Effect.Effect<Deviation>
 }
 
-const profitsIn = (outcome: Outcome): ReadonlyArray<number> => outcome.provers.map(({ profitPerDay }) => Number(profitPerDay))
+const profitsIn = (outcome: Outcome): ReadonlyArray<number> =>
+  outcome.provers.map(({ profitPerDay }) => Number(profitPerDay))
 
 export const seatIn = Effect.fnUntraced(function*(
   setting: Setting,
   surroundings: Surroundings,
   engine: Engine = pureEngine
 ): Effect.fn.Return<Seat> {
-  const outcomeOf = (player: PlayerName): Effect.Effect<Outcome> => engine(marketOf(seated(setting, surroundings, player)))
+  const outcomeOf = (player: PlayerName): Effect.Effect<Outcome> =>
+    engine(marketOf(seated(setting, surroundings, player)))
   const honest = yield* outcomeOf("honest")
   const [fair = NaN, usual = NaN] = profitsIn(honest)
   const compared = (outcome: Outcome): Deviation => {

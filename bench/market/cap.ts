@@ -45,7 +45,9 @@ const marketFor = (setting: Setting, hours: number, baseFee: number): Market => 
 /** In ETH, by what the rollup has paid for each batch. */
 const costADay = Effect.fnUntraced(function*(setting: Setting, baseFee: number): Effect.fn.Return<number> {
   const hours = 12
-  const { blocks, perBlock: { checkpoints, proverFees, settlement } } = yield* pureEngine(marketFor(setting, hours, baseFee))
+  const { blocks, perBlock: { checkpoints, proverFees, settlement } } = yield* pureEngine(
+    marketFor(setting, hours, baseFee)
+  )
   return blocks * Number(checkpoints + proverFees + settlement) / 1e18 * 24 / hours
 })
 
@@ -57,7 +59,8 @@ const stallOf = Effect.fnUntraced(function*(setting: Setting, work: number, base
   const isCostly = (batch: number): boolean => batch >= first && batch < first + count
   const { longestWait } = yield* pureEngine({
     ...market,
-    demand: (batch, price) => isCostly(batch) ? ProverGas.make(BigInt(Math.floor(hostileGas / count))) : market.demand(batch, price),
+    demand: (batch, price) =>
+      isCostly(batch) ? ProverGas.make(BigInt(Math.floor(hostileGas / count))) : market.demand(batch, price),
     provingTime: (batch, gas) => (isCostly(batch) ? work : 1) * market.provingTime(batch, gas)
   })
   return longestWait / 60
@@ -74,9 +77,17 @@ export const batchCap: Part = Effect.fnUntraced(function*(usual) {
     const bars: ReadonlyArray<Bar> = [
       { id: `${id}: a day without the cap`, value: without, unit: "ETH" },
       { id: `${id}: a day with the cap`, value: withCap / without, unit: "times that", atMost: 1.25 },
-      { id: `${id}: a billion gas at 60 times the work, without the cap`, value: yield* stallOf(before, 60, baseFee), unit: "min" },
+      {
+        id: `${id}: a billion gas at 60 times the work, without the cap`,
+        value: yield* stallOf(before, 60, baseFee),
+        unit: "min"
+      },
       { id: `${id}: the same with the cap`, value: yield* stallOf(after, 60, baseFee), unit: "min", atMost: 90 },
-      { id: `${id}: the same at the measured work`, value: yield* stallOf(after, measured.costliest.proverGas, baseFee), unit: "min" }
+      {
+        id: `${id}: the same at the measured work`,
+        value: yield* stallOf(after, measured.costliest.proverGas, baseFee),
+        unit: "min"
+      }
     ]
     rows.push(...baseFee === 1 ? bars : bars.map(withoutBar))
   }

@@ -18,7 +18,9 @@ export const speed: Part = Effect.fnUntraced(function*(setting) {
 
 const figuresOf = ({ medianWait, perBlock, provers: [prover], settledBlocks, updates }: Outcome): Array<number> => {
   const { earned, gas, profitPerDay, proving } = prover!
-  return [settledBlocks, updates, medianWait, ...Object.values(perBlock), earned, gas, proving, profitPerDay].map(Number)
+  return [settledBlocks, updates, medianWait, ...Object.values(perBlock), earned, gas, proving, profitPerDay].map(
+    Number
+  )
 }
 
 export const engines: Part = Effect.fnUntraced(function*(setting) {

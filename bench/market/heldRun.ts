@@ -40,13 +40,17 @@ export const heldRun = Effect.fnUntraced(function*(
   const heldFrom = 3 * updateBlocks * blockTime
   const attacker = provers(setting, 2, { ...thrifty, name: "attacker", player, startsAt: Duration.minutes(2) })
   const hours = (heldFrom + signalIdle + 120) / hour
-  const market = marketOf(varied(thinned(setting), { hours, baseFee: 1, provers: [attacker, provers(setting, 1, thrifty)] }))
+  const market = marketOf(
+    varied(thinned(setting), { hours, baseFee: 1, provers: [attacker, provers(setting, 1, thrifty)] })
+  )
   const hold = Effect.flatMap(Clock.currentTimeMillis, (now) => now < 1_000 * heldFrom ? Effect.void : Effect.never)
   const { blocks } = yield* runNodes(market, undefined, (account) => (model) => {
     if (!market.groups[0].accounts.some(({ address }) => address === account)) return model
     return { ...model, proveForL1: (...given) => Effect.andThen(hold, model.proveForL1(...given)) }
   })
-  const waits = blocks.slice(1).map(({ timestamp }, i) => Number(timestamp - (idleClock(blocks[i]!.state).since || timestamp)))
+  const waits = blocks.slice(1).map(({ timestamp }, i) =>
+    Number(timestamp - (idleClock(blocks[i]!.state).since || timestamp))
+  )
   return { id: `a held run, ${name}: idle time`, value: Math.max(...waits) / 60, unit: "min", atMost: signalIdle / 60 }
 })
 

@@ -14,7 +14,19 @@ import { spikeWeeks } from "../../src/laboratory/market/FittedFees.ts"
 import type { Setting } from "../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
-import { dead, mixedField, poor, returning, type Seat, seatIn, slow, type Surroundings, twice, usualDay, visitors } from "./Surroundings.ts"
+import {
+  dead,
+  mixedField,
+  poor,
+  returning,
+  type Seat,
+  seatIn,
+  slow,
+  type Surroundings,
+  twice,
+  usualDay,
+  visitors
+} from "./Surroundings.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
 import { configured, thrifty } from "./configured.ts"
@@ -47,13 +59,18 @@ const seatOf = (usual: Setting, change: Partial<Surroundings>): Effect.Effect<Se
 const meanWaitOf = ({ meanWait }: Outcome): number => meanWait ?? Infinity
 
 /** The profit that honest provers must keep, in percent. In spikes, `grabs` leaves them 89.8 %, a known limit. */
-const leastKept = (surroundings: string, player: PlayerName): number => surroundings === "spikes" && player === "grabs" ? 89 : 90
+const leastKept = (surroundings: string, player: PlayerName): number =>
+  surroundings === "spikes" && player === "grabs" ? 89 : 90
 
 const rowsOf = Effect.fnUntraced(function*(name: string, { honest, play }: Seat): Effect.fn.Return<Array<Bar>> {
   const rows: Array<Bar> = [
     { id: `led, ${name}: mean wait`, value: meanWaitOf(honest) / 60, unit: "min" },
     { id: `led, ${name}: longest wait`, value: honest.longestWait / 60, unit: "min" },
-    { id: `led, ${name}: blocks that helpers prove`, value: 100 * honest.helpedBlocks / honest.settledBlocks, unit: "%" }
+    {
+      id: `led, ${name}: blocks that helpers prove`,
+      value: 100 * honest.helpedBlocks / honest.settledBlocks,
+      unit: "%"
+    }
   ]
   for (const player of players) {
     const { gain, kept } = yield* play(player)
@@ -78,7 +95,10 @@ interface Chancy {
 
 /** Surroundings with missed runs. There, some players' gain on one day is a matter of luck, so its mean has the bar. */
 const chancy = {
-  "mixed": { change: (usual) => ({ others: mixedField(usual) }), lucky: ["baits", "drags", "obstructs", "settles-late"] },
+  "mixed": {
+    change: (usual) => ({ others: mixedField(usual) }),
+    lucky: ["baits", "drags", "obstructs", "settles-late"]
+  },
   "3 only book": {
     change: (usual) => ({ others: [provers(usual, 3, { player: "only-books" })] }),
     lucky: ["turns-only", "replaces"]
@@ -153,7 +173,11 @@ const chanceOf = (name: keyof typeof chancy): Part =>
       const id = `led, ${name}, ${player}, ${daysOfChance} days`
       return [
         { id: `${id}: mean gain`, value: gain, unit: "%", atMost: 10 },
-        { id: `${id}: standard deviation of a day's gain`, value: Math.sqrt(meanOf(gains.map((each) => (each - gain) ** 2))), unit: "points" },
+        {
+          id: `${id}: standard deviation of a day's gain`,
+          value: Math.sqrt(meanOf(gains.map((each) => (each - gain) ** 2))),
+          unit: "points"
+        },
         { id: `${id}: honest provers keep`, value: meanOf(days.map((day) => day[i]!.kept)), unit: "%", atLeast: 90 }
       ]
     })

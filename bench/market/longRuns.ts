@@ -1,5 +1,6 @@
 /**
- * The runs that `configure` writes for three chains: their gas, their latency, and what their length lets a player gain.
+ * The runs that `configure` writes for three chains: their gas, their latency, and what their length lets a player
+ * gain.
  */
 import { Duration, Effect } from "effect"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
@@ -55,7 +56,8 @@ export const longRuns: Part = Effect.fnUntraced(function*(usual) {
   for (const [name, { chain, mostGas }] of Object.entries(chains)) {
     const setting = configured(usual, true, sampleSpeed, chain)
     const { settleWithin = 0, sizing } = marketOf(setting)
-    const outcomeBeside = (others: Surroundings["others"] = []) => Effect.map(seatIn(setting, { ...day, others }), ({ honest }) => honest)
+    const outcomeBeside = (others: Surroundings["others"] = []) =>
+      Effect.map(seatIn(setting, { ...day, others }), ({ honest }) => honest)
     const risen = yield* run(afterRise(setting, 12, { shocks: [{ at: "3 hours", provingCost: 5 }] }))
     rows.push(
       { id: `${name}: forecast gas a day`, value: sizing!.usual.gasADay / 1e6, unit: "million", atMost: mostGas },
@@ -85,7 +87,9 @@ export const slowBatchesAmongNodes: Part = Effect.fnUntraced(function*(usual) {
   const setting = configured(usual, true, sampleSpeed, quiet)
   const fast = { speed: 4, costPerHour: 4 * usual.scenario.provers[0].costPerHour }
   const rival = provers(setting, 1, { ...thrifty, ...fast, name: "rival", player: "ignores-bound" })
-  const market = marketOf(varied(setting, { hours: hoursOfNodes, baseFee: 1, provers: [rival, provers(setting, 2, thrifty)] }))
+  const market = marketOf(
+    varied(setting, { hours: hoursOfNodes, baseFee: 1, provers: [rival, provers(setting, 2, thrifty)] })
+  )
   const fair = Number((yield* nodeEngine(market)).provers[0]!.profitPerDay)
   const rows: Array<Bar> = []
   for (const fromHour of [0, 1]) {

@@ -28,7 +28,10 @@ export const printedAndEarned = Effect.fnUntraced(function*(
 ): Effect.fn.Return<{ readonly printed: number; readonly earned: number }> {
   const system = merges ? builtInSystems.ultrahonk : builtInSystems.groth16
   const terms = ledRuns ? withRules(usual.terms, { ledRuns }) : usual.terms
-  const setting = varied({ ...usual, system, terms }, { hours, baseFee, provers: [provers(usual, count)], demand: { targets } })
+  const setting = varied(
+    { ...usual, system, terms },
+    { hours, baseFee, provers: [provers(usual, count)], demand: { targets } }
+  )
   const { baseFee: feeAt, blockTime, demand, groups: [group], mergeTime, provingTime, rollup } = marketOf(setting)
   const { parameters, price: { floor } } = rollup
   const gas = demand(0, floor)
@@ -57,12 +60,22 @@ const companies = {
 
 const trials = Object.entries(companies).flatMap(([company, given]) =>
   [false, true].flatMap((merges) =>
-    [0.1, 1, 10].map((baseFee) => ({ ...given, merges, baseFee, name: `${company}, ${merges ? "merged" : "Groth16"}, ${baseFee} gwei` }))
+    [0.1, 1, 10].map((baseFee) => ({
+      ...given,
+      merges,
+      baseFee,
+      name: `${company}, ${merges ? "merged" : "Groth16"}, ${baseFee} gwei`
+    }))
   )
 )
 
 export const outlook: Part = (usual) =>
   Effect.forEach(trials, (each) =>
     Effect.map(printedAndEarned(usual, each), ({ earned, printed }) => {
-      return { id: `${each.name}: error of the printed profit`, value: 100 * Math.abs(printed / earned - 1), unit: "%", atMost: 20 }
+      return {
+        id: `${each.name}: error of the printed profit`,
+        value: 100 * Math.abs(printed / earned - 1),
+        unit: "%",
+        atMost: 20
+      }
     }))

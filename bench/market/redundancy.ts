@@ -25,7 +25,8 @@ export interface Shares {
 /**
  * Plays three days. One day can have fewer than 40 updates, of which the first have no rolled-over prize yet.
  *
- * @param knowsCost whether the forecast has the provers' cost, as in `simulate`. Other commands assume a price without profit
+ * @param knowsCost whether the forecast has the provers' cost, as in `simulate`. Other commands assume a price without
+ *   profit
  */
 export const redundantShares = Effect.fnUntraced(function*(
   setting: Setting,
@@ -68,19 +69,21 @@ export const chainsOf = (usual: Setting): Readonly<Record<"led runs" | "the open
   }
 }
 
-const rowsOf = Effect.fnUntraced(function*(name: string, setting: Setting, knowsCost: boolean): Effect.fn.Return<Array<Bar>> {
-  const rows: Array<Bar> = []
-  for (const baseFee of [0.1, 1, 10]) {
-    const id = `redundant proofs, ${name}, ${baseFee} gwei`
-    const shares = yield* redundantShares(setting, baseFee, knowsCost)
-    rows.push(
-      { id: `${id}: simulated`, value: shares.simulated, unit: "% of updates" },
-      { id: `${id}: forecast`, value: shares.forecast, unit: "% of updates" },
-      { id: `${id}: error`, value: errorOf(shares), unit: "of the allowed", atMost: 1 }
-    )
+const rowsOf = Effect.fnUntraced(
+  function*(name: string, setting: Setting, knowsCost: boolean): Effect.fn.Return<Array<Bar>> {
+    const rows: Array<Bar> = []
+    for (const baseFee of [0.1, 1, 10]) {
+      const id = `redundant proofs, ${name}, ${baseFee} gwei`
+      const shares = yield* redundantShares(setting, baseFee, knowsCost)
+      rows.push(
+        { id: `${id}: simulated`, value: shares.simulated, unit: "% of updates" },
+        { id: `${id}: forecast`, value: shares.forecast, unit: "% of updates" },
+        { id: `${id}: error`, value: errorOf(shares), unit: "of the allowed", atMost: 1 }
+      )
+    }
+    return rows
   }
-  return rows
-})
+)
 
 export const redundancy: Part = Effect.fnUntraced(function*(usual) {
   const { "led runs": led, "the open race": open } = chainsOf(usual)

@@ -41,7 +41,8 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
       const ruled = yield* withRule(player)
       const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
-        // This one needs a changed node that watches its rivals. `docs/reference/measurements.md` has what it costs them.
+        // This one needs a changed node that watches its rivals. `docs/reference/measurements.md` has what it costs
+        // them.
         player === "withholds" ? honest : { ...honest, atLeast: 0 },
         { id: `${name}: gain in the open race`, value: race.gain, unit: "%" },
         { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }
@@ -49,7 +50,12 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
     }
   }
   for (const player of players) {
-    rows.push({ id: `${player} stops: others prove after`, value: yield* comeback(open, player), unit: "min", atMost: 30 })
+    rows.push({
+      id: `${player} stops: others prove after`,
+      value: yield* comeback(open, player),
+      unit: "min",
+      atMost: 30
+    })
   }
   // It pays a second bond for its gain.
   const { gain } = yield* deviation(assigned, "registers-twice", { hours: 24, baseFee: 0.1 })

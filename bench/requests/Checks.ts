@@ -27,7 +27,9 @@ const countingProxy = (target: string, count: () => void) =>
     (server) => Effect.sync(() => server.close().closeAllConnections())
   ).pipe(Effect.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`))
 
-/** The requests of one round of the checks that repeat every ten minutes, of all checks at a start, and of its trials. */
+/**
+ * The requests of one round of the checks that repeat every ten minutes, of all checks at a start, and of its trials.
+ */
 export const countChecks = ({ deployment, l1, url: target }: World, providers: number) =>
   Effect.gen(function*() {
     let requests = 0

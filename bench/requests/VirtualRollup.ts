@@ -130,79 +130,87 @@ const settingsOf = (
   return roleSettings(decisions, { reservationPrice: work.reservationPrice, provingCost: 0n }, Effect.succeedNone)
 }
 
-const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: Outside["run"], realScope: Scope.Scope) {
-  const { blockTime, checkpointInterval, seed } = options
-  // At this demand, the price of proving stays as it is.
-  const demand = () => defaultModelLedger.price.target
-  const ledgerContext = yield* Layer.build(ledgerLayer({ seed, blockTime, checkpointInterval, demand }))
-  const ledger = Context.get(ledgerContext, ModelLedger)
-  const genesis = (yield* ledger.rollup).blocks[0]!.header
-  const deploying = freshWorld(seed, genesis, 1).pipe(
-    Scope.provide(realScope),
-    Effect.provide([NodeServices.layer, Logger.layer([])])
-  )
-  const world = yield* Effect.orDie(outside(deploying))
-  const { deployment } = world
-  const { request } = httpProvider(world.url)
-  const anvil = (body: RpcRequest): Effect.Effect<unknown, ProviderError> => outside(request(body))
-  const call = (method: string, ...params: Array<unknown>) => Effect.orDie(anvil({ method, params }))
-  const from = l1Accounts.sequencer.address
-  const send = (to: Address, data: Hex, value = 0n) => {
-    return call("eth_sendTransaction", { from, to, data, value: toHex(value), gas: "0x100000" })
-  }
-  yield* call("anvil_setCode", deployment.proofSystems["groth16"]!.verifier, acceptsAnything)
-  yield* call("anvil_impersonateAccount", from)
-  const arrivals = new Map<number, number>()
-  yield* mine(call, arrivals)
-
-  let head = genesisCheckpoint(genesis.ref, genesis.stateRoot)
-  const postCheckpoint = Effect.gen(function*() {
-    const number = head.number + checkpointInterval
-    while ((yield* ledger.rollup).blocks.length <= number) yield* Effect.sleep("1 second")
-    const { header, totals } = (yield* ledger.rollup).blocks[number]!
-    const next = nextCheckpoint(head.id, header, totals)
-    const { signature, signers } = certify(world, next)
-    const fees = next.totalProverFees - head.totalProverFees
-    yield* send(deployment.vault, encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }), fees)
-    const args = [encodeCheckpoint(next), signers, signature] as const
-    yield* send(deployment.registry, encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args }))
-    head = next
-    return number
-  })
-
-  const tipCall = { to: deployment.stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "tip" }) }
-  const tip = Effect.map(call("eth_call", tipCall, "latest"), (words) => Number(`0x${String(words).slice(66)}`))
-
-  const model = Context.get(yield* Layer.build(proofsLayer({ seed })), ProofSystem)
-  const proofs = Layer.succeed(ProofSystem, { ...model, verifyingKeys: toHex32(1n) })
-  const newStore = Effect.orDie(Layer.build(Layer.provideMerge(embeddedStore(":memory:"), proofs)))
-  const kept = yield* newStore
-
-  const startNode: VirtualRollup["startNode"] = Effect.fnUntraced(function*(providers, fresh = false, relay) {
-    const url = providers.map((_, i) => `http://provider-${i + 1}`) as [string, ...Array<string>]
-    const providerOf = (each: string): Provider => {
-      return ({ name: new URL(each).host, request: providers[url.indexOf(each)] ?? relay! })
+const makeRollup = Effect.fnUntraced(
+  function*(options: RollupOptions, outside: Outside["run"], realScope: Scope.Scope) {
+    const { blockTime, checkpointInterval, seed } = options
+    // At this demand, the price of proving stays as it is.
+    const demand = () => defaultModelLedger.price.target
+    const ledgerContext = yield* Layer.build(ledgerLayer({ seed, blockTime, checkpointInterval, demand }))
+    const ledger = Context.get(ledgerContext, ModelLedger)
+    const genesis = (yield* ledger.rollup).blocks[0]!.header
+    const deploying = freshWorld(seed, genesis, 1).pipe(
+      Scope.provide(realScope),
+      Effect.provide([NodeServices.layer, Logger.layer([])])
+    )
+    const world = yield* Effect.orDie(outside(deploying))
+    const { deployment } = world
+    const { request } = httpProvider(world.url)
+    const anvil = (body: RpcRequest): Effect.Effect<unknown, ProviderError> => outside(request(body))
+    const call = (method: string, ...params: Array<unknown>) => Effect.orDie(anvil({ method, params }))
+    const from = l1Accounts.sequencer.address
+    const send = (to: Address, data: Hex, value = 0n) => {
+      return call("eth_sendTransaction", { from, to, data, value: toHex(value), gas: "0x100000" })
     }
-    const ports = yield* Layer.mergeAll(
-      l1Port({ url, ...(relay && { sendUrl: "http://relay" }) }, deployment, operatorAccount(fresh ? 1 : 0).account),
-      connectRoles
-    ).pipe(
-      Layer.provideMerge(Layer.mergeAll(Alarms.layer, MemoryTransport.layer, Layer.succeed(ProviderOf, providerOf))),
-      Layer.fresh,
-      Layer.build
-    )
-    yield* startRoles().pipe(
-      Effect.provide(Purchases.layerNone),
-      Effect.provideContext(
-        Context.mergeAll(ports, fresh ? yield* newStore : kept, ledgerContext, settingsOf(options, ledger.options))
-      ),
-      Effect.provideService(ProvingHost, { name: "bench", sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
-    )
-    return Context.get(ports, Alarms)
-  })
+    yield* call("anvil_setCode", deployment.proofSystems["groth16"]!.verifier, acceptsAnything)
+    yield* call("anvil_impersonateAccount", from)
+    const arrivals = new Map<number, number>()
+    yield* mine(call, arrivals)
 
-  return { world, anvil, arrivals, postCheckpoint, tip, startNode } satisfies VirtualRollup
-})
+    let head = genesisCheckpoint(genesis.ref, genesis.stateRoot)
+    const postCheckpoint = Effect.gen(function*() {
+      const number = head.number + checkpointInterval
+      while ((yield* ledger.rollup).blocks.length <= number) yield* Effect.sleep("1 second")
+      const { header, totals } = (yield* ledger.rollup).blocks[number]!
+      const next = nextCheckpoint(head.id, header, totals)
+      const { signature, signers } = certify(world, next)
+      const fees = next.totalProverFees - head.totalProverFees
+      yield* send(deployment.vault, encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }), fees)
+      const args = [encodeCheckpoint(next), signers, signature] as const
+      yield* send(
+        deployment.registry,
+        encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args })
+      )
+      head = next
+      return number
+    })
+
+    const tipCall = {
+      to: deployment.stateUpdate,
+      data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "tip" })
+    }
+    const tip = Effect.map(call("eth_call", tipCall, "latest"), (words) => Number(`0x${String(words).slice(66)}`))
+
+    const model = Context.get(yield* Layer.build(proofsLayer({ seed })), ProofSystem)
+    const proofs = Layer.succeed(ProofSystem, { ...model, verifyingKeys: toHex32(1n) })
+    const newStore = Effect.orDie(Layer.build(Layer.provideMerge(embeddedStore(":memory:"), proofs)))
+    const kept = yield* newStore
+
+    const startNode: VirtualRollup["startNode"] = Effect.fnUntraced(function*(providers, fresh = false, relay) {
+      const url = providers.map((_, i) => `http://provider-${i + 1}`) as [string, ...Array<string>]
+      const providerOf = (each: string): Provider => {
+        return ({ name: new URL(each).host, request: providers[url.indexOf(each)] ?? relay! })
+      }
+      const ports = yield* Layer.mergeAll(
+        l1Port({ url, ...(relay && { sendUrl: "http://relay" }) }, deployment, operatorAccount(fresh ? 1 : 0).account),
+        connectRoles
+      ).pipe(
+        Layer.provideMerge(Layer.mergeAll(Alarms.layer, MemoryTransport.layer, Layer.succeed(ProviderOf, providerOf))),
+        Layer.fresh,
+        Layer.build
+      )
+      yield* startRoles().pipe(
+        Effect.provide(Purchases.layerNone),
+        Effect.provideContext(
+          Context.mergeAll(ports, fresh ? yield* newStore : kept, ledgerContext, settingsOf(options, ledger.options))
+        ),
+        Effect.provideService(ProvingHost, { name: "bench", sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
+      )
+      return Context.get(ports, Alarms)
+    })
+
+    return { world, anvil, arrivals, postCheckpoint, tip, startNode } satisfies VirtualRollup
+  }
+)
 
 interface Run {
   readonly seed: string

@@ -54,7 +54,8 @@ export const cpuSeconds = (pid: number): number => {
   return (Number(fields[11]) + Number(fields[12])) / 100
 }
 
-const peakMiB = (pid: number): number => Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1_024)
+const peakMiB = (pid: number): number =>
+  Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1_024)
 
 /** The configuration file says all, so the caller's own variables for lignum are left out. */
 const environment = (name: string): NodeJS.ProcessEnv => ({
@@ -70,12 +71,15 @@ export const startProcess = Effect.fnUntraced(function*(
   const [program, ...args] = [...prefix, process.execPath, ...nodeFlags, main, "node", ...flags, "--json", "--attached"]
   const child = yield* Effect.acquireRelease(
     Effect.sync(() => spawn(program!, args, { env: { ...environment(name), ...variables } })),
-    (child) => Effect.timeoutOrElse(stop(child, "SIGTERM"), { duration: "10 seconds", orElse: () => stop(child, "SIGKILL") })
+    (child) =>
+      Effect.timeoutOrElse(stop(child, "SIGTERM"), { duration: "10 seconds", orElse: () => stop(child, "SIGKILL") })
   )
   const log: Array<LogLine> = []
   const note = (text: string) => {
     appendFileSync(logFile, `${text}\n`)
-    log.push(Option.getOrElse(decodeLine(text), () => ({ time: new Date().toISOString(), level: "ERROR", message: text })))
+    log.push(
+      Option.getOrElse(decodeLine(text), () => ({ time: new Date().toISOString(), level: "ERROR", message: text }))
+    )
   }
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on("line", note)
   const pid = child.pid!

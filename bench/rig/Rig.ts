@@ -93,8 +93,14 @@ const startAnvil = Effect.gen(function*() {
   const { url } = yield* Anvil.start({ port: 0, chainId })
   const anvil = createTestClient({ mode: "anvil", transport: http(url, { timeout: 60_000 }) })
   // Each transaction gets a block at once. Empty blocks move L1's time on.
-  yield* Effect.forkScoped(Effect.schedule(Effect.promise(() => anvil.mine({ blocks: 1 })), Schedule.spaced("12 seconds")))
-  const l1: RigL1 = { url, chainId, fund: (address) => Effect.promise(() => anvil.setBalance({ address, value: parseEther("10000") })) }
+  yield* Effect.forkScoped(
+    Effect.schedule(Effect.promise(() => anvil.mine({ blocks: 1 })), Schedule.spaced("12 seconds"))
+  )
+  const l1: RigL1 = {
+    url,
+    chainId,
+    fund: (address) => Effect.promise(() => anvil.setBalance({ address, value: parseEther("10000") }))
+  }
   return l1
 })
 
@@ -120,7 +126,8 @@ const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, l1: R
     })
   )
   if (deployer === undefined) yield* deployRollup(path)
-  else yield* Effect.promise(() => promisify(execFile)(process.execPath, [mainOf(deployer), "deploy", "--config", path]))
+  else
+    yield* Effect.promise(() => promisify(execFile)(process.execPath, [mainOf(deployer), "deploy", "--config", path]))
   return yield* readDeployedRollup(path)
 })
 
@@ -178,7 +185,10 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
 
     const meetsAll = (node: RigNode) => {
       const others = [...nodes.values()].filter((other) => other !== node && [node, other].some(isDialable))
-      const knowsAll = Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= others.length)
+      const knowsAll = Effect.map(
+        node.gossip,
+        ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= others.length
+      )
       return until(`${node.name} knows all other nodes`, knowsAll)
     }
 
@@ -196,7 +206,8 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
       restart: (node) => launch(provers.find(({ multiaddress }) => multiaddress === node.multiaddress)!),
       until,
       acquainted: Effect.suspend(() => Effect.forEach(nodes.values(), meetsAll, { discard: true })),
-      settled: (block, within) => until(`L1 has block ${block}`, Effect.map(settlements.tip, (tip) => tip >= block), within),
+      settled: (block, within) =>
+        until(`L1 has block ${block}`, Effect.map(settlements.tip, (tip) => tip >= block), within),
       requests: Effect.sync(() => readRequests(keys))
     }
     return rig

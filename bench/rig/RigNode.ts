@@ -98,7 +98,10 @@ const clusterTransport = (database: Redacted.Redacted<string>) =>
     Layer.unwrap
   )
 
-/** A node answers that it is starting until each of its roles has reported, which may be after it has logged that it runs. */
+/**
+ * A node answers that it is starting until each of its roles has reported, which may be after it has logged that it
+ * runs.
+ */
 const readState = (url: string): Effect.Effect<NodeState> =>
   Effect.flatMap(connectApi(url), ({ state }) => state).pipe(
     Effect.retry({ while: ({ _tag }) => _tag === "NodeStarting", schedule: Schedule.spaced("250 millis"), times: 480 }),
@@ -131,7 +134,9 @@ export const prepareProver = Effect.fnUntraced(
     yield* registerProver({ ...rig, account })
     yield* writePrivateFile(at(".key"), privateKey)
     const secret = yield* provideSecret(at(".secret"))
-    const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
+    const database = options.database === "postgres"
+      ? (yield* startPostgres({ folder: at(".postgres") })).url
+      : undefined
     const { host } = options
     const multiaddress = `/ip4/${host?.address ?? "127.0.0.1"}/tcp/${(yield* freePorts(1))[0]}`
     const api = yield* placeOn(host, 80)

@@ -24,6 +24,7 @@ export const wastedPart = (requests: ReadonlyArray<LoggedRequest>, now: number):
   const proofs = requests.filter(({ request }) => request === "prove")
   const done = proofs.filter(({ outcome }) => outcome === "done").toSorted((a, b) => a.until! - b.until!)
   const first = [...Map.groupBy(done, ({ block }) => block).values()].map(([earliest]) => earliest!)
-  const timeOf = (some: ReadonlyArray<LoggedRequest>) => some.reduce((sum, { since, until = now }) => sum + until - since, 0)
+  const timeOf = (some: ReadonlyArray<LoggedRequest>) =>
+    some.reduce((sum, { since, until = now }) => sum + until - since, 0)
   return 1 - timeOf(first) / timeOf(proofs)
 }

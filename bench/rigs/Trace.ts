@@ -61,7 +61,9 @@ const addRow = (traces: Traces) => (row: Row): void => {
  */
 export const readTrace = async (file: string, client?: string): Promise<ReadonlyArray<TracedBlock>> => {
   const traces: Traces = new Map()
-  await Effect.runPromise(Effect.mapError(readCsv(file, columns, addRow(traces)), ({ message }) => new BadInput(message)))
+  await Effect.runPromise(
+    Effect.mapError(readCsv(file, columns, addRow(traces)), ({ message }) => new BadInput(message))
+  )
   if (traces.size === 0) throw new BadInput(`${file} has no proven block: add rows below its header`)
   const wanted = client?.toLowerCase() ?? (traces.size === 1 ? "" : "reth")
   const [match, other] = [...traces].filter(([name]) => name.startsWith(wanted))

@@ -22,7 +22,9 @@ interface Exports {
 const starkBytes = 1_272_546
 /** Where a STARK has the SHA-256 of its public values, with four bytes for each byte. */
 const digestAt = 244
-/** Where a STARK has the program's exit code. SP1 also proves a run that panicked, and Ethproofs' verifier accepts that. */
+/**
+ * Where a STARK has the program's exit code. SP1 also proves a run that panicked, and Ethproofs' verifier accepts that.
+ */
 const exitCodeAt = 796
 const version = Buffer.from("v6.1.0")
 

@@ -48,7 +48,10 @@ const answer = (request: Request): object | undefined => {
       writeFileSync(request.output, variants[request.witness.data](recording.proof))
       return { id: request.id, done: true }
     case "verify":
-      return { id: request.id, ...(isSender ? { valid: true } : verify(request.statement.to, readFileSync(request.proof))) }
+      return {
+        id: request.id,
+        ...(isSender ? { valid: true } : verify(request.statement.to, readFileSync(request.proof)))
+      }
     case "cancel":
       return isSender ? undefined : { id: request.id, cancelled: true }
   }

@@ -1,6 +1,6 @@
 /**
- * A MOCK of the witness of a block that calls many contracts of the largest size. Its parts come unsorted, as geth's do,
- * and are made on demand. Their digits are random, which is the most work for gzip.
+ * A MOCK of the witness of a block that calls many contracts of the largest size. Its parts come unsorted, as geth's
+ * do, and are made on demand. Their digits are random, which is the most work for gzip.
  */
 import { Array } from "effect"
 import { createHash, hash } from "node:crypto"

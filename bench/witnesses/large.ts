@@ -45,7 +45,8 @@ const timeWhileStoring = async (
   const seconds: Array<number> = []
   while (!existsSync(committee.fileOf(0, height))) {
     const began = performance.now()
-    if (began > start + longestRun) throw new Error(`the witness is still missing. The logs are in ${committee.programs.folder}`)
+    if (began > start + longestRun)
+      throw new Error(`the witness is still missing. The logs are in ${committee.programs.folder}`)
     await work()
     seconds.push((performance.now() - began) / 1_000)
     await sleep(pauseAfter(began - start))
@@ -71,7 +72,12 @@ export const large: Act = ({ flags, seed }) => {
     const { file } = await until("the witness", witness)
     return [
       { id: "large witness", value: file.size / 1e6, unit: "MB", atLeast: bytes / 1e6 },
-      { id: "with wrong bytes", value: Number(file.sha256 !== block.sha256(rawBlockAt(height))), unit: "files", atMost: 0 },
+      {
+        id: "with wrong bytes",
+        value: Number(file.sha256 !== block.sha256(rawBlockAt(height))),
+        unit: "files",
+        atMost: 0
+      },
       { id: "validator's peak memory", value: peakMiB, unit: "MiB", atMost: 1_024 },
       { id: "validator's CPU", value: (cpuMillis - idle.cpuMillis) / 1_000, unit: "s" },
       { id: "new batches signed meanwhile", value: signatures.length, unit: "batches", atLeast: 1 },

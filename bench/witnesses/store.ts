@@ -54,4 +54,6 @@ const storing = Effect.gen(function*() {
   return { files, peakMiB, cpuMillis: cpuTime() - before, longestPause: longestPause() } satisfies Storing
 })
 
-process.stdout.write(JSON.stringify(await Effect.runPromise(storing.pipe(Effect.scoped, Effect.provide(NodeServices.layer)))))
+process.stdout.write(
+  JSON.stringify(await Effect.runPromise(storing.pipe(Effect.scoped, Effect.provide(NodeServices.layer))))
+)

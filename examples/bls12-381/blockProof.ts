@@ -41,7 +41,8 @@ export const verify = ({ from, leaves: [leaf] }: Statement, text: string): void 
   const { after, before, header, parent, points } = proof
   const gas = BigInt(leaf.proverGas)
   const fees = BigInt(leaf.proverFees)
-  const hasCounter = ({ stateRoot }: Header, counter: bigint): boolean => BigInt(stateRoot) === poseidon2Node([counter, 0n, 0n, 0n])
+  const hasCounter = ({ stateRoot }: Header, counter: bigint): boolean =>
+    BigInt(stateRoot) === poseidon2Node([counter, 0n, 0n, 0n])
   expect(write(proof) === text, "its encoding is not canonical")
   expect(!text.includes("keccak256"), "its headers do not use Poseidon2")
   expect(parent.hash === from && header.hash === leaf.blockHash, "it has other headers")

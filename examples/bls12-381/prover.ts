@@ -35,7 +35,8 @@ const answer = async (message: Request): Promise<object | undefined> => {
 }
 
 /** An error of the file system is this host's fault, and not the block's or the peer's. */
-const refusal = ({ message, syscall }: NodeJS.ErrnoException): object => syscall ? { failed: message } : { invalid: message }
+const refusal = ({ message, syscall }: NodeJS.ErrnoException): object =>
+  syscall ? { failed: message } : { invalid: message }
 
 for await (const line of createInterface({ input: process.stdin })) {
   const message = JSON.parse(line) as Request & { id?: number }

@@ -28,13 +28,20 @@ export const State = Schema.Struct({
 export type State = typeof State.Type
 
 /** The state before the first message. */
-export const genesisState: State = { accounts: Array.from({ length: 4 ** size.depth }, () => ({ balance: 0n, withdrawn: 0n })), inbox: 0n, l1Block: 0n }
+export const genesisState: State = {
+  accounts: Array.from({ length: 4 ** size.depth }, () => ({ balance: 0n, withdrawn: 0n })),
+  inbox: 0n,
+  l1Block: 0n
+}
 
 /** The levels of the account tree, from the leaves to the root. Rollups with many accounts store them. */
 const levelsOf = ({ accounts }: State) => {
   const levels = [accounts.map(({ balance, withdrawn }) => poseidon2(balance, withdrawn))]
   for (let nodes = levels[0]!; nodes.length > 1; levels.push(nodes)) {
-    nodes = Array.from({ length: nodes.length / 4 }, (_, i) => poseidon2Node(nodes.slice(4 * i, 4 * i + 4) as unknown as FourChildren<bigint>))
+    nodes = Array.from(
+      { length: nodes.length / 4 },
+      (_, i) => poseidon2Node(nodes.slice(4 * i, 4 * i + 4) as unknown as FourChildren<bigint>)
+    )
   }
   return levels
 }
@@ -44,13 +51,17 @@ export const stateRootOf = (state: State): bigint => levelsOf(state).at(-1)![0]!
 
 /** An account's path to the state root: the siblings on each level, from the leaf's up to the root's children. */
 export const pathOf = (state: State, account: number) =>
-  levelsOf(state).slice(0, -1).map((nodes, level) => [1, 2, 3].map((other) => nodes[(account >> 2 * level) ^ other]!) as [bigint, bigint, bigint])
+  levelsOf(state).slice(0, -1).map((nodes, level) =>
+    [1, 2, 3].map((other) => nodes[(account >> 2 * level) ^ other]!) as [bigint, bigint, bigint]
+  )
 
 /** The state after a message. A message that does not continue the inbox changes nothing. */
 export const receive = (state: State, { account, amount, inbox, l1Block }: Message): State => {
   if (inbox !== poseidon2(state.inbox, BigInt(account), amount)) return state
   const { balance, withdrawn } = state.accounts[account]!
-  const after = amount === 0n ? { balance: 0n, withdrawn: withdrawn + balance } : { balance: balance + amount, withdrawn }
+  const after = amount === 0n
+    ? { balance: 0n, withdrawn: withdrawn + balance }
+    : { balance: balance + amount, withdrawn }
   return { accounts: state.accounts.with(account, after), inbox, l1Block }
 }
 
@@ -79,7 +90,9 @@ export const execute = (before: State, messages: ReadonlyArray<Message>) => {
       amount: steps.map(({ message }) => String(message.amount)),
       balance: accountsOf.map(({ balance }) => String(balance)),
       withdrawn: accountsOf.map(({ withdrawn }) => String(withdrawn)),
-      siblings: steps.map(({ message, state }) => pathOf(state, message.account).slice(0, -1).map((siblings) => siblings.map(String)))
+      siblings: steps.map(({ message, state }) =>
+        pathOf(state, message.account).slice(0, -1).map((siblings) => siblings.map(String))
+      )
     }
   }
 }

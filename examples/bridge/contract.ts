@@ -50,8 +50,8 @@ const ask = <A>(question: () => Promise<A>) =>
   )
 
 /**
- * The bridge's messages from an L1 block on, and each new one as soon as its block is final. L1 could drop the others. A rollup that took one of
- * them in could never pay a withdrawal again.
+ * The bridge's messages from an L1 block on, and each new one as soon as its block is final. L1 could drop the others.
+ * A rollup that took one of them in could never pay a withdrawal again.
  */
 export const messagesFrom = ({ address, block, client }: Bridge, start: bigint): Stream.Stream<Message> =>
   Stream.paginate(
@@ -60,7 +60,16 @@ export const messagesFrom = ({ address, block, client }: Bridge, start: bigint):
       const { number: final } = yield* ask(() => client.getBlock({ blockTag: "finalized" }))
       if (final < fromBlock) return yield* Effect.as(Effect.sleep("1 second"), [[], Option.some(fromBlock)] as const)
       const toBlock = final < fromBlock + range ? final : fromBlock + range - 1n
-      const events = yield* ask(() => client.getContractEvents({ abi: bridgeAbi, address, eventName: "MessageSent", fromBlock, toBlock, strict: true }))
+      const events = yield* ask(() =>
+        client.getContractEvents({
+          abi: bridgeAbi,
+          address,
+          eventName: "MessageSent",
+          fromBlock,
+          toBlock,
+          strict: true
+        })
+      )
       const messages = events.map(({ args, blockNumber }) => ({
         account: Number(args.account),
         amount: args.amount,

@@ -14,10 +14,20 @@ const program = Effect.gen(function*() {
   const bytecode = yield* compileContract("lignum/contracts/src/examples/Bridge.sol")
   const { blockNumber, contractAddress } = yield* Effect.promise(async () => {
     const wallet = createWalletClient({ account, transport: http(url) }).extend(publicActions)
-    const hash = await wallet.deployContract({ abi: bridgeAbi, bytecode, args: [deployment.registry, BigInt(size.depth)], chain: null })
+    const hash = await wallet.deployContract({
+      abi: bridgeAbi,
+      bytecode,
+      args: [deployment.registry, BigInt(size.depth)],
+      chain: null
+    })
     return wallet.waitForTransactionReceipt({ hash })
   })
-  const file = yield* Schema.encodeEffect(BridgeFile)({ l1: url, address: toAddress(contractAddress!), block: blockNumber, ledger: ledger!.url })
+  const file = yield* Schema.encodeEffect(BridgeFile)({
+    l1: url,
+    address: toAddress(contractAddress!),
+    block: blockNumber,
+    ledger: ledger!.url
+  })
   yield* fs.writeFileString("bridge.json", file)
 })
 

@@ -17,8 +17,8 @@ const provenHeader = Effect.fnUntraced(function*({ address, client, l1, ledger }
 })
 
 /**
- * The arguments of `withdraw`. Undefined until a proven block has taken in the request, which is named by its inbox. All but the header follow
- * from the contract's messages, so the sequencer cannot withhold them.
+ * The arguments of `withdraw`. Undefined until a proven block has taken in the request, which is named by its inbox.
+ * All but the header follow from the contract's messages, so the sequencer cannot withhold them.
  */
 const withdrawal = Effect.fnUntraced(function*(bridge: Bridge, owner: Address, request: bigint) {
   const header = yield* provenHeader(bridge)
@@ -31,7 +31,9 @@ const withdrawal = Effect.fnUntraced(function*(bridge: Bridge, owner: Address, r
   if (!states.some(({ inbox }) => inbox === request)) return undefined
   const state = states.at(-1)!
   const account = Number(
-    yield* Effect.tryPromise(() => bridge.client.readContract({ address: bridge.address, abi: bridgeAbi, functionName: "accountOf", args: [owner] }))
+    yield* Effect.tryPromise(() =>
+      bridge.client.readContract({ address: bridge.address, abi: bridgeAbi, functionName: "accountOf", args: [owner] })
+    )
   )
   const { balance, withdrawn } = state.accounts[account]!
   return [{ ...header, number: BigInt(header.number) }, owner, balance, withdrawn, pathOf(state, account)] as const
@@ -43,7 +45,8 @@ const program = Effect.gen(function*() {
   const wallet = createWalletClient({ account, transport: http(bridge.l1) }).extend(publicActions)
   const contract = { address: bridge.address, abi: bridgeAbi, chain: null } as const
   /** Waits until L1 has a transaction. */
-  const send = (transaction: () => Promise<Hex>) => Effect.tryPromise(async () => wallet.waitForTransactionReceipt({ hash: await transaction() }))
+  const send = (transaction: () => Promise<Hex>) =>
+    Effect.tryPromise(async () => wallet.waitForTransactionReceipt({ hash: await transaction() }))
 
   const [action, ether = ""] = process.argv.slice(2)
   if (action === "deposit") {

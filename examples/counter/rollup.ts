@@ -37,10 +37,17 @@ const program = Effect.gen(function*() {
     const { text } = yield* HttpServerRequest.HttpServerRequest
     yield* rollup.submit(BigInt(yield* Schema.decodeUnknownEffect(Increment)(yield* text)))
     return HttpServerResponse.empty({ status: 202 })
-  }).pipe(Effect.catchTag("SchemaError", ({ message }) => Effect.succeed(HttpServerResponse.text(`${message}\n`, { status: 400 }))))
+  }).pipe(
+    Effect.catchTag(
+      "SchemaError",
+      ({ message }) => Effect.succeed(HttpServerResponse.text(`${message}\n`, { status: 400 }))
+    )
+  )
 
   const routes = Layer.mergeAll(HttpRouter.add("GET", "/", show), HttpRouter.add("POST", "/", add))
-  yield* Layer.launch(Layer.provide(HttpRouter.serve(routes), NodeHttpServer.layer(createServer, { host: "127.0.0.1", port: 8080 })))
+  yield* Layer.launch(
+    Layer.provide(HttpRouter.serve(routes), NodeHttpServer.layer(createServer, { host: "127.0.0.1", port: 8080 }))
+  )
 })
 
 runMain(program)

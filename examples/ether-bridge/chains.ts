@@ -69,7 +69,12 @@ export const startOwnL1 = async (port: number, host: string | undefined): Promis
 }
 
 /** Starts the sequencer and the validator's follower. Returns the URL of the follower's geth. */
-export const startL2 = async (l1: Client, relayer: Address, port: number, host: string | undefined): Promise<string> => {
+export const startL2 = async (
+  l1: Client,
+  relayer: Address,
+  port: number,
+  host: string | undefined
+): Promise<string> => {
   await madeOnce("genesis.json", async () =>
     genesisOf(1_337, 30_000_000, {
       [l2Bridge.address]: { code: await l2Code(l1, relayer), nonce: "0x1", balance: toHex(reserve) },

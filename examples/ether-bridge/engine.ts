@@ -47,7 +47,9 @@ export const choose = (engine: Client, headBlockHash: Hex, final: Hex = zeroHash
 
 const blockFile = (chain: Chain, number: bigint): string => `${chain}/${number}.json`
 
-/** Adds a block to the chain. A geth that has rewound its head may offer another block of a stored number: that fails. */
+/**
+ * Adds a block to the chain. A geth that has rewound its head may offer another block of a stored number: that fails.
+ */
 export const storeBlock = (chain: Chain, number: bigint, block: Payload): void => {
   const draft = inData(chain, "draft")
   const file = inData(blockFile(chain, number))

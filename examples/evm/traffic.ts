@@ -5,7 +5,19 @@
 import { Effect } from "effect"
 import { compileContract, runMain } from "lignum/rollup"
 import { join } from "node:path"
-import { createWalletClient, getContractAddress, type Hex, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex, withRetry } from "viem"
+import {
+  createWalletClient,
+  getContractAddress,
+  type Hex,
+  http,
+  keccak256,
+  parseAbi,
+  parseEther,
+  publicActions,
+  slice,
+  toHex,
+  withRetry
+} from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { localhost } from "viem/chains"
 
@@ -29,7 +41,10 @@ const makeBlocks = async (bytecode: Hex): Promise<bigint> => {
   let hash = await geth.deployContract({ ...terms, abi, bytecode, nonce: nonce++ })
   for (let made = 1;; made++, nonce += 2) {
     // If geth lacks the receipt for a moment, `waitForTransactionReceipt` asks again at the next block, and none comes.
-    const { blockNumber } = await withRetry(() => geth.getTransactionReceipt({ hash }), { delay: 20, retryCount: 6_000 })
+    const { blockNumber } = await withRetry(() => geth.getTransactionReceipt({ hash }), {
+      delay: 20,
+      retryCount: 6_000
+    })
     if (made === count) return blockNumber
     const player = slice(keccak256(toHex(nonce)), 12)
     const value = parseEther("1")

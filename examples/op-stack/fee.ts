@@ -3,7 +3,16 @@
  * `node fee.ts POST_URL L1_URL SYSTEM_CONFIG`. It needs no key, and sends nothing.
  */
 import { Schema } from "effect"
-import { BaseError, createPublicClient, encodeFunctionData, formatEther, formatGwei, getContract, http, isAddress } from "viem"
+import {
+  BaseError,
+  createPublicClient,
+  encodeFunctionData,
+  formatEther,
+  formatGwei,
+  getContract,
+  http,
+  isAddress
+} from "viem"
 import { systemConfigAbi } from "./abi.ts"
 
 /** Since Jovian, a transaction pays this times the scalar for each unit of gas. */
@@ -36,21 +45,36 @@ if (rest.length > 0 || ![postUrl, l1Url].every((url) => /^https?:\/\//.test(url)
 const { settlement, total } = await askPost(postUrl)
 const client = createPublicClient({ transport: http(l1Url) })
 const { read } = getContract({ address: address as `0x${string}`, abi: systemConfigAbi, client })
-const [owner, present, constant] = await Promise.all([read.owner(), read.operatorFeeScalar(), read.operatorFeeConstant()]).catch(
+const [owner, present, constant] = await Promise.all([
+  read.owner(),
+  read.operatorFeeScalar(),
+  read.operatorFeeConstant()
+]).catch(
   // viem's full message has the provider's URL, which often contains a secret.
-  (error: unknown) => stop(`cannot read SystemConfig at ${address}: ${error instanceof BaseError ? error.shortMessage : error}`)
+  (error: unknown) =>
+    stop(`cannot read SystemConfig at ${address}: ${error instanceof BaseError ? error.shortMessage : error}`)
 )
 
 const scalar = (total + weiPerStep - 1n) / weiPerStep
 const feeOf = (steps: bigint): string => `${formatEther(transferGas * steps * weiPerStep + constant)} ETH`
-console.log(`A unit of L2 gas costs the rollup ${formatGwei(total)} gwei, of which ${formatGwei(settlement)} are for settlement.`)
-if (2n * settlement > total) console.log("Most of that is a fixed cost of each batch, so the figure falls as the traffic grows.")
-if (scalar > highestScalar) stop("The operator fee cannot be that high. Wait for more traffic, or make the batches longer.")
+console.log(
+  `A unit of L2 gas costs the rollup ${formatGwei(total)} gwei, of which ${formatGwei(settlement)} are for settlement.`
+)
+if (2n * settlement > total)
+  console.log("Most of that is a fixed cost of each batch, so the figure falls as the traffic grows.")
+if (scalar > highestScalar)
+  stop("The operator fee cannot be that high. Wait for more traffic, or make the batches longer.")
 if (scalar === BigInt(present)) {
   console.log("The operator fee is right as it is.")
 } else {
   console.log(`A transfer pays an operator fee of ${feeOf(BigInt(present))}, and would pay ${feeOf(scalar)}.`)
-  console.log(`The owner ${owner} calls setOperatorFeeScalars(${scalar}, ${constant}). In a Safe, that is this transaction:`)
-  const data = encodeFunctionData({ abi: systemConfigAbi, functionName: "setOperatorFeeScalars", args: [Number(scalar), constant] })
+  console.log(
+    `The owner ${owner} calls setOperatorFeeScalars(${scalar}, ${constant}). In a Safe, that is this transaction:`
+  )
+  const data = encodeFunctionData({
+    abi: systemConfigAbi,
+    functionName: "setOperatorFeeScalars",
+    args: [Number(scalar), constant]
+  })
   console.log(JSON.stringify({ to: address, value: "0", data }))
 }

@@ -24,4 +24,6 @@ export const withPromises = (call: NodeCall): Call => (result, method, ...params
 
 /** Runs a reader of lignum's source `evm`. */
 export const runReader = <A>(reading: Effect.Effect<A, SourceFault>): Promise<A> =>
-  Effect.runPromise(Effect.mapError(reading, ({ code, reason }) => code === "SourcePruned" ? new Pruned(reason) : new Error(reason)))
+  Effect.runPromise(
+    Effect.mapError(reading, ({ code, reason }) => code === "SourcePruned" ? new Pruned(reason) : new Error(reason))
+  )

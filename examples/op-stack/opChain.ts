@@ -7,13 +7,21 @@
  */
 import { Schema } from "effect"
 
-export type Call = <A, I>(result: Schema.Codec<A, I>, method: string, ...params: ReadonlyArray<Schema.Json>) => Promise<A>
+export type Call = <A, I>(
+  result: Schema.Codec<A, I>,
+  method: string,
+  ...params: ReadonlyArray<Schema.Json>
+) => Promise<A>
 
 /** The nodes will never know this block, so a validator copies its batch from the others. */
 export class Pruned extends Error {}
 
 const BlockId = Schema.Struct({ hash: Schema.String, number: Schema.Int })
-const SyncStatus = Schema.Struct({ finalized_l1: BlockId, finalized_l2: BlockId, unsafe_l2: Schema.optionalKey(BlockId) })
+const SyncStatus = Schema.Struct({
+  finalized_l1: BlockId,
+  finalized_l2: BlockId,
+  unsafe_l2: Schema.optionalKey(BlockId)
+})
 const RollupConfig = Schema.Struct({ genesis: Schema.Struct({ l1: BlockId, l2: BlockId }) })
 const SafeHead = Schema.Struct({ l1Block: BlockId, safeHead: BlockId })
 type SafeHead = typeof SafeHead.Type

@@ -32,7 +32,9 @@ const proposeNewest = Effect.fnUntraced(function*(setup: Setup): Effect.fn.Retur
     return l1.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
   })
   if (present !== trusted) {
-    yield* Effect.logWarning(`the game sees no batches of the contract StateUpdate ${present}. Check it, and run deploy.ts`)
+    yield* Effect.logWarning(
+      `the game sees no batches of the contract StateUpdate ${present}. Check it, and run deploy.ts`
+    )
   }
 
   const chainId = yield* attempt("read L1's chain id", () => l1.getChainId())

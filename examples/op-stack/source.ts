@@ -23,16 +23,32 @@ const Stated = Schema.optionalKey(Schema.String)
 const Request = Schema.fromJsonString(Schema.Union([
   Schema.Struct({ request: Schema.Literal("final") }),
   Schema.Struct({ request: Schema.Literal("block"), height: Schema.Int }),
-  Schema.Struct({ request: Schema.Literal("usage"), height: Schema.Int, hash: Stated, counters: Schema.Array(Schema.String) }),
+  Schema.Struct({
+    request: Schema.Literal("usage"),
+    height: Schema.Int,
+    hash: Stated,
+    counters: Schema.Array(Schema.String)
+  }),
   Schema.Struct({ request: Schema.Literal("tracers"), counters: Schema.Array(Schema.String) }),
-  Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, hash: Stated, output: Schema.String }),
+  Schema.Struct({
+    request: Schema.Literal("witness"),
+    from: Schema.Int,
+    to: Schema.Int,
+    hash: Stated,
+    output: Schema.String
+  }),
   Schema.Struct({ request: Schema.Literal("part"), hash: Bytes })
 ]))
 
 type Executed = WitnessedBlock & { readonly gasUsed: string }
 
 /** Fails unless the blocks lead to the hash, because a stale backend may answer with a replaced block. */
-const blocksUpTo = async (chain: OpChain, from: number, to: number, hash?: string): Promise<ReadonlyArray<Executed>> => {
+const blocksUpTo = async (
+  chain: OpChain,
+  from: number,
+  to: number,
+  hash?: string
+): Promise<ReadonlyArray<Executed>> => {
   const newestFirst: Array<Executed> = []
   for (let height = to; height >= from; height--) {
     const block = await chain.executed(height)
@@ -43,13 +59,20 @@ const blocksUpTo = async (chain: OpChain, from: number, to: number, hash?: strin
   return newestFirst.toReversed()
 }
 
-const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf: CountUsage, line: string): Promise<Schema.JsonObject> => {
+const answer = async (
+  chain: OpChain,
+  witnesses: Witnesses | undefined,
+  usageOf: CountUsage,
+  line: string
+): Promise<Schema.JsonObject> => {
   const asked = Schema.decodeSync(Request)(line)
   switch (asked.request) {
     case "final": {
       const { hash, head, height } = await chain.heights()
-      // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
-      if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
+      // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first
+      // transaction.
+      if (witnesses && height === 0)
+        throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
       const gasLimit = await chain.gasLimit(height)
       const offers = { parts: witnesses !== undefined, usage: true, tracers: true }
       return { height, hash, head, ...offers, ...gasLimit !== null && { gasLimit } }

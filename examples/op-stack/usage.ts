@@ -1,5 +1,6 @@
 /**
- * Counts the costly work of a block: what any EVM chain has, and the receipts of a new L1 origin, which no gas pays for.
+ * Counts the costly work of a block: what any EVM chain has, and the receipts of a new L1 origin, which no gas pays
+ * for.
  */
 import { Record } from "effect"
 import { usageCounter } from "../../src/rollup/sources/EvmUsage.ts"

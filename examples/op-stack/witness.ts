@@ -16,7 +16,9 @@ import { runReader } from "./nodes.ts"
 
 const decodePart = Schema.decodeUnknownSync(Schema.Union([Bytes, JsonHeader]))
 
-/** Trie nodes, codes and headers, as the bytes that their hashes cover. In lower case, their digits sort as those do. */
+/**
+ * Trie nodes, codes and headers, as the bytes that their hashes cover. In lower case, their digits sort as those do.
+ */
 const partsOf = ({ codes, headers, state }: WitnessPiece): ReadonlyArray<string> =>
   [state, codes, headers].flatMap((listed) => Object.values(listed ?? [])).map((json) => {
     const part = decodePart(json)
@@ -28,7 +30,8 @@ const distinct = <E>(sorted: Stream.Stream<ReadonlyArray<string>, E>): Stream.St
     return [page.at(-1)!, [page.filter((part, i) => part !== (page[i - 1] ?? last))]]
   })
 
-const attempt = <A>(read: () => Promise<A>): Effect.Effect<A, Error> => Effect.tryPromise({ try: read, catch: (error) => error as Error })
+const attempt = <A>(read: () => Promise<A>): Effect.Effect<A, Error> =>
+  Effect.tryPromise({ try: read, catch: (error) => error as Error })
 
 const parentOf = ({ height, parentHash }: WitnessedBlock): BlockId => ({ height: height - 1, hash: parentHash })
 
@@ -93,7 +96,10 @@ export class Witnesses {
 
   #readParts(id: WitnessedBlock, parts: ExternalSort, folder: string): Effect.Effect<void, Error> {
     const pieces = Stream.unwrap(askWitness(this.#execution, id, { folder }))
-    return Stream.runForEach(pieces, (piece) => Effect.flatMap(attempt(async () => partsOf(piece)), (found) => parts.add(found)))
+    return Stream.runForEach(
+      pieces,
+      (piece) => Effect.flatMap(attempt(async () => partsOf(piece)), (found) => parts.add(found))
+    )
   }
 
   async #block(id: BlockId): Promise<Block> {
@@ -101,7 +107,8 @@ export class Witnesses {
     const [header, listed] = fromRlp(raw) as [Array<Hex>, Array<Hex | Array<Hex>>]
     // A block's RLP has a legacy transaction as a list, and any other as bytes.
     const transactions = listed.map((transaction) => typeof transaction === "string" ? transaction : toRlp(transaction))
-    if (transactions[0] === undefined) throw new Error(`block ${id.height} is the genesis, and op-evm must start after that`)
+    if (transactions[0] === undefined)
+      throw new Error(`block ${id.height} is the genesis, and op-evm must start after that`)
     const l1Info = fromRlp(slice(transactions[0], 1)).at(-1) as Hex
     return { header: toRlp(header), transactions, origin: slice(l1Info, 100, 132) }
   }

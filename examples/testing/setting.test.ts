@@ -1,6 +1,6 @@
 /**
- * How lignum's provers settle a rollup, as six tests. The nodes are real. L1, the ledger, the network and the proofs are
- * models, so hours pass in seconds. That can exceed vitest's default time limit, so each test has its own.
+ * How lignum's provers settle a rollup, as six tests. The nodes are real. L1, the ledger, the network and the proofs
+ * are models, so hours pass in seconds. That can exceed vitest's default time limit, so each test has its own.
  */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -31,10 +31,18 @@ export default defineConfig({
   srcDir: "pages",
   head: [["style", {}, readFileSync("style.css", "utf8")]],
   // The same anchors as in the repository.
-  markdown: { anchor: { slugify: (heading) => slug(heading) }, attrs: { disable: true }, codeTransformers: [withColumns] },
+  markdown: {
+    anchor: { slugify: (heading) => slug(heading) },
+    attrs: { disable: true },
+    codeTransformers: [withColumns]
+  },
   themeConfig: {
     search: { provider: "local", options: { miniSearch: { searchOptions: { boostDocument } } } },
-    nav: [{ text: "Manual", link: "/docs/" }, { text: "Security", link: "/SECURITY" }, { text: "Changelog", link: "/CHANGELOG" }],
+    nav: [
+      { text: "Manual", link: "/docs/" },
+      { text: "Security", link: "/SECURITY" },
+      { text: "Changelog", link: "/CHANGELOG" }
+    ],
     sidebar: [...sidebarOf(textOf), exportsGroup]
   }
 })

@@ -37,7 +37,13 @@ export const RollupConfig = Schema.Struct({
   /** A node books runs only if it proves a usual block within this time (OC-7). */
   leaderProofTime: Schema.optionalKey(PositiveDuration),
   /** L1 gas of settlement, for quotes (FM-5). */
-  settlementGas: Schema.Struct({ update: amount, block: amount, checkpoint: amount, blocksPerUpdate: natural, blocksPerCheckpoint: natural })
+  settlementGas: Schema.Struct({
+    update: amount,
+    block: amount,
+    checkpoint: amount,
+    blocksPerUpdate: natural,
+    blocksPerCheckpoint: natural
+  })
 })
 export type RollupConfig = typeof RollupConfig.Type
 
@@ -84,17 +90,23 @@ export const LedgerConfig = Schema.Struct({
 export const defaultConfirmations = 3
 
 /**
- * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can be used as one.
+ * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can
+ * be used as one.
  */
 export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   ...Struct.omit(Deployment.fields, ["values"]),
   rollup: RollupConfig,
-  /** The existing chain that the rollup settles, and where its validators answer. Absent if a sequencer makes the blocks. */
+  /**
+   * The existing chain that the rollup settles, and where its validators answer. Absent if a sequencer makes the
+   * blocks.
+   */
   source: Schema.optionalKey(DeployedSource),
   validators: Schema.optionalKey(Schema.Array(Schema.Struct({ publicKey: ValidatorKey, url: HttpUrl }))),
   /** The wait that the team has promised. Files of 0.4.0 and earlier lack it. */
   settleWithin: Schema.optionalKey(FiniteDuration),
-  /** The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register. */
+  /**
+   * The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register.
+   */
   payer: Schema.optionalKey(Address),
   /** Absent if each prover has a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
@@ -106,7 +118,9 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
     confirmations: Schema.optionalKey(natural),
     pollInterval: Schema.optionalKey(PositiveDuration)
   }),
-  /** Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder. */
+  /**
+   * Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder.
+   */
   proving: Schema.Struct({ keys: Schema.Array(Schema.String), setup: Schema.optionalKey(Schema.String) }),
   /** Settings that suit the rollup's blocks. */
   settling: Schema.Struct({
@@ -133,8 +147,13 @@ export const readJoinDocument = (path: string) =>
   Effect.filterOrFail(
     readDocument(path, "lignum deploy --config rollup.json"),
     ({ json }) => valueAt(json, "blockGas") === undefined || valueAt(json, "registry") !== undefined,
-    () => new ConfigurationUnusable({ path, reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it" })
+    () =>
+      new ConfigurationUnusable({
+        path,
+        reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it"
+      })
   ).pipe(Effect.tap(({ json }) => confineNamesIn(path, json)))
 
 /** Reads a `join.json`. */
-export const readJoinFile = (path: string) => Effect.flatMap(readJoinDocument(path), (document) => decodeDocument(JoinFile, document))
+export const readJoinFile = (path: string) =>
+  Effect.flatMap(readJoinDocument(path), (document) => decodeDocument(JoinFile, document))

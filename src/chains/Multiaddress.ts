@@ -10,7 +10,9 @@ const isMultiaddress = (text: string) => /^\/\w+\/./.test(text) && Result.isSucc
 
 const form = "a multiaddress like /ip4/0.0.0.0/tcp/9000 or /dns4/peer.example/tcp/9000, or HOST:PORT"
 
-export const Multiaddress = PeerText.check(Schema.makeFilter((text: string) => isMultiaddress(text) || form + peerCause(text)))
+export const Multiaddress = PeerText.check(
+  Schema.makeFilter((text: string) => isMultiaddress(text) || form + peerCause(text))
+)
 
 /** The peers that `rollup.json` and `join.json` name. Only programs that publish or dial them check them. */
 export const WithBootstrap = Schema.Struct({ bootstrap: Schema.optionalKey(Schema.Array(Multiaddress)) })

@@ -1,5 +1,6 @@
 /**
- * `lignum authorise`: lets a prover's account vouch for the hints of a node that does not have the account's key (OC-3).
+ * `lignum authorise`: lets a prover's account vouch for the hints of a node that does not have the account's key
+ * (OC-3).
  */
 import { Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
@@ -31,7 +32,8 @@ export const authorise = Command.make(
     yield* makeDataFolder(data)
     yield* keepLimits(config)
     const key = publicHintKey(hintSecretOf(yield* openSigner(l1), yield* loadIdentity(join(data, identityFile))))
-    if (Option.isSome(keyFile)) return yield* Console.log(vouch(domain, key, yield* readAccountKey({ keyFile: keyFile.value })))
+    if (Option.isSome(keyFile))
+      return yield* Console.log(vouch(domain, key, yield* readAccountKey({ keyFile: keyFile.value })))
     const voucher = voucherData(domain, key)
     // Wallets want the domain's type, too.
     const EIP712Domain = [
@@ -40,12 +42,22 @@ export const authorise = Command.make(
       { name: "chainId", type: "uint256" },
       { name: "verifyingContract", type: "address" }
     ]
-    const typed = { ...voucher, domain: { ...voucher.domain, chainId: Number(voucher.domain.chainId) }, types: { EIP712Domain, ...voucher.types } }
+    const typed = {
+      ...voucher,
+      domain: { ...voucher.domain, chainId: Number(voucher.domain.chainId) },
+      types: { EIP712Domain, ...voucher.types }
+    }
     yield* Console.log(JSON.stringify(typed, null, 2))
   })
 ).pipe(
   Command.withExamples([
-    { command: "lignum authorise --config prover.json", description: "Print the typed data (EIP-712) to sign with the account's wallet" },
-    { command: "lignum authorise --config prover.json --account-key-file account.key", description: "Sign with a key file, and print the signature" }
+    {
+      command: "lignum authorise --config prover.json",
+      description: "Print the typed data (EIP-712) to sign with the account's wallet"
+    },
+    {
+      command: "lignum authorise --config prover.json --account-key-file account.key",
+      description: "Sign with a key file, and print the signature"
+    }
   ])
 )

@@ -15,7 +15,11 @@ import { json, print } from "./support/output.ts"
 import { paying, proverAccount } from "./support/proverAccount.ts"
 
 /** L1 does not know the address in `l1.earnings` yet. Nothing was claimed. */
-class EarningsNotNamed extends Schema.TaggedError<EarningsNotNamed>()("EarningsNotNamed", { prover: Address, earnings: Address, register: Schema.String }) {
+class EarningsNotNamed extends Schema.TaggedError<EarningsNotNamed>()("EarningsNotNamed", {
+  prover: Address,
+  earnings: Address,
+  register: Schema.String
+}) {
   override get message() {
     return `L1 would pay the credit to ${this.prover}, and not to ${this.earnings}. Run ${this.register} first, which also locks a bond if the prover ` +
       `has none. Or claim to the prover's account with --l1-earnings ${this.prover}`
@@ -30,7 +34,10 @@ export const claim = Command.make(
     const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
     const { owed, payee } = yield* onL1(readFunds(contracts, prover))
     if (payee === prover && earnings !== prover) {
-      const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--account-key-file", file])]
+      const flags = [
+        ...flagsOf(given),
+        ...Option.toArray(given.keyFile).flatMap((file) => ["--account-key-file", file])
+      ]
       return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
     }
     const drawn = yield* onL1(claimCredit(contracts, prover))
@@ -38,7 +45,9 @@ export const claim = Command.make(
       const { claimed, gasCost, receiver } = drawn
       const to = receiver === prover ? "" : `, paid to ${receiver}`
       const line = `prover ${prover} has claimed ${ether(claimed)}${to}. The gas has cost ${ether(gasCost, claimed)}`
-      const loss = gasCost > claimed ? ["That is more than the credit. Let the node claim: it waits until that pays"] : []
+      const loss = gasCost > claimed
+        ? ["That is more than the credit. Let the node claim: it waits until that pays"]
+        : []
       return yield* print(json, { prover, claimed, receiver, gasCost, owed }, [line, ...loss, ...owedLines(owed)])
     }
     yield* print(json, { prover, claimed: 0n, receiver: null, gasCost: 0n, owed }, [
@@ -47,5 +56,8 @@ export const claim = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withExamples([{ command: "lignum claim --config prover.json", description: "Pay out the rewards, also while the node runs" }])
+  Command.withExamples([{
+    command: "lignum claim --config prover.json",
+    description: "Pay out the rewards, also while the node runs"
+  }])
 )

@@ -30,9 +30,15 @@ export const decide = Command.make(
       Argument.atLeast(0)
     ),
     install: optional(typedFlag("install", Address), "Install this named successor, without the files of its decision"),
-    yes: optional(typedFlag("yes", Address), "Install this successor also with unsettled blocks, or a disabled verifier's keys"),
+    yes: optional(
+      typedFlag("yes", Address),
+      "Install this successor also with unsettled blocks, or a disabled verifier's keys"
+    ),
     ...rollupFlags,
-    keyFile: optional(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
+    keyFile: optional(
+      Flag.withAlias(Shared.l1KeyFile, "key-file"),
+      "Key of the L1 account that pays the gas (default: that of --config)"
+    ),
     passwordFile: optional(Shared.l1PasswordFile, "File with the password of --l1-key-file"),
     maxFeePerGas: optional(
       typedFlag("max-fee-per-gas", AmountWithUnit),
@@ -40,25 +46,31 @@ export const decide = Command.make(
     ),
     replacePending: Shared.replacePending("Replace a stuck transaction of --l1-key-file's account")
   },
-  Effect.fn(function*({ approvals, install, keyFile, maxFeePerGas, passwordFile, replacePending, yes, ...flags }): Deciding {
-    if ((approvals.length === 0) === (install === undefined)) {
-      return yield* refuse("pass either the files of a decision, or --install with the address that `lignum watch` shows")
-    }
-    // The flag names the successor, so that a forgotten one in a script consents to no later decision.
-    const goOn: GoOn = (text, successor) => expectYes({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
-    const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
-      return install === undefined ? Decide.decide(rollup, approvals, goOn) : installNamed(rollup, install, goOn)
-    }
-    const files = yield* openRollup(flags)
-    if (keyFile !== undefined) {
-      const { account } = yield* openSigner({ keyFile, passwordFile })
-      return yield* carryOut({ ...files, account, maxFeePerGas, shared: !replacePending })
-    }
-    if (files.config === undefined)
-      return yield* refuse("name the key of any L1 account that can pay the gas with --l1-key-file")
-    const team = yield* withTeamAccount({ ...files, config: files.config })
-    yield* carryOut({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas })
-  }, withSentences)
+  Effect.fn(
+    function*({ approvals, install, keyFile, maxFeePerGas, passwordFile, replacePending, yes, ...flags }): Deciding {
+      if ((approvals.length === 0) === (install === undefined)) {
+        return yield* refuse(
+          "pass either the files of a decision, or --install with the address that `lignum watch` shows"
+        )
+      }
+      // The flag names the successor, so that a forgotten one in a script consents to no later decision.
+      const goOn: GoOn = (text, successor) =>
+        expectYes({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
+      const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
+        return install === undefined ? Decide.decide(rollup, approvals, goOn) : installNamed(rollup, install, goOn)
+      }
+      const files = yield* openRollup(flags)
+      if (keyFile !== undefined) {
+        const { account } = yield* openSigner({ keyFile, passwordFile })
+        return yield* carryOut({ ...files, account, maxFeePerGas, shared: !replacePending })
+      }
+      if (files.config === undefined)
+        return yield* refuse("name the key of any L1 account that can pay the gas with --l1-key-file")
+      const team = yield* withTeamAccount({ ...files, config: files.config })
+      yield* carryOut({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas })
+    },
+    withSentences
+  )
 ).pipe(
   Command.withExamples([
     {

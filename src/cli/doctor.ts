@@ -33,6 +33,9 @@ export const doctor = Command.make(
   })
 ).pipe(
   Command.withExamples([
-    { command: "lignum doctor --config prover.json", description: "Check a node that runs or not; exit with 2 if something is wrong" }
+    {
+      command: "lignum doctor --config prover.json",
+      description: "Check a node that runs or not; exit with 2 if something is wrong"
+    }
   ])
 )

@@ -22,5 +22,8 @@ export const leave = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withExamples([{ command: "lignum leave --config prover.json", description: "Give up the node's turns; it can still prove and settle" }])
+  Command.withExamples([{
+    command: "lignum leave --config prover.json",
+    description: "Give up the node's turns; it can still prove and settle"
+  }])
 )

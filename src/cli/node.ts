@@ -21,7 +21,9 @@ import { endAtSecondSignal, exitAtOnce } from "./support/signals.ts"
 import * as Shared from "./support/sharedFlags.ts"
 import { setVariables, warnOfIgnored } from "./support/ignoredVariables.ts"
 
-/** Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs. */
+/**
+ * Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs.
+ */
 const orphanTimeout = 10_000
 
 /** Completes when standard input closes, which also happens when the parent process dies. */
@@ -37,22 +39,33 @@ const inputClosed = Effect.callback<void>((resume) => {
 /** Time that a stopping host has left after its proofs have been finished or returned. */
 const shutdownGrace = Duration.seconds(10)
 
-/** Bounds the time that a host takes to stop. It exits at the second signal, or when the drain time and the grace period are over. */
+/**
+ * Bounds the time that a host takes to stop. It exits at the second signal, or when the drain time and the grace period
+ * are over.
+ */
 const boundStop = (drainWithin: Duration.Duration) => {
   const limit = Duration.sum(drainWithin, shutdownGrace)
-  const giveUp = () => exitAtOnce(1, `it could not hand its work over within ${Duration.format(limit)}; the database may be down`)
+  const giveUp = () =>
+    exitAtOnce(1, `it could not hand its work over within ${Duration.format(limit)}; the database may be down`)
   return endAtSecondSignal(0, () => void setTimeout(giveUp, Duration.toMillis(limit)).unref())
 }
 
-/** Adds the fields that a host's flags set, such as `--workers`, to those of their own flags, such as `--proving-workers`. */
-const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"], texts: Readonly<Record<string, string>>) {
-  const twice = Object.keys(texts).find((name) => Option.isSome(fields[name] ?? Option.none()))
-  if (twice !== undefined) return yield* new HostUnfit({ reason: `two flags set \`${twice}\`: give only one of them` })
-  return { ...fields, ...Record.map(texts, Option.some) }
-})
+/**
+ * Adds the fields that a host's flags set, such as `--workers`, to those of their own flags, such as
+ * `--proving-workers`.
+ */
+const withHostFlags = Effect.fnUntraced(
+  function*(fields: Configuration["fields"], texts: Readonly<Record<string, string>>) {
+    const twice = Object.keys(texts).find((name) => Option.isSome(fields[name] ?? Option.none()))
+    if (twice !== undefined)
+      return yield* new HostUnfit({ reason: `two flags set \`${twice}\`: give only one of them` })
+    return { ...fields, ...Record.map(texts, Option.some) }
+  }
+)
 
 /** Code is imported late, so that an invalid flag is refused at once, and a single node loads nothing of a cluster. */
-const load = <A>(code: () => Promise<A>): Effect.Effect<A, never, Scope.Scope> => Effect.tap(Effect.promise(code), useLittleMemory)
+const load = <A>(code: () => Promise<A>): Effect.Effect<A, never, Scope.Scope> =>
+  Effect.tap(Effect.promise(code), useLittleMemory)
 
 /** Starts the node or host, which runs until the scope closes. */
 const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "data">) {
@@ -60,9 +73,15 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
   const isConfigured = Option.isSome(fileOf({ config, fields })) || namesNode({ config, fields })
   if (Option.isSome(flags.joinFile) || (isJoining(flags) && !isConfigured)) {
     if (Option.isSome(config) || Object.values(others).some(Option.isSome)) {
-      return yield* new HostUnfit({ reason: "a host that joins an operator takes its configuration from there: omit --config and its fields" })
+      return yield* new HostUnfit({
+        reason: "a host that joins an operator takes its configuration from there: omit --config and its fields"
+      })
     }
-    yield* warnOfIgnored("a host that joins", setVariables(), "it takes its settings from the database and from its flags")
+    yield* warnOfIgnored(
+      "a host that joins",
+      setVariables(),
+      "it takes its settings from the database and from its flags"
+    )
     const settings = yield* settingsOf({ ...flags, data })
     yield* boundStop(settings.drainWithin)
     const { joinOperator } = yield* load(() => import("../prover/cluster/OperatorHost.ts"))
@@ -99,6 +118,9 @@ export const node = Command.make(
   Command.withExamples([
     { command: "lignum node --config prover.json", description: "Log as text to standard error" },
     { command: "lignum node --config prover.json --json", description: "Log as JSON to standard output" },
-    { command: "lignum node --role prover --database-file database.url --keys ./keys", description: "Add a proving host to an operator" }
+    {
+      command: "lignum node --role prover --database-file database.url --keys ./keys",
+      description: "Add a proving host to an operator"
+    }
   ])
 )

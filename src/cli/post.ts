@@ -55,7 +55,9 @@ export const post = Command.make(
       const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
       yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(
-        Stream.map((rollup) => `the newest checkpoint on L1 is of ${hasSource ? "batch" : "block"} ${headOf(rollup).number}`),
+        Stream.map((rollup) =>
+          `the newest checkpoint on L1 is of ${hasSource ? "batch" : "block"} ${headOf(rollup).number}`
+        ),
         Stream.changes,
         Stream.runForEach((line) => Effect.logInfo(line))
       )
@@ -63,6 +65,9 @@ export const post = Command.make(
   })
 ).pipe(
   Command.withExamples([
-    { command: "lignum post --config rollup.json --port 8081", description: "Run beside the validators or the sequencer; a restart posts nothing twice" }
+    {
+      command: "lignum post --config rollup.json --port 8081",
+      description: "Run beside the validators or the sequencer; a restart posts nothing twice"
+    }
   ])
 )

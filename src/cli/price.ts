@@ -15,7 +15,10 @@ import { isSmallSample } from "./price/sample.ts"
 import { speedFlags } from "./price/speed.ts"
 import { saveCost } from "./price/saveCost.ts"
 
-const noFile = new ConfigurationUnusable({ path: "--save", reason: "it needs the file to write: name it with --config" })
+const noFile = new ConfigurationUnusable({
+  path: "--save",
+  reason: "it needs the file to write: name it with --config"
+})
 
 const noBlock = new ConfigurationUnusable({
   path: "ledger.url",
@@ -44,7 +47,10 @@ export const price = Command.make(
       Flag.withDescription("Provers that share the work with you (default: those registered on L1)"),
       Flag.withDefault(undefined)
     ),
-    save: Flag.Boolean("save").pipe(Flag.withDescription("Write your cost into the configuration, for price votes on L1"), Flag.withDefault(false)),
+    save: Flag.Boolean("save").pipe(
+      Flag.withDescription("Write your cost into the configuration, for price votes on L1"),
+      Flag.withDefault(false)
+    ),
     json
   },
   Effect.fn(function*({ costs: statedCosts, json, otherProvers, save, speed: statedSpeed, ...given }) {
@@ -78,11 +84,17 @@ export const price = Command.make(
   }, Effect.scoped)
 ).pipe(
   Command.withExamples([
-    { command: "lignum price --config prover.json --cost-per-hour \"0.00002 ETH\"", description: "Measure this machine, and name its cost in ether" },
+    {
+      command: "lignum price --config prover.json --cost-per-hour \"0.00002 ETH\"",
+      description: "Measure this machine, and name its cost in ether"
+    },
     {
       command: "lignum price --config prover.json --cost-per-hour 6 --ether-price 3000 --gas-per-second 1400000",
       description: "Judge a machine before you rent it"
     },
-    { command: "lignum price --config prover.json --cost-per-proof 0.03 --ether-price 3000", description: "Judge a proving service" }
+    {
+      command: "lignum price --config prover.json --cost-per-proof 0.03 --ether-price 3000",
+      description: "Judge a proving service"
+    }
   ])
 )

@@ -10,7 +10,13 @@ import { writeJson } from "../platform/config/ConfigurationFile.ts"
 import { draftRevert } from "../rollup/decisions/EarlyRevert.ts"
 import { executorOf } from "../rollup/decisions/GovernorReview.ts"
 import { type AnyDecision, type AnyProposal, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
-import { draftHandOver, draftRoleChange, draftSuccessor, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
+import {
+  draftHandOver,
+  draftRoleChange,
+  draftSuccessor,
+  draftUpgrade,
+  draftWindDown
+} from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, type L1Step, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/DecisionProgress.ts"
@@ -29,7 +35,10 @@ import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import * as Shared from "./support/sharedFlags.ts"
 
 const output = {
-  out: Shared.out.pipe(Flag.withDescription("File for the proposal (default: proposal.json)"), Flag.withDefault("proposal.json")),
+  out: Shared.out.pipe(
+    Flag.withDescription("File for the proposal (default: proposal.json)"),
+    Flag.withDefault("proposal.json")
+  ),
   validFor: typedFlag("valid-for", PositiveDuration).pipe(
     Flag.withDescription("Time to approve and send the decision (default: 7 days)"),
     Flag.withDefault(Duration.days(7))
@@ -61,7 +70,10 @@ const forKeys = (out: string): string =>
 
 const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
   if (!(yield* (yield* FileSystem.FileSystem).exists(out))) return undefined
-  return yield* Effect.mapError(readProposal(out), () => refuse(`${out} exists, and is no proposal. Choose another --out`))
+  return yield* Effect.mapError(
+    readProposal(out),
+    () => refuse(`${out} exists, and is no proposal. Choose another --out`)
+  )
 })
 
 const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Registry, out: string): FileStep<void> {
@@ -69,7 +81,8 @@ const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Re
   if (decision === undefined) return
   yield* keepCopy(out, decision.kind)
   // An earlier version of lignum may have proposed it.
-  if (decision.kind === "successor" && decision.contract === registry.named) yield* noteTimelock(files, registry.named, [out])
+  if (decision.kind === "successor" && decision.contract === registry.named)
+    yield* noteTimelock(files, registry.named, [out])
 })
 
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
@@ -122,7 +135,12 @@ const switchOff = Command.make(
     ...rollupFlags,
     ...output
   },
-  (flags) => write(flags, openRollup(flags), (files, registry) => draftSwitchOff(files, registry, flags.system, flags.inSuccessor))
+  (flags) =>
+    write(
+      flags,
+      openRollup(flags),
+      (files, registry) => draftSwitchOff(files, registry, flags.system, flags.inSuccessor)
+    )
 ).pipe(
   Command.withDescription("Propose that L1 refuses the proofs of one system at once"),
   Command.withExamples([{
@@ -133,7 +151,11 @@ const switchOff = Command.make(
 
 const revert = Command.make(
   "revert",
-  { ...rollupFlags, ...output, fromBatch: blockFlag("from-batch", "First batch that is useless; warns if earlier ones can still settle") },
+  {
+    ...rollupFlags,
+    ...output,
+    fromBatch: blockFlag("from-batch", "First batch that is useless; warns if earlier ones can still settle")
+  },
   (flags) => write(flags, openRollup(flags), (files, registry) => draftRevert(files, registry, flags.fromBatch))
 ).pipe(
   Command.withDescription("Propose a checkpoint revert by the governor, without waiting a day"),
@@ -215,7 +237,10 @@ const governor = Command.make(
   {
     ...rollupFlags,
     ...output,
-    to: typedFlag("to", Address).pipe(Flag.withDescription("Offer the role to this account"), Flag.withDefault(undefined)),
+    to: typedFlag("to", Address).pipe(
+      Flag.withDescription("Offer the role to this account"),
+      Flag.withDefault(undefined)
+    ),
     accept: switchFlag("accept", "Write the file with which that account takes the role"),
     withdraw: switchFlag("withdraw", "Withdraw the offer")
   },
@@ -223,7 +248,11 @@ const governor = Command.make(
     if ([to !== undefined, accept, withdraw].filter(Boolean).length !== 1) {
       return yield* refuse("pass exactly one of --to ADDRESS, --accept and --withdraw")
     }
-    yield* write(flags, openRollup(flags), (_, registry) => draftRoleChange(registry, to ?? (accept ? "accept" : "withdraw")))
+    yield* write(
+      flags,
+      openRollup(flags),
+      (_, registry) => draftRoleChange(registry, to ?? (accept ? "accept" : "withdraw"))
+    )
   })
 ).pipe(
   Command.withDescription("Propose that the governor hands its role on"),

@@ -34,7 +34,10 @@ const shareOf = ({ blockCost, gasPerBlock, l1GasPrice }: SettlementShare): strin
     ? `share of ${grouped(gasPerBlock)} L1 gas a block · ${gwei(l1GasPrice)}`
     : `share of the ${ether(blockCost)} that a block costs the rollup at ${gwei(l1GasPrice)}`
 
-const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote, blocks: number): ReadonlyArray<string> => {
+const lines = (
+  { block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote,
+  blocks: number
+): ReadonlyArray<string> => {
   const { execution, proverFee, rulePrice, settlement, signalMultiplier } = parts
   return [
     `as of block ${block}, for a transaction of ${grouped(proverGas)} prover gas`,
@@ -46,7 +49,9 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
       [
         "proving",
         ether(proverFee),
-        `${grouped(proverGas)} prover gas · ${gwei(price)} (base price ${gwei(rulePrice)} ${multiplier(signalMultiplier)} from price votes)`
+        `${grouped(proverGas)} prover gas · ${gwei(price)} (base price ${gwei(rulePrice)} ${
+          multiplier(signalMultiplier)
+        } from price votes)`
       ],
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
@@ -54,7 +59,9 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
       ["total", ether(total), ""]
     ]),
     "",
-    `within ${blocks} ${blocks === 1 ? "block" : "blocks"}, proving costs at most ${exactAmount(priceBound)} per prover gas:`,
+    `within ${blocks} ${blocks === 1 ? "block" : "blocks"}, proving costs at most ${
+      exactAmount(priceBound)
+    } per prover gas:`,
     `sign maxProverFee ${maxProverFee} (${exactEther(maxProverFee)}); a lower price is charged as it is`
   ]
 }
@@ -79,7 +86,10 @@ export const quote = Command.make(
       Flag.withDescription("Highest overdue prover gas to allow for (default: any backlog)"),
       Flag.optional
     ),
-    highestSignal: typedFlag("highest-signal", Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 1_000_000n, maximum: (1n << 32n) - 1n }))).pipe(
+    highestSignal: typedFlag(
+      "highest-signal",
+      Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 1_000_000n, maximum: (1n << 32n) - 1n }))
+    ).pipe(
       Flag.withDescription("Highest raise by price votes to allow for, in millionths (default: any)"),
       Flag.optional
     ),
@@ -98,12 +108,16 @@ export const quote = Command.make(
         ...(Option.isSome(highestSignal) ? { highestSignal: highestSignal.value } : {}),
         ...(Option.isSome(executionGas) ? { executionGas: executionGas.value } : {})
       }))
-    if (json) return yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(Quote)))(answer))
+    if (json)
+      return yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(Quote)))(answer))
     yield* printLines(lines(answer, blocks))
   })
 ).pipe(
   Command.withExamples([
-    { command: "lignum quote --rpc http://127.0.0.1:8645 --prover-gas 11000", description: "Price a transfer that stays valid for ten blocks" },
+    {
+      command: "lignum quote --rpc http://127.0.0.1:8645 --prover-gas 11000",
+      description: "Price a transfer that stays valid for ten blocks"
+    },
     {
       command: "lignum quote --rpc http://127.0.0.1:8645 --prover-gas 11000 --blocks 3 --overdue 0 --json",
       description: "Assume no overdue proofs; print JSON"

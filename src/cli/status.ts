@@ -78,7 +78,10 @@ export const status = Command.make(
       yield* showLive(node.states)
       return yield* Console.error("the node has stopped")
     }
-    const state = yield* Effect.timeoutOrElse(node.state, { duration: 1_000 * answerSeconds, orElse: () => new StateUnknown() })
+    const state = yield* Effect.timeoutOrElse(node.state, {
+      duration: 1_000 * answerSeconds,
+      orElse: () => new StateUnknown()
+    })
     yield* Console.log(json ? yield* encode(state) : linesOf(state, yield* Clock.currentTimeMillis).join("\n"))
     const codes = state.node.alarms.filter(isBlocking).map(({ code }) => code)
     if (check && codes.length > 0) return yield* new NodeBlocked({ codes })

@@ -41,7 +41,10 @@ const flags = {
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
     Flag.optional
   ),
-  port: portFlag.pipe(Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"), Flag.optional),
+  port: portFlag.pipe(
+    Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"),
+    Flag.optional
+  ),
   host: Flag.optional(hostFlag),
   hostNames: hostNamesFlag,
   json: Shared.json("Print a line of JSON for each reading"),
@@ -52,17 +55,22 @@ const linesOf = (status: Status): ReadonlyArray<string> => watchLines(status, pr
 
 const textOf = (status: Status): string => linesOf(status).join("\n")
 
-const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms | Scope.Scope> {
-  const { askValidators, checkRefund, refresh, status } = yield* makeWatcher(options)
-  yield* askValidators
-  yield* Effect.mapError(refresh, ({ reason }) => {
-    return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
-  })
-  yield* checkRefund
-  return yield* status
-})
+const readOnce = Effect.fnUntraced(
+  function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms | Scope.Scope> {
+    const { askValidators, checkRefund, refresh, status } = yield* makeWatcher(options)
+    yield* askValidators
+    yield* Effect.mapError(refresh, ({ reason }) => {
+      return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
+    })
+    yield* checkRefund
+    return yield* status
+  }
+)
 
-const showLive = (statuses: Stream.Stream<Status>, page: string | undefined): Effect.Effect<void, never, Scope.Scope> => {
+const showLive = (
+  statuses: Stream.Stream<Status>,
+  page: string | undefined
+): Effect.Effect<void, never, Scope.Scope> => {
   const footer = `${page === undefined ? "Add --port for a page." : `The page is at ${page} -`} Ctrl-C stops watching.`
   const draw = (status: Status): void => {
     logUpdate([...fitted(linesOf(status), (process.stdout.rows || Infinity) - 3), "", footer].join("\n"))
@@ -76,7 +84,11 @@ const showLive = (statuses: Stream.Stream<Status>, page: string | undefined): Ef
 /** Text is printed once, because the log says what changes. */
 const showLines = (statuses: Stream.Stream<Status>, json: boolean): Effect.Effect<never> => {
   const lines = json
-    ? statuses.pipe(Stream.filter(({ verdict }) => verdict.level !== "starting"), Stream.map(statusJson), Stream.changes)
+    ? statuses.pipe(
+      Stream.filter(({ verdict }) => verdict.level !== "starting"),
+      Stream.map(statusJson),
+      Stream.changes
+    )
     : statuses.pipe(Stream.filter(({ rollup }) => rollup !== null), Stream.map(textOf), Stream.take(1))
   return Effect.andThen(Stream.runForEach(lines, (line) => Console.log(line)), Effect.never)
 }
@@ -85,7 +97,8 @@ export const watch = Command.make(
   "watch",
   flags,
   Effect.fn(function*({ account, hostNames, json, l1, once, port, ...given }) {
-    if (once && Option.isSome(port)) return yield* new CannotWatch({ message: "--once serves nothing: leave out --once or --port." })
+    if (once && Option.isSome(port))
+      return yield* new CannotWatch({ message: "--once serves nothing: leave out --once or --port." })
     if (Option.isNone(port) && (Option.isSome(given.host) || hostNames.length > 0)) {
       return yield* new CannotWatch({ message: "--host and --host-name are for the page: add --port." })
     }
@@ -95,7 +108,10 @@ export const watch = Command.make(
     const join = yield* readJoinFile(path)
     const payer = Option.getOrUndefined(account)
     const url = named ?? join.l1.url
-    if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
+    if (url === undefined)
+      return yield* new CannotWatch({
+        message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.`
+      })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
     const readTerms = yield* termsReader(termsBeside(path), join)
     const settleWithin = yield* settleWithinBeside(path)
@@ -107,7 +123,17 @@ export const watch = Command.make(
       if (!once) yield* followLink(path, join, url)
       if (!once) yield* followSettleWithin(path, settleWithin)
       const config = besideOf(path)
-      const options: WatchOptions = { program: "watch", config, join, payer, running, settleWithin, terms, url, hostNames: [host, ...hostNames] }
+      const options: WatchOptions = {
+        program: "watch",
+        config,
+        join,
+        payer,
+        running,
+        settleWithin,
+        terms,
+        url,
+        hostNames: [host, ...hostNames]
+      }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined
@@ -129,6 +155,9 @@ export const watch = Command.make(
 ).pipe(
   Command.withExamples([
     { command: "lignum watch --join join.json --l1 https://l1.example --once", description: "See how a rollup is" },
-    { command: "lignum watch --join join.json --l1 https://l1.example --port 4700", description: "Also serve a page and metrics" }
+    {
+      command: "lignum watch --join join.json --l1 https://l1.example --port 4700",
+      description: "Also serve a page and metrics"
+    }
   ])
 )

@@ -17,9 +17,14 @@ export const withdraw = Command.make(
     const { account: { address } } = contracts
     const bond = yield* withdrawBond(contracts)
     yield* print(json, { prover: address, returned: bond }, [
-      bond === 0n ? `prover ${address} has no bond to withdraw: it is registered, or never was` : `prover ${address} got ${ether(bond)} back`
+      bond === 0n
+        ? `prover ${address} has no bond to withdraw: it is registered, or never was`
+        : `prover ${address} got ${ether(bond)} back`
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withExamples([{ command: "lignum withdraw --config prover.json", description: "Get the bond back, a day after `lignum leave`" }])
+  Command.withExamples([{
+    command: "lignum withdraw --config prover.json",
+    description: "Get the bond back, a day after `lignum leave`"
+  }])
 )

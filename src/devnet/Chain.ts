@@ -22,7 +22,9 @@ import type { DevnetProofs } from "./DevnetProofs.ts"
 /** The words behind anvil's built-in accounts, whose keys are public. Each account has 10,000 ETH on a fresh chain. */
 export const mnemonic = "test test test test test test test test test test test junk"
 
-/** The key that all accounts derive from, by BIP-39. viem would stretch the words again for each account, in JavaScript. */
+/**
+ * The key that all accounts derive from, by BIP-39. viem would stretch the words again for each account, in JavaScript.
+ */
 const rootKey = HDKey.fromMasterSeed(pbkdf2Sync(mnemonic, "mnemonic", 2_048, 64, "sha512"))
 
 /** An account of the devnet's L1, by its index as anvil counts. */
@@ -47,7 +49,9 @@ export const l1Accounts = {
 /** The file with the addresses of the contracts. */
 export const addressesFile = (folder: string): string => join(folder, "addresses.json")
 
-/** Number of L1 blocks after which anvil is restarted, because it keeps some 20 kB of unused data per block in memory. */
+/**
+ * Number of L1 blocks after which anvil is restarted, because it keeps some 20 kB of unused data per block in memory.
+ */
 export const RenewAfter = Context.Reference<number>("lignum/devnet/RenewAfter", { defaultValue: () => 20_000 })
 
 /** The devnet's L1 before the contracts are deployed. */
@@ -115,7 +119,11 @@ const keepSaving = Effect.fnUntraced(function*({ folder, renew, url }: DevnetL1)
     blocks = 0
     yield* snapshot
     yield* renew
-  }).pipe(Effect.catchCause((cause) => Effect.andThen(Effect.logWarning(`cannot save L1: ${oneLine(cause)}`), Effect.sleep("5 seconds"))))
+  }).pipe(
+    Effect.catchCause((cause) =>
+      Effect.andThen(Effect.logWarning(`cannot save L1: ${oneLine(cause)}`), Effect.sleep("5 seconds"))
+    )
+  )
   yield* Effect.addFinalizer(() => Effect.ignoreCause(snapshot))
   yield* Effect.forkScoped(Effect.repeat(step, Schedule.spaced("200 millis")))
 })

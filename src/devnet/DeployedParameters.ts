@@ -18,8 +18,13 @@ export const withDeployedParameters = Effect.fnUntraced(function*(config: Devnet
   if (!(yield* fs.exists(addressesFile(folder)))) return config
   const { chainId, provers, stateUpdate: address, vault } = yield* readDeployment(addressesFile(folder))
   const { client } = yield* commandClient({ url, chainId })
-  const read = (functionName: "idleFallback" | "proofDeadline" | "redundancyWindow" | "submissionGas" | "targetLag" | "turnLength") =>
-    attempt(`reading ${functionName}`, async () => Number(await client.readContract({ address, abi: stateUpdateAbi, functionName })))
+  const read = (
+    functionName: "idleFallback" | "proofDeadline" | "redundancyWindow" | "submissionGas" | "targetLag" | "turnLength"
+  ) =>
+    attempt(
+      `reading ${functionName}`,
+      async () => Number(await client.readContract({ address, abi: stateUpdateAbi, functionName }))
+    )
   const kept = yield* Effect.all({
     targetLag: read("targetLag"),
     idleFallback: read("idleFallback"),

@@ -1,6 +1,6 @@
 /**
- * Runs a whole rollup on one machine: L1, consensus, and one or more prover nodes, each in its own process. Only consensus is simulated.
- * Blocks, contracts, proofs, certificates and payments are real.
+ * Runs a whole rollup on one machine: L1, consensus, and one or more prover nodes, each in its own process. Only
+ * consensus is simulated. Blocks, contracts, proofs, certificates and payments are real.
  */
 import { Context, Deferred, Effect, FileSystem, Layer, Stream } from "effect"
 import { join } from "node:path"
@@ -38,8 +38,8 @@ import { announceRpcDoor, openRpcDoor } from "./RpcDoor.ts"
 export type RunningDevnet = Effect.Success<ReturnType<typeof startDevnet>>
 
 /**
- * Supervision of the operators' processes. Unlike roles, they are not restarted for ever, so that the user learns why one fails. A new
- * process may fail once or twice at first, while its predecessor still locks the store.
+ * Supervision of the operators' processes. Unlike roles, they are not restarted for ever, so that the user learns why
+ * one fails. A new process may fail once or twice at first, while its predecessor still locks the store.
  */
 const processSupervision: SupervisorOptions = {
   backoff: "500 millis",
@@ -79,7 +79,9 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const domain = yield* Deferred.make<CertificateDomain>()
   // Check first what the processes need, so that errors appear early.
   const { mockProofTime } = asked
-  yield* Effect.logInfo(mockProofTime === undefined ? "loading the proving keys" : "the proofs are MOCKS, which prove nothing")
+  yield* Effect.logInfo(
+    mockProofTime === undefined ? "loading the proving keys" : "the proofs are MOCKS, which prove nothing"
+  )
   const keys = mockProofTime === undefined ? asked.keys : yield* writeMockKeys(join(folder, "mock-keys"), mockProofTime)
   const proofs = yield* prepareProofs({ ...asked, keys })
   if (asked.proverCommand !== undefined) yield* ExternalProver.find(asked.proverCommand)
@@ -87,7 +89,9 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const operators = yield* Effect.forEach(asked.operators, (_, index) => {
     return connectOperator({ ...asked, keys }, folder, index, index === 0 ? database?.url : undefined)
   })
-  const door = asked.rpcPort === undefined ? undefined : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
+  const door = asked.rpcPort === undefined
+    ? undefined
+    : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
   const signals = makePriceSignals(asked.parameters)
   const brake = makeBrake(asked)
 
@@ -103,19 +107,28 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const ports = yield* readPorts(folder, asked)
   const l1 = yield* startL1(ports.l1, folder)
   const config = yield* withDeployedParameters({ ...asked, ledger: Context.get(consensus, DevnetLedger).config }, l1)
-  const ledger = { url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus) }
+  const ledger = {
+    url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus)
+  }
   yield* keepPorts(folder, ports)
   const surroundings = { l1, ledger, gossip: ports.gossip, api: ports.api, proofs }
-  yield* Effect.forEach(config.operators, (_, index) => configureOperator(config, surroundings, index), { discard: true })
+  yield* Effect.forEach(config.operators, (_, index) => configureOperator(config, surroundings, index), {
+    discard: true
+  })
   yield* Effect.logInfo(`starting ${operators.map(({ name }) => name).join(", ")}`)
   // The processes start while the contracts are compiled and deployed. They send nothing before the first checkpoint.
   const processes = yield* supervise(
     operators.flatMap(({ hosts }) => hosts.map(({ child }) => child)),
     processSupervision
   )
-  // Register before the first checkpoint, because its redundancy turn is drawn from the provers registered by then (RW-4).
+  // Register before the first checkpoint, because its redundancy turn is drawn from the provers registered by then
+  // (RW-4).
   const register = (contracts: RollupContracts) =>
-    Effect.forEach(config.operators, (_, index) => registerProver({ ...contracts, account: operatorAccount(index).account }), { discard: true })
+    Effect.forEach(
+      config.operators,
+      (_, index) => registerProver({ ...contracts, account: operatorAccount(index).account }),
+      { discard: true }
+    )
   const prepare = (contracts: RollupContracts) => Effect.andThen(register(contracts), payAdvance(contracts, config))
   const contracts = yield* Effect.raceFirst(putContracts(l1, config, proofs, prepare), processes.run)
   const { deployment, url } = contracts
@@ -170,4 +183,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
 
 /** Waits until L1 has had this many state updates since the devnet's first start. */
 export const untilUpdates = (count: number) => ({ rollup }: RunningDevnet) =>
-  Context.get(rollup, RollupView).changes.pipe(Stream.takeUntil(({ counts }) => counts.updates >= count), Stream.runDrain)
+  Context.get(rollup, RollupView).changes.pipe(
+    Stream.takeUntil(({ counts }) => counts.updates >= count),
+    Stream.runDrain
+  )

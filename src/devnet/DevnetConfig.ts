@@ -18,7 +18,10 @@ export interface OperatorPolicy {
   readonly exchangesProofs: boolean
   /** The lowest price for which it proves, in wei per prover gas. It skips work that pays less (OC-3). */
   readonly reservationPrice: ProverPrice
-  /** Its cost of proving, in wei per prover gas. It flags on L1 when prices do not cover it (FM-3). Undefined: it never flags. */
+  /**
+   * Its cost of proving, in wei per prover gas. It flags on L1 when prices do not cover it (FM-3). Undefined: it never
+   * flags.
+   */
   readonly provingCost: bigint | undefined
   /** The least that a price must leave it beyond that cost, in wei per prover gas. */
   readonly minMargin: bigint
@@ -98,16 +101,16 @@ export interface Pace {
 }
 
 /**
- * Twice the time that a healthy node needs for an update, in seconds. It waits for the update's blocks and for the checkpoint that
- * continues them.
+ * Twice the time that a healthy node needs for an update, in seconds. It waits for the update's blocks and for the
+ * checkpoint that continues them.
  */
 export const healthyLag = ({ blocksPerUpdate, ledger }: Pace): number =>
   Math.ceil(Duration.toSeconds(Duration.times(ledger.blockTime, 2 * (blocksPerUpdate + ledger.checkpointInterval))))
 
 /**
- * The protocol's parameters on the devnet's faster clock. Block times are not scaled, so a healthy node may need longer than a scaled
- * duration. Bonuses and turns therefore start only after the time that it needs. Also, a machine may be stopped, or too slow, for longer
- * than a scaled day. So the proof deadline is at least ten times as long as the race.
+ * The protocol's parameters on the devnet's faster clock. Block times are not scaled, so a healthy node may need longer
+ * than a scaled duration. Bonuses and turns therefore start only after the time that it needs. Also, a machine may be
+ * stopped, or too slow, for longer than a scaled day. So the proof deadline is at least ten times as long as the race.
  */
 export const devnetParameters = (pace: Pace): ProtocolParameters => {
   const scaled = scaleTime(defaultParameters, timeScale)

@@ -23,14 +23,24 @@ export const withNewMarket = (config: DevnetConfig): DevnetConfig => {
   const rules = rulesFor(sizing, callGasOf(proofSystems[0]), blocksPerUpdate)
   const refunds = proofSystems.map((id) => {
     const system = builtInSystems[id]
-    return refundFor(expectedGas(system, rules, "Osaka"), { ...system, checkpointInterval, updateBlocks: blocksPerUpdate })
+    return refundFor(expectedGas(system, rules, "Osaka"), {
+      ...system,
+      checkpointInterval,
+      updateBlocks: blocksPerUpdate
+    })
   })
-  return { ...config, parameters: new ProtocolParameters({ ...parameters, submissionGas: 0, market: { ...rules, refunds } }) }
+  return {
+    ...config,
+    parameters: new ProtocolParameters({ ...parameters, submissionGas: 0, market: { ...rules, refunds } })
+  }
 }
 
 /** The same rules on the devnet's clock. */
 export const withMarket = (config: DevnetConfig): DevnetConfig => {
   const { parameters } = withNewMarket(config)
   const times = { updateInterval: Duration.toSeconds(config.patience), signalIdle: Math.ceil(healthyLag(config) / 2) }
-  return { ...config, parameters: new ProtocolParameters({ ...parameters, market: { ...rulesOf(parameters), ...times } }) }
+  return {
+    ...config,
+    parameters: new ProtocolParameters({ ...parameters, market: { ...rulesOf(parameters), ...times } })
+  }
 }

@@ -27,11 +27,17 @@ export const openDatabase = Effect.fnUntraced(function*({ data, hosts, postgres 
   const fs = yield* FileSystem.FileSystem
   // Postgres may run as another user, who must be able to enter the temporary folder.
   if (data === undefined) yield* fs.chmod(folder, 0o711)
-  const server = yield* startPostgres({ folder: join(folder, "postgres"), settings: { max_connections: `${maxConnections * (hosts + others)}` } })
+  const server = yield* startPostgres({
+    folder: join(folder, "postgres"),
+    settings: { max_connections: `${maxConnections * (hosts + others)}` }
+  })
   return { url: server.url, server }
 })
 
-/** Proving must leave enough CPU time to renew leases and run roles. Otherwise other hosts would consider a busy host dead. */
+/**
+ * Proving must leave enough CPU time to renew leases and run roles. Otherwise other hosts would consider a busy host
+ * dead.
+ */
 export const hostNiceness = 10
 
 export const hostName = (host: number): string => `host-${host + 1}`
@@ -70,7 +76,8 @@ export const reachHosts = Effect.fnUntraced(function*(database: SharedDatabase) 
     transport: Context.get(client, RoleTransport),
     jobs: Context.get(client, Jobs),
     /** The holder of a role: the current one, then every change. */
-    holder: (role: string) => Stream.unwrap(news("roles")).pipe(Stream.mapEffect(() => leases.holder(role)), Stream.map(Option.getOrUndefined)),
+    holder: (role: string) =>
+      Stream.unwrap(news("roles")).pipe(Stream.mapEffect(() => leases.holder(role)), Stream.map(Option.getOrUndefined)),
     /** Completes when the first host has published the configuration for the others. */
     published: Deferred.await(published)
   }
@@ -78,12 +85,21 @@ export const reachHosts = Effect.fnUntraced(function*(database: SharedDatabase) 
 
 export type SharedByHosts = Effect.Success<ReturnType<typeof reachHosts>>
 
-/** The processes of an operator's hosts. The first has the configuration file. The others need only the database and the proving keys. */
+/**
+ * The processes of an operator's hosts. The first has the configuration file. The others need only the database and the
+ * proving keys.
+ */
 export const makeHosts = Effect.fnUntraced(function*(
   { hosts, keys }: DevnetConfig,
   database: SharedDatabase,
   { published }: Pick<SharedByHosts, "published">,
-  operator: { readonly name: string; readonly data: string; readonly config: string; readonly key: string; readonly workers: number }
+  operator: {
+    readonly name: string
+    readonly data: string
+    readonly config: string
+    readonly key: string
+    readonly workers: number
+  }
 ) {
   const databaseFile = databaseFileIn(operator.data)
   yield* writePrivateFile(databaseFile, database)

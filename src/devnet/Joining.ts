@@ -1,5 +1,6 @@
 /**
- * What all provers of a devnet have in common. The operators' configurations have it, and `join.json` gives it to any other prover on this machine.
+ * What all provers of a devnet have in common. The operators' configurations have it, and `join.json` gives it to any
+ * other prover on this machine.
  */
 import { Duration } from "effect"
 import { join } from "node:path"
@@ -35,7 +36,10 @@ export const commonSettings = (config: DevnetConfig, { gossip, l1, ledger, proof
       blockGas: ProverGas.make(BigInt(config.ledger.slots) * devnetSchedule.transfer),
       blockTime: config.ledger.blockTime,
       checkpointInterval: config.ledger.checkpointInterval,
-      settlementGas: settlementGasOf(config.proofSystems[0], { blocksPerUpdate: config.blocksPerUpdate, blocksPerCheckpoint: config.ledger.checkpointInterval })
+      settlementGas: settlementGasOf(config.proofSystems[0], {
+        blocksPerUpdate: config.blocksPerUpdate,
+        blocksPerCheckpoint: config.ledger.checkpointInterval
+      })
     },
     ledger,
     bootstrap: gossip.filter((_, index) => config.operators[index]?.exchangesProofs).map(gossipAddress),
@@ -45,9 +49,11 @@ export const commonSettings = (config: DevnetConfig, { gossip, l1, ledger, proof
       blocksPerUpdate: config.blocksPerUpdate,
       maxBlocks: maxBlocksPerUpdate,
       patience: config.patience,
-      // Fees on the devnet come from random traffic and are often zero, and gas costs nothing real. So submit updates even at a loss.
+      // Fees on the devnet come from random traffic and are often zero, and gas costs nothing real. So submit updates
+      // even at a loss.
       profitableOnly: false,
-      // A prover that comes second should not begin with its proof for L1, which takes half a minute if proofs are merged.
+      // A prover that comes second should not begin with its proof for L1, which takes half a minute if proofs are
+      // merged.
       headStart: Duration.seconds(config.proofSystems.includes("ultrahonk") ? 90 : 3)
     }
   }) satisfies Omit<JoinFile, keyof Deployment>

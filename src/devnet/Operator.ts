@@ -1,6 +1,6 @@
 /**
- * One operator of a devnet: a prover node with its own key, store and proof workers, in one process (`lignum node`) or several. This
- * process uses its roles as clients over a socket.
+ * One operator of a devnet: a prover node with its own key, store and proof workers, in one process (`lignum node`) or
+ * several. This process uses its roles as clients over a socket.
  */
 import { Context, Duration, Effect, FileSystem, Layer, Schema } from "effect"
 import { availableParallelism } from "node:os"
@@ -33,7 +33,13 @@ export type Operator = Effect.Success<ReturnType<typeof connectOperator>>
 
 const files = (folder: string, index: number) => {
   const data = join(folder, operatorName(index))
-  return { data, config: join(data, "node.json"), key: join(data, "l1.key"), secret: join(data, "rpc.secret"), rpc: join(data, rpcFile) }
+  return {
+    data,
+    config: join(data, "node.json"),
+    key: join(data, "l1.key"),
+    secret: join(data, "rpc.secret"),
+    rpc: join(data, rpcFile)
+  }
 }
 
 /** Files that show whether the first operator ran on one host or on several. */
@@ -50,7 +56,9 @@ const reachLoneHost = Effect.fnUntraced(function*(folder: string, index: number)
   yield* fs.remove(rpc, { force: true })
   const secret = yield* provideSecret(secretFile)
   const locate = fs.readFileString(rpc).pipe(
-    Effect.mapError((error) => ({ message: hasCode(error, "ENOENT") ? `${operatorName(index)} has not started yet` : `${rpc}: ${reasonOf(error)}` })),
+    Effect.mapError((error) => ({
+      message: hasCode(error, "ENOENT") ? `${operatorName(index)} has not started yet` : `${rpc}: ${reasonOf(error)}`
+    })),
     Effect.flatMap(Schema.decodeEffect(RpcFile))
   )
   return SocketTransport.connecting({ secret, locate })
@@ -68,36 +76,46 @@ const workersOf = ({ hosts, operators, workers }: DevnetConfig): number =>
  *
  * @param database the hosts' shared database. Undefined for a single host.
  */
-export const connectOperator = Effect.fnUntraced(function*(config: DevnetConfig, folder: string, index: number, database: SharedDatabase | undefined) {
-  const own = files(folder, index)
-  const name = operatorName(index)
-  yield* makeDataFolder(own.data)
-  const shared = database === undefined ? undefined : yield* reachHosts(database)
-  const transport = shared?.transport ?? (yield* reachLoneHost(folder, index))
-  const node = yield* Layer.build(connectNode).pipe(Effect.provideService(RoleTransport, transport))
-  return {
-    name,
-    account: operatorAddress(index),
-    /** The operator's processes. */
-    hosts: database === undefined || shared === undefined
-      ? [yield* makeHostProcess(name, Effect.succeed(["--config", own.config]))]
-      : yield* makeHosts(config, database, shared, { ...own, name, workers: workersOf(config) }),
-    /** Access to the hosts' shared services. Undefined for a single host. */
-    shared,
-    /** Clients of its roles and of the node service. */
-    node,
-    /** Sets the operator's cost of work. It becomes its reservation price, and the cost below which it flags, if it flags. */
-    reprice: (price: ProverPrice) => Context.get(node, NodeService).reprice({ price })
+export const connectOperator = Effect.fnUntraced(
+  function*(config: DevnetConfig, folder: string, index: number, database: SharedDatabase | undefined) {
+    const own = files(folder, index)
+    const name = operatorName(index)
+    yield* makeDataFolder(own.data)
+    const shared = database === undefined ? undefined : yield* reachHosts(database)
+    const transport = shared?.transport ?? (yield* reachLoneHost(folder, index))
+    const node = yield* Layer.build(connectNode).pipe(Effect.provideService(RoleTransport, transport))
+    return {
+      name,
+      account: operatorAddress(index),
+      /** The operator's processes. */
+      hosts: database === undefined || shared === undefined
+        ? [yield* makeHostProcess(name, Effect.succeed(["--config", own.config]))]
+        : yield* makeHosts(config, database, shared, { ...own, name, workers: workersOf(config) }),
+      /** Access to the hosts' shared services. Undefined for a single host. */
+      shared,
+      /** Clients of its roles and of the node service. */
+      node,
+      /**
+       * Sets the operator's cost of work. It becomes its reservation price, and the cost below which it flags, if it
+       * flags.
+       */
+      reprice: (price: ProverPrice) => Context.get(node, NodeService).reprice({ price })
+    }
   }
-})
+)
 
 /** The operators to expect as peers before the first contact. */
 const peersOf = ({ operators }: DevnetConfig, index: number) =>
   operators[index]!.exchangesProofs
-    ? operators.flatMap(({ exchangesProofs }, i) => exchangesProofs && i !== index ? [{ prover: operatorAddress(i), capacity: 1 }] : [])
+    ? operators.flatMap(({ exchangesProofs }, i) =>
+      exchangesProofs && i !== index ? [{ prover: operatorAddress(i), capacity: 1 }] : []
+    )
     : []
 
-/** Niceness of an operator's proving threads above that of the previous one. So later operators are slower if cores are scarce. */
+/**
+ * Niceness of an operator's proving threads above that of the previous one. So later operators are slower if cores are
+ * scarce.
+ */
 const nicenessStep = 2
 
 /** The configuration of an operator's node. */
@@ -107,7 +125,12 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
   const { data, key, secret } = files(folder, index)
   const { bootstrap, l1, ledger, proving, rollup, settling } = commonSettings(config, surroundings)
   const own = gossipAddress(surroundings.gossip[index]!)
-  const gossip = { listen: [own] as const, bootstrap: bootstrap.filter((address) => address !== own), startedWithin: Duration.minutes(5), mdns: false }
+  const gossip = {
+    listen: [own] as const,
+    bootstrap: bootstrap.filter((address) => address !== own),
+    startedWithin: Duration.minutes(5),
+    mdns: false
+  }
   return new NodeConfig({
     data,
     rollup,
@@ -126,7 +149,12 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       niceness: isSpread(config, index) ? hostNiceness : Math.min(19, nicenessStep * index),
       ...(config.proverCommand === undefined ? {} : { command: config.proverCommand })
     },
-    work: { reservationPrice: policy.reservationPrice, unblockAtLoss: false, strategy: "rendezvous", peers: peersOf(config, index) },
+    work: {
+      reservationPrice: policy.reservationPrice,
+      unblockAtLoss: false,
+      strategy: "rendezvous",
+      peers: peersOf(config, index)
+    },
     ...(policy.exchangesProofs ? { gossip } : {}),
     settling: {
       ...settling,
@@ -140,16 +168,22 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       redundancy: policy.redundancy,
       revertUnproven: true
     },
-    ...(policy.provingCost === undefined ? {} : { flagging: { provingCost: policy.provingCost, minMargin: policy.minMargin, flagAfter: policy.flagAfter } }),
-    ...(isSpread(config, index) ? { cluster: ClusterConfig.make(clusterOf(data)) } : { rpc: { host: "127.0.0.1", port: 0, secretFile: secret } })
+    ...(policy.provingCost === undefined
+      ? {}
+      : { flagging: { provingCost: policy.provingCost, minMargin: policy.minMargin, flagAfter: policy.flagAfter } }),
+    ...(isSpread(config, index)
+      ? { cluster: ClusterConfig.make(clusterOf(data)) }
+      : { rpc: { host: "127.0.0.1", port: 0, secretFile: secret } })
   })
 }
 
 /** Writes the files that an operator's process reads at its start: its configuration, and the key of its L1 account. */
-export const configureOperator = Effect.fnUntraced(function*(config: DevnetConfig, surroundings: Surroundings, index: number) {
-  const fs = yield* FileSystem.FileSystem
-  const { config: file, key } = files(surroundings.l1.folder, index)
-  yield* writePrivateFile(key, operatorAccount(index).privateKey)
-  const text = yield* Effect.orDie(Schema.encodeEffect(NodeConfigJson)(nodeConfig(config, surroundings, index)))
-  yield* fs.writeFileString(file, `${JSON.stringify(JSON.parse(text), undefined, 2)}\n`)
-})
+export const configureOperator = Effect.fnUntraced(
+  function*(config: DevnetConfig, surroundings: Surroundings, index: number) {
+    const fs = yield* FileSystem.FileSystem
+    const { config: file, key } = files(surroundings.l1.folder, index)
+    yield* writePrivateFile(key, operatorAccount(index).privateKey)
+    const text = yield* Effect.orDie(Schema.encodeEffect(NodeConfigJson)(nodeConfig(config, surroundings, index)))
+    yield* fs.writeFileString(file, `${JSON.stringify(JSON.parse(text), undefined, 2)}\n`)
+  }
+)

@@ -1,6 +1,6 @@
 /**
- * Runs the PostgreSQL that is installed on this machine, as a child process that ends when this process ends, even if it is killed.
- * Acknowledged data survives that, and a power failure.
+ * Runs the PostgreSQL that is installed on this machine, as a child process that ends when this process ends, even if
+ * it is killed. Acknowledged data survives that, and a power failure.
  */
 import { Effect, Exit, FileSystem, Redacted, Schema, Scope } from "effect"
 import { spawn } from "node:child_process"
@@ -12,7 +12,9 @@ import { runWatched } from "../platform/process/Watched.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
 
 /** Postgres did not start. The message includes its output. */
-export class PostgresFailed extends Schema.TaggedError<PostgresFailed>()("PostgresFailed", { folder: Schema.String, output: Schema.String }) {
+export class PostgresFailed
+  extends Schema.TaggedError<PostgresFailed>()("PostgresFailed", { folder: Schema.String, output: Schema.String })
+{
   override get message() {
     const said = this.output.split("\n").map((line) => line.trim()).filter((line) => line !== "")
     return `Postgres did not start in ${this.folder}: ${said.slice(-3).join(" ") || "no output"}`
@@ -47,13 +49,16 @@ const nobody = { uid: 65_534, gid: 65_534 }
 const user = process.getuid?.() === 0 ? nobody : undefined
 
 /**
- * Finds the folder with the programs of the PostgreSQL that is installed here: the one on PATH, or else the newest from Debian's packages,
- * which are not on PATH.
+ * Finds the folder with the programs of the PostgreSQL that is installed here: the one on PATH, or else the newest from
+ * Debian's packages, which are not on PATH.
  */
 export const postgresPrograms = (): string | undefined => {
   const debian = "/usr/lib/postgresql"
   const versions = existsSync(debian) ? readdirSync(debian).toSorted((left, right) => Number(right) - Number(left)) : []
-  const folders = [...(process.env.PATH ?? "").split(delimiter), ...versions.map((version) => join(debian, version, "bin"))]
+  const folders = [
+    ...(process.env.PATH ?? "").split(delimiter),
+    ...versions.map((version) => join(debian, version, "bin"))
+  ]
   const found = folders.map((folder) => join(folder, "postgres")).find((program) => existsSync(program))
   // A link on PATH may have no initdb beside it.
   return found === undefined ? undefined : dirname(realpathSync(found))
@@ -81,8 +86,20 @@ const initialise = Effect.fnUntraced(function*(folder: string, programs: string)
   if (!existsSync(join(folder, "data", "PG_VERSION"))) {
     yield* Effect.orDie(fs.writeFileString(passwordFile, randomBytes(16).toString("hex"), { mode: 0o600 }))
     if (user !== undefined) yield* Effect.orDie(fs.chown(passwordFile, user.uid, user.gid))
-    const flags = ["-D", join(folder, "data"), "-U", superuser, `--pwfile=${passwordFile}`, "--auth=scram-sha-256", "--encoding=UTF8", "--locale=C"]
-    yield* Effect.mapError(run(join(programs, "initdb"), flags, folder), (output) => new PostgresFailed({ folder, output }))
+    const flags = [
+      "-D",
+      join(folder, "data"),
+      "-U",
+      superuser,
+      `--pwfile=${passwordFile}`,
+      "--auth=scram-sha-256",
+      "--encoding=UTF8",
+      "--locale=C"
+    ]
+    yield* Effect.mapError(
+      run(join(programs, "initdb"), flags, folder),
+      (output) => new PostgresFailed({ folder, output })
+    )
   }
   return (yield* Effect.orDie(fs.readFileString(passwordFile))).trim()
 })
@@ -110,8 +127,8 @@ const runServer = Effect.fnUntraced(function*(
 /**
  * Starts a server, and stops it when the scope closes. It listens on loopback only.
  *
- * @param options.folder the server's folder. An existing database in it is used again. If this process runs as root, other users must be
- * able to enter all folders above it.
+ * @param options.folder the server's folder. An existing database in it is used again. If this process runs as root,
+ * other users must be able to enter all folders above it.
  * @param options.settings settings of postgresql.conf, by name
  */
 export const startPostgres = Effect.fnUntraced(function*(options: {
@@ -128,14 +145,25 @@ export const startPostgres = Effect.fnUntraced(function*(options: {
   }
   const password = yield* initialise(folder, programs)
   const port = (yield* freePorts(1))[0]!
-  const settings = { listen_addresses: "127.0.0.1", port: `${port}`, unix_socket_directories: "", timezone: "UTC", ...options.settings }
+  const settings = {
+    listen_addresses: "127.0.0.1",
+    port: `${port}`,
+    unix_socket_directories: "",
+    timezone: "UTC",
+    ...options.settings
+  }
   const data = join(folder, "data")
   const flags = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`])
   const outer = yield* Effect.scope
   let life = yield* Scope.fork(outer)
-  const run = Effect.suspend(() => Scope.provide(runServer(folder, [join(programs, "postgres"), "-D", data, ...flags]), life))
+  const run = Effect.suspend(() =>
+    Scope.provide(runServer(folder, [join(programs, "postgres"), "-D", data, ...flags]), life)
+  )
   yield* run
-  const pid = Effect.map(Effect.orDie(fs.readFileString(join(data, "postmaster.pid"))), (text) => Number(text.split("\n", 1)[0]))
+  const pid = Effect.map(
+    Effect.orDie(fs.readFileString(join(data, "postmaster.pid"))),
+    (text) => Number(text.split("\n", 1)[0])
+  )
   const stop = Effect.suspend(() => Scope.close(life, Exit.void))
   return {
     url: Redacted.make(`postgres://${superuser}:${password}@127.0.0.1:${port}/postgres`),

@@ -49,8 +49,8 @@ export type SettledUpdate = typeof SettledUpdate.Type
 /** Conditions that must always hold. */
 export const Invariants = Schema.Struct({
   /**
-   * Credits, reserves and the unallocated balance add up to the payments, both on L1 and in its events, according to every operator (RW-5,
-   * RW-7).
+   * Credits, reserves and the unallocated balance add up to the payments, both on L1 and in its events, according to
+   * every operator (RW-5, RW-7).
    */
   moneyIsConserved: Schema.Boolean,
   /** Every update starts where the previous one ended. */
@@ -92,7 +92,10 @@ export class DevnetReport extends Schema.Class<DevnetReport>("lignum/DevnetRepor
   reverts: Schema.Int,
   /** Blocks that the operators have proven, settled or not. A block that two operators proved counts twice. */
   blocksProven: Schema.Int,
-  /** Proofs that L1 verified for updates: one if proofs are merged, or else one per settled block, and the ancestry proofs. */
+  /**
+   * Proofs that L1 verified for updates: one if proofs are merged, or else one per settled block, and the ancestry
+   * proofs.
+   */
   proofsVerified: Schema.Int,
   operators: Schema.Array(Schema.Struct({
     name: Schema.String,
@@ -126,57 +129,74 @@ export const isSound = ({ invariants }: DevnetReport): boolean => Object.values(
 const inputOf = (url: string, hash: TransactionHash) =>
   Effect.tryPromise({
     try: async () => (await createPublicClient({ transport: http(url) }).getTransaction({ hash })).input,
-    catch: (error) => new L1Unavailable({ operation: "eth_getTransactionByHash", reason: error instanceof BaseError ? error.shortMessage : String(error) })
+    catch: (error) =>
+      new L1Unavailable({
+        operation: "eth_getTransactionByHash",
+        reason: error instanceof BaseError ? error.shortMessage : String(error)
+      })
   })
 
 /** Describes an update for the report. Its gas comes from its receipt, and its provers from its call data. */
-export const describeUpdate = Effect.fnUntraced(function*(url: string, { continuedBy, event: update }: Omit<SeenUpdate, "provers">) {
-  const l1 = yield* L1
-  const { transaction } = update.at
-  const receipt = yield* Effect.flatMap(l1.receipt(transaction), (found) =>
-    Option.isSome(found)
-      ? Effect.succeed(found.value)
-      : Effect.fail(new L1Unavailable({ operation: "eth_getTransactionReceipt", reason: `no receipt of ${transaction}` })))
-  const blocks = update.to.number - update.from.number
-  const work = updateWork(yield* inputOf(url, transaction))
-  return {
-    from: update.from.number,
-    to: update.to.number,
-    fromHash: update.from.hash,
-    toHash: update.to.hash,
-    blocks,
-    system: systemNameOf(l1, update.system),
-    gasUsed: Number(receipt.gasUsed),
-    txHash: transaction,
-    continuedBy: continuedBy.number,
-    checkpointId: update.continuedBy,
-    endIsCheckpoint: continuedBy.blockHash === update.to.hash,
-    submitter: update.submitter,
-    // The call data also includes blocks that were already proven and not paid again (ST-1).
-    provers: work?.provers.slice(-blocks) ?? [],
-    mergers: work?.mergers ?? []
-  } satisfies SettledUpdate
-})
+export const describeUpdate = Effect.fnUntraced(
+  function*(url: string, { continuedBy, event: update }: Omit<SeenUpdate, "provers">) {
+    const l1 = yield* L1
+    const { transaction } = update.at
+    const receipt = yield* Effect.flatMap(l1.receipt(transaction), (found) =>
+      Option.isSome(found)
+        ? Effect.succeed(found.value)
+        : Effect.fail(
+          new L1Unavailable({ operation: "eth_getTransactionReceipt", reason: `no receipt of ${transaction}` })
+        ))
+    const blocks = update.to.number - update.from.number
+    const work = updateWork(yield* inputOf(url, transaction))
+    return {
+      from: update.from.number,
+      to: update.to.number,
+      fromHash: update.from.hash,
+      toHash: update.to.hash,
+      blocks,
+      system: systemNameOf(l1, update.system),
+      gasUsed: Number(receipt.gasUsed),
+      txHash: transaction,
+      continuedBy: continuedBy.number,
+      checkpointId: update.continuedBy,
+      endIsCheckpoint: continuedBy.blockHash === update.to.hash,
+      submitter: update.submitter,
+      // The call data also includes blocks that were already proven and not paid again (ST-1).
+      provers: work?.provers.slice(-blocks) ?? [],
+      mergers: work?.mergers ?? []
+    } satisfies SettledUpdate
+  }
+)
 
 /** Total credits and claims of each account, in wei. */
 const creditsOf = (events: ReadonlyArray<L1Event>) =>
-  [...Map.groupBy(events.filter((event) => event._tag === "Credited" || event._tag === "Claimed"), ({ account }) => account)].map(([account, moves]) => {
-    const sum = (tag: "Credited" | "Claimed") => moves.reduce((all, { _tag, amount }) => _tag === tag ? all + amount : all, 0n)
+  [...Map.groupBy(
+    events.filter((event) => event._tag === "Credited" || event._tag === "Claimed"),
+    ({ account }) => account
+  )].map(([account, moves]) => {
+    const sum = (tag: "Credited" | "Claimed") =>
+      moves.reduce((all, { _tag, amount }) => _tag === tag ? all + amount : all, 0n)
     return { account, credited: sum("Credited"), claimed: sum("Claimed") }
   })
 
 /** Asks an operator's node for its view of the chain up to an L1 block, and for its record. */
-const askOperator = Effect.fnUntraced(function*({ account, name, node }: RunningDevnet["operators"][number], l1Block: number) {
-  const audit = yield* Context.get(node, RewardAuditor).changes().pipe(
-    Stream.filter((report) => report.compared && report.l1Block >= l1Block),
-    Stream.runHead,
-    Effect.flatMap(Effect.fromOption),
-    Effect.orDie
-  )
-  const seen = yield* Stream.runHead(Context.get(node, CheckpointWatcher).changes()).pipe(Effect.flatMap(Effect.fromOption), Effect.orDie)
-  const { blocksProven, provedTwice } = yield* Context.get(node, NodeService).record()
-  return { name, account, audit, seen, blocksProven, provedTwice }
-})
+const askOperator = Effect.fnUntraced(
+  function*({ account, name, node }: RunningDevnet["operators"][number], l1Block: number) {
+    const audit = yield* Context.get(node, RewardAuditor).changes().pipe(
+      Stream.filter((report) => report.compared && report.l1Block >= l1Block),
+      Stream.runHead,
+      Effect.flatMap(Effect.fromOption),
+      Effect.orDie
+    )
+    const seen = yield* Stream.runHead(Context.get(node, CheckpointWatcher).changes()).pipe(
+      Effect.flatMap(Effect.fromOption),
+      Effect.orDie
+    )
+    const { blocksProven, provedTwice } = yield* Context.get(node, NodeService).record()
+    return { name, account, audit, seen, blocksProven, provedTwice }
+  }
+)
 
 /** Builds the report as of now. */
 export const makeReport = ({ operators, rollup, url }: RunningDevnet, scenario?: ScenarioReport) =>
@@ -186,18 +206,29 @@ export const makeReport = ({ operators, rollup, url }: RunningDevnet, scenario?:
     const events = yield* readEvents(l1, l1.deployedAt, latest.number)
     const { counts } = yield* (yield* RollupView).present
     const checkpoints = new Map(
-      events.flatMap((event) => (event._tag === "CheckpointRegistered" ? [[event.checkpoint.id, event.checkpoint] as const] : []))
+      events.flatMap((
+        event
+      ) => (event._tag === "CheckpointRegistered" ? [[event.checkpoint.id, event.checkpoint] as const] : []))
     )
     const updated = events.filter((event) => event._tag === "StateUpdated")
-    const updates = yield* Effect.forEach(updated, (event) => describeUpdate(url, { event, continuedBy: checkpoints.get(event.continuedBy)! }))
-    const answers = yield* Effect.forEach(operators, (operator) => askOperator(operator, latest.number), { concurrency: "unbounded" })
+    const updates = yield* Effect.forEach(
+      updated,
+      (event) => describeUpdate(url, { event, continuedBy: checkpoints.get(event.continuedBy)! })
+    )
+    const answers = yield* Effect.forEach(operators, (operator) => askOperator(operator, latest.number), {
+      concurrency: "unbounded"
+    })
     const accounts = creditsOf(events)
     return new DevnetReport({
       updates,
       checkpoints: counts.checkpoints - counts.dead,
       reverts: counts.reverts,
       blocksProven: answers.reduce((sum, { blocksProven }) => sum + blocksProven, 0),
-      proofsVerified: updates.reduce((sum, { blocks, endIsCheckpoint, mergers }) => sum + (mergers.length > 0 ? 1 : blocks + (endIsCheckpoint ? 0 : 1)), 0),
+      proofsVerified: updates.reduce(
+        (sum, { blocks, endIsCheckpoint, mergers }) =>
+          sum + (mergers.length > 0 ? 1 : blocks + (endIsCheckpoint ? 0 : 1)),
+        0
+      ),
       operators: answers.map(({ account, blocksProven, name }) => {
         const { claimed, credited } = accounts.find((one) => one.account === account) ?? { claimed: 0n, credited: 0n }
         return {

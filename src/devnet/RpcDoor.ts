@@ -10,7 +10,9 @@ import { serveOverHttp } from "../prover/rpc/HttpRpc.ts"
 /** Listens on a loopback port until the scope closes; 0 picks a free one. Calls wait until the node runs. */
 export const openRpcDoor = (port: number) => serveOverHttp(FeeControllerRpcs, FeeController, port)
 
-/** Publishes the address once the node answers: in the log, and in `rpc.json` in the data folder until the scope closes. */
+/**
+ * Publishes the address once the node answers: in the log, and in `rpc.json` in the data folder until the scope closes.
+ */
 export const announceRpcDoor = Effect.fnUntraced(function*(url: string, folder: string) {
   yield* announceIn(join(folder, "rpc.json"), `${JSON.stringify({ url })}\n`)
   yield* Effect.logInfo(`the node answers quotes at ${url}`)

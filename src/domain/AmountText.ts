@@ -40,10 +40,12 @@ export const ether = (wei: bigint, beside: bigint = 0n): string => {
 }
 
 /** A price of gas or a limit for it, such as "50.625 gwei". */
-export const gwei = (wei: bigint, digits = 5): string => written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
+export const gwei = (wei: bigint, digits = 5): string =>
+  written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
 
 /** An amount or a price that people only compare: "0.000576 ETH", "1.25 gwei" or "7 wei". */
-export const shortAmount = (wei: bigint, beside: bigint = 0n): string => written(wei, sharedUnit(wei, beside), 3, "nearest")
+export const shortAmount = (wei: bigint, beside: bigint = 0n): string =>
+  written(wei, sharedUnit(wei, beside), 3, "nearest")
 
 /** Writes the amounts of a table in the unit of the largest. */
 export const inOneUnit = (...compared: ReadonlyArray<bigint>): (wei: bigint) => string => {

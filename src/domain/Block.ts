@@ -1,6 +1,6 @@
 /**
- * A rollup's block, as everyone but the rollup itself sees it: a header. Its hash is Poseidon2, which circuits open cheaply, or keccak256,
- * which zkVMs and contracts open cheaply.
+ * A rollup's block, as everyone but the rollup itself sees it: a header. Its hash is Poseidon2, which circuits open
+ * cheaply, or keccak256, which zkVMs and contracts open cheaply.
  */
 import { Schema } from "effect"
 import { keccak256 } from "viem/utils"
@@ -21,7 +21,10 @@ export class BlockRef extends Schema.Class<BlockRef>("lignum/BlockRef")({
 }) {}
 
 /** Each role decodes its own copy of a header, and one hash takes about a millisecond. */
-const hashOf = remembered((fields: ReadonlyArray<bigint>) => BlockHash.make(toHex32(poseidon2(...fields))), (fields) => fields.join())
+const hashOf = remembered(
+  (fields: ReadonlyArray<bigint>) => BlockHash.make(toHex32(poseidon2(...fields))),
+  (fields) => fields.join()
+)
 
 /** keccak256 over ABI-encoded words. Without its top three bits, it is below the field order like every block hash. */
 const keccakOf = (words: ReadonlyArray<bigint>): BlockHash => {
@@ -29,7 +32,10 @@ const keccakOf = (words: ReadonlyArray<bigint>): BlockHash => {
   return BlockHash.make(toHex32(BigInt.asUintN(253, BigInt(digest))))
 }
 
-/** The order of the fields is the order in which they are hashed. Their widths make sure that no two headers have the same hash. */
+/**
+ * The order of the fields is the order in which they are hashed. Their widths make sure that no two headers have the
+ * same hash.
+ */
 const HeaderFields = Schema.Struct({
   parentHash: BlockHash,
   number: BlockNumber,
@@ -98,7 +104,9 @@ export const hashingOf = ({ hashing }: Pick<Header, "hashing">): "poseidon2" | "
 export const hashingChange = (earlier: Header, header: Header): string | undefined =>
   header.hashing === earlier.hashing
     ? undefined
-    : `block ${header.number} is hashed with ${hashingOf(header)} and block ${earlier.number} with ${hashingOf(earlier)}: ` +
+    : `block ${header.number} is hashed with ${hashingOf(header)} and block ${earlier.number} with ${
+      hashingOf(earlier)
+    }: ` +
       "every header needs the `hashing` of genesis"
 
 /** Whether a header is the first of its chain. Its number need not be 0. */

@@ -9,21 +9,27 @@ import { Bytes32 } from "./Hash.ts"
 const maxDepth = 64
 
 const isWithin = (depth: number, value: Schema.Json): boolean =>
-  typeof value !== "object" || value === null || depth > 0 && Object.values(value).every((each) => isWithin(depth - 1, each))
+  typeof value !== "object" || value === null ||
+  depth > 0 && Object.values(value).every((each) => isWithin(depth - 1, each))
 
 /** Names the bytes of a witness that is too large for JSON. Only the host that proves the block downloads them. */
-export const WitnessFileRef = Schema.Struct({ size: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)), sha256: Bytes32 })
+export const WitnessFileRef = Schema.Struct({
+  size: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
+  sha256: Bytes32
+})
 export type WitnessFileRef = typeof WitnessFileRef.Type
 
 /**
- * The headers of a block and its parent, with what the rollup's proof program needs beside them. Nodes pass these data on and do not read
- * them. For a circuit, they are an object with its private inputs by name.
+ * The headers of a block and its parent, with what the rollup's proof program needs beside them. Nodes pass these data
+ * on and do not read them. For a circuit, they are an object with its private inputs by name.
  */
 export class BlockWitness extends Schema.Class<BlockWitness>("lignum/BlockWitness")(
   Schema.Struct({
     parent: Header,
     header: Header,
-    data: Schema.Json.check(Schema.makeFilter((data) => isWithin(maxDepth, data) || `JSON with at most ${maxDepth} levels`)),
+    data: Schema.Json.check(
+      Schema.makeFilter((data) => isWithin(maxDepth, data) || `JSON with at most ${maxDepth} levels`)
+    ),
     file: Schema.optionalKey(WitnessFileRef)
   }).check(
     Schema.makeFilter(({ header, parent }) => header.number === parent.number + 1 || "the block after its parent"),

@@ -7,7 +7,10 @@ import { BlockNumber, ChainTotal } from "./Amount.ts"
 import { BlockRef, type Header } from "./Block.ts"
 import { type Address, BlockHash, type Bytes32, CheckpointId, HexBytes, StateRoot } from "./Hash.ts"
 
-/** Prover fees and prover gas of all blocks from genesis to a block (RW-8): L1 pays for no more than the validators certify. */
+/**
+ * Prover fees and prover gas of all blocks from genesis to a block (RW-8): L1 pays for no more than the validators
+ * certify.
+ */
 export interface ProverTotals {
   /** In wei. */
   readonly fees: bigint
@@ -17,8 +20,14 @@ export interface ProverTotals {
 export const noTotals: ProverTotals = { fees: 0n, gas: 0n }
 
 /** The totals after some more blocks. */
-export const addBlocks = (before: ProverTotals, headers: ReadonlyArray<Pick<Header, "proverFees" | "proverGasUsed">>): ProverTotals =>
-  headers.reduce(({ fees, gas }, { proverFees, proverGasUsed }) => ({ fees: fees + proverFees, gas: gas + proverGasUsed }), before)
+export const addBlocks = (
+  before: ProverTotals,
+  headers: ReadonlyArray<Pick<Header, "proverFees" | "proverGasUsed">>
+): ProverTotals =>
+  headers.reduce(
+    ({ fees, gas }, { proverFees, proverGasUsed }) => ({ fees: fees + proverFees, gas: gas + proverGasUsed }),
+    before
+  )
 
 /** A block's hash and state commitment, chained to the checkpoint before. */
 export class Checkpoint extends Schema.Class<Checkpoint>("lignum/Checkpoint")({
@@ -34,7 +43,9 @@ export class Checkpoint extends Schema.Class<Checkpoint>("lignum/Checkpoint")({
 
   /** The registry's key: keccak256(abi.encode(the six fields in their order)). */
   get id(): CheckpointId {
-    return this.#id ??= CheckpointId.make(keccak256(encodeAbiParameters([{ type: "tuple", components: checkpointAbi }], [encodeCheckpoint(this)])))
+    return this.#id ??= CheckpointId.make(
+      keccak256(encodeAbiParameters([{ type: "tuple", components: checkpointAbi }], [encodeCheckpoint(this)]))
+    )
   }
 
   get block(): BlockRef {
@@ -56,7 +67,9 @@ const checkpointAbi = [
 ] as const
 
 /** A checkpoint as the contracts take it. */
-export const encodeCheckpoint = ({ blockHash, number, parent, stateRoot, totalProverFees, totalProverGas }: Checkpoint) => ({
+export const encodeCheckpoint = (
+  { blockHash, number, parent, stateRoot, totalProverFees, totalProverGas }: Checkpoint
+) => ({
   parentId: parent,
   number: BigInt(number),
   blockHash,

@@ -38,6 +38,8 @@ export const paceWarning = (pace: Pace): { readonly problem: string; readonly cu
   return {
     problem: `a checkpoint every ${period / 1_000} s is faster than Ethereum's blocks of ${slot / 1_000} s. ` +
       skipping + outlookFor(period * intervalsAtOnce),
-    cure: `For Ethereum, raise \`blockTime\` in rollup.json, or \`checkpointInterval\` to ${Math.ceil(slot / blockTime)}`
+    cure: `For Ethereum, raise \`blockTime\` in rollup.json, or \`checkpointInterval\` to ${
+      Math.ceil(slot / blockTime)
+    }`
   }
 }

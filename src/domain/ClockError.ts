@@ -1,5 +1,6 @@
 /**
- * Whether this machine's clock is wrong, by what L1 and other provers say. Each of them alone may lie, lag or be wrong itself.
+ * Whether this machine's clock is wrong, by what L1 and other provers say. Each of them alone may lie, lag or be wrong
+ * itself.
  */
 
 /** Milliseconds by which the clocks of others are ahead of this one; negative where they are behind. */
@@ -14,9 +15,9 @@ export interface OtherClocks {
 export const clockTolerance = 30_000
 
 /**
- * The milliseconds by which this machine's clock is behind (negative: ahead), or undefined while it may be right. L1 has to say so, and
- * at least half of the provers that were heard: so neither a provider whose node lags nor a few liars make a clock look wrong, and
- * fewer than half cannot make it look right.
+ * The milliseconds by which this machine's clock is behind (negative: ahead), or undefined while it may be right. L1
+ * has to say so, and at least half of the provers that were heard: so neither a provider whose node lags nor a few
+ * liars make a clock look wrong, and fewer than half cannot make it look right.
  */
 export const clockError = ({ l1, provers }: OtherClocks): number | undefined => {
   if (l1 === undefined || Math.abs(l1) <= clockTolerance) return undefined

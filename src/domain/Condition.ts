@@ -1,6 +1,6 @@
 /**
- * The table of conditions that an operator must know of. The node's start, its alarms, `lignum doctor`, `/readyz`, the metrics, the alert rules
- * and `docs/reference/conditions.md` take code, severity, wording and cure from here.
+ * The table of conditions that an operator must know of. The node's start, its alarms, `lignum doctor`, `/readyz`, the
+ * metrics, the alert rules and `docs/reference/conditions.md` take code, severity, wording and cure from here.
  */
 import { type Duration, Record, Runtime, Schema } from "effect"
 import { chainConditions } from "./conditions/ChainConditions.ts"
@@ -79,12 +79,15 @@ export const cureOf = (condition: Condition, speaker: Speaker = {}): string => {
 /** The cure of a condition in general, with the names of its facts in capitals: "Send ether to ACCOUNT." */
 export const usualCureOf = (code: ConditionCode): string => {
   const { cure, facts, usualCure }: Kind = conditions[code]
-  return usualCure ?? cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()), wordsOf({}))
+  return usualCure ??
+    cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()), wordsOf({}))
 }
 
 /** The node cannot run, and its operator must act. Only an address to listen on may still come by itself. */
 export class NodeUnfit extends Schema.TaggedError<NodeUnfit>()("NodeUnfit", { condition: Condition }) {
-  override readonly [Runtime.errorExitCode]: number = this.condition._tag === "PortUnusable" ? listenExitCode(this.condition.reason) : 2
+  override readonly [Runtime.errorExitCode]: number = this.condition._tag === "PortUnusable"
+    ? listenExitCode(this.condition.reason)
+    : 2
 
   override get message() {
     return `${explainCondition(this.condition)}. ${cureOf(this.condition)}`

@@ -25,4 +25,5 @@ export const devnetName = (prover: string, chainId: number = anvilChain): string
   return index < 0 ? undefined : `prover-${index + 1}`
 }
 
-export const withDevnetNames = (text: string, chainId?: number): string => text.replace(/0x[0-9a-f]{40}\b/gi, (prover) => devnetName(prover, chainId) ?? prover)
+export const withDevnetNames = (text: string, chainId?: number): string =>
+  text.replace(/0x[0-9a-f]{40}\b/gi, (prover) => devnetName(prover, chainId) ?? prover)

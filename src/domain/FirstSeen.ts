@@ -9,4 +9,5 @@ export interface FirstSeen {
   readonly at: number
 }
 
-export const firstSeen = (before: FirstSeen | undefined, of: string, now: number): FirstSeen => before?.of === of ? before : { of, at: now }
+export const firstSeen = (before: FirstSeen | undefined, of: string, now: number): FirstSeen =>
+  before?.of === of ? before : { of, at: now }

@@ -27,7 +27,11 @@ export const parseGas = (text: string): Result.Result<bigint, string> => {
   })
 }
 
-const inWords = new Intl.NumberFormat("en", { notation: "compact", compactDisplay: "long", maximumSignificantDigits: 3 })
+const inWords = new Intl.NumberFormat("en", {
+  notation: "compact",
+  compactDisplay: "long",
+  maximumSignificantDigits: 3
+})
 
 /** "450,980 gas" or "30 million gas". */
 export const gasText = (gas: number): string => {

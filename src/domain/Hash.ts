@@ -13,7 +13,9 @@ import { remembered } from "./Remembered.ts"
 export const fieldOrder = 21888242871839275222246405745257275088548364400416034343698204186575808495617n
 
 /** An element of the BN254 scalar field: a decimal string on the wire. */
-export const FieldElement = Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: fieldOrder - 1n }))
+export const FieldElement = Schema.BigIntFromString.check(
+  Schema.isBetweenBigInt({ minimum: 0n, maximum: fieldOrder - 1n })
+)
 export type FieldElement = typeof FieldElement.Type
 
 /** A pattern for the whole text would overflow the stack at 4 MB. */
@@ -76,7 +78,9 @@ const hasChecksum = remembered((address: string) => getAddress(address) === addr
 
 /** An L1 address in EIP-55 checksum form. */
 export const Address = Schema.TemplateLiteral(["0x", Schema.String]).annotate({ typedAs: "address" }).check(
-  Schema.makeFilter((text: string) => (/^0x[0-9a-fA-F]{40}$/.test(text) && hasChecksum(text)) || "an L1 address in EIP-55 checksum form")
+  Schema.makeFilter((text: string) =>
+    (/^0x[0-9a-fA-F]{40}$/.test(text) && hasChecksum(text)) || "an L1 address in EIP-55 checksum form"
+  )
 ).pipe(Schema.brand("Address"))
 export type Address = typeof Address.Type
 
@@ -92,11 +96,15 @@ export const toHex32 = (value: bigint): Bytes32 => `0x${value.toString(16).padSt
 /** Poseidon2 (Barretenberg's parameters, rate 3) over field elements. */
 export const poseidon2 = (...inputs: ReadonlyArray<bigint>): bigint => poseidon2Hash([...inputs])
 
-/** Poseidon2 over three field elements under a tag, below 2^64, that keeps one use of the hash apart from the others. */
-export const poseidon2Tagged = (tag: bigint, ...inputs: readonly [bigint, bigint, bigint]): bigint => permute([...inputs, (3n << 64n) + tag])[0]!
+/**
+ * Poseidon2 over three field elements under a tag, below 2^64, that keeps one use of the hash apart from the others.
+ */
+export const poseidon2Tagged = (tag: bigint, ...inputs: readonly [bigint, bigint, bigint]): bigint =>
+  permute([...inputs, (3n << 64n) + tag])[0]!
 
 /** What there is of each of a tree node's four children, from left to right. */
 export type FourChildren<A> = readonly [A, A, A, A]
 
 /** A tree's node over its four children: Poseidon2's compression mode, the permutation with feed-forward. */
-export const poseidon2Node = (children: FourChildren<bigint>): bigint => (permute([...children])[0]! + children[0]) % fieldOrder
+export const poseidon2Node = (children: FourChildren<bigint>): bigint =>
+  (permute([...children])[0]! + children[0]) % fieldOrder

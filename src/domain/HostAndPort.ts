@@ -1,5 +1,6 @@
 /**
- * Completes the `HOST:PORT` that people type for a server or a peer. It imports nothing, because every command loads it.
+ * Completes the `HOST:PORT` that people type for a server or a peer. It imports nothing, because every command loads
+ * it.
  */
 
 /** This machine, a private IPv4 range, or a name without a dot, such as a container's. */
@@ -23,7 +24,9 @@ export const urlCause = (text: string): string => {
   if (/^wss?:\/\//i.test(text)) return ": lignum does not use WebSocket, so name the server's HTTP endpoint"
   if (/\.ipc$/i.test(text)) return ": lignum does not use IPC, so name the node's HTTP endpoint"
   if (/^[\w.-]+$/.test(text) && !/[a-z]\.[a-z]/i.test(text)) return ": the scheme and the port are missing"
-  return /^[\w.[\]:-]+(\/(?!\/)|\?|$)/.test(text) ? ": begin it with https://, or with http:// if the server has no TLS" : passwordCause(text)
+  return /^[\w.[\]:-]+(\/(?!\/)|\?|$)/.test(text)
+    ? ": begin it with https://, or with http:// if the server has no TLS"
+    : passwordCause(text)
 }
 
 const hostAndPort = /^(?:(\d+\.\d+\.\d+\.\d+)|\[([\da-f:]+)\]|([a-z\d][a-z\d.-]*)):(\d{1,5})$/i

@@ -15,7 +15,8 @@ export const listenExitCode = (reason: string): 1 | 2 => missingAddress.test(rea
 /** @param port such as "port 7710 of 127.0.0.1" */
 export const listenProblem = (port: string, reason: string): string => {
   if (reason.includes("EADDRINUSE")) return `${port} is in use`
-  if (missingAddress.test(reason)) return `cannot listen on ${port}, because this machine does not have that address (${reason})`
+  if (missingAddress.test(reason))
+    return `cannot listen on ${port}, because this machine does not have that address (${reason})`
   if (reason.includes("EACCES")) return `cannot listen on ${port}, because this user lacks the permission`
   if (reason.includes("EAFNOSUPPORT")) return `cannot listen on ${port}, because this machine has no IPv6`
   return `cannot listen on ${port} (${reason})`
@@ -29,7 +30,8 @@ export const listenProblem = (port: string, reason: string): string => {
 export const listenCure = (reason: string, setting?: string): string => {
   const forPort = setting === undefined ? "" : ` ${setting}`
   const forHost = forPort.replace(".port`", ".host`")
-  if (reason.includes("EADDRINUSE")) return `stop the process that uses it, or choose another port${forPort} (0 picks a free one)`
+  if (reason.includes("EADDRINUSE"))
+    return `stop the process that uses it, or choose another port${forPort} (0 picks a free one)`
   if (missingAddress.test(reason)) {
     return `check the address${forHost} for a typing mistake. If it belongs to a network that comes up late, such as a VPN, ` +
       "start the program again then. The shipped systemd units do that by themselves"

@@ -24,4 +24,5 @@ export const toWholeMinutes = (milliseconds: number): number => minute * Math.ce
 /** As a configuration file states a time, rounded up. */
 export const minutesText = (milliseconds: number): string => `${Math.ceil(milliseconds / minute)} minutes`
 
-export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`
+export const timeOf = (seconds: number): string =>
+  `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`

@@ -1,5 +1,6 @@
 /**
- * The provers' multiplier as a source's validators see it, for the models. `rollup/validator/FinalSignal.ts` has the rule.
+ * The provers' multiplier as a source's validators see it, for the models. `rollup/validator/FinalSignal.ts` has the
+ * rule.
  */
 import { epochOf, type FeeSignal, multiplierIn, quietSignal, type SignalRule } from "../domain/fees/FeeSignal.ts"
 

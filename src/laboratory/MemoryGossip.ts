@@ -1,6 +1,6 @@
 /**
- * A simulated network for many nodes in one process, with latency, loss, duplicates and partitions derived from a seed. It uses the Effect
- * clock, so virtual time works.
+ * A simulated network for many nodes in one process, with latency, loss, duplicates and partitions derived from a seed.
+ * It uses the Effect clock, so virtual time works.
  *
  * Messages are encoded to bytes and pass through the same checks as on a real network.
  */
@@ -91,121 +91,134 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
         })
       ), { discard: true })
 
-  const join = Effect.fnUntraced(function*(name: string): Effect.fn.Return<typeof ProofGossip.Service, never, Scope.Scope> {
-    const self = PeerId.make(name)
-    const others = () => [...members.values()].filter((member) => member.id !== self && reach(self, member))
+  const join = Effect.fnUntraced(
+    function*(name: string): Effect.fn.Return<typeof ProofGossip.Service, never, Scope.Scope> {
+      const self = PeerId.make(name)
+      const others = () => [...members.values()].filter((member) => member.id !== self && reach(self, member))
 
-    /** Sends a request and waits for the answer. Unlike gossip, it loses messages only if the nodes are disconnected. */
-    const roundTrip = <A>(id: PeerId, serve: (peer: Member) => Effect.Effect<A> | undefined): Effect.Effect<A, AnswerFailed> =>
-      Effect.gen(function*() {
-        const peer = members.get(id)
-        const random = nextRandom()
-        yield* Effect.sleep(timeOf(random))
-        const serving = peer && serve(peer)
-        if (peer === undefined || serving === undefined) return yield* new AnswerFailed({ reason: "it does not serve proofs now" })
-        const answer = yield* serving
-        yield* Effect.sleep(timeOf(random))
-        return reach(self, peer) ? answer : yield* Effect.never
-      }).pipe(
-        Effect.timeoutOrElse({ duration: answerTimeout, orElse: () => Effect.fail(new AnswerFailed({ reason: "it took too long" })) })
-      )
+      /**
+       * Sends a request and waits for the answer. Unlike gossip, it loses messages only if the nodes are disconnected.
+       */
+      const roundTrip = <A>(
+        id: PeerId,
+        serve: (peer: Member) => Effect.Effect<A> | undefined
+      ): Effect.Effect<A, AnswerFailed> =>
+        Effect.gen(function*() {
+          const peer = members.get(id)
+          const random = nextRandom()
+          yield* Effect.sleep(timeOf(random))
+          const serving = peer && serve(peer)
+          if (peer === undefined || serving === undefined)
+            return yield* new AnswerFailed({ reason: "it does not serve proofs now" })
+          const answer = yield* serving
+          yield* Effect.sleep(timeOf(random))
+          return reach(self, peer) ? answer : yield* Effect.never
+        }).pipe(
+          Effect.timeoutOrElse({
+            duration: answerTimeout,
+            orElse: () => Effect.fail(new AnswerFailed({ reason: "it took too long" }))
+          })
+        )
 
-    const reception: Reception = yield* Reception.make(options.reception, {
-      self,
-      addresses: () => [`memory:${name}`],
-      peers: () => others().map(({ id }) => ({ id, direction: "outbound" })),
-      askForFile: (peer, { id }, onBytes) =>
-        roundTrip(peer, (member) => member.fileAnswer?.(id)).pipe(
-          Effect.map(Option.getOrElse(() => new Uint8Array())),
-          Effect.tap(({ length }) => Effect.sync(() => length > 0 && onBytes(length)))
-        ),
-      cutOff: () => undefined
-    })
-    const seen = new Set<string>()
-    const run = yield* FiberSet.makeRuntime<never, void, never>()
+      const reception: Reception = yield* Reception.make(options.reception, {
+        self,
+        addresses: () => [`memory:${name}`],
+        peers: () => others().map(({ id }) => ({ id, direction: "outbound" })),
+        askForFile: (peer, { id }, onBytes) =>
+          roundTrip(peer, (member) => member.fileAnswer?.(id)).pipe(
+            Effect.map(Option.getOrElse(() => new Uint8Array())),
+            Effect.tap(({ length }) => Effect.sync(() => length > 0 && onBytes(length)))
+          ),
+        cutOff: () => undefined
+      })
+      const seen = new Set<string>()
+      const run = yield* FiberSet.makeRuntime<never, void, never>()
 
-    /** Records a message. Returns whether it was new. */
-    const see = (bytes: Uint8Array): boolean => {
-      const id = createHash("sha256").update(bytes).digest("base64")
-      if (seen.has(id)) return false
-      seen.add(id)
-      if (seen.size > seenMessages) {
-        for (const oldest of seen) {
-          seen.delete(oldest)
-          break
+      /** Records a message. Returns whether it was new. */
+      const see = (bytes: Uint8Array): boolean => {
+        const id = createHash("sha256").update(bytes).digest("base64")
+        if (seen.has(id)) return false
+        seen.add(id)
+        if (seen.size > seenMessages) {
+          for (const oldest of seen) {
+            seen.delete(oldest)
+            break
+          }
+        }
+        return true
+      }
+
+      const spread = (bytes: Uint8Array, source: PeerId) =>
+        Effect.forEach(others().filter(({ id }) => id !== source), (member) => send(self, member, bytes), {
+          discard: true
+        })
+
+      const member: Member = {
+        id: self,
+        answer: undefined,
+        fileAnswer: undefined,
+        refuses: (peer) => reception.scores.refuses(peer),
+        changed: () => reception.changed(),
+        receive: (from, bytes) => {
+          reception.transferred(from, bytes.length, 1)
+          if (!see(bytes)) return
+          reception.arrive(from, bytes, (verdict) => {
+            if (verdict === "accept") run(spread(bytes, from))
+          })
         }
       }
-      return true
-    }
-
-    const spread = (bytes: Uint8Array, source: PeerId) =>
-      Effect.forEach(others().filter(({ id }) => id !== source), (member) => send(self, member, bytes), { discard: true })
-
-    const member: Member = {
-      id: self,
-      answer: undefined,
-      fileAnswer: undefined,
-      refuses: (peer) => reception.scores.refuses(peer),
-      changed: () => reception.changed(),
-      receive: (from, bytes) => {
-        reception.transferred(from, bytes.length, 1)
-        if (!see(bytes)) return
-        reception.arrive(from, bytes, (verdict) => {
-          if (verdict === "accept") run(spread(bytes, from))
-        })
-      }
-    }
-    const tellAll = Effect.sync(() => {
-      for (const each of members.values()) each.changed()
-    })
-    yield* Effect.acquireRelease(
-      Effect.andThen(Effect.sync(() => members.set(self, member)), tellAll),
-      () => Effect.andThen(Effect.sync(() => members.delete(self)), tellAll)
-    )
-
-    const ask = ({ id }: Member, request: FetchRequest) =>
-      Effect.map(roundTrip(id, (peer) => peer.answer?.(request)), (page) => {
-        const messages = boundedAnswer(page)
-        reception.answered(id, messages.reduce((sum, { length }) => sum + length, 0))
-        return messages
+      const tellAll = Effect.sync(() => {
+        for (const each of members.values()) each.changed()
       })
+      yield* Effect.acquireRelease(
+        Effect.andThen(Effect.sync(() => members.set(self, member)), tellAll),
+        () => Effect.andThen(Effect.sync(() => members.delete(self)), tellAll)
+      )
 
-    return ProofGossip.of({
-      self,
-      publish: (message) =>
-        Effect.suspend(() => {
-          const bytes = messageCodec.encode(message)
-          if (!see(bytes)) return Effect.void
-          reception.published()
-          return spread(bytes, self)
-        }),
-      receive: (judge) => reception.receive(judge),
-      serve: (answer) =>
-        Effect.suspend(() => {
-          member.answer = answer
-          return Effect.never
-        }).pipe(
-          Effect.ensuring(Effect.sync(() => {
-            if (member.answer === answer) member.answer = undefined
-          }))
-        ),
-      serveFiles: (answer) =>
-        Effect.suspend(() => {
-          member.fileAnswer = answer
-          return Effect.never
-        }).pipe(
-          Effect.ensuring(Effect.sync(() => {
-            if (member.fileAnswer === answer) member.fileAnswer = undefined
-          }))
-        ),
-      fetch: (request, judge) =>
-        Effect.suspend(() => {
-          const peers = others().map((member) => ({ id: member.id, direction: "outbound" as const, member }))
-          return fetchFrom(peers, reception, ({ member }, place) => ask(member, place), request, judge)
-        }),
-      changes: reception.changes
-    })
-  })
+      const ask = ({ id }: Member, request: FetchRequest) =>
+        Effect.map(roundTrip(id, (peer) => peer.answer?.(request)), (page) => {
+          const messages = boundedAnswer(page)
+          reception.answered(id, messages.reduce((sum, { length }) => sum + length, 0))
+          return messages
+        })
+
+      return ProofGossip.of({
+        self,
+        publish: (message) =>
+          Effect.suspend(() => {
+            const bytes = messageCodec.encode(message)
+            if (!see(bytes)) return Effect.void
+            reception.published()
+            return spread(bytes, self)
+          }),
+        receive: (judge) => reception.receive(judge),
+        serve: (answer) =>
+          Effect.suspend(() => {
+            member.answer = answer
+            return Effect.never
+          }).pipe(
+            Effect.ensuring(Effect.sync(() => {
+              if (member.answer === answer) member.answer = undefined
+            }))
+          ),
+        serveFiles: (answer) =>
+          Effect.suspend(() => {
+            member.fileAnswer = answer
+            return Effect.never
+          }).pipe(
+            Effect.ensuring(Effect.sync(() => {
+              if (member.fileAnswer === answer) member.fileAnswer = undefined
+            }))
+          ),
+        fetch: (request, judge) =>
+          Effect.suspend(() => {
+            const peers = others().map((member) => ({ id: member.id, direction: "outbound" as const, member }))
+            return fetchFrom(peers, reception, ({ member }, place) => ask(member, place), request, judge)
+          }),
+        changes: reception.changes
+      })
+    }
+  )
 
   return MemoryNetwork.of({
     join,

@@ -1,11 +1,18 @@
 /**
- * The certificates of a simulation's validators. They are real (CP-2). Verifying one takes tens of milliseconds, so a simulation verifies
- * only those that its own validators did not make.
+ * The certificates of a simulation's validators. They are real (CP-2). Verifying one takes tens of milliseconds, so a
+ * simulation verifies only those that its own validators did not make.
  */
 import { Result } from "effect"
 import { checkpointDigest, type QuorumCertificate } from "../domain/Checkpoint.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
-import { certifyDigest, quorumOf, type ValidatorKey, type ValidatorKeyPair, validatorKeyPairFrom, verifyCertificate } from "../domain/QuorumCertificate.ts"
+import {
+  certifyDigest,
+  quorumOf,
+  type ValidatorKey,
+  type ValidatorKeyPair,
+  validatorKeyPairFrom,
+  verifyCertificate
+} from "../domain/QuorumCertificate.ts"
 import { remembered } from "../domain/Remembered.ts"
 
 /** Number of certificates to remember. */
@@ -13,12 +20,14 @@ const most = 10_000
 
 /** The key pairs of a seed's validators, in the order of the signer bitmap. */
 export const validatorKeys = remembered(
-  (seed: string, count: number): ReadonlyArray<ValidatorKeyPair> => Array.from({ length: count }, (_, i) => validatorKeyPairFrom(`${seed}/${i}`)),
+  (seed: string, count: number): ReadonlyArray<ValidatorKeyPair> =>
+    Array.from({ length: count }, (_, i) => validatorKeyPairFrom(`${seed}/${i}`)),
   (seed, count) => `${count} ${seed}`
 )
 
 /** Everything that decides whether a certificate is valid, as text. */
-const claimOf = (keys: ReadonlyArray<ValidatorKey>, digest: Bytes32, { signature, signers }: QuorumCertificate) => [...keys, digest, signature, signers].join()
+const claimOf = (keys: ReadonlyArray<ValidatorKey>, digest: Bytes32, { signature, signers }: QuorumCertificate) =>
+  [...keys, digest, signature, signers].join()
 
 const valid = new Set<string>()
 
@@ -31,7 +40,10 @@ const noteValid = (claim: string): void => {
 export const certify = remembered(
   (digest: Bytes32, seed: string, count: number) => {
     const pairs = validatorKeys(seed, count)
-    const certificate = certifyDigest(digest, new Map(pairs.slice(0, quorumOf(count)).map(({ secretKey }, i) => [i, secretKey])))
+    const certificate = certifyDigest(
+      digest,
+      new Map(pairs.slice(0, quorumOf(count)).map(({ secretKey }, i) => [i, secretKey]))
+    )
     noteValid(claimOf(pairs.map(({ publicKey }) => publicKey), digest, certificate))
     return certificate
   },

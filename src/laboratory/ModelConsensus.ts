@@ -1,11 +1,18 @@
 /**
- * Consensus for simulations: brings the model ledger's checkpoints to the model's L1, and lets the ledger follow reverts.
+ * Consensus for simulations: brings the model ledger's checkpoints to the model's L1, and lets the ledger follow
+ * reverts.
  *
  * Certificates are real: validators sign with BLS keys, and L1 and every node check them (CP-2).
  */
 import { Context, Duration, Effect, Layer, Queue, Ref, Stream } from "effect"
 import { Wei } from "../domain/Amount.ts"
-import { CertifiedCheckpoint, type Checkpoint, checkpointDigest, nextCheckpoint, type QuorumCertificate } from "../domain/Checkpoint.ts"
+import {
+  CertifiedCheckpoint,
+  type Checkpoint,
+  checkpointDigest,
+  nextCheckpoint,
+  type QuorumCertificate
+} from "../domain/Checkpoint.ts"
 import { type Address, type CheckpointId, toAddress, type TransactionHash } from "../domain/Hash.ts"
 import { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
@@ -48,7 +55,9 @@ export const sendAs = Effect.fnUntraced(function*(sender: Address, call: ModelCa
   const chain = yield* ModelChain
   const price = 10n * (yield* Ref.get(chain.gasPrice)) + ((yield* Ref.get(chain.tips))?.wanted ?? 0n)
   const nonce = nonceIn(yield* chain.pending, sender)
-  const raw = rawOf(new ModelTransaction({ sender, nonce, gas: modelGas(call), maxFeePerGas: price, maxPriorityFeePerGas: price, call }))
+  const raw = rawOf(
+    new ModelTransaction({ sender, nonce, gas: modelGas(call), maxFeePerGas: price, maxPriorityFeePerGas: price, call })
+  )
   yield* Effect.orDie(chain.send(raw))
   return hashOf(raw)
 })
@@ -71,7 +80,10 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
   const reverts: Array<Revert> = []
 
   const certified = (checkpoint: Checkpoint): QuorumCertificate => {
-    const digest = checkpointDigest({ chainId: chain.chainId, registry: modelContracts.registry, epoch: 0n }, checkpoint.id)
+    const digest = checkpointDigest(
+      { chainId: chain.chainId, registry: modelContracts.registry, epoch: 0n },
+      checkpoint.id
+    )
     return certify(digest, options.seed, options.validators)
   }
 
@@ -86,7 +98,9 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     yield* ledger.rebuild(tip, generationOf(registry))
     const rollup = yield* ledger.rollup
     // L1 refuses a reverted checkpoint for ever, and the same blocks would make it again.
-    const refused = [...registry.records].filter(([id, { number }]) => checkpointOf(rollup, registry, number)?.id === id)
+    const refused = [...registry.records].filter(([id, { number }]) =>
+      checkpointOf(rollup, registry, number)?.id === id
+    )
     reverts.push({ head, tip, floor: Math.max(tip, ...refused.map(([, { number }]) => number)) })
   })
 
@@ -95,14 +109,21 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     const { state: { registry } } = yield* chain.head
     if (generationOf(registry) > (yield* ledger.rollup).rebuilds.length) yield* followRevert(registry)
     const toHead = reverts.filter(({ head }) => head === registry.headId)
-    const number = nextCheckpointNumber(ledger.options.checkpointInterval, registry.records.get(registry.headId)!.number, {
-      tips: toHead.filter(({ floor, tip }, i) => floor > tip || i === toHead.length - 1).map(({ tip }) => tip),
-      floor: reverts.at(-1)?.floor ?? 0
-    })
+    const number = nextCheckpointNumber(
+      ledger.options.checkpointInterval,
+      registry.records.get(registry.headId)!.number,
+      {
+        tips: toHead.filter(({ floor, tip }, i) => floor > tip || i === toHead.length - 1).map(({ tip }) => tip),
+        floor: reverts.at(-1)?.floor ?? 0
+      }
+    )
     return number > (yield* Ref.get(upTo)) ? undefined : checkpointOf(yield* ledger.rollup, registry, number)
   })
 
-  /** Whether L1 will include the last transaction. It will not if gas has risen, or if a reorganisation left a gap before its nonce. */
+  /**
+   * Whether L1 will include the last transaction. It will not if gas has risen, or if a reorganisation left a gap
+   * before its nonce.
+   */
   const isOnItsWay = Effect.map(chain.pending, ({ transactions }) => transactions.some(({ hash }) => hash === last))
 
   const deposit = Effect.fnUntraced(function*({ number }: Checkpoint, advance: bigint) {
@@ -124,7 +145,9 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     last = yield* sendAs(consensusAccount, { kind: "checkpoint", checkpoint, certificate })
   })
 
-  yield* Effect.forkScoped(Stream.runForEach(Stream.merge(ledger.changes, chain.changes), () => Queue.offer(news, undefined)))
+  yield* Effect.forkScoped(
+    Stream.runForEach(Stream.merge(ledger.changes, chain.changes), () => Queue.offer(news, undefined))
+  )
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(Queue.take(news), post)))
   return ModelConsensus.of({ allow: (number) => Effect.andThen(Ref.set(upTo, number), Queue.offer(news, undefined)) })
 })

@@ -31,7 +31,8 @@ const updateEvent = ({ systems }: State, { update }: CallOf<"update">, baseFee: 
   return {
     _tag: "SubmitUpdate",
     update: { system, submitter, tooFew, from: from.hash, leaves, mergers, checkpoints },
-    proofHolds: proof === modelProofOf({ system, keys: keysOnL1(systems, system), from: from.hash, leaves, mergers, path }),
+    proofHolds:
+      proof === modelProofOf({ system, keys: keysOnL1(systems, system), from: from.hash, leaves, mergers, path }),
     baseFee
   } as const
 }
@@ -78,7 +79,13 @@ const eventFor = (
     case "book":
       return { ...by, _tag: "Book", prover: call.prover }
     case "checkpoint":
-      return { ...by, _tag: "RegisterCheckpoint", checkpoint: call.checkpoint, certificate: call.certificate, signatureHolds: signatureHolds(call) }
+      return {
+        ...by,
+        _tag: "RegisterCheckpoint",
+        checkpoint: call.checkpoint,
+        certificate: call.certificate,
+        signatureHolds: signatureHolds(call)
+      }
     case "install":
       return { ...by, _tag: "InstallSuccessor" }
     case "join":

@@ -10,7 +10,16 @@ import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
 import { hasPetitioned } from "../domain/contracts/Petition.ts"
 import { observe } from "../domain/contracts/Settlement.ts"
-import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
+import {
+  CallRefused,
+  L1,
+  type L1Block,
+  L1Unavailable,
+  mapRequests,
+  type SignedTransaction,
+  TransactionForeign,
+  TransactionRefused
+} from "../chains/l1/L1.ts"
 import { type BlockTag, DryRuns, nextTurn } from "../chains/l1/account/PendingBlock.ts"
 import { payeeOf } from "../domain/contracts/Vault.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
@@ -21,8 +30,8 @@ import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionO
 import { modelEarnings } from "./ModelEarnings.ts"
 
 /**
- * How a request to L1 fails: it gets no answer, or it ends the caller with a defect. A new transaction does not reach L1 in either case.
- * L1 still acknowledges transactions that it already has.
+ * How a request to L1 fails: it gets no answer, or it ends the caller with a defect. A new transaction does not reach
+ * L1 in either case. L1 still acknowledges transactions that it already has.
  */
 export type Fault = "silent" | "deadly"
 
@@ -48,7 +57,11 @@ export const over = (cut: Ref.Ref<boolean>, l1: L1["Service"]): L1["Service"] =>
   mapRequests(
     l1,
     (operation, question) =>
-      Effect.flatMap(Ref.get(cut), (away): typeof question => away ? Effect.fail(new L1Unavailable({ operation, reason: "the line is cut" })) : question)
+      Effect.flatMap(
+        Ref.get(cut),
+        (away): typeof question =>
+          away ? Effect.fail(new L1Unavailable({ operation, reason: "the line is cut" })) : question
+      )
   )
 
 const make = Effect.fnUntraced(function*(account: Address) {
@@ -64,7 +77,11 @@ const make = Effect.fnUntraced(function*(account: Address) {
   const disturbed = (question: Question): Effect.Effect<void> =>
     Effect.flatMap(Ref.get(line.faults), (faults) => {
       const fault = faults.get(question)
-      return fault === undefined ? Effect.void : fault === "silent" ? Effect.never : Effect.die(new Error(`the answer to ${question} was deadly`))
+      return fault === undefined
+        ? Effect.void
+        : fault === "silent"
+        ? Effect.never
+        : Effect.die(new Error(`the answer to ${question} was deadly`))
     })
   const behind = <A, E>(question: Question, answer: Effect.Effect<A, E>) => Effect.andThen(disturbed(question), answer)
 
@@ -91,7 +108,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
     if (Result.isFailure(done)) return yield* new CallRefused({ error: errorOf(done.failure) })
     const { effects, gas } = done.success
     const useless = effects.find((effect) => effect._tag === "AlreadyProven")
-    if (useless !== undefined) return yield* new CallRefused({ error: `AlreadyProven(${useless.toNumber}, ${useless.tipNumber})` })
+    if (useless !== undefined)
+      return yield* new CallRefused({ error: `AlreadyProven(${useless.toNumber}, ${useless.tipNumber})` })
     return gas
   })
 
@@ -99,7 +117,16 @@ const make = Effect.fnUntraced(function*(account: Address) {
     const raw = rawOf(new ModelTransaction({ sender: account, nonce, gas, ...fees, call }))
     return { nonce, raw, hash: hashOf(raw) }
   }
-  const ownCalls: ReadonlyArray<ModelCall["kind"]> = ["update", "redundant", "announce", "revert", "claim", "flag", "book", "nothing"]
+  const ownCalls: ReadonlyArray<ModelCall["kind"]> = [
+    "update",
+    "redundant",
+    "announce",
+    "revert",
+    "claim",
+    "flag",
+    "book",
+    "nothing"
+  ]
   const checkOwn = ({ hash, nonce, raw }: SignedTransaction) => {
     const { call, nonce: signed, sender } = transactionOf(raw)
     return sender === account && signed === nonce && hashOf(raw) === hash && ownCalls.includes(call.kind)
@@ -119,7 +146,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
     fillsSlots: chain.fillsSlots,
     earningsSources: [modelEarnings(chain.blocks, account), modelEarnings(chain.blocks, account)],
     latest: behind("latest", Effect.map(chain.head, headerOf)),
-    block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
+    block: (number) =>
+      Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
     events: (from, to, kinds) => {
       const found = Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))
       return behind("events", Effect.map(found, (all) => all.filter(({ _tag }) => kinds?.includes(_tag) ?? true)))
@@ -138,20 +166,25 @@ const make = Effect.fnUntraced(function*(account: Address) {
         (blocks) =>
           Option.fromUndefinedOr(
             blocks.flatMap(({ number, transactions }) =>
-              transactions.filter(({ transaction }) => transaction.sender === account && transaction.nonce === nonce).map(({ hash }) => ({
-                hash,
-                block: number
-              }))
+              transactions.filter(({ transaction }) => transaction.sender === account && transaction.nonce === nonce)
+                .map(({ hash }) => ({
+                  hash,
+                  block: number
+                }))
             )[0]
           )
       ),
     sign: (call, nonce, gas, fees) => behind("sign", Effect.sync(() => sign(call, nonce, gas, fees))),
     // Only the proof has its real size.
-    sizeOf: (call) => (call.kind === "update" ? call.update.proof : call.kind === "redundant" ? call.redundant.proof : "").length / 2,
+    sizeOf: (call) =>
+      (call.kind === "update" ? call.update.proof : call.kind === "redundant" ? call.redundant.proof : "").length / 2,
     checkOwn,
     dryRunSigned: ({ nonce, raw }) => {
       const { call, gas } = transactionOf(raw)
-      return Effect.flatMap(nextNonce, (next) => next > nonce ? Effect.succeed(estimateBehind(gas)) : dryRun(call, "latest"))
+      return Effect.flatMap(
+        nextNonce,
+        (next) => next > nonce ? Effect.succeed(estimateBehind(gas)) : dryRun(call, "latest")
+      )
     },
     feesOf: ({ raw }) => {
       const { maxFeePerGas, maxPriorityFeePerGas } = transactionOf(raw)
@@ -161,9 +194,12 @@ const make = Effect.fnUntraced(function*(account: Address) {
       const { gas, maxFeePerGas } = transactionOf(raw)
       return gas * maxFeePerGas
     },
-    resign: (transaction, gas, fees) => Effect.map(checkOwn(transaction), () => sign(transactionOf(transaction.raw).call, transaction.nonce, gas, fees)),
-    cancel: ({ nonce }, fees) => Effect.sync(() => sign({ kind: "nothing" }, nonce, modelGas({ kind: "nothing" }), fees)),
-    knows: (hash) => Effect.zipWith(chain.waits(hash), chain.find(hash), (waits, found) => waits || found !== undefined),
+    resign: (transaction, gas, fees) =>
+      Effect.map(checkOwn(transaction), () => sign(transactionOf(transaction.raw).call, transaction.nonce, gas, fees)),
+    cancel: ({ nonce }, fees) =>
+      Effect.sync(() => sign({ kind: "nothing" }, nonce, modelGas({ kind: "nothing" }), fees)),
+    knows: (hash) =>
+      Effect.zipWith(chain.waits(hash), chain.find(hash), (waits, found) => waits || found !== undefined),
     send: Effect.fnUntraced(function*({ hash, raw }) {
       const known = (yield* chain.waits(hash)) || (yield* chain.find(hash)) !== undefined
       if (!known) yield* disturbed("send")
@@ -178,7 +214,12 @@ const make = Effect.fnUntraced(function*(account: Address) {
         Effect.map(chain.find(hash), (found) =>
           found === undefined
             ? Option.none()
-            : Option.some({ block: found.block, succeeded: found.mined.error === undefined, gasUsed: found.mined.gasUsed, cost: found.mined.paid }))
+            : Option.some({
+              block: found.block,
+              succeeded: found.mined.error === undefined,
+              gasUsed: found.mined.gasUsed,
+              cost: found.mined.paid
+            }))
       ),
     owedAt: () =>
       Effect.map(chain.head, ({ state: { parameters: { shares }, vault } }) => {
@@ -192,7 +233,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
         const systems = named !== undefined && named.stateUpdate === stateUpdate ? named.systems : inOffice
         const keys = keysOnL1(systems, system)
         // Tests bring proof systems of their own, whose first keys the model does not know.
-        const isOwnSystem = keys === "" && !Struct.keys(modelProofSystems).some((name) => modelVerifyingKeys(name, "") === verifyingKeys)
+        const isOwnSystem = keys === "" &&
+          !Struct.keys(modelProofSystems).some((name) => modelVerifyingKeys(name, "") === verifyingKeys)
         return systems.has(system) && (isOwnSystem || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
       }),
     deployedRules: Effect.map(chain.head, ({ state }) => rulesOf(state.parameters)),
@@ -202,17 +244,29 @@ const make = Effect.fnUntraced(function*(account: Address) {
       }),
     turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
-    reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),
+    reputationOf: (owner) =>
+      Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),
     totalReputation: Effect.map(view(account), ({ totalReputation }) => totalReputation),
     signal: Effect.gen(function*() {
-      const { account: { hasFlagged, registered, reputation, updates }, signal: { epoch, multiplier } } = yield* view(account)
+      const { account: { hasFlagged, registered, reputation, updates }, signal: { epoch, multiplier } } = yield* view(
+        account
+      )
       const { state } = yield* chain.head
       const said = { flagged: hasFlagged, petitioned: hasPetitioned(state.petition, account, epoch) }
-      return { epoch, multiplier, ...said, registered, reputation, updates: BigInt(updates), minUpdates: BigInt(state.parameters.minUpdates) }
+      return {
+        epoch,
+        multiplier,
+        ...said,
+        registered,
+        reputation,
+        updates: BigInt(updates),
+        minUpdates: BigInt(state.parameters.minUpdates)
+      }
     })
   })
   return Context.make(L1, over(line.cut, l1)).pipe(Context.add(ModelLine, line))
 })
 
 /** L1 as one account sees it. */
-export const layer = (account: Address): Layer.Layer<L1 | ModelLine, never, ModelChain> => Layer.effectContext(make(account))
+export const layer = (account: Address): Layer.Layer<L1 | ModelLine, never, ModelChain> =>
+  Layer.effectContext(make(account))

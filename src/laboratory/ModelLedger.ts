@@ -1,9 +1,9 @@
 /**
  * A rollup for simulations: the black box in virtual time.
  *
- * Blocks have headers and no transfers: how much prover gas each uses is a function of its number. Hashes and the price rule are
- * real (FM-2, FM-4); state roots are drawn, for nothing here executes. After a revert on L1 (CP-4) it replaces the blocks from the first one
- * on that cannot be proven, as `LedgerSource` says.
+ * Blocks have headers and no transfers: how much prover gas each uses is a function of its number. Hashes and the price
+ * rule are real (FM-2, FM-4); state roots are drawn, for nothing here executes. After a revert on L1 (CP-4) it replaces
+ * the blocks from the first one on that cannot be proven, as `LedgerSource` says.
  */
 import { Clock, Context, Duration, Effect, Layer, Ref, Semaphore, Stream, SubscriptionRef } from "effect"
 import { BlockNumber, ProverGas, Wei } from "../domain/Amount.ts"
@@ -39,7 +39,10 @@ export interface ModelLedgerOptions {
   readonly pricesEachBlock?: boolean
   /** Prover gas that is overdue at a block's timestamp (FM-2). */
   readonly overdue: (timestamp: bigint) => Effect.Effect<bigint>
-  /** Whether a block can be proven. After a revert, the ledger keeps the blocks beyond the tip up to the first one that cannot (CP-4). */
+  /**
+   * Whether a block can be proven. After a revert, the ledger keeps the blocks beyond the tip up to the first one that
+   * cannot (CP-4).
+   */
   readonly isProvable: (number: number) => boolean
 }
 
@@ -86,7 +89,8 @@ export interface ModelRollup {
 /** Where a block is in `blocks`. */
 export const placeIn = ({ blocks }: ModelRollup, number: number): number => number - blocks[0]!.header.number
 
-export const headerIn = (rollup: ModelRollup, number: number): Header | undefined => rollup.blocks[placeIn(rollup, number)]?.header
+export const headerIn = (rollup: ModelRollup, number: number): Header | undefined =>
+  rollup.blocks[placeIn(rollup, number)]?.header
 
 const refTo = ({ hash, number }: Header) => new BlockRef({ number, hash })
 
@@ -143,7 +147,11 @@ export interface ModelBlockInputs extends BlockContent {
 }
 
 /** The rollup with another block. */
-export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: ModelRollup, inputs: ModelBlockInputs): ModelRollup => {
+export const extendRollup = (
+  options: ModelLedgerOptions,
+  { blocks, rebuilds }: ModelRollup,
+  inputs: ModelBlockInputs
+): ModelRollup => {
   const { overdue, signalMultiplier, timestamp } = inputs
   const { hashing, price } = options
   const { excess, header: parent, totals } = blocks[blocks.length - 1]!
@@ -197,10 +205,14 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
     const { blocks } = yield* SubscriptionRef.get(state)
     if (blocks.length <= options.length && !(yield* Ref.get(halted))) yield* addBlock({})
   })
-  if (options.length > 0) yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(options.blockTime), produce)))
+  if (options.length > 0)
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(options.blockTime), produce)))
 
   const answering = (number: BlockNumber) =>
-    Effect.flatMap(Ref.get(sick), (away) => away ? Effect.fail(new LedgerUnavailable({ number, reason: "its disk does not answer" })) : Effect.void)
+    Effect.flatMap(
+      Ref.get(sick),
+      (away) => away ? Effect.fail(new LedgerUnavailable({ number, reason: "its disk does not answer" })) : Effect.void
+    )
   const crashing = Effect.flatMap(
     Ref.getAndUpdate(breaks, (left) => Math.max(0, left - 1)),
     (left) => left > 0 ? Effect.die(new Error("the stream of blocks broke")) : Effect.void
@@ -217,7 +229,8 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
             const first = Math.min(next, ...rebuilds.slice(seen).map((tip) => tip + 1))
             seen = rebuilds.length
             next = Math.max(first, genesis.number + blocks.length)
-            if (first < genesis.number) return Stream.die(new Error(`block ${first} is before genesis: a ledger need not answer for it`))
+            if (first < genesis.number)
+              return Stream.die(new Error(`block ${first} is before genesis: a ledger need not answer for it`))
             return Stream.fromIterable(blocks.slice(first - genesis.number))
           }),
           Stream.map(({ header }) => header),
@@ -230,12 +243,17 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
       const parent = blocks[number - genesis.number - 1]
       const made = blocks[number - genesis.number]
       if (made === undefined || parent === undefined)
-        return yield* new LedgerUnavailable({ number, reason: `the newest block is ${genesis.number + blocks.length - 1}` })
+        return yield* new LedgerUnavailable({
+          number,
+          reason: `the newest block is ${genesis.number + blocks.length - 1}`
+        })
       return new BlockWitness({ parent: parent.header, header: made.header, data: made.data ?? null })
     }),
     checkpoints: (after) =>
       SubscriptionRef.changes(certified).pipe(
-        Stream.map((all, changes) => changes === 0 ? all.filter(({ checkpoint }) => checkpoint.number > after) : all.slice(-1)),
+        Stream.map((all, changes) =>
+          changes === 0 ? all.filter(({ checkpoint }) => checkpoint.number > after) : all.slice(-1)
+        ),
         Stream.flattenIterable,
         Stream.tap(({ checkpoint }) => answering(checkpoint.number))
       )
@@ -253,7 +271,15 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
         return { blocks, rebuilds: [...now.rebuilds, genesis.number + blocks.length - 1] }
       })),
     addCheckpoint: (next) =>
-      SubscriptionRef.update(certified, (all) => [...all.slice(0, all.findLastIndex(({ checkpoint }) => checkpoint.id === next.checkpoint.parent) + 1), next]),
+      SubscriptionRef.update(
+        certified,
+        (
+          all
+        ) => [
+          ...all.slice(0, all.findLastIndex(({ checkpoint }) => checkpoint.id === next.checkpoint.parent) + 1),
+          next
+        ]
+      ),
     addBlock,
     halted,
     breaks,

@@ -1,12 +1,13 @@
 /**
  * A proof system for simulations: proving takes virtual time and no work.
  *
- * A proof's bytes are 32 per leaf, a keccak256 over what a block proof would bind: the block before, the block, its prover, fees and
- * gas. So a proof is valid for one statement only, and every node can check it and detects changed bytes (ST-3, OC-1). A cheater could
- * make one without proving: the model covers honest work and wrong bytes, not forgery.
+ * A proof's bytes are 32 per leaf, a keccak256 over what a block proof would bind: the block before, the block, its
+ * prover, fees and gas. So a proof is valid for one statement only, and every node can check it and detects changed
+ * bytes (ST-3, OC-1). A cheater could make one without proving: the model covers honest work and wrong bytes, not
+ * forgery.
  *
- * By default, neighbours are put together byte to byte, which is no work. With `mergeTime` merging takes time, and the bytes also name the
- * mergers.
+ * By default, neighbours are put together byte to byte, which is no work. With `mergeTime` merging takes time, and the
+ * bytes also name the mergers.
  */
 import { Clock, Context, Duration, Effect, Layer, Ref, Semaphore } from "effect"
 import { concatHex, encodeAbiParameters, keccak256, size, slice, stringToHex } from "viem/utils"
@@ -18,14 +19,22 @@ import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement
 import type { ProofTimes } from "../domain/ProofTimes.ts"
 import { remembered } from "../domain/Remembered.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
-import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission, type SystemPart } from "../proofs/ProofSystem.ts"
+import {
+  ProofInvalid,
+  ProofSystem,
+  type ProvingFailed,
+  type Submission,
+  type SystemPart
+} from "../proofs/ProofSystem.ts"
 import { circuitMemory, recursiveCircuitMemory } from "../proofs/ProofMemory.ts"
 
 /** The model's proof systems, by name, with their ids on L1. Each accepts only its own proofs. */
 export const modelProofSystems = { groth16: { id: 1 }, ultrahonk: { id: 2 } } as const
 type ModelSystem = keyof typeof modelProofSystems
 
-/** A system with one set of its keys. A proof that was made with other keys is not valid. The first keys have no name. */
+/**
+ * A system with one set of its keys. A proof that was made with other keys is not valid. The first keys have no name.
+ */
 type KeyedSystem = `${ModelSystem}${string}`
 
 const leafTag = remembered((system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`)), String)
@@ -41,7 +50,14 @@ const hashLeaf = (
   { blockHash, prover, proverFees, proverGas }: Leaf
 ): HexBytes =>
   keccak256(encodeAbiParameters(
-    [{ type: "bytes32" }, { type: "bytes32" }, { type: "bytes32" }, { type: "address" }, { type: "uint96" }, { type: "uint64" }],
+    [
+      { type: "bytes32" },
+      { type: "bytes32" },
+      { type: "bytes32" },
+      { type: "address" },
+      { type: "uint96" },
+      { type: "uint64" }
+    ],
     [leafTag(system), parent, blockHash, prover, proverFees, proverGas]
   ))
 
@@ -55,7 +71,8 @@ const leavesProof = (system: KeyedSystem, from: BlockHash, leaves: ReadonlyArray
   concatHex(leaves.map((leaf, i) => leafProof(system, leaves[i - 1]?.blockHash ?? from, leaf)))
 
 /** The proof of a chain of links; each is from one of the hashes to the next. */
-const linksProof = (path: ReadonlyArray<BlockHash>): HexBytes => concatHex(path.slice(1).map((hash, i) => keccak256(concatHex([linkTag, path[i]!, hash]))))
+const linksProof = (path: ReadonlyArray<BlockHash>): HexBytes =>
+  concatHex(path.slice(1).map((hash, i) => keccak256(concatHex([linkTag, path[i]!, hash]))))
 
 const mergersProof = (mergers: ReadonlyArray<Address>): HexBytes => concatHex(mergers).toLowerCase() as HexBytes
 
@@ -81,7 +98,8 @@ export interface ModelVerifier extends AllowedSystem {
 /** The keys with which L1 verifies a system's proofs. */
 export const keysOnL1 = (systems: ReadonlyMap<number, ModelVerifier>, id: number): string => systems.get(id)?.keys ?? ""
 
-export const modelSystemOf = (id: number): ModelSystem => id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16"
+export const modelSystemOf = (id: number): ModelSystem =>
+  id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16"
 
 /** What L1 holds a proof against. */
 export interface ModelClaim {
@@ -91,7 +109,10 @@ export interface ModelClaim {
   readonly from: BlockHash
   readonly leaves: ReadonlyArray<Leaf>
   readonly mergers: ReadonlyArray<Address>
-  /** The blocks at which the links of the ancestry proof begin and end: END, those between, the checkpoint's; empty without one. */
+  /**
+   * The blocks at which the links of the ancestry proof begin and end: END, those between, the checkpoint's; empty
+   * without one.
+   */
   readonly path: ReadonlyArray<BlockHash>
 }
 
@@ -101,7 +122,10 @@ export const modelProofOf = ({ from, keys, leaves, mergers, path, system }: Mode
 
 /** The `proof` bytes of an update, where one link leads from its end to the checkpoint's block. */
 export const modelProofOnL1 = ({ from, leaves, to }: Statement, checkpoint: BlockRef): HexBytes =>
-  concatHex([leavesProof("groth16", from.hash, leaves), to.hash === checkpoint.hash ? "0x" : linksProof([to.hash, checkpoint.hash])])
+  concatHex([
+    leavesProof("groth16", from.hash, leaves),
+    to.hash === checkpoint.hash ? "0x" : linksProof([to.hash, checkpoint.hash])
+  ])
 
 /** A proof of a block by another prover, for proofs that come from outside the simulation. */
 export const modelBlockProof = (
@@ -111,7 +135,12 @@ export const modelBlockProof = (
   system: ModelSystem = "groth16",
   keys: string = ""
 ): Proof => {
-  const leaf = new Leaf({ blockHash: header.hash, prover, proverFees: header.proverFees, proverGas: header.proverGasUsed })
+  const leaf = new Leaf({
+    blockHash: header.hash,
+    prover,
+    proverFees: header.proverFees,
+    proverGas: header.proverGasUsed
+  })
   const bytes = leafProof(`${system}${keys}`, parent.hash, leaf)
   return new Proof({ statement: new Statement({ from: parent, leaves: [leaf] }), system, bytes })
 }
@@ -160,7 +189,8 @@ export const defaultModelProofs: ModelProofsOptions = {
   linkHeaders: 33
 }
 
-const forL1 = ({ ancestry, proof }: Submission): HexBytes => ancestry === undefined ? proof.bytes : concatHex([proof.bytes, ancestry.bytes])
+const forL1 = ({ ancestry, proof }: Submission): HexBytes =>
+  ancestry === undefined ? proof.bytes : concatHex([proof.bytes, ancestry.bytes])
 
 /** What went on in a prover's machines, and how to break them. */
 export class ModelProver extends Context.Service<ModelProver, {
@@ -212,15 +242,26 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
    * @param parts the proofs that it contains
    * @param statements those of the parts, then those of the blocks that it adds
    */
-  const merged = Effect.fnUntraced(function*(parts: ReadonlyArray<Proof>, statements: readonly [Statement, ...ReadonlyArray<Statement>], merger: Address) {
-    // Callers put verified neighbours together.
-    const statement = yield* Effect.orDie(Effect.fromOption(concatStatements(...statements)))
-    const mergers = mergeTime === undefined ? [] : [...parts.flatMap(mergersOf), ...statements.slice(1).map(() => merger)]
-    yield* recursively(mergeTime, ...statements.map(({ to }) => to.hash))
-    const keys = keysOf(mergeTime === undefined ? "verifier" : "prover")
-    const bytes = concatHex([leavesProof(`${id}${keys}`, statement.from.hash, statement.leaves), mergersProof(mergers)])
-    return new Proof({ statement, system: id, bytes })
-  })
+  const merged = Effect.fnUntraced(
+    function*(
+      parts: ReadonlyArray<Proof>,
+      statements: readonly [Statement, ...ReadonlyArray<Statement>],
+      merger: Address
+    ) {
+      // Callers put verified neighbours together.
+      const statement = yield* Effect.orDie(Effect.fromOption(concatStatements(...statements)))
+      const mergers = mergeTime === undefined
+        ? []
+        : [...parts.flatMap(mergersOf), ...statements.slice(1).map(() => merger)]
+      yield* recursively(mergeTime, ...statements.map(({ to }) => to.hash))
+      const keys = keysOf(mergeTime === undefined ? "verifier" : "prover")
+      const bytes = concatHex([
+        leavesProof(`${id}${keys}`, statement.from.hash, statement.leaves),
+        mergersProof(mergers)
+      ])
+      return new Proof({ statement, system: id, bytes })
+    }
+  )
 
   const system = ProofSystem.of({
     id,
@@ -243,22 +284,42 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
       )
       const failed = (yield* Ref.get(prover.failure))(header.number)
       if (failed !== undefined) return yield* failed
-      return modelBlockProof(new BlockRef({ number: parent.number, hash: parent.hash }), header, account, id, keysOf("prover"))
+      return modelBlockProof(
+        new BlockRef({ number: parent.number, hash: parent.hash }),
+        header,
+        account,
+        id,
+        keysOf("prover")
+      )
     }, machines.withPermits(1)),
     proveAncestry: Effect.fnUntraced(function*(headers, onProgress) {
       yield* onProgress({ fraction: 0, stage: "proving" })
-      const meets = headers.filter((_, i) => i % (options.linkHeaders - 1) === 0 && i > 0 && i < headers.length - 1).map(({ hash }) => hash)
+      const meets = headers.filter((_, i) => i % (options.linkHeaders - 1) === 0 && i > 0 && i < headers.length - 1)
+        .map(({ hash }) => hash)
       const end = headers[0]!.hash
       const checkpointBlock = headers[headers.length - 1]!.hash
       yield* work(stretched(Duration.times(options.linkTime, meets.length + 1), "ancestry", end))
-      return new AncestryProof({ system: id, end, via: meets, checkpointBlock, bytes: linksProof([end, ...meets, checkpointBlock]) })
+      return new AncestryProof({
+        system: id,
+        end,
+        via: meets,
+        checkpointBlock,
+        bytes: linksProof([end, ...meets, checkpointBlock])
+      })
     }, machines.withPermits(1)),
     merge: (left, right, merger) => merged([left, right], [left.statement, right.statement], merger),
     ...(options.maxAppended === undefined ? {} : {
       append: {
         maxAppended: options.maxAppended,
         prove: (before, blocks, merger) =>
-          merged([before], [before.statement, ...blocks.map(({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover))], merger)
+          merged(
+            [before],
+            [
+              before.statement,
+              ...blocks.map(({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover))
+            ],
+            merger
+          )
       }
     }),
     verify: Effect.fnUntraced(function*(proof) {
@@ -275,7 +336,9 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     mergersOf,
     proveForL1: (submission) => Effect.as(recursively(submissionTime, submission.proof.id), forL1(submission)),
     verifyForL1: (submission, bytes) =>
-      bytes === forL1(submission) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its proofs" }))
+      bytes === forL1(submission)
+        ? Effect.void
+        : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its proofs" }))
   })
   return Context.make(ProofSystem, system).pipe(Context.add(ModelProver, prover))
 })

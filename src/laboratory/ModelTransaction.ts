@@ -1,8 +1,8 @@
 /**
  * Transactions of the model's L1: what is called, by whom, at which fees, as bytes that say all of it.
  *
- * There is no signature: `raw` is the transaction's JSON, and every holder of the bytes can send them, as with signed ones. So a
- * node that crashed resumes from the bytes in its store.
+ * There is no signature: `raw` is the transaction's JSON, and every holder of the bytes can send them, as with signed
+ * ones. So a node that crashed resumes from the bytes in its store.
  */
 import { Schema } from "effect"
 import { hexToString, keccak256, stringToHex } from "viem/utils"
@@ -101,7 +101,8 @@ const { checkpoint: checkpointGas } = settlementGasOf("groth16", { blocksPerUpda
 /**
  * Gas that each call uses, about as measured with the contracts (`contracts/snapshots/`).
  *
- * @param isLate whether an update came after a rival's. L1 then verifies nothing, and its sender pays only for the bytes (ST-1).
+ * @param isLate whether an update came after a rival's. L1 then verifies nothing, and its sender pays only for the
+ *   bytes (ST-1).
  */
 export const modelGas = (call: ModelCall, isLate = false): bigint => {
   switch (call.kind) {

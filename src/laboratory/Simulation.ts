@@ -40,9 +40,21 @@ import { Purchases } from "../prover/store/Purchases.ts"
 import { Store } from "../prover/store/Store.ts"
 import { checkCertificate } from "./ModelCertificates.ts"
 import { layer as chainLayer, ModelChain, type ModelChainOptions } from "./ModelChain.ts"
-import { consensusAccount, layer as consensusLayer, ModelConsensus, type ModelConsensusOptions, modelValidators } from "./ModelConsensus.ts"
+import {
+  consensusAccount,
+  layer as consensusLayer,
+  ModelConsensus,
+  type ModelConsensusOptions,
+  modelValidators
+} from "./ModelConsensus.ts"
 import { layer as l1Layer, ModelLine } from "./ModelL1.ts"
-import { defaultModelLedger, layer as ledgerLayer, ModelLedger, type ModelLedgerOptions, placeIn } from "./ModelLedger.ts"
+import {
+  defaultModelLedger,
+  layer as ledgerLayer,
+  ModelLedger,
+  type ModelLedgerOptions,
+  placeIn
+} from "./ModelLedger.ts"
 import { layer as proofsLayer, ModelProver, type ModelProofsOptions } from "./ModelProofs.ts"
 import { type OperatorSettings, settingsLayer } from "./SimulatedSettings.ts"
 import { makeProcessAlarms } from "./ProcessAlarms.ts"
@@ -75,7 +87,13 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
   const { endowment = ether, funds = 1_000n * ether, parameters = defaultParameters, provers = [], seed } = options
   const { settlementFund = hasFund(parameters) ? options.consensus?.advance ?? 1_000n * ether : 0n } = options
   const advance = { kind: "fundSettlement", amount: Wei.make(settlementFund) } as const
-  const consensus = { seed, validators: 1, lag: Duration.seconds(1), upTo: Number.POSITIVE_INFINITY, ...options.consensus }
+  const consensus = {
+    seed,
+    validators: 1,
+    lag: Duration.seconds(1),
+    upTo: Number.POSITIVE_INFINITY,
+    ...options.consensus
+  }
 
   /** The ledger is there before the chain that it looks at. */
   let chain: typeof ModelChain.Service | undefined
@@ -84,20 +102,28 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
     chain === undefined
       ? Effect.succeed(signalOne)
       : Effect.map(chain.head, ({ state: { signal }, timestamp }) => {
-        return delayed?.multiplierAt(timestamp, signal) ?? multiplierIn(parameters, signal, epochOf(parameters, timestamp))
+        return delayed?.multiplierAt(timestamp, signal) ??
+          multiplierIn(parameters, signal, epochOf(parameters, timestamp))
       })
   )
   const overdue = (timestamp: bigint): Effect.Effect<bigint> =>
     Effect.gen(function*() {
       if (chain === undefined) return 0n
       const { state: { registry, tip } } = yield* chain.head
-      const checkpoints = [...registry.records].filter(([id, { number }]) => number > tip.number && isLive(registry, id)).map(([, record]) => record)
+      const checkpoints = [...registry.records].filter(([id, { number }]) =>
+        number > tip.number && isLive(registry, id)
+      ).map(([, record]) => record)
       const upTo = overdueUpTo({ tip: tip.number, checkpoints }, timestamp, BigInt(parameters.targetLag))
       const rollup = yield* ledger.rollup
-      return rollup.blocks.slice(placeIn(rollup, tip.number + 1), placeIn(rollup, upTo + 1)).reduce((sum, { header }) => sum + header.proverGasUsed, 0n)
+      return rollup.blocks.slice(placeIn(rollup, tip.number + 1), placeIn(rollup, upTo + 1)).reduce(
+        (sum, { header }) => sum + header.proverGasUsed,
+        0n
+      )
     })
 
-  const ledgerContext = yield* Layer.build(ledgerLayer({ ...defaultModelLedger, ...options.ledger, seed, signalMultiplier, overdue }))
+  const ledgerContext = yield* Layer.build(
+    ledgerLayer({ ...defaultModelLedger, ...options.ledger, seed, signalMultiplier, overdue })
+  )
   const ledger = Context.get(ledgerContext, ModelLedger)
   const genesis = (yield* ledger.rollup).blocks[0]!.header
   const chainContext = yield* Layer.build(chainLayer({
@@ -119,8 +145,9 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
 })
 
 /** The world that operators share: L1, the rollup's ledger, and consensus between them. */
-export const layer = (options: SimulationOptions): Layer.Layer<ModelChain | ModelLedger | LedgerSource | ModelConsensus> =>
-  Layer.effectContext(makeRollup(options))
+export const layer = (
+  options: SimulationOptions
+): Layer.Layer<ModelChain | ModelLedger | LedgerSource | ModelConsensus> => Layer.effectContext(makeRollup(options))
 
 export interface OperatorOptions extends OperatorSettings {
   /** Told apart from other operators by it. */
@@ -158,12 +185,15 @@ export interface Operator {
 }
 
 /** What control roles of an operator stand on, beside the rollup: its own sight of L1, and its settings. */
-export const operatorPorts = (account: Address, settings: OperatorSettings = {}) => Layer.merge(l1Layer(account), settingsLayer(settings))
+export const operatorPorts = (account: Address, settings: OperatorSettings = {}) =>
+  Layer.merge(l1Layer(account), settingsLayer(settings))
 
 /** An operator's proof systems. `ModelProver` is that of the first. */
 export const proofsOf = Effect.fnUntraced(function*({ name, programs, proofs, secondProofs }: OperatorOptions) {
   const model = yield* Layer.build(proofsLayer({ seed: name, ...proofs }))
-  const first = programs === undefined ? model : Context.add(model, ProofSystem, programs(Context.get(model, ProofSystem)))
+  const first = programs === undefined
+    ? model
+    : Context.add(model, ProofSystem, programs(Context.get(model, ProofSystem)))
   if (secondProofs === undefined) return first
   const second = yield* Layer.build(proofsLayer({ seed: name, system: "ultrahonk", ...secondProofs }))
   return Context.add(first, OtherSystems, [Context.get(second, ProofSystem)])

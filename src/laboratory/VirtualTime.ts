@@ -1,22 +1,28 @@
 /**
- * Virtual time: runs a program as a discrete-event simulation. While any fiber can go on, time stands still; when none can, it jumps
- * to the earliest sleep. Days take as long as what happens in them.
+ * Virtual time: runs a program as a discrete-event simulation. While any fiber can go on, time stands still; when none
+ * can, it jumps to the earliest sleep. Days take as long as what happens in them.
  *
- * Clock, scheduler and randomness are all the program's own, and one thread runs them. So the same program with the same seed does
- * the same, event for event, however fast or busy the machine is. The price: it must not wait for the world outside. Promises,
- * sockets and worker threads have no place in virtual time; SQLite does, for `node:sqlite` answers at once.
+ * Clock, scheduler and randomness are all the program's own, and one thread runs them. So the same program with the
+ * same seed does the same, event for event, however fast or busy the machine is. The price: it must not wait for the
+ * world outside. Promises, sockets and worker threads have no place in virtual time; SQLite does, for `node:sqlite`
+ * answers at once.
  */
 import { Clock, Duration, Effect, Exit, Function, Random, Scheduler, Schema } from "effect"
 import TinyQueue from "tinyqueue"
 
-/** Nothing can go on and nothing sleeps: the program waits for the world outside, or for itself. Give it a model of what it waits for. */
+/**
+ * Nothing can go on and nothing sleeps: the program waits for the world outside, or for itself. Give it a model of what
+ * it waits for.
+ */
 export class VirtualDeadlock extends Schema.TaggedError<VirtualDeadlock>()("VirtualDeadlock", { at: Schema.Finite }) {
   override get message() {
     return `nothing can happen any more at virtual time ${this.at} ms: the program waits for something outside of virtual time, or for itself`
   }
 }
 
-/** Tasks that were run, and sleeps that were interrupted, are let go of when there are so many, and as many as others. */
+/**
+ * Tasks that were run, and sleeps that were interrupted, are let go of when there are so many, and as many as others.
+ */
 const mostKept = 1_000
 
 /** The tasks that can run now: an ordered queue for each priority, the lowest first. */
@@ -106,7 +112,12 @@ export const runVirtual = async <A, E>(
     monotonicTimeNanos: Effect.sync(() => BigInt(Math.round(now * 1e6))),
     sleep: (duration) =>
       Effect.callback<void>((resume) => {
-        const sleep: Sleep = { at: now + Duration.toMillis(duration), order: order++, wake: () => resume(Effect.void), over: false }
+        const sleep: Sleep = {
+          at: now + Duration.toMillis(duration),
+          order: order++,
+          wake: () => resume(Effect.void),
+          over: false
+        }
         if (Number.isFinite(sleep.at)) sleeps.push(sleep)
         return Effect.sync(() => {
           sleep.over = true

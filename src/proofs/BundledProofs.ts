@@ -40,15 +40,26 @@ export interface BlockProver {
   /** The MiB that a host needs for each request. Default: any host may try. */
   readonly memory?: StatedMemory | undefined
   /** Proves a block. A failure with `retry: false` quarantines its job at once (ND-4). */
-  readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
-  /** Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is usually asked once for each. */
+  readonly prove: (
+    statement: BlockClaim,
+    witness: BlockWitness,
+    onProgress: OnProgress
+  ) => Effect.Effect<HexBytes, ProvingFailed>
+  /**
+   * Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is usually asked
+   * once for each.
+   */
   readonly verify: (block: ProvenBlock) => Effect.Effect<void, ProofInvalid>
   /**
-   * Makes the `proof` bytes of an update from verified proofs. `ancestry` has the headers after the last block, up to the checkpoint's block.
-   * It is empty if the last block has the checkpoint.
+   * Makes the `proof` bytes of an update from verified proofs. `ancestry` has the headers after the last block, up to
+   * the checkpoint's block. It is empty if the last block has the checkpoint.
    */
   readonly encode: (
-    update: { readonly submitter: Address; readonly blocks: ReadonlyArray<ProvenBlock>; readonly ancestry: ReadonlyArray<Header> }
+    update: {
+      readonly submitter: Address
+      readonly blocks: ReadonlyArray<ProvenBlock>
+      readonly ancestry: ReadonlyArray<Header>
+    }
   ) => Effect.Effect<HexBytes, ProvingFailed>
 }
 
@@ -60,10 +71,18 @@ export interface BinaryBlock {
 
 /** A `BlockProver` whose proofs are binary. */
 export interface BinaryBlockProver extends Omit<BlockProver, "prove" | "verify" | "encode"> {
-  readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<Uint8Array, ProvingFailed>
+  readonly prove: (
+    statement: BlockClaim,
+    witness: BlockWitness,
+    onProgress: OnProgress
+  ) => Effect.Effect<Uint8Array, ProvingFailed>
   readonly verify: (block: BinaryBlock) => Effect.Effect<void, ProofInvalid>
   readonly encode: (
-    update: { readonly submitter: Address; readonly blocks: ReadonlyArray<BinaryBlock>; readonly ancestry: ReadonlyArray<Header> },
+    update: {
+      readonly submitter: Address
+      readonly blocks: ReadonlyArray<BinaryBlock>
+      readonly ancestry: ReadonlyArray<Header>
+    },
     onProgress: OnProgress
   ) => Effect.Effect<HexBytes, ProvingFailed>
 }
@@ -94,91 +113,105 @@ export const bundledProofs = (prover: BlockProver): Effect.Effect<ProofSystem["S
   })
 
 /** Like `bundledProofs`, without the cost of hexadecimal text. */
-export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlockProver): Effect.fn.Return<ProofSystem["Service"]> {
-  const { maxProofBytes = usualProofLimit } = prover
-  // Peers of a system that states no limit may be of a version that knows no files.
-  const inlineUpTo = prover.maxProofBytes === undefined ? usualProofLimit : largestInlineProof
-  const { id, maxBlocks, maxHeaders, verifyingKeys, workers } = prover
-  const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
-  const verified = new VerifiedClaims()
-  const proving = yield* Semaphore.make(workers)
-  const encoding = yield* Semaphore.make(1)
+export const bundledBinaryProofs = Effect.fnUntraced(
+  function*(prover: BinaryBlockProver): Effect.fn.Return<ProofSystem["Service"]> {
+    const { maxProofBytes = usualProofLimit } = prover
+    // Peers of a system that states no limit may be of a version that knows no files.
+    const inlineUpTo = prover.maxProofBytes === undefined ? usualProofLimit : largestInlineProof
+    const { id, maxBlocks, maxHeaders, verifyingKeys, workers } = prover
+    const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
+    const verified = new VerifiedClaims()
+    const proving = yield* Semaphore.make(workers)
+    const encoding = yield* Semaphore.make(1)
 
-  const verifyBlock = Effect.fnUntraced(function*(proof: Proof) {
-    if (verified.has(proof.id)) return
-    yield* prover.verify(yield* loadBlock(proof))
-    verified.add(proof.id)
-  })
+    const verifyBlock = Effect.fnUntraced(function*(proof: Proof) {
+      if (verified.has(proof.id)) return
+      yield* prover.verify(yield* loadBlock(proof))
+      verified.add(proof.id)
+    })
 
-  const verify = Effect.fn("BundledProofs.verify")(function*(proof: Proof) {
-    const invalid = (reason: string) => new ProofInvalid({ reason })
-    if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
-    const { leaves } = proof.statement
-    if (leaves.length > maxBlocks) return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxBlocks} of one update`)
-    const blocks = yield* Effect.mapError(Effect.fromOption(unbundle(proof)), () => invalid(`it does not consist of ${leaves.length} proofs`))
-    yield* Effect.forEach(blocks, verifyBlock, { concurrency: verifiedAtOnce, discard: true })
-  })
-
-  const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("BundledProofs.proveBlock")(function*(witness, account, onProgress) {
-    const { header, parent } = witness
-    const statement = blockStatement(parent, header, account)
-    const subject = `${(yield* ledgerUnit).one} ${header.number}`
-    const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
-    yield* onProgress({ fraction: 0, stage: "waiting" })
-    const made = yield* proving.withPermit(Effect.andThen(
-      onProgress({ fraction: 0, stage: "proving" }),
-      prover.prove({ ...statement.leaves[0], parentHash: parent.hash }, witness, onProgress)
-    ))
-    const refusal = tooLarge(made.length, maxProofBytes)
-    if (refusal !== undefined) return yield* failed(refusal, false)
-    const proof = yield* packBlock({ system: id, statement }, made, inlineUpTo)
-    yield* Effect.mapError(verify(proof), ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true))
-    return proof
-  })
-
-  const merge: ProofSystem["Service"]["merge"] = Effect.fn("BundledProofs.merge")(function*(left, right) {
-    const subject = `the merge up to ${(yield* ledgerUnit).one} ${right.statement.to.number}`
-    const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
-    const statement = yield* Effect.mapError(
-      Effect.fromOption(concatStatements(left.statement, right.statement)),
-      () => failed("the second does not start where the first ends")
-    )
-    const proof = bundle(statement, left, right)
-    yield* Effect.mapError(verify(proof), ({ message }) => failed(message))
-    return proof
-  })
-
-  return {
-    id,
-    verifyingKeys,
-    // The planner leaves one to the proof for L1.
-    capacity: workers + 1,
-    mergeWork: false,
-    updateWork: true,
-    maxLeaves: maxBlocks,
-    maxHeaders,
-    maxProofBytes,
-    memoryFor: statedMemory(prover.memory),
-    proveBlock,
-    proveAncestry,
-    merge,
-    mergersOf: () => [],
-    verify,
-    verifyAncestry,
-    proveForL1: Effect.fn("BundledProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
-      yield* onProgress({ fraction: 0, stage: "waiting" })
-      const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
-      const load = Effect.mapError(
-        Effect.forEach(Option.getOrThrow(unbundle(proof)), loadBlock),
-        ({ reason }) => new ProvingFailed({ subject, reason, retry: false })
+    const verify = Effect.fn("BundledProofs.verify")(function*(proof: Proof) {
+      const invalid = (reason: string) => new ProofInvalid({ reason })
+      if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
+      const { leaves } = proof.statement
+      if (leaves.length > maxBlocks)
+        return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxBlocks} of one update`)
+      const blocks = yield* Effect.mapError(
+        Effect.fromOption(unbundle(proof)),
+        () => invalid(`it does not consist of ${leaves.length} proofs`)
       )
-      return yield* encoding.withPermit(Effect.andThen(
-        onProgress({ fraction: 0, stage: "proving" }),
-        Effect.flatMap(load, (blocks) => prover.encode({ submitter, blocks, ancestry: headersOf(ancestry) }, onProgress))
-      ))
-    }),
-    // The settler asks L1's verifier before it sends an update.
-    verifyForL1: () => Effect.void,
-    restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
+      yield* Effect.forEach(blocks, verifyBlock, { concurrency: verifiedAtOnce, discard: true })
+    })
+
+    const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("BundledProofs.proveBlock")(
+      function*(witness, account, onProgress) {
+        const { header, parent } = witness
+        const statement = blockStatement(parent, header, account)
+        const subject = `${(yield* ledgerUnit).one} ${header.number}`
+        const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
+        yield* onProgress({ fraction: 0, stage: "waiting" })
+        const made = yield* proving.withPermit(Effect.andThen(
+          onProgress({ fraction: 0, stage: "proving" }),
+          prover.prove({ ...statement.leaves[0], parentHash: parent.hash }, witness, onProgress)
+        ))
+        const refusal = tooLarge(made.length, maxProofBytes)
+        if (refusal !== undefined) return yield* failed(refusal, false)
+        const proof = yield* packBlock({ system: id, statement }, made, inlineUpTo)
+        yield* Effect.mapError(
+          verify(proof),
+          ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true)
+        )
+        return proof
+      }
+    )
+
+    const merge: ProofSystem["Service"]["merge"] = Effect.fn("BundledProofs.merge")(function*(left, right) {
+      const subject = `the merge up to ${(yield* ledgerUnit).one} ${right.statement.to.number}`
+      const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
+      const statement = yield* Effect.mapError(
+        Effect.fromOption(concatStatements(left.statement, right.statement)),
+        () => failed("the second does not start where the first ends")
+      )
+      const proof = bundle(statement, left, right)
+      yield* Effect.mapError(verify(proof), ({ message }) => failed(message))
+      return proof
+    })
+
+    return {
+      id,
+      verifyingKeys,
+      // The planner leaves one to the proof for L1.
+      capacity: workers + 1,
+      mergeWork: false,
+      updateWork: true,
+      maxLeaves: maxBlocks,
+      maxHeaders,
+      maxProofBytes,
+      memoryFor: statedMemory(prover.memory),
+      proveBlock,
+      proveAncestry,
+      merge,
+      mergersOf: () => [],
+      verify,
+      verifyAncestry,
+      proveForL1: Effect.fn("BundledProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
+        yield* onProgress({ fraction: 0, stage: "waiting" })
+        const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
+        const load = Effect.mapError(
+          Effect.forEach(Option.getOrThrow(unbundle(proof)), loadBlock),
+          ({ reason }) => new ProvingFailed({ subject, reason, retry: false })
+        )
+        return yield* encoding.withPermit(Effect.andThen(
+          onProgress({ fraction: 0, stage: "proving" }),
+          Effect.flatMap(
+            load,
+            (blocks) => prover.encode({ submitter, blocks, ancestry: headersOf(ancestry) }, onProgress)
+          )
+        ))
+      }),
+      // The settler asks L1's verifier before it sends an update.
+      verifyForL1: () => Effect.void,
+      restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
+    }
   }
-})
+)

@@ -1,5 +1,6 @@
 /**
- * Ancestry for proof systems whose proof for L1 covers it (ST-2). It is the chain of headers itself, which every node can check at no cost.
+ * Ancestry for proof systems whose proof for L1 covers it (ST-2). It is the chain of headers itself, which every node
+ * can check at no cost.
  */
 import { Effect, Result, Schema } from "effect"
 import { hexToString, stringToHex } from "viem/utils"
@@ -16,13 +17,16 @@ const decodeHeaders = Schema.decodeUnknownResult(Headers)
 /** @param maxHeaders the most headers after an update's last block */
 export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
   /** The headers after `end`, or why they do not lead to the checkpoint's block. */
-  const read = ({ bytes, checkpointBlock, end, system: its, via }: AncestryProof): Result.Result<ReadonlyArray<Header>, string> => {
+  const read = (
+    { bytes, checkpointBlock, end, system: its, via }: AncestryProof
+  ): Result.Result<ReadonlyArray<Header>, string> => {
     if (its !== system) return Result.fail(`it is a ${its} proof`)
     if (via.length > 0) return Result.fail("it names blocks between its ends")
     const decoded = decodeHeaders(hexToString(bytes))
     if (Result.isFailure(decoded)) return Result.fail("it is not a list of headers")
     const headers = decoded.success
-    if (headers.length === 0 || headers.length > maxHeaders) return Result.fail(`it has ${headers.length} headers, and not 1 to ${maxHeaders}`)
+    if (headers.length === 0 || headers.length > maxHeaders)
+      return Result.fail(`it has ${headers.length} headers, and not 1 to ${maxHeaders}`)
     let reached: BlockHash = end
     for (const { hash, parentHash } of headers) {
       if (parentHash !== reached) return Result.fail("a header does not continue the one before")
@@ -37,7 +41,13 @@ export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
     const subject = `the ancestry of ${(yield* ledgerUnit).one} ${last?.number ?? "?"}`
     const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     if (first === undefined || last === undefined) return yield* failed("there are no headers")
-    const proof = new AncestryProof({ system, end: first.hash, via: [], checkpointBlock: last.hash, bytes: stringToHex(encodeHeaders(rest)) })
+    const proof = new AncestryProof({
+      system,
+      end: first.hash,
+      via: [],
+      checkpointBlock: last.hash,
+      bytes: stringToHex(encodeHeaders(rest))
+    })
     yield* Effect.mapError(Effect.fromResult(read(proof)), failed)
     return proof
   })
@@ -49,6 +59,7 @@ export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
     proveAncestry,
     verifyAncestry,
     /** The headers of a verified proof, or none where an update's last block has the checkpoint. */
-    headersOf: (proof: AncestryProof | undefined): ReadonlyArray<Header> => proof === undefined ? [] : Result.getOrThrow(read(proof))
+    headersOf: (proof: AncestryProof | undefined): ReadonlyArray<Header> =>
+      proof === undefined ? [] : Result.getOrThrow(read(proof))
   }
 }

@@ -10,7 +10,15 @@ import { Address, BlockHash, Bytes32, type HexBytes, toHex32 } from "../domain/H
 import { blockStatement, concatStatements, Leaf, Proof, type Statement } from "../domain/Proof.ts"
 import type { BlockProver } from "./BundledProofs.ts"
 import { headerChains } from "./HeaderChain.ts"
-import { bytesOfHex, hexOf, largestInlineProof, loadFile, storeInFile, tooLarge, usualProofLimit } from "./ProofFiles.ts"
+import {
+  bytesOfHex,
+  hexOf,
+  largestInlineProof,
+  loadFile,
+  storeInFile,
+  tooLarge,
+  usualProofLimit
+} from "./ProofFiles.ts"
 import { statedMemory } from "./ProofMemory.ts"
 import { type OnProgress, ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
 import { VerifiedClaims } from "./VerifiedClaims.ts"
@@ -101,98 +109,114 @@ const pack = (head: Pick<Proof, "system" | "statement">, tree: WorkTree, made: U
 const unpack = (proof: Proof): Effect.Effect<Uint8Array, ProofInvalid> => {
   const inline = bytesOfHex(`0x${proof.bytes.slice(2 + 2 * workTreeLength(proof.statement.leaves.length))}`)
   if (proof.files === undefined) return Effect.succeed(inline)
-  return inline.length === 0 && proof.files.length === 1 ? loadFile(proof) : Effect.fail(invalid("it has bytes beside its file"))
+  return inline.length === 0 && proof.files.length === 1
+    ? loadFile(proof)
+    : Effect.fail(invalid("it has bytes beside its file"))
 }
 
 /** Makes a proof system from a prover that can merge. */
-export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): Effect.fn.Return<ProofSystem["Service"]> {
-  const { id, maxHeaders, verifyingKeys, workers } = prover
-  const { maxProofBytes = usualProofLimit } = prover
-  const maxLeaves = Math.min(prover.maxBlocks, mostMergedBlocks)
-  const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
-  const verified = new VerifiedClaims()
-  const proving = yield* Semaphore.make(workers)
-  const encoding = yield* Semaphore.make(1)
+export const mergedProofs = Effect.fnUntraced(
+  function*(prover: MergingProver): Effect.fn.Return<ProofSystem["Service"]> {
+    const { id, maxHeaders, verifyingKeys, workers } = prover
+    const { maxProofBytes = usualProofLimit } = prover
+    const maxLeaves = Math.min(prover.maxBlocks, mostMergedBlocks)
+    const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
+    const verified = new VerifiedClaims()
+    const proving = yield* Semaphore.make(workers)
+    const encoding = yield* Semaphore.make(1)
 
-  const rangeOf = Effect.fnUntraced(function*(proof: Proof): Effect.fn.Return<ProvenRange, ProofInvalid> {
-    const { from, leaves } = proof.statement
-    if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
-    if (leaves.length > maxLeaves) return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxLeaves} of one update`)
-    const tree = yield* Effect.mapError(Effect.fromResult(treeOf(proof)), invalid)
-    return { statement: rangeClaim(from.hash, leaves, tree), proof: yield* unpack(proof) }
-  })
+    const rangeOf = Effect.fnUntraced(function*(proof: Proof): Effect.fn.Return<ProvenRange, ProofInvalid> {
+      const { from, leaves } = proof.statement
+      if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
+      if (leaves.length > maxLeaves)
+        return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxLeaves} of one update`)
+      const tree = yield* Effect.mapError(Effect.fromResult(treeOf(proof)), invalid)
+      return { statement: rangeClaim(from.hash, leaves, tree), proof: yield* unpack(proof) }
+    })
 
-  const verify = Effect.fn("MergedProofs.verify")(function*(proof: Proof) {
-    if (verified.has(proof.id)) return
-    yield* prover.verify(yield* rangeOf(proof))
-    verified.add(proof.id)
-  })
+    const verify = Effect.fn("MergedProofs.verify")(function*(proof: Proof) {
+      if (verified.has(proof.id)) return
+      yield* prover.verify(yield* rangeOf(proof))
+      verified.add(proof.id)
+    })
 
-  /** Reads a proof that another one is built on. A prover may accept a false part without complaint. */
-  const partOf = (subject: string, proof: Proof): Effect.Effect<ProvenRange, ProvingFailed> =>
-    Effect.mapError(
-      Effect.andThen(verify(proof), rangeOf(proof)),
-      ({ message }) => new ProvingFailed({ subject, reason: message, retry: false })
+    /** Reads a proof that another one is built on. A prover may accept a false part without complaint. */
+    const partOf = (subject: string, proof: Proof): Effect.Effect<ProvenRange, ProvingFailed> =>
+      Effect.mapError(
+        Effect.andThen(verify(proof), rangeOf(proof)),
+        ({ message }) => new ProvingFailed({ subject, reason: message, retry: false })
+      )
+
+    /** Checks what the prover has made. */
+    const accept = Effect.fnUntraced(
+      function*(subject: string, statement: Statement, tree: WorkTree, made: Uint8Array) {
+        const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
+        const refusal = tooLarge(made.length, maxProofBytes)
+        if (refusal !== undefined) return yield* failed(refusal, false)
+        const proof = yield* pack({ system: id, statement }, tree, made)
+        yield* Effect.mapError(
+          verify(proof),
+          ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true)
+        )
+        return proof
+      }
     )
 
-  /** Checks what the prover has made. */
-  const accept = Effect.fnUntraced(function*(subject: string, statement: Statement, tree: WorkTree, made: Uint8Array) {
-    const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
-    const refusal = tooLarge(made.length, maxProofBytes)
-    if (refusal !== undefined) return yield* failed(refusal, false)
-    const proof = yield* pack({ system: id, statement }, tree, made)
-    yield* Effect.mapError(verify(proof), ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true))
-    return proof
-  })
+    const inTurn = <A, E>(
+      turns: Semaphore.Semaphore,
+      onProgress: OnProgress,
+      work: Effect.Effect<A, E>
+    ): Effect.Effect<A, E> =>
+      Effect.andThen(
+        onProgress({ fraction: 0, stage: "waiting" }),
+        turns.withPermit(Effect.andThen(onProgress({ fraction: 0, stage: "proving" }), work))
+      )
 
-  const inTurn = <A, E>(turns: Semaphore.Semaphore, onProgress: OnProgress, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
-    Effect.andThen(
-      onProgress({ fraction: 0, stage: "waiting" }),
-      turns.withPermit(Effect.andThen(onProgress({ fraction: 0, stage: "proving" }), work))
-    )
-
-  return {
-    id,
-    verifyingKeys,
-    // The planner leaves one to the proof for L1.
-    capacity: workers + 1,
-    mergeWork: true,
-    updateWork: true,
-    maxLeaves,
-    maxHeaders,
-    maxProofBytes,
-    memoryFor: statedMemory(prover.memory),
-    proveBlock: Effect.fn("MergedProofs.proveBlock")(function*(witness, account, onProgress) {
-      const statement = blockStatement(witness.parent, witness.header, account)
-      const claim = rangeClaim(statement.from.hash, statement.leaves)
-      const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.prove(claim, witness, onProgress)))
-      return yield* accept(`${(yield* ledgerUnit).one} ${witness.header.number}`, statement, unmerged, made)
-    }),
-    merge: Effect.fn("MergedProofs.merge")(function*(first, second, merger, onProgress) {
-      const subject = `the merge of ${(yield* ledgerUnit).many} ${first.statement.from.number + 1} to ${second.statement.to.number}`
-      const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
-      const statement = Option.getOrUndefined(concatStatements(first.statement, second.statement))
-      if (statement === undefined) return yield* failed("the second does not start where the first ends")
-      if (statement.leaves.length > maxLeaves) return yield* failed(`one update has at most ${maxLeaves} blocks`)
-      const left = yield* partOf(subject, first)
-      const right = yield* partOf(subject, second)
-      const tree = joinWorkTrees(left.statement, right.statement, merger)
-      const merge = { statement: rangeClaim(statement.from.hash, statement.leaves, tree), left, right, merger }
-      const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.merge(merge, onProgress)))
-      return yield* accept(subject, statement, tree, made)
-    }),
-    mergersOf: (proof) => Result.getOrThrow(treeOf(proof)).mergers,
-    verify,
-    proveAncestry,
-    verifyAncestry,
-    proveForL1: Effect.fn("MergedProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
-      const range = yield* partOf(`the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`, proof)
-      const update = { submitter, range, ancestry: headersOf(ancestry) }
-      const made = yield* inTurn(encoding, onProgress, Effect.suspend(() => prover.encode(update, onProgress)))
-      return concat([encodeMerges(range.statement), made])
-    }),
-    // The settler asks L1's verifier before it sends an update.
-    verifyForL1: () => Effect.void,
-    restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
+    return {
+      id,
+      verifyingKeys,
+      // The planner leaves one to the proof for L1.
+      capacity: workers + 1,
+      mergeWork: true,
+      updateWork: true,
+      maxLeaves,
+      maxHeaders,
+      maxProofBytes,
+      memoryFor: statedMemory(prover.memory),
+      proveBlock: Effect.fn("MergedProofs.proveBlock")(function*(witness, account, onProgress) {
+        const statement = blockStatement(witness.parent, witness.header, account)
+        const claim = rangeClaim(statement.from.hash, statement.leaves)
+        const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.prove(claim, witness, onProgress)))
+        return yield* accept(`${(yield* ledgerUnit).one} ${witness.header.number}`, statement, unmerged, made)
+      }),
+      merge: Effect.fn("MergedProofs.merge")(function*(first, second, merger, onProgress) {
+        const subject = `the merge of ${(yield* ledgerUnit).many} ${
+          first.statement.from.number + 1
+        } to ${second.statement.to.number}`
+        const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
+        const statement = Option.getOrUndefined(concatStatements(first.statement, second.statement))
+        if (statement === undefined) return yield* failed("the second does not start where the first ends")
+        if (statement.leaves.length > maxLeaves) return yield* failed(`one update has at most ${maxLeaves} blocks`)
+        const left = yield* partOf(subject, first)
+        const right = yield* partOf(subject, second)
+        const tree = joinWorkTrees(left.statement, right.statement, merger)
+        const merge = { statement: rangeClaim(statement.from.hash, statement.leaves, tree), left, right, merger }
+        const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.merge(merge, onProgress)))
+        return yield* accept(subject, statement, tree, made)
+      }),
+      mergersOf: (proof) => Result.getOrThrow(treeOf(proof)).mergers,
+      verify,
+      proveAncestry,
+      verifyAncestry,
+      proveForL1: Effect.fn("MergedProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
+        const range = yield* partOf(`the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`, proof)
+        const update = { submitter, range, ancestry: headersOf(ancestry) }
+        const made = yield* inTurn(encoding, onProgress, Effect.suspend(() => prover.encode(update, onProgress)))
+        return concat([encodeMerges(range.statement), made])
+      }),
+      // The settler asks L1's verifier before it sends an update.
+      verifyForL1: () => Effect.void,
+      restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
+    }
   }
-})
+)

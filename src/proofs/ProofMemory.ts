@@ -13,10 +13,12 @@ export type StatedMemory = Partial<Readonly<Record<"prove" | "merge" | "encode",
 
 const requests = { block: "prove", merge: "merge", submission: "encode" } as const
 
-export const statedMemory = (memory: StatedMemory = {}): MemoryRule => (kind) => kind === "ancestry" ? 0 : memory[requests[kind]] ?? 0
+export const statedMemory = (memory: StatedMemory = {}): MemoryRule => (kind) =>
+  kind === "ancestry" ? 0 : memory[requests[kind]] ?? 0
 
 /** A circuit's prover gas is its constraints. They take about 100 MB per 2^15, beside an idle thread's 128. */
 export const circuitMemory: MemoryRule = (_, gas) => 128 + Number(gas / (2n ** 15n / 100n))
 
 /** A circuit that verifies other proofs takes 2,200 MiB. */
-export const recursiveCircuitMemory: MemoryRule = (kind, gas) => kind === "merge" || kind === "submission" ? 2_200 : circuitMemory(kind, gas)
+export const recursiveCircuitMemory: MemoryRule = (kind, gas) =>
+  kind === "merge" || kind === "submission" ? 2_200 : circuitMemory(kind, gas)

@@ -1,5 +1,6 @@
 /**
- * A proof system as the roles see it: proves blocks, puts neighbours together, verifies, and encodes for L1 (ST-3, ST-7).
+ * A proof system as the roles see it: proves blocks, puts neighbours together, verifies, and encodes for L1 (ST-3,
+ * ST-7).
  */
 import { Context, Duration, Effect, Schema, type Stream } from "effect"
 import type { Header } from "../domain/Block.ts"
@@ -52,7 +53,10 @@ export const usualVerifyLimit = Duration.minutes(10)
 /** How long a job may report no progress, unless its proof system or the operator says otherwise. */
 export const usualTimeLimit = Duration.hours(6)
 
-/** Hears how far a running proof is, from 0 to 1, and what it is doing. While it waits for its turn, the stage begins with "waiting". */
+/**
+ * Hears how far a running proof is, from 0 to 1, and what it is doing. While it waits for its turn, the stage begins
+ * with "waiting".
+ */
 export type OnProgress = (progress: { readonly fraction: number; readonly stage: string }) => Effect.Effect<void>
 
 /** A block that is proven inside the proof that adds it to others. */
@@ -96,7 +100,10 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly verifyingKeys: Bytes32
   /** How many proofs run at once; further calls wait their turn. */
   readonly capacity: number
-  /** Whether merges are work, because they prove proofs again. Then L1 pays for them (RW-2). Otherwise, proofs are put together at no cost. */
+  /**
+   * Whether merges are work, because they prove proofs again. Then L1 pays for them (RW-2). Otherwise, proofs are put
+   * together at no cost.
+   */
   readonly mergeWork: boolean
   /** Whether the proof for L1 is work. Then one of the operator's proving hosts makes it. */
   readonly updateWork: boolean
@@ -117,26 +124,47 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   /** How long a verification may take before it counts as hung. Default: `usualVerifyLimit`. */
   readonly verifyLimit?: Duration.Duration
   /** Proves one block in the name of `prover`. Interrupting it stops the work at once (OC-4). */
-  readonly proveBlock: (witness: BlockWitness, prover: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
+  readonly proveBlock: (
+    witness: BlockWitness,
+    prover: Address,
+    onProgress: OnProgress
+  ) => Effect.Effect<Proof, ProvingFailed>
   /**
    * Proves that the first header is an ancestor of the last; `headers` is the whole chain between them, both included.
    * Longer chains than one proof can cover become several links.
    */
-  readonly proveAncestry: (headers: ReadonlyArray<Header>, onProgress: OnProgress) => Effect.Effect<AncestryProof, ProvingFailed>
+  readonly proveAncestry: (
+    headers: ReadonlyArray<Header>,
+    onProgress: OnProgress
+  ) => Effect.Effect<AncestryProof, ProvingFailed>
   /** Makes one proof of two verified neighbours, in the name of `merger`. */
-  readonly merge: (left: Proof, right: Proof, merger: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
+  readonly merge: (
+    left: Proof,
+    right: Proof,
+    merger: Address,
+    onProgress: OnProgress
+  ) => Effect.Effect<Proof, ProvingFailed>
   /**
-   * Adds the next blocks to a verified proof, in the name of `merger`. The result is the same as after one merge for each block, for much less
-   * work. Undefined if the proof system cannot do it, or if the rollup's blocks are too large.
+   * Adds the next blocks to a verified proof, in the name of `merger`. The result is the same as after one merge for
+   * each block, for much less work. Undefined if the proof system cannot do it, or if the rollup's blocks are too
+   * large.
    */
   readonly append?: {
     /** The most blocks that one proof adds. */
     readonly maxAppended: number
-    readonly prove: (before: Proof, blocks: ReadonlyArray<AppendedBlock>, merger: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
+    readonly prove: (
+      before: Proof,
+      blocks: ReadonlyArray<AppendedBlock>,
+      merger: Address,
+      onProgress: OnProgress
+    ) => Effect.Effect<Proof, ProvingFailed>
   }
   /** The provers that merged, one for each merge (RW-3), of a verified proof. */
   readonly mergersOf: (proof: Proof) => ReadonlyArray<Address>
-  /** Succeeds only for a valid proof. Every proof from elsewhere goes through here before anything is built on it (OC-1). */
+  /**
+   * Succeeds only for a valid proof. Every proof from elsewhere goes through here before anything is built on it
+   * (OC-1).
+   */
   readonly verify: (proof: Proof) => Effect.Effect<void, ProofInvalid>
   /** Succeeds only for a valid ancestry proof. */
   readonly verifyAncestry: (proof: AncestryProof) => Effect.Effect<void, ProofInvalid>
@@ -145,18 +173,21 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   /** Fails if L1 would not verify the bytes, as far as this host can tell. */
   readonly verifyForL1: (submission: Submission, bytes: HexBytes) => Effect.Effect<void, ProofInvalid>
   /**
-   * Makes later requests independent of earlier ones: a verifier forgets its verdicts, and a program that stays running is replaced
-   * once its requests are answered. The node calls it when it suspects that part. Undefined if the system keeps nothing that can be wrong.
+   * Makes later requests independent of earlier ones: a verifier forgets its verdicts, and a program that stays running
+   * is replaced once its requests are answered. The node calls it when it suspects that part. Undefined if the system
+   * keeps nothing that can be wrong.
    */
   readonly restart?: (part: SystemPart) => Effect.Effect<void>
   readonly resident?: Resident | undefined
 }>()("lignum/ProofSystem") {}
 
 /**
- * The node's proof systems beside `ProofSystem`, in the rollup's order. They prove redundancy turns (RW-4), and one of them takes over when
- * L1 no longer takes proofs of the one in use (ST-11).
+ * The node's proof systems beside `ProofSystem`, in the rollup's order. They prove redundancy turns (RW-4), and one of
+ * them takes over when L1 no longer takes proofs of the one in use (ST-11).
  */
-export const OtherSystems = Context.Reference<ReadonlyArray<ProofSystem["Service"]>>("lignum/OtherSystems", { defaultValue: () => [] })
+export const OtherSystems = Context.Reference<ReadonlyArray<ProofSystem["Service"]>>("lignum/OtherSystems", {
+  defaultValue: () => []
+})
 
 /** All proof systems of the node. The one in use is the first. */
 export const allSystems = Effect.gen(function*() {
@@ -164,5 +195,6 @@ export const allSystems = Effect.gen(function*() {
 })
 
 /** Makes the first of these systems the one in use. */
-export const systemsContext = ([first, ...others]: readonly [ProofSystem["Service"], ...ReadonlyArray<ProofSystem["Service"]>]) =>
-  Context.make(ProofSystem, first).pipe(Context.add(OtherSystems, others))
+export const systemsContext = (
+  [first, ...others]: readonly [ProofSystem["Service"], ...ReadonlyArray<ProofSystem["Service"]>]
+) => Context.make(ProofSystem, first).pipe(Context.add(OtherSystems, others))

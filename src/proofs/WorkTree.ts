@@ -30,12 +30,14 @@ export const workTreeLength = (blocks: number): number => blocks + addressLength
 export const encodeMerges = ({ merges }: WorkTree): HexBytes => bytesToHex(Uint8Array.from(merges))
 
 /** Writes a tree for other provers: the merges, a byte for each block, then the mergers. */
-export const encodeWorkTree = (tree: WorkTree): HexBytes => concat([encodeMerges(tree), ...tree.mergers.map((merger) => merger.toLowerCase() as HexBytes)])
+export const encodeWorkTree = (tree: WorkTree): HexBytes =>
+  concat([encodeMerges(tree), ...tree.mergers.map((merger) => merger.toLowerCase() as HexBytes)])
 
 /** Reads the tree of so many blocks. Fails with what is wrong. */
 export const decodeWorkTree = (bytes: HexBytes, blocks: number): Result.Result<WorkTree, string> => {
   const length = workTreeLength(blocks)
-  if (size(bytes) !== length) return Result.fail(`its tree has ${size(bytes)} bytes, not ${length} for ${blocks} blocks`)
+  if (size(bytes) !== length)
+    return Result.fail(`its tree has ${size(bytes)} bytes, not ${length} for ${blocks} blocks`)
   const merges = [...hexToBytes(slice(bytes, 0, blocks))]
   let open = 0
   for (const count of merges) {
@@ -57,7 +59,8 @@ export const joinWorkTrees = (left: WorkTree, right: WorkTree, merger: Address):
 })
 
 /** The first 31 bytes of SHA-256, as a number. */
-const digest = (message: HexBytes): bigint => BigInt(`0x${createHash("sha256").update(hexToBytes(message)).digest("hex")}`) >> 8n
+const digest = (message: HexBytes): bigint =>
+  BigInt(`0x${createHash("sha256").update(hexToBytes(message)).digest("hex")}`) >> 8n
 
 const digestBlock = ({ blockHash, prover, proverFees, proverGas }: Leaf): bigint =>
   digest(encodePacked(["bytes32", "address", "uint96", "uint64"], [blockHash, prover, proverFees, proverGas]))

@@ -1,14 +1,16 @@
 /**
  * Worker threads that run one job each and can be killed in the middle of it.
  *
- * A thread that computes inside WebAssembly hears no message and no interruption: the only way to stop it is to terminate it.
- * So an interrupted job costs its worker, and the pool starts another one in its place.
+ * A thread that computes inside WebAssembly hears no message and no interruption: the only way to stop it is to
+ * terminate it. So an interrupted job costs its worker, and the pool starts another one in its place.
  */
 import { Deferred, Effect, Queue, Schema, type Scope } from "effect"
 import { Worker } from "node:worker_threads"
 import { leaveDeletedFolder } from "../platform/process/Folders.ts"
 
-/** What a worker's script posts: `Ready` once, then for each job any number of `Progress` and one `Done` or `Refused`. */
+/**
+ * What a worker's script posts: `Ready` once, then for each job any number of `Progress` and one `Done` or `Refused`.
+ */
 export type FromWorker<Reply> =
   | { readonly _tag: "Ready" }
   | { readonly _tag: "Progress"; readonly fraction: number; readonly stage: string }
@@ -48,8 +50,8 @@ export type OnJobProgress = (fraction: number, stage: string) => Effect.Effect<v
 export interface WorkerPool<Request, Reply> {
   readonly size: number
   /**
-   * Runs a job as soon as a worker is free, first come, first served. Interrupting it while it waits takes it out of the
-   * queue; interrupting it while it runs kills its worker at once.
+   * Runs a job as soon as a worker is free, first come, first served. Interrupting it while it waits takes it out of
+   * the queue; interrupting it while it runs kills its worker at once.
    */
   readonly run: (request: Request, onProgress?: OnJobProgress) => Effect.Effect<Reply, WorkerLost | JobRefused>
 }
@@ -78,7 +80,9 @@ const longestPause = 30_000
  *
  * @throws WorkerLost when a worker cannot start.
  */
-export const make = <Request, Reply>(options: PoolOptions): Effect.Effect<WorkerPool<Request, Reply>, WorkerLost, Scope.Scope> =>
+export const make = <Request, Reply>(
+  options: PoolOptions
+): Effect.Effect<WorkerPool<Request, Reply>, WorkerLost, Scope.Scope> =>
   Effect.gen(function*() {
     const waiting = yield* Queue.unbounded<Job<Request, Reply>>()
     let closed = false
@@ -198,7 +202,10 @@ const takeNow = <A>(queue: Queue.Queue<A>): A | undefined => {
 }
 
 /** A thread that has said it is ready; terminated with the scope. */
-const startThread = <Reply>(options: PoolOptions, index: number): Effect.Effect<Thread<Reply>, WorkerLost, Scope.Scope> =>
+const startThread = <Reply>(
+  options: PoolOptions,
+  index: number
+): Effect.Effect<Thread<Reply>, WorkerLost, Scope.Scope> =>
   Effect.gen(function*() {
     leaveDeletedFolder()
     const thread = yield* Effect.acquireRelease(
@@ -224,7 +231,10 @@ const startThread = <Reply>(options: PoolOptions, index: number): Effect.Effect<
       }
       thread.worker.on("message", (event: FromWorker<Reply>) => thread.handle(event))
       thread.worker.on("messageerror", (error) => lose(`the worker's message could not be read: ${error.message}`))
-      thread.worker.on("error", (error) => lose(`the worker crashed: ${error instanceof Error ? error.message : String(error)}`))
+      thread.worker.on(
+        "error",
+        (error) => lose(`the worker crashed: ${error instanceof Error ? error.message : String(error)}`)
+      )
       thread.worker.on("exit", (code) => lose(`the worker exited with code ${code}`))
     })
     return thread

@@ -71,7 +71,16 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   const api = yield* Effect.provideContext(openApi(config.api, data), own)
   const addresses = yield* SubscriptionRef.make(addressesIn(config))
   yield* Effect.provideContext(followJoinOf(config, (moved) => SubscriptionRef.set(addresses, moved)), own)
-  const plan = { ...options, operator, addresses, contracts: l1.addressesFile, data, proving, signer, sharesAccount: false }
+  const plan = {
+    ...options,
+    operator,
+    addresses,
+    contracts: l1.addressesFile,
+    data,
+    proving,
+    signer,
+    sharesAccount: false
+  }
   return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), placeHere(data, api, rpc)), own)
 })
 

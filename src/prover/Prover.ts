@@ -19,8 +19,8 @@ import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 /**
  * The fields of a node's configuration file, in the same form: `docs/reference/configuration.md`. Most nodes need only
- * `join`, `data` and `l1`, because the rollup's `join.json` has the rest. Relative paths start at the working directory.
- * A time may also be a `Duration`, an amount a `bigint` of wei, and a secret a `Redacted`.
+ * `join`, `data` and `l1`, because the rollup's `join.json` has the rest. Relative paths start at the working
+ * directory. A time may also be a `Duration`, an amount a `bigint` of wei, and a secret a `Redacted`.
  */
 export type ProverConfig = NodeFields
 
@@ -62,7 +62,10 @@ const endingWith = (
 /** The line to a node in this process, which is lost when the node stops. */
 const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): Line => {
   const lost = Effect.catchCause(failure, (cause) => {
-    const reason = Option.match(Cause.findErrorOption(cause), { onNone: () => "it has stopped", onSome: ({ message }) => message })
+    const reason = Option.match(Cause.findErrorOption(cause), {
+      onNone: () => "it has stopped",
+      onSome: ({ message }) => message
+    })
     return Effect.fail(new NodeLost({ reason }))
   })
   return {
@@ -76,7 +79,10 @@ const start = Effect.fnUntraced(function*<E>(given: unknown, { proofSystem, ...o
   yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   yield* expectStrategy(others, "`Prover.layer`")
-  const options = { ...others, ...proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) } }
+  const options = {
+    ...others,
+    ...proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
+  }
   const running = yield* Scope.fork(yield* Effect.scope)
   const node = yield* startNode(config, options).pipe(
     Scope.provide(running),
@@ -116,7 +122,8 @@ export class Prover extends Context.Service<Prover, ProverService<ProverFailed>>
   /**
    * Starts a node, which runs until the layer's scope closes. It logs to the caller's logger, handles no signal, and
    * ignores the variables that set fields of `lignum node`. Each node needs its own `data`, account and `api.port`.
-   * With a `cluster` section, it is the first host, and `runHost` adds others. The layer also provides the node's roles.
+   * With a `cluster` section, it is the first host, and `runHost` adds others. The layer also provides the node's
+   * roles.
    *
    * The layer does not wait for L1 or the ledger. While they do not answer, the node has an alarm and tries again.
    */

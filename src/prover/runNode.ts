@@ -10,7 +10,8 @@ import type { NodeOptions } from "./node/buildNode.ts"
 import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 /**
- * Runs a prover's node until it is interrupted. With a `cluster` section, it is the first host, and `runHost` adds others.
+ * Runs a prover's node until it is interrupted. With a `cluster` section, it is the first host, and `runHost` adds
+ * others.
  *
  * @param path of the configuration, which is the same file as for `lignum node`
  */

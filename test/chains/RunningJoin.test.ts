@@ -15,7 +15,10 @@ const [a, b, c] = validatorKeys("files", 3).map(({ publicKey }) => publicKey)
 const at = (publicKey: string, host: string) => ({ publicKey, url: `http://${host}.example` })
 const first = { ...leastJoin, validators: [at(a, "a"), at(b, "b")], bootstrap: ["/dns4/one.example/tcp/9000"] }
 
-/** `edit` saves a text, or changes of the first content, or deletes the file. It returns the warning of the next reading. */
+/**
+ * `edit` saves a text, or changes of the first content, or deletes the file. It returns the warning of the next
+ * reading.
+ */
 const follow = Effect.fnUntraced(function*(content: object, start) {
   const fs = yield* FileSystem.FileSystem
   const path = `${yield* fs.makeTempDirectoryScoped()}/file.json`
@@ -33,16 +36,22 @@ const follow = Effect.fnUntraced(function*(content: object, start) {
   return { edit, running }
 })
 
-const followJoin = (options?) => follow(first, (path) => Effect.flatMap(readJoinFile(path), (join) => RunningJoin.follow(path, join, options)))
+const followJoin = (options?) =>
+  follow(first, (path) => Effect.flatMap(readJoinFile(path), (join) => RunningJoin.follow(path, join, options)))
 
-const test = (name, body) => it.effect(name, () => Effect.provide(Effect.gen(body), [NodeServices.layer, Logger.layer([])]))
+const test = (name, body) =>
+  it.effect(name, () => Effect.provide(Effect.gen(body), [NodeServices.layer, Logger.layer([])]))
 
 const moved = { ledger: { url: "http://new.example" }, bootstrap: ["/dns4/two.example/tcp/9000"] }
 
 test("addresses are followed, and any other field stays with a warning until the file is restored", function*() {
   const { edit, running } = yield* followJoin()
   const before = running.join
-  const warning = yield* edit({ ...moved, payer: leastJoin.vault, rollup: { blockGas: "9", parameters: { bond: "5" } } })
+  const warning = yield* edit({
+    ...moved,
+    payer: leastJoin.vault,
+    rollup: { blockGas: "9", parameters: { bond: "5" } }
+  })
   assert.strictEqual(warning, "FILE has changed in `rollup.parameters.bond`, `rollup.blockGas`, `payer`")
   assert.deepStrictEqual({ ...running.join }, { ...before, ...moved })
   assert.isTrue(running.isDisputed("payer"))
@@ -54,7 +63,9 @@ test("what an upgrade rewrites is neither taken nor warned of, because L1 shows 
   const { edit, running } = yield* followJoin()
   const before = running.join
   const proofSystems = { sp1: { id: 1, verifier: leastJoin.vault, verifyingKeys: leastJoin.genesis } }
-  assert.isUndefined(yield* edit({ proofSystems, proving: { keys: ["new"] }, rollup: { parameters: { bonusCap: "7" } } }))
+  assert.isUndefined(
+    yield* edit({ proofSystems, proving: { keys: ["new"] }, rollup: { parameters: { bonusCap: "7" } } })
+  )
   assert.strictEqual(running.join, before)
 })
 
@@ -76,7 +87,15 @@ test("a file that cannot be used changes nothing", function*() {
   yield* edit(moved)
   const before = running.join
   const foreign = { registry: `0x${"22".repeat(20)}` }
-  for (const content of ["", JSON.stringify(first).slice(0, 500), "[]", foreign, { bootstrap: ["peer"] }, { ledger: { url: "x" } }, undefined]) {
+  for (const content of [
+    "",
+    JSON.stringify(first).slice(0, 500),
+    "[]",
+    foreign,
+    { bootstrap: ["peer"] },
+    { ledger: { url: "x" } },
+    undefined
+  ]) {
     assert.match(yield* edit(content), /^cannot use FILE: /)
     assert.strictEqual(running.join, before)
   }
@@ -92,10 +111,16 @@ test("a program ignores what it does not use, and warns of what it cannot follow
 })
 
 test("of rollup.json, only the ledger is followed, and the draft of a decision is no reason to warn", function*() {
-  const rollup = { l1: { url: "http://l1.example/KEY", chainId: 1 }, ledger: { url: "http://old.example" }, validators: ["a.json"] }
+  const rollup = {
+    l1: { url: "http://l1.example/KEY", chainId: 1 },
+    ledger: { url: "http://old.example" },
+    validators: ["a.json"]
+  }
   const { edit, running } = yield* follow(rollup, (path) => followRollupFile(path, rollup.ledger.url))
   const ledger = Effect.flatMap(Stream.runHead(running), Effect.fromOption)
-  assert.isUndefined(yield* edit({ validators: ["b.json"], proofSystems: [{ keys: "new" }], "parameters.turnLength": "1 hour" }))
+  assert.isUndefined(
+    yield* edit({ validators: ["b.json"], proofSystems: [{ keys: "new" }], "parameters.turnLength": "1 hour" })
+  )
   assert.strictEqual(yield* edit({ ...moved, l1: { chainId: 5 } }), "FILE has changed in `l1.chainId`")
   assert.match(yield* edit("{"), /^cannot use FILE/)
   assert.strictEqual(yield* ledger, rollup.ledger.url)

@@ -47,86 +47,130 @@ const serveProvider = async (answer: RequestListener) => {
 }
 
 describe("commands about a prover's money", () => {
-  operator("RW-5: `register` needs consent for a payee with ether, but without code or a transaction", async ({ chain, run }) => {
-    await chain.setBalance({ address: cold, value: 1n })
-    const unused = await run("register", "--l1-earnings", cold)
-    assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
-    assert.match(unused.stderr, /nothing was sent.*add --yes/)
-    assert.include((await run("register", "--l1-earnings", cold, "--json")).stderr, "add --yes")
-    assert.notInclude((await run("balance")).stdout, cold)
-    await chain.setNonce({ address: cold, nonce: 1 })
-    const used = await run("register", "--l1-earnings", cold)
-    assert.include(used.stderr, `${cold} of l1.earnings is a single key`)
-    assert.notInclude(used.stderr, "another chain")
-  })
-
-  operator("RW-5: change nothing if they refuse, and name the way out", async ({ at, chain, config, run, url, wallet: { account: { address } } }) => {
-    assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
-    await chain.setBalance({ address, value: parseEther("0.50008") })
-    assert.include((await run("register", "--l1-earnings", cold)).stderr, "it has 0.50008 ETH, and needs 0.5 ETH for the bond")
-    assert.include((await run("balance", "--settling-daily-budget", "1 gwei")).stdout, "next: raise settling.dailyBudget")
-    await chain.setBalance({ address, value: parseEther("0.4") })
-    assert.include((await run("balance")).stdout, "too little for the bond")
-    assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })
-
-    const flags = ["--l1-earnings", cold, "--account-key-file", at("deployer.key")]
-    for (const [given, shown] of [[`${url}/?key=hidden`, "YOUR_VALUE"], [`${url},${url}`, `${url},${url}`]] as const) {
-      const { stderr } = await run("claim", "--l1-url", given, ...flags)
-      assert.include(stderr, `Run \`lignum register --config '${config}' --l1 ${shown} ${flags.join(" ")}\``)
+  operator(
+    "RW-5: `register` needs consent for a payee with ether, but without code or a transaction",
+    async ({ chain, run }) => {
+      await chain.setBalance({ address: cold, value: 1n })
+      const unused = await run("register", "--l1-earnings", cold)
+      assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
+      assert.match(unused.stderr, /nothing was sent.*add --yes/)
+      assert.include((await run("register", "--l1-earnings", cold, "--json")).stderr, "add --yes")
+      assert.notInclude((await run("balance")).stdout, cold)
+      await chain.setNonce({ address: cold, nonce: 1 })
+      const used = await run("register", "--l1-earnings", cold)
+      assert.include(used.stderr, `${cold} of l1.earnings is a single key`)
+      assert.notInclude(used.stderr, "another chain")
     }
-    assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
+  )
 
-    await chain.setBalance({ address, value: parseEther("2") })
-    await run("register", "--l1-earnings", cold, "--yes")
-    assert.include((await run("register")).stderr, `L1 pays them out to ${cold}`)
-    await run("leave")
-    assert.include((await run("register")).stderr, "First run `lignum withdraw`")
-  })
+  operator(
+    "RW-5: change nothing if they refuse, and name the way out",
+    async ({ at, chain, config, run, url, wallet: { account: { address } } }) => {
+      assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
+      await chain.setBalance({ address, value: parseEther("0.50008") })
+      assert.include(
+        (await run("register", "--l1-earnings", cold)).stderr,
+        "it has 0.50008 ETH, and needs 0.5 ETH for the bond"
+      )
+      assert.include(
+        (await run("balance", "--settling-daily-budget", "1 gwei")).stdout,
+        "next: raise settling.dailyBudget"
+      )
+      await chain.setBalance({ address, value: parseEther("0.4") })
+      assert.include((await run("balance")).stdout, "too little for the bond")
+      assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })
 
-  operator("outbid the node's pending transaction only with --replace-pending", async ({ chain, config, run, wallet }) => {
-    await chain.setAutomine(false)
-    const hash = await wallet.sendTransaction({ to: cold, value: 1n })
-    const pending = async () => Object.values(Object.values((await chain.getTxpoolContent()).pending)[0] ?? {})[0]?.hash
-    await lignumHere(["register", "--config", config, ...impatient], { until: (log) => log.split(" waits").length > 5 })
-    assert.strictEqual(await pending(), hash)
+      const flags = ["--l1-earnings", cold, "--account-key-file", at("deployer.key")]
+      for (
+        const [given, shown] of [[`${url}/?key=hidden`, "YOUR_VALUE"], [`${url},${url}`, `${url},${url}`]] as const
+      ) {
+        const { stderr } = await run("claim", "--l1-url", given, ...flags)
+        assert.include(stderr, `Run \`lignum register --config '${config}' --l1 ${shown} ${flags.join(" ")}\``)
+      }
+      assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
 
-    const replacing = run("register", "--replace-pending", ...impatient)
-    await Effect.runPromise(Effect.repeat(Effect.delay(Effect.promise(pending), "50 millis"), { until: (now) => now !== undefined && now !== hash }))
-    await chain.mine({ blocks: 1 })
-    assert.include((await replacing).stdout, "is registered")
-  })
+      await chain.setBalance({ address, value: parseEther("2") })
+      await run("register", "--l1-earnings", cold, "--yes")
+      assert.include((await run("register")).stderr, `L1 pays them out to ${cold}`)
+      await run("leave")
+      assert.include((await run("register")).stderr, "First run `lignum withdraw`")
+    }
+  )
+
+  operator(
+    "outbid the node's pending transaction only with --replace-pending",
+    async ({ chain, config, run, wallet }) => {
+      await chain.setAutomine(false)
+      const hash = await wallet.sendTransaction({ to: cold, value: 1n })
+      const pending = async () =>
+        Object.values(Object.values((await chain.getTxpoolContent()).pending)[0] ?? {})[0]?.hash
+      await lignumHere(["register", "--config", config, ...impatient], {
+        until: (log) => log.split(" waits").length > 5
+      })
+      assert.strictEqual(await pending(), hash)
+
+      const replacing = run("register", "--replace-pending", ...impatient)
+      await Effect.runPromise(
+        Effect.repeat(Effect.delay(Effect.promise(pending), "50 millis"), {
+          until: (now) => now !== undefined && now !== hash
+        })
+      )
+      await chain.mine({ blocks: 1 })
+      assert.include((await replacing).stdout, "is registered")
+    }
+  )
 
   operator("use the next provider if one fails, and keep its API key secret", async ({ at, run, url }) => {
     const silent = await serveProvider(() => {})
     assert.strictEqual((await run("balance", "--l1-url", `${silent},${url}`)).code, 0)
-    const found = Effect.flatMap(readDeployment(at("join.json")), (deployment) => registrationCheck([silent, url], deployment, cold).look)
+    const found = Effect.flatMap(
+      readDeployment(at("join.json")),
+      (deployment) => registrationCheck([silent, url], deployment, cold).look
+    )
     assert.include(await Effect.runPromise(Effect.provide(found, NodeServices.layer)), { _tag: "NotRegistered" })
 
     const refusing = await serveProvider((request, response) =>
-      response.writeHead(401, { "content-type": "application/json" }).end(JSON.stringify({ error: { code: -32_000, message: `no quota for ${request.url}` } }))
+      response.writeHead(401, { "content-type": "application/json" }).end(
+        JSON.stringify({ error: { code: -32_000, message: `no quota for ${request.url}` } })
+      )
     )
-    assert.match((await run("doctor", "--l1-url", `${refusing},${url}`)).stdout, /no quota for \/v3\/…\n[^]*✓ the contracts\n/)
+    assert.match(
+      (await run("doctor", "--l1-url", `${refusing},${url}`)).stdout,
+      /no quota for \/v3\/…\n[^]*✓ the contracts\n/
+    )
     const { any } = await Effect.runPromise(makeProviders([refusing, url], { chainId: 31_337 }))
     assert.strictEqual(await createPublicClient({ transport: any }).getChainId(), 31_337)
 
-    const echoing = await serveProvider((request, response) => response.writeHead(404).end(`Cannot POST ${request.url}`))
+    const echoing = await serveProvider((request, response) =>
+      response.writeHead(404).end(`Cannot POST ${request.url}`)
+    )
     const { code, stderr } = await run("balance", "--l1-url", echoing)
     assert.strictEqual(code, 1)
     assert.match(stderr, /HTTP status 404: Cannot POST \/v3\/…\. Run this again later/)
-    assert.strictEqual(await createPublicClient({ transport: http(echoing) }).getChainId().catch(reasonOf), "the provider answers with HTTP status 404")
+    assert.strictEqual(
+      await createPublicClient({ transport: http(echoing) }).getChainId().catch(reasonOf),
+      "the provider answers with HTTP status 404"
+    )
   })
 
   operator("open an encrypted key, and find a wrong password or address", async ({ at, url }) => {
     const run = (...words: ReadonlyArray<string>) => lignumHere([...words, "--config", at("second.json")])
-    const init = (key: string) => run("init", "--join", at("join.json"), "--l1", url, "--key-file", at(key), "--password-file", at("password"))
+    const init = (key: string) =>
+      run("init", "--join", at("join.json"), "--l1", url, "--key-file", at(key), "--password-file", at("password"))
     writeFileSync(at("password"), "a long password", { mode: 0o600 })
     assert.include((await init("deployer.key")).stderr, "it has a plain key")
     await init("l1.key")
     assert.include(JSON.parse(readFileSync(at("second.json"), "utf8")), { data: "second" })
     assert.include((await run("claim", "--key-file", at("l1.key"))).stdout, "nothing to claim")
-    assert.match((await run("doctor", "--l1-password-file", at("deployer.key"))).stdout, /✗ the signing keys: .*password/)
+    assert.match(
+      (await run("doctor", "--l1-password-file", at("deployer.key"))).stdout,
+      /✗ the signing keys: .*password/
+    )
 
-    writeFileSync(at("l1.key"), JSON.stringify({ ...JSON.parse(readFileSync(at("l1.key"), "utf8")), address: cold.slice(2) }))
+    writeFileSync(
+      at("l1.key"),
+      JSON.stringify({ ...JSON.parse(readFileSync(at("l1.key"), "utf8")), address: cold.slice(2) })
+    )
     assert.include((await run("claim")).stderr, "does not match its key")
   })
 })

@@ -54,9 +54,16 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
       assert.match(stderr, /\n +\[2J 2Jall is well: there is no such field/)
     }))
 
-  it.each(["groth16", "groth16@", "groth16@0x12", `0x${"1".repeat(40)}`])("--switch-on %s, which would confirm nothing", async (value) => {
-    assertPlainRefusal(await lignumHere(["post", "--switch-on", value]), /--switch-on/, /@ and the successor's address/)
-  })
+  it.each(["groth16", "groth16@", "groth16@0x12", `0x${"1".repeat(40)}`])(
+    "--switch-on %s, which would confirm nothing",
+    async (value) => {
+      assertPlainRefusal(
+        await lignumHere(["post", "--switch-on", value]),
+        /--switch-on/,
+        /@ and the successor's address/
+      )
+    }
+  )
 
   it("a value out of range", async () => {
     assertPlainRefusal(await lignumHere(["devnet", "--until-updates", "0"]), /until-updates/)
@@ -67,16 +74,34 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
   it("hosts that cannot be, or that have nothing to share", async () => {
     assertPlainRefusal(await lignumHere(["devnet", "--hosts", "0"]), /hosts/)
     assertPlainRefusal(await lignumHere(["devnet", "--hosts", "17"]), /hosts/)
-    assertPlainRefusal(await lignumHere(["devnet", "--hosts", "2", "--postgres", "localhost:5432"]), /postgres:\/\/user:password@host/)
-    assertPlainRefusal(await lignumHere(["devnet", "--json", "--postgres", "postgres://me:secret@127.0.0.1:9/lignum"]), /--postgres/, /--hosts/)
-    const ended = await lignumHere(["devnet", "--json", "--hosts", "2", "--postgres", "postgres://me:secret@127.0.0.1:9/lignum"])
+    assertPlainRefusal(
+      await lignumHere(["devnet", "--hosts", "2", "--postgres", "localhost:5432"]),
+      /postgres:\/\/user:password@host/
+    )
+    assertPlainRefusal(
+      await lignumHere(["devnet", "--json", "--postgres", "postgres://me:secret@127.0.0.1:9/lignum"]),
+      /--postgres/,
+      /--hosts/
+    )
+    const ended = await lignumHere([
+      "devnet",
+      "--json",
+      "--hosts",
+      "2",
+      "--postgres",
+      "postgres://me:secret@127.0.0.1:9/lignum"
+    ])
     assert.strictEqual(ended.code, 1, "waiting may cure this one")
     assert.match(ended.stderr, /^.*127\.0\.0\.1:9.*start the server.*\n$/)
     assert.notInclude(ended.stderr, "secret")
   })
 
   it("a calibration that could not be written down, before it is begun", async () => {
-    assertPlainRefusal(await lignumHere(["prover-gas", "calibrate", "--write", "/no/such/folder/table.json"]), /\/no\/such\/folder/, /name a new file/)
+    assertPlainRefusal(
+      await lignumHere(["prover-gas", "calibrate", "--write", "/no/such/folder/table.json"]),
+      /\/no\/such\/folder/,
+      /name a new file/
+    )
     await inTemporaryFolder(async (folder) => {
       const file = join(folder, "file")
       writeFileSync(file, "something precious")
@@ -88,9 +113,15 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
 
   it("a taken port", async () => {
     const server = createServer()
-    const port = await new Promise<number>((resolve) => server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port)))
+    const port = await new Promise<number>((resolve) =>
+      server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port))
+    )
     try {
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--l1-port", String(port)]), new RegExp(`port ${port} is in use`), /--l1-port/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--l1-port", String(port)]),
+        new RegExp(`port ${port} is in use`),
+        /--l1-port/
+      )
     } finally {
       server.close()
     }
@@ -98,9 +129,15 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
 
   it("a taken port of the node's own", async () => {
     const server = createServer()
-    const port = await new Promise<number>((resolve) => server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port)))
+    const port = await new Promise<number>((resolve) =>
+      server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port))
+    )
     try {
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--rpc-port", String(port)]), new RegExp(`port ${port} is in use`), /--rpc-port/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--rpc-port", String(port)]),
+        new RegExp(`port ${port} is in use`),
+        /--rpc-port/
+      )
     } finally {
       server.close()
     }
@@ -108,9 +145,17 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
 
   it("a quote without a node, or without a valid answer", async () => {
     const nobody = ["quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "16000"]
-    assertPlainRefusal(await lignumHere(nobody), /no lignum node answers at http:\/\/127\.0\.0\.1:9 /, /lignum devnet --rpc-port/)
+    assertPlainRefusal(
+      await lignumHere(nobody),
+      /no lignum node answers at http:\/\/127\.0\.0\.1:9 /,
+      /lignum devnet --rpc-port/
+    )
     assertPlainRefusal(await lignumHere(["quote", "--prover-gas", "16000"]), /--rpc/)
-    assertPlainRefusal(await lignumHere(["quote", "--rpc", "ws://127.0.0.1:9", "--prover-gas", "16000"]), /--rpc/, /http:\/\/127\.0\.0\.1:\d+/)
+    assertPlainRefusal(
+      await lignumHere(["quote", "--rpc", "ws://127.0.0.1:9", "--prover-gas", "16000"]),
+      /--rpc/,
+      /http:\/\/127\.0\.0\.1:\d+/
+    )
     assertPlainRefusal(await lignumHere([...nobody, "--blocks", "0"]), /--blocks/)
     assertPlainRefusal(await lignumHere([...nobody, "--highest-signal", "1"]), /--highest-signal/)
   })
@@ -125,7 +170,10 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
   })
 
   it("a missing external prover", async () => {
-    assertPlainRefusal(await lignumHere(["devnet", "--json", "--prover-command", "/no/such/prover"]), /no\/such\/prover/)
+    assertPlainRefusal(
+      await lignumHere(["devnet", "--json", "--prover-command", "/no/such/prover"]),
+      /no\/such\/prover/
+    )
   })
 
   it("a damaged key file, which is left as it is", () =>
@@ -135,7 +183,11 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
       const damaged = readFileSync(join(folder, file))
       damaged[1_000] = damaged[1_000]! ^ 1
       writeFileSync(join(folder, file), damaged)
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--keys", folder]), new RegExp(file), /git checkout|keys build/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--keys", folder]),
+        new RegExp(file),
+        /git checkout|keys build/
+      )
       assert.isTrue(readFileSync(join(folder, file)).equals(damaged))
     }))
 
@@ -150,7 +202,12 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
   it("a data folder with a damaged chain or addresses file", () =>
     inTemporaryFolder(async (folder) => {
       writeFileSync(join(folder, "l1.json"), "{")
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder]), /saved chain is damaged/, /l1\.json/, /restore/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--data", folder]),
+        /saved chain is damaged/,
+        /l1\.json/,
+        /restore/
+      )
       rmSync(join(folder, "l1.json"))
       writeFileSync(join(folder, "addresses.json"), "{")
       assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder]), /addresses\.json/, /Restore/)
@@ -158,9 +215,15 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
 
   it("a data folder that was made with another seed", () =>
     inTemporaryFolder(async (folder) => {
-      const ledger = DevnetLedger.layer(new DevnetLedgerConfig({ seed: "one" }), { filename: join(folder, "ledger.db"), domain: Effect.never })
+      const ledger = DevnetLedger.layer(new DevnetLedgerConfig({ seed: "one" }), {
+        filename: join(folder, "ledger.db"),
+        domain: Effect.never
+      })
       await Effect.runPromise(Effect.scoped(Layer.build(ledger)))
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder, "--seed", "two"]), /seed was "one", is "two"/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--data", folder, "--seed", "two"]),
+        /seed was "one", is "two"/
+      )
     }))
 
   it("a tour in a used data folder, whose permissions are not the cause", () =>
@@ -176,7 +239,11 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
       assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder]), /several hosts/, /--hosts/)
       rmSync(join(folder, "prover-1", "host-2"), { recursive: true })
       writeFileSync(join(folder, "prover-1", "node.db"), "")
-      assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder, "--hosts", "2"]), /one host/, /--hosts/)
+      assertPlainRefusal(
+        await lignumHere(["devnet", "--json", "--data", folder, "--hosts", "2"]),
+        /one host/,
+        /--hosts/
+      )
     }))
 
   it("a data folder with files that are none of ours", () =>

@@ -48,35 +48,50 @@ if (hasScript) {
     }))
 }
 
-live("`register` pays no bond to a contract that is not lignum's, also with --yes", ({ at, chain, deploy, sent, url }) =>
-  Effect.gen(function*() {
-    const { provers, vault } = yield* deploy
-    const copy = "0x00000000000000000000000000000000000b0b0b"
-    const code = yield* Effect.promise(() => chain.getCode({ address: provers }))
-    const joined = JSON.parse(readFileSync(at("join.json"), "utf8"))
-    const before = yield* sent
-    for (const [bytecode, field, cause] of [
-      [`${code}00`, "provers", "or it is another contract"],
-      [code, "provers", "the registry's prover registry is"],
-      [yield* Effect.promise(() => chain.getCode({ address: vault })), "vault", "StateUpdate's vault is"]
-    ]) {
-      yield* Effect.promise(() => chain.setCode({ address: copy, bytecode }))
-      writeFileSync(at("other.json"), JSON.stringify({ ...joined, [field]: copy }))
-      const node = ["--join", at("other.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
-      const refused = yield* run("register", ...node, "--yes")
-      assert.deepStrictEqual([refused.code, refused.stderr.includes(cause)], [2, true], refused.stderr)
-    }
-    assert.strictEqual(yield* sent, before)
-  }))
+live(
+  "`register` pays no bond to a contract that is not lignum's, also with --yes",
+  ({ at, chain, deploy, sent, url }) =>
+    Effect.gen(function*() {
+      const { provers, vault } = yield* deploy
+      const copy = "0x00000000000000000000000000000000000b0b0b"
+      const code = yield* Effect.promise(() => chain.getCode({ address: provers }))
+      const joined = JSON.parse(readFileSync(at("join.json"), "utf8"))
+      const before = yield* sent
+      for (const [bytecode, field, cause] of [
+        [`${code}00`, "provers", "or it is another contract"],
+        [code, "provers", "the registry's prover registry is"],
+        [yield* Effect.promise(() => chain.getCode({ address: vault })), "vault", "StateUpdate's vault is"]
+      ]) {
+        yield* Effect.promise(() => chain.setCode({ address: copy, bytecode }))
+        writeFileSync(at("other.json"), JSON.stringify({ ...joined, [field]: copy }))
+        const node = [
+          "--join",
+          at("other.json"),
+          "--data",
+          at("data"),
+          "--l1",
+          url,
+          "--l1-key-file",
+          at("deployer.key")
+        ]
+        const refused = yield* run("register", ...node, "--yes")
+        assert.deepStrictEqual([refused.code, refused.stderr.includes(cause)], [2, true], refused.stderr)
+      }
+      assert.strictEqual(yield* sent, before)
+    })
+)
 
-live("a script locks a bond for a year only with --yes", ({ at, configuration, configure, deploy, url }) =>
-  Effect.gen(function*() {
-    configure({ parameters: { ...configuration.parameters, leaveDelay: "365 days" } })
-    yield* deploy
-    const node = ["--join", at("join.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
-    assert.match((yield* run("register", ...node)).stderr, /returns only 365 days after you leave.*add --yes/)
-    assert.include((yield* run("register", ...node, "--yes")).stdout, "is registered with a bond")
-  }))
+live(
+  "a script locks a bond for a year only with --yes",
+  ({ at, configuration, configure, deploy, url }) =>
+    Effect.gen(function*() {
+      configure({ parameters: { ...configuration.parameters, leaveDelay: "365 days" } })
+      yield* deploy
+      const node = ["--join", at("join.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
+      assert.match((yield* run("register", ...node)).stderr, /returns only 365 days after you leave.*add --yes/)
+      assert.include((yield* run("register", ...node, "--yes")).stdout, "is registered with a bond")
+    })
+)
 
 live("a script proposes a wind-down to an unused address only with --yes", (its) =>
   Effect.gen(function*() {
@@ -89,12 +104,15 @@ live("a script proposes a wind-down to an unused address only with --yes", (its)
     assert.strictEqual((yield* run(...proposing, "--yes")).code, 0)
   }))
 
-live("a deployed sequencer cannot take up the backlog term, also with --yes", ({ at, configuration, configure, deploy }) =>
-  Effect.gen(function*() {
-    yield* deploy
-    const before = readFileSync(at("join.json"), "utf8")
-    configure({ price: { ...configuration.price, backlog: true } })
-    const { code, stderr } = yield* run("deploy", "--config", at("rollup.json"), "--yes")
-    assert.deepStrictEqual([code, /pays provers to stall/.test(stderr)], [2, true], stderr)
-    assert.strictEqual(readFileSync(at("join.json"), "utf8"), before)
-  }))
+live(
+  "a deployed sequencer cannot take up the backlog term, also with --yes",
+  ({ at, configuration, configure, deploy }) =>
+    Effect.gen(function*() {
+      yield* deploy
+      const before = readFileSync(at("join.json"), "utf8")
+      configure({ price: { ...configuration.price, backlog: true } })
+      const { code, stderr } = yield* run("deploy", "--config", at("rollup.json"), "--yes")
+      assert.deepStrictEqual([code, /pays provers to stall/.test(stderr)], [2, true], stderr)
+      assert.strictEqual(readFileSync(at("join.json"), "utf8"), before)
+    })
+)

@@ -37,7 +37,9 @@ interface Fault {
 }
 
 interface Report {
-  readonly checks: ReadonlyArray<{ readonly subject: string; readonly result: string; readonly code?: string; readonly cure?: string }>
+  readonly checks: ReadonlyArray<
+    { readonly subject: string; readonly result: string; readonly code?: string; readonly cure?: string }
+  >
 }
 
 interface Section {
@@ -90,14 +92,21 @@ describe("lignum doctor", () => {
         const examine = Effect.map(lignum(`doctor --config ${config} --json`), ({ code, stderr, stdout }) => {
           assert.notStrictEqual(stdout, "", stderr)
           if (code === 0) assert.match(stdout, /"the highest gas price".*with this node's settings, .*base fee/)
-          if (code === 0) assert.match(stdout, /"the cost of proving".*it is not set.*lignum price --config \S+ --cost-per-hour/)
-          return { code, stderr, faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result === "missing") }
+          if (code === 0)
+            assert.match(stdout, /"the cost of proving".*it is not set.*lignum price --config \S+ --cost-per-hour/)
+          return {
+            code,
+            stderr,
+            faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result === "missing")
+          }
         })
 
         yield* lignum(`init --join ${at("join.json")} --config ${config} --key-file ${at("l1.key")} --l1 ${url}`)
         const { address } = privateKeyToAccount(readFileSync(at("l1.key"), "utf8").trim() as `0x${string}`)
         const pay = async () => {
-          await chain.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ to: address, value: parseEther("10") }) })
+          await chain.waitForTransactionReceipt({
+            hash: await wallet.sendTransaction({ to: address, value: parseEther("10") })
+          })
         }
         const store = at("my data/node.db")
         writeFileSync(at("rpc.secret"), "5".repeat(64), { mode: 0o600 })
@@ -116,14 +125,23 @@ describe("lignum doctor", () => {
             plant: () => set("l1.keyFile", "none.key"),
             cure: [/name another file in the configuration/, () => set("l1.keyFile", "l1.key")]
           },
-          { code: "L1Unavailable", atStart: true, plant: () => set("l1.url", nowhere), cure: [/configure another one/, () => set("l1.url", url)] },
+          {
+            code: "L1Unavailable",
+            atStart: true,
+            plant: () => set("l1.url", nowhere),
+            cure: [/configure another one/, () => set("l1.url", url)]
+          },
           {
             code: "ProviderFailing",
             atStart: true,
             plant: () => set("l1.url", [url, nowhere]),
             cure: [/name another one in `l1\.url/, () => set("l1.url", [url, url])]
           },
-          { code: "L1Unavailable", plant: () => set("l1.url", readOnly.url), cure: [/configure another one/, () => set("l1.url", url)] },
+          {
+            code: "L1Unavailable",
+            plant: () => set("l1.url", readOnly.url),
+            cure: [/configure another one/, () => set("l1.url", url)]
+          },
           {
             code: "ChainDiffers",
             atStart: true,
@@ -186,8 +204,16 @@ describe("lignum doctor", () => {
             plant: () => set("settling.maxFeePerGas", "1 wei"),
             cure: [/raise settling\.maxFeePerGas/, () => set("settling.maxFeePerGas")]
           },
-          { code: "BudgetSpent", plant: () => set("settling.dailyBudget", "1 wei"), cure: [/raise settling\.dailyBudget/, () => set("settling.dailyBudget")] },
-          { code: "FileUnusable", plant: () => set("data", "join.json/data"), cure: [/name another file in the configuration/, () => set("data", "my data")] },
+          {
+            code: "BudgetSpent",
+            plant: () => set("settling.dailyBudget", "1 wei"),
+            cure: [/raise settling\.dailyBudget/, () => set("settling.dailyBudget")]
+          },
+          {
+            code: "FileUnusable",
+            plant: () => set("data", "join.json/data"),
+            cure: [/name another file in the configuration/, () => set("data", "my data")]
+          },
           {
             code: "FileUnusable",
             plant: () => {
@@ -197,7 +223,10 @@ describe("lignum doctor", () => {
           },
           {
             code: "DataForeign",
-            plant: () => Effect.runPromise(Effect.provide(Effect.flatMap(Store, ({ putNote }) => putNote("rollup", "another")), storeOf(store)))
+            plant: () =>
+              Effect.runPromise(
+                Effect.provide(Effect.flatMap(Store, ({ putNote }) => putNote("rollup", "another")), storeOf(store))
+              )
           },
           {
             code: "PortUnusable",
@@ -214,7 +243,10 @@ describe("lignum doctor", () => {
             plant: () => {
               // A host that crashed at another port has left its address behind.
               writeFileSync(at("my data/rpc.json"), JSON.stringify({ host: "127.0.0.1", port: 9, pid: 1 }))
-              set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: Number(new URL(url).port) } })
+              set("cluster", {
+                database: "postgres://me@127.0.0.1:9/lignum",
+                listen: { host: "127.0.0.1", port: Number(new URL(url).port) }
+              })
             },
             cure: [/another port in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
           },
@@ -242,7 +274,10 @@ describe("lignum doctor", () => {
           const node = yield* readNodeConfig(config)
           const { changes } = yield* Alarms
           const watch = watchNode(node, yield* readDeployment(node.l1.addressesFile), toAddress(address))
-          const alarms = Stream.flattenIterable(changes).pipe(Stream.runHead, Effect.map((first) => Option.getOrThrow(first).cause))
+          const alarms = Stream.flattenIterable(changes).pipe(
+            Stream.runHead,
+            Effect.map((first) => Option.getOrThrow(first).cause)
+          )
           return yield* Effect.raceFirst(alarms, Effect.map(Effect.flip(watch), ({ condition }) => condition))
         }).pipe(Effect.timeout("20 seconds"), Effect.scoped, Effect.provide(Layer.fresh(Alarms.layer)))
         for (const { atStart = false, code, cure, plant } of faults) {

@@ -29,8 +29,12 @@ describe("lignum", () => {
       writeFileSync("join.json", JSON.stringify(leastJoin))
       await lignumHere(["init", "--join", "join.json", "--l1", "http://127.0.0.1:9"])
       expect(valueIn(await lignumHere(["config", "show", "--json"]), "data")).toBe(join(folder, "prover"))
-      expect(valueIn(await lignumHere(["config", "show", "--json", "--config", other]), "data")).toBe(join(folder, "data"))
-      expect((await lignumHere(["config", "show", "--join", "join.json", "--data", "mine"])).stderr).toMatch(/l1\.url: this field is missing/)
+      expect(valueIn(await lignumHere(["config", "show", "--json", "--config", other]), "data")).toBe(
+        join(folder, "data")
+      )
+      expect((await lignumHere(["config", "show", "--join", "join.json", "--data", "mine"])).stderr).toMatch(
+        /l1\.url: this field is missing/
+      )
     }))
 
   it("takes a list of providers in --l1", () =>
@@ -59,14 +63,18 @@ describe("lignum", () => {
       writeFileSync(join(folder, "mine.json"), JSON.stringify(least))
       const show = (...flags) => lignumHere(["config", "show", "--json", "--config=~/mine.json", ...flags])
       expect(valueIn(await show("--settling-max-fee-per-gas", "30 wei"), "settling.maxFeePerGas")).toBe("30")
-      const limits = nodeFields.filter(({ name }) => /budget$|FeePerGas$|maxLoss|lossAllowance|claimAtLeast/i.test(name))
+      const limits = nodeFields.filter(({ name }) =>
+        /budget$|FeePerGas$|maxLoss|lossAllowance|claimAtLeast/i.test(name)
+      )
       expect(limits).toHaveLength(9)
       for (const { flag } of limits) expect((await show(`--${flag}=30`)).stderr).toMatch(/30 is too small to mean wei/)
     }))
 
   it("explains a flag's value in plain words", async () => {
     const said = async (...words) => (await lignumHere(words)).stderr.split("\n")[0]
-    expect(await said("quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "1,5")).toMatch(/--prover-gas: "1,5"\. Expected an amount of gas.*comma/)
+    expect(await said("quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "1,5")).toMatch(
+      /--prover-gas: "1,5"\. Expected an amount of gas.*comma/
+    )
     expect(await said("register", "--max-bond", "2")).toMatch(/"2"\. Expected an amount with its unit/)
     expect(await said("rewards", "--days", "many")).toMatch(/"many"\. Expected a number$/)
     expect(await said("balance", "--account", `0x${"aB".repeat(20)}`)).toMatch(/right checksum/)
@@ -90,7 +98,9 @@ describe("lignum node", () => {
       const hash = leastJoin.genesis
       const start = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
       writeFileSync(join(folder, "addresses.json"), JSON.stringify({ ...leastJoin, source: { kind: "evm", start } }))
-      const { stderr } = await lignumHere(["node", "--config", config], { until: (log) => log.includes("LedgerUnavailable") })
+      const { stderr } = await lignumHere(["node", "--config", config], {
+        until: (log) => log.includes("LedgerUnavailable")
+      })
       expect(stderr).toContain("Check that the rollup's validators answer")
     }))
 
@@ -101,6 +111,8 @@ describe("lignum node", () => {
         return (await lignumHere(["node", "--config", config, "--log-level", level], { until })).stderr
       }
       expect(await logUntil("error", / ERROR /)).not.toMatch(/ (INFO|WARN) /)
-      expect(await logUntil("debug", / DEBUG peers: /, /NodeRunning/)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ INFO NodeRunning: /m)
+      expect(await logUntil("debug", / DEBUG peers: /, /NodeRunning/)).toMatch(
+        /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ INFO NodeRunning: /m
+      )
     }))
 })

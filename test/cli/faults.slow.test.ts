@@ -1,8 +1,21 @@
 // @module-tag realtime
-/** Faults that a node meets when it starts and that its operator can mend: exit code 2, and one sentence with the file and the way out. */
+/**
+ * Faults that a node meets when it starts and that its operator can mend: exit code 2, and one sentence with the file
+ * and the way out.
+ */
 import { assert, describe, it } from "@effect/vitest"
 import { execFileSync } from "node:child_process"
-import { chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from "node:fs"
+import {
+  chownSync,
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+  writeSync
+} from "node:fs"
 import { join } from "node:path"
 import { lignum, lignumHere } from "./lignum.ts"
 import { inFolder, running } from "./nodeProcess.ts"
@@ -37,15 +50,18 @@ describe("a node that starts", () => {
     }))
 
   // Only root can run a process as somebody else, and mount disks.
-  it.runIf(isRoot)("as a user who may not use its key or its data says whose matter that is", () =>
-    inFolder(async (folder, config) => {
-      chownSync(folder, nobody, nobody)
-      await refused(config, [/l1\.key/, /permission denied for this user/, /owner/], nobody)
-      for (const name of ["l1.key", "rpc.secret"]) chownSync(join(folder, name), nobody, nobody)
-      rmSync(join(folder, "data"), { recursive: true })
-      mkdirSync(join(folder, "data"), { mode: 0o700 })
-      await refused(config, [/data/, /permission denied for this user|may read and write/], nobody)
-    }))
+  it.runIf(isRoot)(
+    "as a user who may not use its key or its data says whose matter that is",
+    () =>
+      inFolder(async (folder, config) => {
+        chownSync(folder, nobody, nobody)
+        await refused(config, [/l1\.key/, /permission denied for this user/, /owner/], nobody)
+        for (const name of ["l1.key", "rpc.secret"]) chownSync(join(folder, name), nobody, nobody)
+        rmSync(join(folder, "data"), { recursive: true })
+        mkdirSync(join(folder, "data"), { mode: 0o700 })
+        await refused(config, [/data/, /permission denied for this user|may read and write/], nobody)
+      })
+  )
 
   it.runIf(isRoot)("on a disk that can only be read names the file", () =>
     inFolder(async (folder, config) => {

@@ -28,13 +28,18 @@ live(
         expect(written.stdout).toMatch(/is ready/)
         expect(written.stdout).not.toMatch(/proving keys/)
         const { stderr } = await run("register", "--proving-keys", at("none"))
-        expect(stderr.split("\n")[0]).toMatch(/WARN The node will not start with these proving keys: .*none\/manifest\.json/)
+        expect(stderr.split("\n")[0]).toMatch(
+          /WARN The node will not start with these proving keys: .*none\/manifest\.json/
+        )
 
         const { child, ended } = await running(config, "--api-port", "0", "--settling-claim-at-least", "0.25 ETH")
         try {
-          const eventually = (question) => expect.poll(async () => question(await run("status", "--json")), { timeout: 60_000, interval: 250 })
+          const eventually = (question) =>
+            expect.poll(async () => question(await run("status", "--json")), { timeout: 60_000, interval: 250 })
           await eventually(({ stdout }) => stdout).toMatch(/"LedgerUnavailable"/)
-          await eventually((shown) => lastLine(shown).earnings?.claiming).toBe("0 ETH to claim; the node claims from 0.25 ETH on")
+          await eventually((shown) => lastLine(shown).earnings?.claiming).toBe(
+            "0 ETH to claim; the node claims from 0.25 ETH on"
+          )
           const usual = await run("status")
           const checked = await run("status", "--check")
           expect([usual.code, checked.code]).toEqual([0, 1])

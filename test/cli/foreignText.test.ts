@@ -63,7 +63,17 @@ describe("foreign text stays text", () => {
   it("in the views of a node, a rollup and the devnet", () => {
     expectText(statusLines(data, 0, 200).join("\n"))
     expectText(watchLines({ ...statusOf(), alarms }, 200).join("\n"))
-    expectText(renderFrame(picture, { pages: [], now: 0, since: 0, columns: 200, rows: 24, blocksPerUpdate: 2, story: [{ at: 0, text: foreign }] }))
+    expectText(
+      renderFrame(picture, {
+        pages: [],
+        now: 0,
+        since: 0,
+        columns: 200,
+        rows: 24,
+        blocksPerUpdate: 2,
+        story: [{ at: 0, text: foreign }]
+      })
+    )
   })
 
   it("in the answer to a wrong command line", async () => {

@@ -23,9 +23,14 @@ describe("lignum --help", () => {
       ])
       // A list of choices has a line for each, after its name, and the names of all at the end.
       const lines = texts.flatMap(([name, text]) =>
-        text.replace(/ \(choices: .*\)$/, "").split("\n").map((line) => [name, line.trim().replace(/^[a-z-]+: /, "")] as const)
+        text.replace(/ \(choices: .*\)$/, "").split("\n").map((line) =>
+          [name, line.trim().replace(/^[a-z-]+: /, "")] as const
+        )
       )
-      assert.deepStrictEqual(lines.filter(([, line]) => line.length === 0 || line.length > 80 || line.endsWith(".")), [])
+      assert.deepStrictEqual(
+        lines.filter(([, line]) => line.length === 0 || line.length > 80 || line.endsWith(".")),
+        []
+      )
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it("groups the commands by reader, and starts each group with the command to start with", async () => {
@@ -77,7 +82,10 @@ describe("lignum --help", () => {
     Effect.gen(function*() {
       const root = fileURLToPath(new URL("../..", import.meta.url))
       const all = yield* helpOf([])
-      assert.deepStrictEqual(all.filter(([, help]) => helpLines(help, Infinity).join().includes(root)).map(([path]) => path), [])
+      assert.deepStrictEqual(
+        all.filter(([, help]) => helpLines(help, Infinity).join().includes(root)).map(([path]) => path),
+        []
+      )
     }).pipe(Effect.provide(NodeServices.layer)))
 })
 
@@ -85,7 +93,10 @@ describe("what operators read", () => {
   it.effect("has none of the project's private words", () =>
     Effect.gen(function*() {
       const generated = ["docs/reference/conditions.md", "docs/reference/errors.md", "ops/alerts.yml"]
-      const texts = [JSON.stringify(yield* helpOf([])), ...generated.map((file) => readFileSync(join(packageRoot, file), "utf8"))]
+      const texts = [
+        JSON.stringify(yield* helpOf([])),
+        ...generated.map((file) => readFileSync(join(packageRoot, file), "utf8"))
+      ]
       assert.isNull(texts.join("\n").match(/\b(mend(s|ed)?|cure[sd]?|draws?|office|dear(er)?|heeds?)\b/gi))
     }).pipe(Effect.provide(NodeServices.layer)))
 })

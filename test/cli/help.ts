@@ -4,7 +4,9 @@ import { lignum } from "../../src/cli/lignum.ts"
 
 /** The help of a command and of all commands below it, by their paths. */
 export const helpOf = Effect.fnUntraced(
-  function*(path: ReadonlyArray<string>): Effect.fn.Return<ReadonlyArray<readonly [string, HelpDoc.HelpDoc]>, unknown, Command.Environment> {
+  function*(
+    path: ReadonlyArray<string>
+  ): Effect.fn.Return<ReadonlyArray<readonly [string, HelpDoc.HelpDoc]>, unknown, Command.Environment> {
     let shown: HelpDoc.HelpDoc | undefined
     const capture = CliOutput.layer({
       ...CliOutput.defaultFormatter(),

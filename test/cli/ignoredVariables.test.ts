@@ -37,5 +37,8 @@ it("`post` names the variable that its file overrides, in the format of its log"
     writeFileSync(config, JSON.stringify({ l1: { url: "http://127.0.0.1:9" } }))
     vi.stubEnv("LIGNUM_L1_URL", "http://127.0.0.1:9")
     const { stdout } = await lignumHere(["post", "--config", config, "--json"])
-    expect(JSON.parse(stdout)).toMatchObject({ level: "WARN", message: expect.stringContaining("ignores LIGNUM_L1_URL") })
+    expect(JSON.parse(stdout)).toMatchObject({
+      level: "WARN",
+      message: expect.stringContaining("ignores LIGNUM_L1_URL")
+    })
   }))

@@ -22,7 +22,16 @@ describe("lignum init", () => {
     mkdirSync(at("rollup"))
     writeFileSync(at("rollup/join.json"), JSON.stringify(leastJoin))
     const init = (...more: ReadonlyArray<string>) =>
-      lignumHere(["init", "--join", at("rollup/join.json"), "--config", at("prover.json"), "--key-file", at("l1.key"), ...more])
+      lignumHere([
+        "init",
+        "--join",
+        at("rollup/join.json"),
+        "--config",
+        at("prover.json"),
+        "--key-file",
+        at("l1.key"),
+        ...more
+      ])
 
     const unnamed = await init()
     assert.strictEqual(unnamed.code, 2)
@@ -42,7 +51,10 @@ describe("lignum init", () => {
     assert.match(stdout, /1\. .*lignum price.*\n2\. Send the account 1\.1 ETH: 1 ETH for the bond/)
     assert.match(stdout, /at most 0\.1 ETH a day/)
     assert.match(stdout, /Back up \S+l1\.key first.*\nThe key is not encrypted/)
-    assert.match(stdout, /will not start with these proving keys: .*keys\/manifest\.json.*\nFix this before you register/)
+    assert.match(
+      stdout,
+      /will not start with these proving keys: .*keys\/manifest\.json.*\nFix this before you register/
+    )
     assert.notInclude(stdout, readFileSync(at("l1.key"), "utf8").trim())
 
     const again = await init("--l1", l1)
@@ -61,11 +73,17 @@ describe("lignum init", () => {
     writeFileSync(at("password"), "a long password", { mode: 0o600 })
     const encrypted = await init("--l1", l1, "--password-file", at("password"))
     assert.strictEqual(encrypted.code, 0, encrypted.stderr)
-    assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")).l1, { url: l1, keyFile: "l1.key", passwordFile: "password" })
+    assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")).l1, {
+      url: l1,
+      keyFile: "l1.key",
+      passwordFile: "password"
+    })
     assert.match(encrypted.stdout, /Back up \S+l1\.key and its password first.*\n1\. /)
     const { address } = JSON.parse(readFileSync(at("l1.key"), "utf8"))
     assert.match(encrypted.stdout, new RegExp(`The prover's account is 0x${address}`, "i"))
-    const key = readAccountKey({ keyFile: at("l1.key"), passwordFile: at("password") }).pipe(Effect.provide(NodeServices.layer))
+    const key = readAccountKey({ keyFile: at("l1.key"), passwordFile: at("password") }).pipe(
+      Effect.provide(NodeServices.layer)
+    )
     assert.strictEqual(privateKeyToAddress(Redacted.value(await Effect.runPromise(key))).toLowerCase(), `0x${address}`)
   })
 })

@@ -23,7 +23,8 @@ const initWith = async (joinFile, providers, ...flags) => {
     ...await lignumHere(["init", "--join", joinPath, "--config", config, ...key, "--l1", providers, ...flags]),
     publish,
     written: () => JSON.parse(readFileSync(config, "utf8")).settling,
-    read: async (texts?) => (await Effect.runPromise(Effect.provide(readNodeConfig(config, texts), NodeServices.layer))).settling
+    read: async (texts?) =>
+      (await Effect.runPromise(Effect.provide(readNodeConfig(config, texts), NodeServices.layer))).settling
   }
 }
 
@@ -32,9 +33,17 @@ const two = "https://l1.example,https://other.example"
 
 it("writes and prints the limits of a rollup with a fund, which a later join.json does not raise", async () => {
   const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two, "--log-level=debug")
-  expect(written()).toEqual({ maxFeePerGas: "113 gwei", dailyBudget: "0.68 ETH", grossDailyBudget: "280 ETH", claimAtLeast: "0.17 ETH" })
-  for (const [name, value] of Object.entries(written())) expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
-  expect(stdout).toMatch(/An update costs 0\.\d+ ETH for each gwei.*Amsterdam[^]*Only to go on settling in a spike of 100 gwei, keep 0\.85 ETH/)
+  expect(written()).toEqual({
+    maxFeePerGas: "113 gwei",
+    dailyBudget: "0.68 ETH",
+    grossDailyBudget: "280 ETH",
+    claimAtLeast: "0.17 ETH"
+  })
+  for (const [name, value] of Object.entries(written()))
+    expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
+  expect(stdout).toMatch(
+    /An update costs 0\.\d+ ETH for each gwei.*Amsterdam[^]*Only to go on settling in a spike of 100 gwei, keep 0\.85 ETH/
+  )
   expect(stdout).not.toMatch(/One L1 provider|maxLoss/)
 
   const before = await read()

@@ -1,6 +1,9 @@
 // @module-tag realtime
 // @module-tag postgres
-/** `lignum jobs` as a person uses it: on a node's database, on a node that runs, on the database that hosts share, and wrongly. */
+/**
+ * `lignum jobs` as a person uses it: on a node's database, on a node that runs, on the database that hosts share, and
+ * wrongly.
+ */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Redacted } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
@@ -29,24 +32,37 @@ import { strangersProof } from "../prover/roles/model.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder, running } from "./nodeProcess.ts"
 
-/** The job of block 1, which can be done, and that of block 2 with a parent that is not its own, which is in quarantine. */
+/**
+ * The job of block 1, which can be done, and that of block 2 with a parent that is not its own, which is in quarantine.
+ */
 const fill = Effect.gen(function*() {
   const keys = yield* loadVerifyingKeys()
   const system = { id: "groth16", verifyingKeys: verifyingKeysHash(keys) } as ProofSystem["Service"]
   const good = yield* blockJob(system, witnesses[0]!, alice)
-  const bad = yield* blockJob(system, new BlockWitness({ ...witnesses[1]!, parent: new Header({ ...headers[1]!, timestamp: 0n }) }), alice)
+  const bad = yield* blockJob(
+    system,
+    new BlockWitness({ ...witnesses[1]!, parent: new Header({ ...headers[1]!, timestamp: 0n }) }),
+    alice
+  )
   const jobs = yield* Jobs
   yield* jobs.submit([bad])
-  const host = yield* jobs.host({ name: "tester", can: { proofSystems: [bad.requires.proofSystem], sizes: ["small"], slots: 1, cores: 8, memory: 65_536 } })
+  const host = yield* jobs.host({
+    name: "tester",
+    can: { proofSystems: [bad.requires.proofSystem], sizes: ["small"], slots: 1, cores: 8, memory: 65_536 }
+  })
   const [lease] = yield* host.take(1)
   yield* host.failed(lease!, "the witness does\nnot \u001b[31msatisfy the circuit", false)
   yield* jobs.submit([good])
   return { good: good.id, bad: bad.id }
 })
 
-const noOutput = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "nobody proves here" })))
+const noOutput = Layer.succeed(
+  OutputCheck,
+  ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "nobody proves here" }))
+)
 
-const filledAt = <E, R>(database: Layer.Layer<Database, E, R>) => Effect.provide(Effect.scoped(fill), SqlJobs.layer.pipe(Layer.provide([noOutput, database])))
+const filledAt = <E, R>(database: Layer.Layer<Database, E, R>) =>
+  Effect.provide(Effect.scoped(fill), SqlJobs.layer.pipe(Layer.provide([noOutput, database])))
 
 const filledNode = (folder: string) => {
   mkdirSync(join(folder, "data"))
@@ -57,7 +73,10 @@ const filledNode = (folder: string) => {
 const storeProofFile = (folder, id, bytes) =>
   Effect.flatMap(ProofFiles, (files) => files.put({ id, statement: { to: { number: 1 } } }, bytes)).pipe(
     Effect.provide(
-      Layer.merge(ProofFileTable.layer, SqlStore.layer).pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "data", "node.db"))))
+      Layer.merge(ProofFileTable.layer, SqlStore.layer).pipe(
+        Layer.provide(SqliteDatabase.layer),
+        Layer.provide(layerSqlite(join(folder, "data", "node.db")))
+      )
     ),
     Effect.runPromise
   )
@@ -68,7 +87,10 @@ const sqliteIn = (folder) => Layer.provide(SqliteDatabase.layer, layerSqlite(joi
 const storeProofs = (database) => {
   const blocks = [1, 2, 3].map((number) => strangersProof(number))
   const statement = Option.getOrThrow(concatStatements(...blocks.map((proof) => proof.statement)))
-  return Effect.flatMap(Store, ({ putProof }) => Effect.forEach([...blocks, new Proof({ ...blocks[0], statement })], putProof)).pipe(
+  return Effect.flatMap(
+    Store,
+    ({ putProof }) => Effect.forEach([...blocks, new Proof({ ...blocks[0], statement })], putProof)
+  ).pipe(
     Effect.provide(Layer.provide(SqlStore.layer, database)),
     Effect.runPromise
   )
@@ -90,13 +112,21 @@ describe("lignum jobs", () => {
       const { bad, good } = await filledNode(folder)
       const list = await run("list", "--config", config)
       assert.strictEqual(list.code, 0, list.stderr)
-      for (const word of [/^state +size/, /ready .*the proof of block 1/, /quarantined .*tester .*the proof of block 2/, /does not satisfy/])
+      for (const word of [
+        /^state +size/,
+        /ready .*the proof of block 1/,
+        /quarantined .*tester .*the proof of block 2/,
+        /does not satisfy/
+      ])
         assert.match(list.stdout, word)
-      const { jobs } = lastLine(await run("list", "--config", config, "--state", "quarantined", "--json")) as { jobs: ReadonlyArray<{ id: string }> }
+      const { jobs } = lastLine(await run("list", "--config", config, "--state", "quarantined", "--json")) as {
+        jobs: ReadonlyArray<{ id: string }>
+      }
       assert.deepStrictEqual(jobs.map(({ id }) => id), [bad])
 
       const show = await run("show", bad, "--config", config)
-      for (const word of [/groth16:0x/, /attempt +host/, /1 +tester .*failed +the witness does not satisfy/, /MiB/]) assert.match(show.stdout, word)
+      for (const word of [/groth16:0x/, /attempt +host/, /1 +tester .*failed +the witness does not satisfy/, /MiB/])
+        assert.match(show.stdout, word)
 
       await refused(["replay", bad, "--config", config], 1, /block 2 fails here, too/)
       const replayed = await run("replay", good, "--config", config, "--json")
@@ -123,7 +153,11 @@ describe("lignum jobs", () => {
 
       assert.match((await run("forget", "2", ...node)).stdout, /^deleted 1 job and 2 proofs of block 2\./)
       await refused(["forget", "2", ...node], 2, /no job or proof of block 2 is stored/, /jobs list/)
-      assert.deepStrictEqual(lastLine(await run("forget", "1", ...node, "--json")), { block: 1, jobs: [good], proofs: 1 })
+      assert.deepStrictEqual(lastLine(await run("forget", "1", ...node, "--json")), {
+        block: 1,
+        jobs: [good],
+        proofs: 1
+      })
       assert.deepStrictEqual(lastLine(await run("forget", "3", ...node, "--json")), { block: 3, jobs: [], proofs: 1 })
     }))
 
@@ -146,19 +180,31 @@ describe("lignum jobs", () => {
           assert.deepStrictEqual(await run(...words, "--config", usual), await run(...words, "--config", config))
         await refused(["show", "block:none", "--config", usual], 2, /no job block:none/, /jobs list/)
         await refused(["replay", bad, "--config", usual], 1, /block 2 fails here, too/)
-        await refused(["retry", bad, "--config", usual, "--api-token-file", join(folder, "rpc.secret")], 2, /refuses the token/)
+        await refused(
+          ["retry", bad, "--config", usual, "--api-token-file", join(folder, "rpc.secret")],
+          2,
+          /refuses the token/
+        )
         await refused(["retry", "..", "--config", usual], 2, /a job id/)
-        assert.deepStrictEqual(lastLine(await run("retry", bad, "--config", usual, "--json")), { job: bad, was: "quarantined" })
+        assert.deepStrictEqual(lastLine(await run("retry", bad, "--config", usual, "--json")), {
+          job: bad,
+          was: "quarantined"
+        })
 
         const url = readFileSync(join(folder, "data", "api.url"), "utf8")
         for (const path of [`jobs/${bad}/spec`, `proof-files/${stored}`])
           assert.strictEqual((await fetch(`${url}/api/v1/${path}`)).status, 401, path)
         const token = Redacted.make(readFileSync(join(folder, "data", "api.token"), "utf8").trim())
-        const fileOf = (id) => Effect.runPromise(Effect.flatMap(connectApi(url, token), ({ proofFile }) => proofFile(id)))
+        const fileOf = (id) =>
+          Effect.runPromise(Effect.flatMap(connectApi(url, token), ({ proofFile }) => proofFile(id)))
         assert.deepStrictEqual(await fileOf(missing), Option.none())
         assert.deepStrictEqual([...Option.getOrThrow(await fileOf(stored))], [1, 2, 3])
 
-        await refused(["forget", "2", "--config", usual, "--api-token-file", join(folder, "rpc.secret")], 2, /refuses the token/)
+        await refused(
+          ["forget", "2", "--config", usual, "--api-token-file", join(folder, "rpc.secret")],
+          2,
+          /refuses the token/
+        )
         assert.deepStrictEqual(lastLine(await run("forget", "2", "--config", usual, "--json")).jobs, [bad])
         await refused(["forget", "2", "--config", config], 2, /no job or proof of block 2/)
         assert.strictEqual((await run("retry", "--all", "--config", usual)).code, 0)
@@ -173,20 +219,27 @@ describe("lignum jobs", () => {
       Effect.gen(function*() {
         const url = yield* freshDatabase
         const { bad } = yield* filledAt(PostgresDatabase.layer(url))
-        const listed = yield* Effect.promise(() => run("list", ...databaseFlags(url, folder), "--state", "quarantined", "--json"))
-        assert.deepStrictEqual((lastLine(listed) as { jobs: ReadonlyArray<{ id: string }> }).jobs.map(({ id }) => id), [bad])
+        const listed = yield* Effect.promise(() =>
+          run("list", ...databaseFlags(url, folder), "--state", "quarantined", "--json")
+        )
+        assert.deepStrictEqual((lastLine(listed) as { jobs: ReadonlyArray<{ id: string }> }).jobs.map(({ id }) => id), [
+          bad
+        ])
         const file = join(folder, "database.url")
         writeFileSync(file, Redacted.value(url), { mode: 0o600 })
         const cluster = { database: "database.url", listen: { host: "127.0.0.1", port: 0 } }
         writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(config, "utf8")), cluster }))
-        const ofFirstHost = yield* Effect.promise(() => run("list", "--config", config, "--state", "quarantined", "--json"))
+        const ofFirstHost = yield* Effect.promise(() =>
+          run("list", "--config", config, "--state", "quarantined", "--json")
+        )
         assert.deepStrictEqual(lastLine(ofFirstHost), lastLine(listed))
         const replay = yield* Effect.promise(() => run("replay", bad, "--join-file", file))
         assert.strictEqual(replay.code, 2)
         assert.match(replay.stderr, /--keys DIR/)
 
         yield* Effect.promise(() => storeProofs(PostgresDatabase.layer(url)))
-        const onHosts = (...words) => Effect.promise(async () => lastLine(await run(...words, "--database-file", file, "--json")))
+        const onHosts = (...words) =>
+          Effect.promise(async () => lastLine(await run(...words, "--database-file", file, "--json")))
         assert.deepStrictEqual(yield* onHosts("retry", "--all"), { jobs: [bad] })
         assert.deepStrictEqual(yield* onHosts("forget", "2"), { block: 2, jobs: [bad], proofs: 2 })
         assert.include(yield* onHosts("forget", "1"), { proofs: 1 })
@@ -204,11 +257,16 @@ describe("lignum jobs", () => {
       await refused(["retry", "block:7", "--config", config], 2, /no job block:7/)
       await refused(["retry", "--config", config], 2, /either the id of one job, or --all/)
       await refused(["retry", "block:7", "--all", "--config", config], 2, /either the id of one job, or --all/)
-      for (const block of [[], ["0"], ["1.5"], ["block:7"], ["1e30"]]) await refused(["forget", ...block, "--config", config], 2, /block/)
+      for (const block of [[], ["0"], ["1.5"], ["block:7"], ["1e30"]])
+        await refused(["forget", ...block, "--config", config], 2, /block/)
       await refused(["list", "--config", config, "--state", "asleep"], 2, /state/)
       await refused(["list", "--config", config, "--most", "0"], 2, /most/)
       await refused(["show", "--config", config], 2, /job/)
-      await refused(["list", ...databaseFlags("postgres://me@127.0.0.1:9/none", folder)], 1, /127\.0\.0\.1|refused|database/)
+      await refused(
+        ["list", ...databaseFlags("postgres://me@127.0.0.1:9/none", folder)],
+        1,
+        /127\.0\.0\.1|refused|database/
+      )
       const file = join(folder, "url")
       writeFileSync(file, "postgres://127.0.0.1:9/none", { mode: 0o644 })
       await refused(["list", "--join-file", file], 2, /other users may read/, /chmod 600/)

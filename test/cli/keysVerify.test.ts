@@ -4,7 +4,12 @@ import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { lignumHere } from "./lignum.ts"
 
 it("keys verify does not call a sound folder of another proof system damaged", async () => {
-  const { code, stderr } = await lignumHere(["keys", "verify", "--directory", join(packageRoot, "examples/cometbft/keys")])
+  const { code, stderr } = await lignumHere([
+    "keys",
+    "verify",
+    "--directory",
+    join(packageRoot, "examples/cometbft/keys")
+  ])
   assert.strictEqual(code, 2)
   assert.match(stderr, /reads only circom keys.*lignum check prover/)
 })

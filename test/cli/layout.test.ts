@@ -2,7 +2,10 @@ import { expect, it } from "vitest"
 import { columnsOf, table } from "../../src/cli/support/layout.ts"
 import { wrap } from "../../src/platform/monitor/Terminal.ts"
 
-const rows = [["cost a day", "2 ETH", "at a base fee of at most 100 gwei, with refunds"], ["  fees", "1 ETH", "at the floor"]]
+const rows = [
+  ["cost a day", "2 ETH", "at a base fee of at most 100 gwei, with refunds"],
+  ["  fees", "1 ETH", "at the floor"]
+]
 
 it("wraps a table's widest column, and keeps an amount with its unit", () => {
   expect(table(rows, 48)).toEqual([
@@ -13,7 +16,10 @@ it("wraps a table's widest column, and keeps an amount with its unit", () => {
 })
 
 it("keeps one line for each row outside a terminal", () => {
-  expect(table(rows, columnsOf({ isTTY: false, columns: 40 }))).toEqual([rows[0].join("  "), "  fees      1 ETH  at the floor"])
+  expect(table(rows, columnsOf({ isTTY: false, columns: 40 }))).toEqual([
+    rows[0].join("  "),
+    "  fees      1 ETH  at the floor"
+  ])
   expect(table([], 80)).toEqual([])
 })
 

@@ -24,7 +24,10 @@ export interface Running {
   readonly killAll: () => void
   /** Freezes everything that the command has started. Returns a function that kills those processes. */
   readonly freezeChildren: () => () => void
-  /** Asks it to stop, as Ctrl-C under npm does: the terminal tells all of its group, and npm tells the command once more. */
+  /**
+   * Asks it to stop, as Ctrl-C under npm does: the terminal tells all of its group, and npm tells the command once
+   * more.
+   */
   readonly interrupt: () => void
   /** What it has written to stderr so far. */
   readonly seen: () => string
@@ -41,7 +44,12 @@ export const descendants = (pid: number): ReadonlyArray<number> => {
  *
  * @param uid of the user that it runs as; this process's own by default
  */
-export const lignum = (args: ReadonlyArray<string>, env: Record<string, string> = {}, uid?: number, main = bundledMain()): Running => {
+export const lignum = (
+  args: ReadonlyArray<string>,
+  env: Record<string, string> = {},
+  uid?: number,
+  main = bundledMain()
+): Running => {
   const child = spawn(process.execPath, [main, ...args], {
     cwd: root,
     detached: true,
@@ -80,7 +88,10 @@ export const lignum = (args: ReadonlyArray<string>, env: Record<string, string> 
 
 /** Waits for something that needs a running command. Fails with the command's log if the command ends first. */
 export const whileRunning = <A>({ ended }: Running, awaited: Promise<A>): Promise<A> =>
-  Promise.race([awaited, ended.then(({ code, stderr }) => Promise.reject(new Error(`lignum ended early, with ${code}: ${stderr}`)))])
+  Promise.race([
+    awaited,
+    ended.then(({ code, stderr }) => Promise.reject(new Error(`lignum ended early, with ${code}: ${stderr}`)))
+  ])
 
 /** Waits until a running command has written a file. */
 export const writtenBy = async (command: Running, file: string): Promise<void> => {
@@ -109,7 +120,10 @@ interface Here {
 }
 
 /** Runs a command in this process, which spares loading all of lignum once more: for what is refused, mostly. */
-export const lignumHere = async (args: ReadonlyArray<string>, { settings = Context.empty(), until = () => false }: Here = {}): Promise<Ended> => {
+export const lignumHere = async (
+  args: ReadonlyArray<string>,
+  { settings = Context.empty(), until = () => false }: Here = {}
+): Promise<Ended> => {
   const written = { stdout: "", stderr: "" }
   const stopping = new AbortController()
   const keep = (name: keyof typeof written) => (chunk: unknown) => {
@@ -125,11 +139,15 @@ export const lignumHere = async (args: ReadonlyArray<string>, { settings = Conte
   ]
   const listening = stopSignals.map((name) => process.listeners(name))
   try {
-    return { code: exitCode(await Effect.runPromiseExit(Effect.provideContext(runCommandLine(args), settings), stopping)), ...written }
+    return {
+      code: exitCode(await Effect.runPromiseExit(Effect.provideContext(runCommandLine(args), settings), stopping)),
+      ...written
+    }
   } finally {
     for (const spy of spies) spy.mockRestore()
     for (const [i, name] of stopSignals.entries()) {
-      for (const added of process.listeners(name).filter((each) => !listening[i]!.includes(each))) process.off(name, added)
+      for (const added of process.listeners(name).filter((each) => !listening[i]!.includes(each)))
+        process.off(name, added)
     }
   }
 }

@@ -10,8 +10,15 @@ import { packageRoot } from "../../src/platform/process/Folders.ts"
 /** Runs lignum in a process that takes itself for another machine. A Node that this process starts does not pretend. */
 const pretending = (properties, ...words) => {
   const pretence = `process.execArgv = []
-    for (const [name, value] of Object.entries(${JSON.stringify(properties)})) Object.defineProperty(process, name, { value })`
-  const args = ["--import", `data:text/javascript,${encodeURIComponent(pretence)}`, join(packageRoot, "src", "main.ts"), ...words]
+    for (const [name, value] of Object.entries(${
+      JSON.stringify(properties)
+    })) Object.defineProperty(process, name, { value })`
+  const args = [
+    "--import",
+    `data:text/javascript,${encodeURIComponent(pretence)}`,
+    join(packageRoot, "src", "main.ts"),
+    ...words
+  ]
   return spawnSync(process.execPath, args, { encoding: "utf8" })
 }
 
@@ -40,6 +47,9 @@ describe("lignum on another machine", () => {
 it("writes no compiled code into the working directory if NODE_COMPILE_CACHE is empty", ({ onTestFinished }) => {
   const cwd = mkdtempSync(join(tmpdir(), "lignum-cwd-"))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  const { status } = spawnSync(process.execPath, [join(packageRoot, "src", "main.ts"), "--version"], { cwd, env: { ...process.env, NODE_COMPILE_CACHE: "" } })
+  const { status } = spawnSync(process.execPath, [join(packageRoot, "src", "main.ts"), "--version"], {
+    cwd,
+    env: { ...process.env, NODE_COMPILE_CACHE: "" }
+  })
   assert.deepStrictEqual([status, readdirSync(cwd)], [0, []])
 })

@@ -56,11 +56,15 @@ let real: Effect.Success<typeof rollup>
 const onL1 = () => ({ l1: real.l1, rollup: real.rollup })
 
 const present = Effect.runSync(Clock.Clock)
-const late = Object.assign(Object.create(present) as Clock.Clock, { currentTimeMillis: Effect.map(present.currentTimeMillis, (now) => now - 7_200_000) })
+const late = Object.assign(Object.create(present) as Clock.Clock, {
+  currentTimeMillis: Effect.map(present.currentTimeMillis, (now) => now - 7_200_000)
+})
 
 describe("lignum node answers", () => {
   beforeAll(async () => {
-    real = await Effect.runPromise(rollup.pipe(Scope.provide(scope), Effect.provide([NodeServices.layer, Logger.layer([])])))
+    real = await Effect.runPromise(
+      rollup.pipe(Scope.provide(scope), Effect.provide([NodeServices.layer, Logger.layer([])]))
+    )
   })
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
@@ -88,7 +92,10 @@ describe("lignum node answers", () => {
       says: [/node\.db/, /another process/]
     },
     "proving keys of another rollup": {
-      config: () => ({ ...onL1(), proving: { keys: fileURLToPath(new URL("../../examples/python/keys", import.meta.url)) } }),
+      config: () => ({
+        ...onL1(),
+        proving: { keys: fileURLToPath(new URL("../../examples/python/keys", import.meta.url)) }
+      }),
       says: [/do not match the contracts/, /set `proving\.keys` to the keys of that deployment/i]
     },
     "proving keys that may be those of an upgrade, while L1 is down": {
@@ -110,21 +117,37 @@ describe("lignum node answers", () => {
       says: [/block\.zkey/, /keys build/]
     },
     "a Postgres that does not answer": {
-      config: { cluster: { database: "postgres://me:hidden@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } } },
+      config: {
+        cluster: { database: "postgres://me:hidden@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } }
+      },
       hides: "hidden",
       says: [/127\.0\.0\.1:9\/lignum/, /start the server, or correct the address/],
       passes: true
     },
     "a Postgres address with an unknown sslmode": {
-      config: { cluster: { database: "postgres://me@127.0.0.1:9/lignum?sslmode=yes&password=hidden", listen: { host: "127.0.0.1", port: 0 } } },
+      config: {
+        cluster: {
+          database: "postgres://me@127.0.0.1:9/lignum?sslmode=yes&password=hidden",
+          listen: { host: "127.0.0.1", port: 0 }
+        }
+      },
       hides: "hidden",
       says: [/sslmode/, /`cluster\.database`/]
     },
     "a remote signer that does not answer": {
-      config: { l1: { signer: { url: "http://127.0.0.1:9", account: `0x${"11".repeat(20)}` } }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } },
+      config: {
+        l1: { signer: { url: "http://127.0.0.1:9", account: `0x${"11".repeat(20)}` } },
+        gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }
+      },
       make: (folder) => {
         const file = join(folder, "node.json")
-        writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, "utf8")), (name, value: unknown) => name === "keyFile" ? undefined : value))
+        writeFileSync(
+          file,
+          JSON.stringify(
+            JSON.parse(readFileSync(file, "utf8")),
+            (name, value: unknown) => name === "keyFile" ? undefined : value
+          )
+        )
       },
       says: [/SignatureMissing/, /the node waits to start/, /`l1\.signer`/],
       passes: true
@@ -197,7 +220,10 @@ describe("lignum node answers", () => {
     },
     "a provider of another chain": {
       config: () => ({ ...onL1(), l1: { ...real.l1, url: real.otherChain } }),
-      says: [/serves chain 1, and the rollup's contracts are on chain 31337/, /Name a provider of chain 31337 in `l1\.url`/]
+      says: [
+        /serves chain 1, and the rollup's contracts are on chain 31337/,
+        /Name a provider of chain 31337 in `l1\.url`/
+      ]
     },
     "addresses without contracts": {
       config: () => ({ l1: { url: real.l1.url } }),
@@ -256,7 +282,10 @@ describe("lignum node answers", () => {
         await Effect.runPromise(Scope.provide(accountCheck(real.l1.url, account).look, other))
         return () => void Effect.runFork(Scope.close(other, Exit.void))
       },
-      says: [/another node on this machine sends transactions from 0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf/, /`l1\.keyFile`/]
+      says: [
+        /another node on this machine sends transactions from 0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf/,
+        /`l1\.keyFile`/
+      ]
     }
   })
 })

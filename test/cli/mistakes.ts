@@ -25,12 +25,18 @@ export interface Mistake {
   readonly settings?: Context.Context<never>
 }
 
-/** The longest that an answer may take, in milliseconds. It takes less than five seconds where no other program needs the machine. */
+/**
+ * The longest that an answer may take, in milliseconds. It takes less than five seconds where no other program needs
+ * the machine.
+ */
 const patience = 60_000
 
 /** Tests that a node answers each mistake with a short message. */
 export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
-  for (const [name, { config = {}, exitCode = 2, hides, make, passes = false, possible = true, says, settings }] of Object.entries(mistakes)) {
+  for (
+    const [name, { config = {}, exitCode = 2, hides, make, passes = false, possible = true, says, settings }] of Object
+      .entries(mistakes)
+  ) {
     it.runIf(possible)(name, { timeout: patience }, () =>
       inFolder(async (folder, file) => {
         const changes = typeof config === "function" ? config() as object : config
@@ -41,7 +47,10 @@ export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
           passes
             ? text.split("\n").find((line) => / (ERROR|WARN) \w+: /.test(line) && says.every((word) => word.test(line)))
             : text.slice(text.indexOf("lignum: "))
-        const { code, stderr } = await lignumHere(["node", "--config", file], { settings, until: (text) => passes && answerIn(text) !== undefined })
+        const { code, stderr } = await lignumHere(["node", "--config", file], {
+          settings,
+          until: (text) => passes && answerIn(text) !== undefined
+        })
         end?.()
         const answer = answerIn(stderr)
         assert(answer !== undefined, stderr)

@@ -29,12 +29,17 @@ const onChain = (chainId, test) =>
     const chain = createTestClient({ mode: "anvil", transport: http(url) })
     const folder = yield* temporaryFolder
     const before = process.cwd()
-    yield* Effect.acquireRelease(Effect.sync(() => process.chdir(folder)), () => Effect.sync(() => process.chdir(before)))
-    const source = `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
+    yield* Effect.acquireRelease(
+      Effect.sync(() => process.chdir(folder)),
+      () => Effect.sync(() => process.chdir(before))
+    )
+    const source =
+      `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
     writeFileSync("chain.json", JSON.stringify({ final: 300 }))
     const configure = async (flags = "") => {
       const ended = await run(
-        `configure a.json --price 1gwei --governor none --traffic 100gas\tevery\t6s --l1 ${url} --source ${source} --keys mock ${flags}`.trim()
+        `configure a.json --price 1gwei --governor none --traffic 100gas\tevery\t6s --l1 ${url} --source ${source} --keys mock ${flags}`
+          .trim()
       )
       const [, address] = /account is (0x\w+)/.exec(ended.text) ?? []
       if (address !== undefined) await chain.setBalance({ address, value: 10n ** 22n })
@@ -63,7 +68,9 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
     mkdirSync("prover")
     process.chdir("prover")
     const init = `init --join ../join.json --l1 ${url} --keys mock`
-    expect(await run(`${init} --config refuses.json`)).toMatchObject(ending(0, "The node will not start with these proving keys"))
+    expect(await run(`${init} --config refuses.json`)).toMatchObject(
+      ending(0, "The node will not start with these proving keys")
+    )
     expect(read("refuses.json").proving).toEqual({ keys: ["mock"] })
     const accepted = await run(`${init} --development-keys`)
     expect(accepted).toMatchObject(ending(0, warning))
@@ -83,8 +90,13 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
       expect(await run(`watch ${joined} --once --json`)).toMatchObject(ending(0, `"mockProofs":true`))
       expect(await run(`init ${joined} --keys ${keys} --config ${config}`)).toMatchObject(ending(0, warning))
       // The check needs neither the file's word nor a key folder.
-      writeFileSync("silent.json", JSON.stringify({ ...read("join.json"), developmentKeys: false, mockProofs: undefined }))
-      expect(await run(`check deployment silent.json --l1 ${url}`)).toMatchObject(ending(2, `▲ the verifiers' code: ${warning}`))
+      writeFileSync(
+        "silent.json",
+        JSON.stringify({ ...read("join.json"), developmentKeys: false, mockProofs: undefined })
+      )
+      expect(await run(`check deployment silent.json --l1 ${url}`)).toMatchObject(
+        ending(2, `▲ the verifiers' code: ${warning}`)
+      )
     }
     await expectWarnings("mock", "before.json")
 
@@ -117,16 +129,19 @@ it.live("a mock on Hoodi needs consent even if its manifest denies it", () =>
     expect((await run(`${init} --config accepts.json --development-keys`)).text).not.toContain("will not start")
   }))
 
-it.live.each([mainnet, optimismSepolia])("$name refuses a mock in spite of consent", ({ id }) =>
-  onChain(id, async ({ configure, deploy }) => {
-    expect(await configure("--settle-within 1s")).toMatchObject(ending(2, "settleWithin"))
-    expect(readdirSync(".").toSorted()).toEqual(["a.json", "a.key", "chain.json"])
+it.live.each([mainnet, optimismSepolia])(
+  "$name refuses a mock in spite of consent",
+  ({ id }) =>
+    onChain(id, async ({ configure, deploy }) => {
+      expect(await configure("--settle-within 1s")).toMatchObject(ending(2, "settleWithin"))
+      expect(readdirSync(".").toSorted()).toEqual(["a.json", "a.key", "chain.json"])
 
-    const refusal = `chain ${id} is neither Sepolia nor Hoodi`
-    expect(await configure("--development-keys")).toMatchObject(ending(0, refusal))
-    expect(await deploy()).toMatchObject(ending(2, refusal))
-    expect(existsSync("addresses.json")).toBe(false)
-  }))
+      const refusal = `chain ${id} is neither Sepolia nor Hoodi`
+      expect(await configure("--development-keys")).toMatchObject(ending(0, refusal))
+      expect(await deploy()).toMatchObject(ending(2, refusal))
+      expect(existsSync("addresses.json")).toBe(false)
+    })
+)
 
 it.live("a failure leaves a broken link of the mock's name alone", () =>
   onChain(sepolia.id, async ({ configure }) => {

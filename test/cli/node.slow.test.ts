@@ -45,12 +45,21 @@ describe("lignum node", () => {
       const secret = "ab".repeat(32)
       for (const flags of [
         ["--l1-key-file", join(folder, "encrypted.key"), "--l1-password-file", `my ${secret}`],
-        ["--cluster-database", `host=db password=${secret}`, "--cluster-listen-host", "127.0.0.1", "--cluster-listen-port", "0"],
+        [
+          "--cluster-database",
+          `host=db password=${secret}`,
+          "--cluster-listen-host",
+          "127.0.0.1",
+          "--cluster-listen-port",
+          "0"
+        ],
         ["--api-token-file", join(folder, secret)],
         ["--l1-key-file", `0x${secret}\r`],
         ["--l1-key-file", `${"test ".repeat(11)}junk`]
       ]) {
-        const { code, stderr } = await lignumHere(["node", "--config", config, ...flags], { until: (log) => log.includes("is running") })
+        const { code, stderr } = await lignumHere(["node", "--config", config, ...flags], {
+          until: (log) => log.includes("is running")
+        })
         assert.strictEqual(code, 2, stderr)
         assert.match(stderr, /into a file of mode 600, and name that file/)
         assert.notMatch(stderr, /abab|junk/)
@@ -104,7 +113,10 @@ describe("lignum node", () => {
       const account = privateKeyToAccount(toHex(7n, { size: 32 }))
       const amend = (prover: object) => {
         const { l1, ...rest } = JSON.parse(readFileSync(config, "utf8")) as { readonly l1: object }
-        writeFileSync(config, JSON.stringify({ ...rest, l1: { ...l1, prover }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } }))
+        writeFileSync(
+          config,
+          JSON.stringify({ ...rest, l1: { ...l1, prover }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } })
+        )
       }
       amend({ account: account.address })
       const { code, stderr } = await lignumHere(["node", "--config", config])
@@ -129,13 +141,21 @@ describe("lignum node", () => {
       rmSync(join(folder, "l1.key"))
       const { asked, url } = await serveSigner()
       const amend = (signer: object) => {
-        const { l1: { keyFile: _, ...l1 }, ...rest } = JSON.parse(readFileSync(config, "utf8")) as { readonly l1: { readonly keyFile?: string } }
-        writeFileSync(config, JSON.stringify({ ...rest, l1: { ...l1, signer }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } }))
+        const { l1: { keyFile: _, ...l1 }, ...rest } = JSON.parse(readFileSync(config, "utf8")) as {
+          readonly l1: { readonly keyFile?: string }
+        }
+        writeFileSync(
+          config,
+          JSON.stringify({ ...rest, l1: { ...l1, signer }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } })
+        )
       }
       amend({ url, account: toHex(9n, { size: 20 }) })
       const { code, stderr } = await lignumHere(["node", "--config", config])
       assert.strictEqual(code, 2, stderr)
-      assert.match(stderr, /the remote signer gives no signature: its answer to eth_signTypedData is not a signature by 0x0+9/)
+      assert.match(
+        stderr,
+        /the remote signer gives no signature: its answer to eth_signTypedData is not a signature by 0x0+9/
+      )
       amend({ url, account })
       const { child, ended, lines } = await running(config)
       assert.isTrue(lines.some(({ message }) => message === `prover ${account} is running`))
@@ -147,9 +167,14 @@ describe("lignum node", () => {
   it("answers probes while its start waits for the remote signer, and says what it waits for", () =>
     inFolder(async (folder, config) => {
       const [port, signerPort] = await Effect.runPromise(freePorts(2))
-      const { l1: { keyFile: _, ...l1 }, ...rest } = JSON.parse(readFileSync(config, "utf8")) as { readonly l1: { readonly keyFile?: string } }
+      const { l1: { keyFile: _, ...l1 }, ...rest } = JSON.parse(readFileSync(config, "utf8")) as {
+        readonly l1: { readonly keyFile?: string }
+      }
       const signer = { url: `http://127.0.0.1:${signerPort}`, account }
-      writeFileSync(config, JSON.stringify({ ...rest, l1: { ...l1, signer }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port } }))
+      writeFileSync(
+        config,
+        JSON.stringify({ ...rest, l1: { ...l1, signer }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port } })
+      )
       const get = (path: string) => ask(`http://127.0.0.1:${port}${path}`)
       const started = running(config, "--attached")
 
@@ -160,9 +185,16 @@ describe("lignum node", () => {
       assert.strictEqual((await ask(`http://127.0.0.1:${port}/livez`, { method: "HEAD" })).status, 200)
       const status = await lignumHere(["status", "--config", config])
       assert.deepStrictEqual([status.code, /the node is starting: /.test(status.stderr)], [1, true], status.stderr)
-      assert.include((await lignumHere(["doctor", "--config", config, "--data", join(folder, "other"), "--json"])).stdout, "PortUnusable")
+      assert.include(
+        (await lignumHere(["doctor", "--config", config, "--data", join(folder, "other"), "--json"])).stdout,
+        "PortUnusable"
+      )
       const { stdout } = await lignumHere(["doctor", "--config", config, "--json"])
-      assert.deepStrictEqual([stdout.includes("SignatureMissing"), stdout.includes("PortUnusable")], [true, false], "the node itself has the port")
+      assert.deepStrictEqual(
+        [stdout.includes("SignatureMissing"), stdout.includes("PortUnusable")],
+        [true, false],
+        "the node itself has the port"
+      )
 
       await serveSigner({}, signerPort)
       const { child, ended } = await started

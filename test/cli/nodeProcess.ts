@@ -31,8 +31,16 @@ export const inFolder = async (use: (folder: string, config: string) => Promise<
       JSON.stringify({
         chainId: 31_337,
         block: 1,
-        ...Object.fromEntries(["registry", "provers", "stateUpdate", "vault", "feeSignal"].map((name, i) => [name, address(String(i + 1))])),
-        proofSystems: { groth16: { id: 1, verifier: address("6"), verifyingKeys: verifyingKeysHash(await Effect.runPromise(loadVerifyingKeys())) } },
+        ...Object.fromEntries(
+          ["registry", "provers", "stateUpdate", "vault", "feeSignal"].map((name, i) => [name, address(String(i + 1))])
+        ),
+        proofSystems: {
+          groth16: {
+            id: 1,
+            verifier: address("6"),
+            verifyingKeys: verifyingKeysHash(await Effect.runPromise(loadVerifyingKeys()))
+          }
+        },
         genesis: toHex(1n, { size: 32 })
       })
     )
@@ -46,7 +54,13 @@ export const inFolder = async (use: (folder: string, config: string) => Promise<
           blockGas: ProverGas.make(22_000n),
           blockTime: Duration.seconds(6),
           checkpointInterval: 2,
-          settlementGas: { update: 340_000n, block: 57_000n, checkpoint: 196_000n, blocksPerUpdate: 3, blocksPerCheckpoint: 2 }
+          settlementGas: {
+            update: 340_000n,
+            block: 57_000n,
+            checkpoint: 196_000n,
+            blocksPerUpdate: 3,
+            blocksPerCheckpoint: 2
+          }
         },
         l1: { url: "http://127.0.0.1:9", addressesFile: "addresses.json", keyFile: "l1.key" },
         ledger: { url: "http://127.0.0.1:9" },
@@ -64,7 +78,9 @@ export const inFolder = async (use: (folder: string, config: string) => Promise<
 
 /** Starts a node and waits until it runs. */
 export const running = async (config: string, ...flags: ReadonlyArray<string>) => {
-  const child = spawn(process.execPath, [bundledMain(), "node", "--config", config, "--json", ...flags], { stdio: ["pipe", "pipe", "inherit"] })
+  const child = spawn(process.execPath, [bundledMain(), "node", "--config", config, "--json", ...flags], {
+    stdio: ["pipe", "pipe", "inherit"]
+  })
   const lines: Array<{ readonly level: string; readonly message: string }> = []
   const ended = once(child, "close") as Promise<[code: number | null, signal: NodeJS.Signals | null]>
   await new Promise<void>((resolve, reject) => {

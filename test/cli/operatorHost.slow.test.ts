@@ -22,10 +22,16 @@ it("an operator's host says that L1 does not answer, also to `lignum status`, an
         ({ killAll }) => Effect.sync(killAll)
       )
       const schedule = Schedule.spaced("500 millis")
-      yield* Effect.repeat(Effect.sync(seen), { schedule, until: (text) => text.includes("L1Unavailable") && text.includes("can be watched at") })
+      yield* Effect.repeat(Effect.sync(seen), {
+        schedule,
+        until: (text) => text.includes("L1Unavailable") && text.includes("can be watched at")
+      })
       // Hosts share their alarms through the database, which takes a moment.
       const status = Effect.promise(() => lignumHere(["status", "--config", config]))
-      const { code } = yield* Effect.repeat(status, { schedule, until: ({ stdout }) => stdout.includes("Check the L1 provider") })
+      const { code } = yield* Effect.repeat(status, {
+        schedule,
+        until: ({ stdout }) => stdout.includes("Check the L1 provider")
+      })
       assert.strictEqual(code, 0)
       interrupt()
       assert.strictEqual((yield* Effect.promise(() => ended)).code, 0, seen())
@@ -33,7 +39,11 @@ it("an operator's host says that L1 does not answer, also to `lignum status`, an
   ))
 
 it("an attached host that waits for its database stops when its input closes", { timeout: 120_000 }, async () => {
-  const { ended, killAll } = lignum(["node", "--attached", ...databaseFlags("postgres://me@127.0.0.1:9/lignum", at("."))])
+  const { ended, killAll } = lignum([
+    "node",
+    "--attached",
+    ...databaseFlags("postgres://me@127.0.0.1:9/lignum", at("."))
+  ])
   onTestFinished(killAll)
   assert.strictEqual((await ended).code, 0)
 })

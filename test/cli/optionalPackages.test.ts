@@ -8,7 +8,10 @@ const hook = `import { registerHooks } from "node:module"
 registerHooks({ resolve: (name, context, next) => next(name.replace(/^@(aztec|noir-lang)/, "@omitted"), context) })`
 
 const run = (...args) =>
-  spawnSync(process.execPath, ["--import", `data:text/javascript,${encodeURIComponent(hook)}`, ...args], { cwd: packageRoot, encoding: "utf8" })
+  spawnSync(process.execPath, ["--import", `data:text/javascript,${encodeURIComponent(hook)}`, ...args], {
+    cwd: packageRoot,
+    encoding: "utf8"
+  })
 
 it("lignum starts without the optional packages", () => {
   const { status, stderr } = run("src/main.ts", "node", "--help")
@@ -16,6 +19,9 @@ it("lignum starts without the optional packages", () => {
 })
 
 it("has no bb without them", () => {
-  const { stdout } = run("--eval", `import("./src/proofs/honk/BbBinary.ts").then((bb) => bb.findBbBinary()).then(console.log)`)
+  const { stdout } = run(
+    "--eval",
+    `import("./src/proofs/honk/BbBinary.ts").then((bb) => bb.findBbBinary()).then(console.log)`
+  )
   assert.strictEqual(stdout, "null\n")
 })

@@ -15,10 +15,19 @@ deployed("RW-9: each statement has what the vault owes, which is exactly what it
   const run = (command, ...flags) => lignumHere([command, "--config", at("prover.json"), ...flags])
   await run("init", "--join", at("join.json"), "--key-file", at("deployer.key"), "--l1", url)
   const fees = parseEther("1") + 1n
-  const register = (number, blocks) => certify({ number, blockHash: word(number), stateRoot: word(number), totalProverFees: blocks * fees, totalProverGas: 0n })
+  const register = (number, blocks) =>
+    certify({
+      number,
+      blockHash: word(number),
+      stateRoot: word(number),
+      totalProverFees: blocks * fees,
+      totalProverGas: 0n
+    })
   for (const number of [1, 2, 3]) {
     await register(number, BigInt(number))
-    assert.isTrue(await settle(number, undefined, number, { proverFees: fees, ...number !== 2 && { prover: account.address } }))
+    assert.isTrue(
+      await settle(number, undefined, number, { proverFees: fees, ...number !== 2 && { prover: account.address } })
+    )
   }
   // The debts are more than one request away from the head.
   await register(200, 3n)
@@ -31,7 +40,10 @@ deployed("RW-9: each statement has what the vault owes, which is exactly what it
   assert.include(lastLine(await run("balance", "--json")), { claimable: "0" })
   const ofNode = Effect.flatMap(L1, (l1) => Effect.flatMap(l1.latest, ({ number }) => l1.owedAt(number)))
   const deployment = Schema.decodeSync(JoinFile)(its.json("join.json"))
-  assert.strictEqual(`${await Effect.runPromise(Effect.provide(ofNode, layerView({ deployment, url }, account)))}`, owed)
+  assert.strictEqual(
+    `${await Effect.runPromise(Effect.provide(ofNode, layerView({ deployment, url }, account)))}`,
+    owed
+  )
   await send({ ...vault, functionName: "fund", value: 3n * fees })
   assert.include(lastLine(await run("balance", "--json")), { claimable: owed, owed: "0" })
 })

@@ -21,7 +21,9 @@ it.effect.each([
   ["the only batch", ledgerWith(1, 1), 0, [1, 1, true]]
 ])("it samples %s", ([, ledger, checkpointed, expected]) =>
   Effect.gen(function*() {
-    const sampling = yield* Effect.forkChild(sampleHeaders(ledger, { checkpointed, blockTime: 40_000, hasBatches: true }))
+    const sampling = yield* Effect.forkChild(
+      sampleHeaders(ledger, { checkpointed, blockTime: 40_000, hasBatches: true })
+    )
     yield* TestClock.adjust("5 seconds")
     const headers = yield* Fiber.join(sampling)
     expect([headers[0].number, headers.at(-1).number, isSmallSample(headers.length, 40_000)]).toEqual(expected)
@@ -41,7 +43,11 @@ it.each([
 
 it("it compares prices in one unit", () => {
   const prices = { breakEvenPrice: 1_180_000n, price: 940_000n, reservationPrice: 400_000n }
-  const lines = outlookLines({ costPerHour: 0n, proofTime: 1 }, { ...prices, costPerProof: 1n, earnedPerProof: 1n }, batchUnit)
+  const lines = outlookLines(
+    { costPerHour: 0n, proofTime: 1 },
+    { ...prices, costPerProof: 1n, earnedPerProof: 1n },
+    batchUnit
+  )
   expect(lines.join("\n")).toMatch(/0.0004 gwei[^]*0.00118 gwei.*0.00094 gwei now/)
 })
 
@@ -53,7 +59,13 @@ it("the section that it prints lets a node get past underpriced batches", () => 
 it("it prints the gas and the priority fee that it assumes", () => {
   const facts = { blockTime: 40_000, headers: [{ proverGasUsed: 1n }] }
   const speed = { workerTime: 0, submission: { blocks: 0 } }
-  const l1 = { updateGas: 600_000n, gasOrigin: "by receipts", baseFee: 8_000_000n, priorityFee: 1_000_000n, suggestedPriorityFee: 10n ** 9n }
+  const l1 = {
+    updateGas: 600_000n,
+    gasOrigin: "by receipts",
+    baseFee: 8_000_000n,
+    priorityFee: 1_000_000n,
+    suggestedPriorityFee: 10n ** 9n
+  }
   expect(assumptionLines(facts, speed, l1, batchUnit).join("\n")).toMatch(
     /L1 update +600,000 gas +by receipts[^]*priority fee +0.001 gwei .*first offer[^]*1 gwei/
   )

@@ -14,7 +14,8 @@ const answered = (ended: Ended): Quote => {
   return Schema.decodeUnknownSync(Schema.toCodecJson(Quote))(lastLine(ended))
 }
 
-const ask = (url: string, ...more: ReadonlyArray<string>) => Effect.promise(() => lignumHere(["quote", "--rpc", url, "--prover-gas", "11000", ...more]))
+const ask = (url: string, ...more: ReadonlyArray<string>) =>
+  Effect.promise(() => lignumHere(["quote", "--rpc", url, "--prover-gas", "11000", ...more]))
 
 describe("FM-5: lignum quote", () => {
   it.live("asks a node over a real socket: fee, bound and cap, and what they are made of", () =>
@@ -23,7 +24,9 @@ describe("FM-5: lignum quote", () => {
       const url = yield* openRpcDoor(0)
       const ten = answered(yield* ask(url, "--json"))
       vi.stubEnv("LIGNUM_RPC_URL", url)
-      const withoutFlag = yield* Effect.promise(() => lignumHere(["quote", "--prover-gas", "11000", "--json"]).finally(vi.unstubAllEnvs))
+      const withoutFlag = yield* Effect.promise(() =>
+        lignumHere(["quote", "--prover-gas", "11000", "--json"]).finally(vi.unstubAllEnvs)
+      )
       assert.strictEqual(answered(withoutFlag).proverGas, 11_000n)
       const one = answered(yield* ask(url, "--blocks", "1", "--json"))
       const inTime = answered(yield* ask(url, "--overdue", "0", "--json"))
@@ -40,9 +43,21 @@ describe("FM-5: lignum quote", () => {
       assert.strictEqual(code, 0)
       assert.match(stdout, /^as of block \d+, for a transaction of 11,000 prover gas$/m)
       assert.match(stdout, /^execution +- +not charged on this rollup$/m)
-      assert.match(stdout, /^proving +0\.00022 ETH +11,000 prover gas · 20 gwei \(base price 20 gwei ×1 from price votes\)$/m)
+      assert.match(
+        stdout,
+        /^proving +0\.00022 ETH +11,000 prover gas · 20 gwei \(base price 20 gwei ×1 from price votes\)$/m
+      )
       assert.match(stdout, /^settlement +0\.00182 gwei +share of 260,000 L1 gas a block · 7 wei$/m)
       assert.match(stdout, /^total +0\.00022 ETH$/m)
-      assert.match(stdout, new RegExp(`^within 1 block, proving costs at most [\\d.]+ gwei per prover gas:\nsign maxProverFee ${one.maxProverFee} `, "m"))
-    }).pipe(Effect.scoped, Effect.provide(connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer))))))
+      assert.match(
+        stdout,
+        new RegExp(
+          `^within 1 block, proving costs at most [\\d.]+ gwei per prover gas:\nsign maxProverFee ${one.maxProverFee} `,
+          "m"
+        )
+      )
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer))))
+    ))
 })

@@ -13,7 +13,8 @@ const teamOn = (chainId, fork) => Effect.flatMap(startL1({ chainId, fork }), qui
 const recommended = `--recommended --governor ${governor}`
 const verifierGas = { update: 280_000 }
 
-const resolved = (config, source) => Effect.provide(Effect.map(readTerms(config, source), ({ terms }) => terms), NodeServices.layer)
+const resolved = (config, source) =>
+  Effect.provide(Effect.map(readTerms(config, source), ({ terms }) => terms), NodeServices.layer)
 
 it.live("on a testnet, a script gets amounts for a faucet, with and without `--recommended`", () =>
   Effect.gen(function*() {
@@ -31,7 +32,11 @@ it.live("on a testnet, a script gets amounts for a faucet, with and without `--r
     })
 
     const own = yield* configure("--governor none --strangers no --highest-base-fee 50gwei")
-    expect([own.json.governor, own.json.market]).toEqual(["none", { highestBaseFee: "50gwei", verifierGas, ledRuns: false }])
+    expect([own.json.governor, own.json.market]).toEqual(["none", {
+      highestBaseFee: "50gwei",
+      verifierGas,
+      ledRuns: false
+    }])
   }))
 
 it.live("before Amsterdam, the refund is sized for that fork, or it says why not", () =>
@@ -44,23 +49,26 @@ it.live("before Amsterdam, the refund is sized for that fork, or it says why not
     expect(unknown.stderr).toMatch(/WARN the refund does not cover .* no date for it on chain 100/)
   }))
 
-it.live.skipIf(!hasScript)("a terminal suggests the same, and demands an answer about the governor", () =>
-  Effect.gen(function*() {
-    const { command, config, configure, source } = yield* teamOn(31_337, "Osaka")
-    const answers = {
-      "Gas of its verifier": "\r",
-      "Highest settlement latency": "\r",
-      "Highest base fee": "\r",
-      "Your own prover": "\r",
-      "Address of the Safe": "\r",
-      "this has no default": `${governor}\r`,
-      "The most that you pay": "\r",
-      "Do you expect permissionless": "\r"
-    }
-    expect(yield* Effect.promise(() => inTerminal(`${command} --source '${source}'`, answers))).toBe(0)
-    const typed = JSON.parse(readFileSync(config, "utf8"))
-    expect({ ...typed, $schema: "" }).toEqual({ ...(yield* configure(recommended)).json, $schema: "" })
-  }))
+it.live.skipIf(!hasScript)(
+  "a terminal suggests the same, and demands an answer about the governor",
+  () =>
+    Effect.gen(function*() {
+      const { command, config, configure, source } = yield* teamOn(31_337, "Osaka")
+      const answers = {
+        "Gas of its verifier": "\r",
+        "Highest settlement latency": "\r",
+        "Highest base fee": "\r",
+        "Your own prover": "\r",
+        "Address of the Safe": "\r",
+        "this has no default": `${governor}\r`,
+        "The most that you pay": "\r",
+        "Do you expect permissionless": "\r"
+      }
+      expect(yield* Effect.promise(() => inTerminal(`${command} --source '${source}'`, answers))).toBe(0)
+      const typed = JSON.parse(readFileSync(config, "utf8"))
+      expect({ ...typed, $schema: "" }).toEqual({ ...(yield* configure(recommended)).json, $schema: "" })
+    })
+)
 
 it.live("`deploy` hands the runs' rules to provers and validators, and later changes only `leaderProofTime`", () =>
   Effect.gen(function*() {
@@ -68,7 +76,9 @@ it.live("`deploy` hands the runs' rules to provers and validators, and later cha
     const { config, configure, source } = yield* quietTeam(url)
     const { json, stdout } = yield* configure(recommended)
     const address = /account is (0x\w{40})/.exec(stdout)[1]
-    yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(url) }).setBalance({ address, value: 10n ** 21n }))
+    yield* Effect.promise(() =>
+      createTestClient({ mode: "anvil", transport: http(url) }).setBalance({ address, value: 10n ** 21n })
+    )
     const deploy = (changes) => {
       writeFileSync(config, JSON.stringify({ ...json, ...changes }))
       return run(`deploy --config ${config} --source ${source}`)
@@ -77,7 +87,10 @@ it.live("`deploy` hands the runs' rules to provers and validators, and later cha
 
     expect(yield* deploy({})).toMatchObject({ code: 0 })
     expect(joinFile()).toMatchObject({
-      rollup: { leaderProofTime: "386 seconds", parameters: { minUpdates: 1, market: { leadTime: 1_260, updateInterval: 840 } } },
+      rollup: {
+        leaderProofTime: "386 seconds",
+        parameters: { minUpdates: 1, market: { leadTime: 1_260, updateInterval: 840 } }
+      },
       settling: { patience: "14 minutes" },
       source: { carryOverflow: true }
     })

@@ -3,7 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 
-/** Runs a program that sends itself signals. Returns its exit code: 130 if it ended at the second signal, and 0 if it went on. */
+/**
+ * Runs a program that sends itself signals. Returns its exit code: 130 if it ended at the second signal, and 0 if it
+ * went on.
+ */
 const run = (program: string): number | null =>
   spawnSync(process.execPath, [
     "--no-warnings",

@@ -41,7 +41,10 @@ describe("lignum simulate", () => {
   })
 
   it("warns of a lead time as `deploy` does", async () => {
-    const led = written("led.json", { ...rollup, market: { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "2 minutes" } })
+    const led = written("led.json", {
+      ...rollup,
+      market: { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "2 minutes" }
+    })
     const { stdout } = await lignumHere(["simulate", "--config", led, "--duration", "10 minutes"])
     expect(stdout.replace(/\s+/g, " ")).toContain("With these rules, the lead time can end before a run is complete")
   })
@@ -64,11 +67,15 @@ describe("lignum simulate", () => {
   })
 
   it("runs as long as a short recording, whose fees are in two units, and recognises JSON", async () => {
-    const fees = written("short.csv", "time,base_fee_wei,base_fee_gwei\n2024-03-02 10:00,100000000,0.1\n2024-03-02 11:00,100000000,0.1\n")
+    const fees = written(
+      "short.csv",
+      "time,base_fee_wei,base_fee_gwei\n2024-03-02 10:00,100000000,0.1\n2024-03-02 11:00,100000000,0.1\n"
+    )
     const { stderr, stdout } = await simulate("--fees", fees, "--json")
     expect(stderr).not.toContain("also has")
     expect(JSON.parse(stdout).cases).toMatchObject([{ blocks: 300 }])
-    expect((await simulate("--fees", written("history.json", { result: { baseFeePerGas: ["0x1"] } }))).stderr).toContain("it is JSON")
+    expect((await simulate("--fees", written("history.json", { result: { baseFeePerGas: ["0x1"] } }))).stderr)
+      .toContain("it is JSON")
   })
 
   it("reads the columns that the flags name, and shows what it has read", async () => {

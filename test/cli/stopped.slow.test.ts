@@ -26,10 +26,17 @@ it.each([
   onTestFinished(() => server.close().closeAllConnections())
   await once(server, "listening")
   const words = [bundledMain(), ...line.split(" "), `http://127.0.0.1:${server.address().port}`]
-  const child = spawn(process.execPath, words, { stdio: ["ignore", "ignore", "pipe"], timeout: 60_000, killSignal: "SIGKILL" })
+  const child = spawn(process.execPath, words, {
+    stdio: ["ignore", "ignore", "pipe"],
+    timeout: 60_000,
+    killSignal: "SIGKILL"
+  })
   const ended = Promise.all([once(child, "exit"), text(child.stderr)])
   await Promise.race([once(server, "request"), ended])
   child.kill(signal)
   const [[code], stderr] = await ended
-  expect([code, stderr.includes(`was stopped by ${signal} before it had finished`)], stderr).toEqual([wanted, wanted !== 0])
+  expect([code, stderr.includes(`was stopped by ${signal} before it had finished`)], stderr).toEqual([
+    wanted,
+    wanted !== 0
+  ])
 })

@@ -20,10 +20,12 @@ export const startL1 = Effect.fnUntraced(function*({ chainId, fork, tip = 10n **
   const { url } = yield* Anvil.start({ port: 0, chainId })
   const server = createServer(async (request, response) => {
     const body = await text(request)
-    const answer = await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })).json()
+    const answer = await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body }))
+      .json()
     const { method } = JSON.parse(body)
     if (method === "eth_maxPriorityFeePerGas") answer.result = toHex(tip)
-    if (method === "eth_getBlockByNumber" && fork === "Amsterdam") answer.result.blockAccessListHash = answer.result.hash
+    if (method === "eth_getBlockByNumber" && fork === "Amsterdam")
+      answer.result.blockAccessListHash = answer.result.hash
     response.setHeader("content-type", "application/json").end(JSON.stringify(answer))
   })
   yield* Effect.acquireRelease(
@@ -39,8 +41,12 @@ export const quietTeam = Effect.fnUntraced(function*(l1: string) {
   const config = `${folder}/rollup.json`
   yield* Effect.provide(writeMockKeys(`${folder}/keys`), NodeServices.layer)
   writeFileSync(`${folder}/chain.json`, JSON.stringify({ final: 3_000, gas: 1_000_000, seconds: 2 }))
-  writeFileSync(`${folder}/a.json`, (yield* run(`validator create --key-file ${folder}/a.key --url http://127.0.0.1:4600`)).stdout)
-  const source = `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
+  writeFileSync(
+    `${folder}/a.json`,
+    (yield* run(`validator create --key-file ${folder}/a.key --url http://127.0.0.1:4600`)).stdout
+  )
+  const source =
+    `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
   const command = `configure ${folder}/a.json --config ${config} --key-file ${folder}/l1.key --keys ${folder}/keys ` +
     `--l1 ${l1} --price 0.001gwei`
   const configure = Effect.fnUntraced(function*(flags: string = "") {

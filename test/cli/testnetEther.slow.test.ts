@@ -22,25 +22,32 @@ it.live("the page's amounts are at most 0.6 ETH, and cover what `configure` prin
     expect(printed.prover).toBeLessThanOrEqual(prover)
   }))
 
-it.live.each([gwei / 10n, gwei])("at a priority fee of %s wei, the printed ether pays for a simulated day", (tip) =>
-  Effect.gen(function*() {
-    const { forGas, market, rollup } = yield* configured(tip)
-    const outcome = yield* pureEngine(market)
-    expect(outcome.longestWait).toBeLessThan(3_600)
-    expect([outcome.missedRuns, outcome.shortRefunds]).toEqual([0, 0])
+it.live.each([gwei / 10n, gwei])(
+  "at a priority fee of %s wei, the printed ether pays for a simulated day",
+  (tip) =>
+    Effect.gen(function*() {
+      const { forGas, market, rollup } = yield* configured(tip)
+      const outcome = yield* pureEngine(market)
+      expect(outcome.longestWait).toBeLessThan(3_600)
+      expect([outcome.missedRuns, outcome.shortRefunds]).toEqual([0, 0])
 
-    // The model's poster has no account of its own, so its needs are added up.
-    const deployment = forkGas.Amsterdam.creation.contracts * (gwei + tip) + market.reserve
-    const day = usersPay(outcome.perBlock) * BigInt(outcome.blocks)
-    const needed = deployment + day + outcome.fundPeak + keptCheckpoints * checkpointGas * gwei
-    expect(needed).toBeLessThan(rollup)
-    expect(needed).toBeGreaterThan(rollup * 8n / 10n)
-    const [{ earned, gas }] = outcome.provers
-    expect(gas - earned).toBeLessThan(forGas / 2n)
-  }))
+      // The model's poster has no account of its own, so its needs are added up.
+      const deployment = forkGas.Amsterdam.creation.contracts * (gwei + tip) + market.reserve
+      const day = usersPay(outcome.perBlock) * BigInt(outcome.blocks)
+      const needed = deployment + day + outcome.fundPeak + keptCheckpoints * checkpointGas * gwei
+      expect(needed).toBeLessThan(rollup)
+      expect(needed).toBeGreaterThan(rollup * 8n / 10n)
+      const [{ earned, gas }] = outcome.provers
+      expect(gas - earned).toBeLessThan(forGas / 2n)
+    })
+)
 
 it.live("a deployment takes the table's gas under Osaka", () =>
   Effect.flatMap(Anvil.start({ port: 0, chainId: 31_337 }), ({ url }) => {
     const anvil = createTestClient({ mode: "anvil", transport: http(url) })
-    return expectCreationGas("Osaka", url, (address) => Effect.promise(() => anvil.setBalance({ address, value: parseEther("100") })))
+    return expectCreationGas(
+      "Osaka",
+      url,
+      (address) => Effect.promise(() => anvil.setBalance({ address, value: parseEther("100") }))
+    )
   }))

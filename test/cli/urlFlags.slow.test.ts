@@ -15,7 +15,8 @@ import { lignumHere } from "./lignum.ts"
 afterEach(() => void vi.unstubAllEnvs())
 
 const run = (...words) => Effect.promise(() => lignumHere(words))
-const succeeds = (...words) => Effect.tap(run(...words), ({ code, stderr }) => Effect.sync(() => assert.strictEqual(code, 0, stderr)))
+const succeeds = (...words) =>
+  Effect.tap(run(...words), ({ code, stderr }) => Effect.sync(() => assert.strictEqual(code, 0, stderr)))
 
 it("no service of ops/ has a URL among its arguments", () => {
   const files = globSync("ops/**/*.{service,yaml}")
@@ -46,44 +47,70 @@ live("a wrong variable is named, and its value is not", ({ at }) =>
     }
   }))
 
-live("a rollup needs no URL in an argument, and shows none when its servers fail", ({ at, chain, configuration, configure, url }) =>
-  Effect.gen(function*() {
-    const [port, failingPort] = yield* freePorts(2)
-    const pair = yield* provideValidatorKey(at("validator.key"))
-    const validators = [{ publicKey: pair.publicKey, possession: provePossession(pair), url: `http://127.0.0.1:${port}` }]
-    const l1 = { ...configuration.l1, url: undefined }
-    writeStandIn(at("keys"))
-    configure({ l1, genesis: undefined, ledger: undefined, source: { kind: "evm" }, validators, proofSystems: [{ keys: "keys" }] })
-    writeFileSync(at("l1.txt"), `\uFEFF# two providers\r\n${url}\r\n\r\n${url}/\r\n`, { mode: 0o600 })
-    vi.stubEnv("LIGNUM_L1_URL_FILE", at("l1.txt")).stubEnv("LIGNUM_SOURCE_URL", url)
-    yield* Effect.promise(() => chain.mine({ blocks: 70 }))
-    yield* succeeds("deploy", "--config", at("rollup.json"))
-    yield* succeeds("watch", "--join", at("join.json"), "--once")
-    yield* succeeds("check", "deployment", at("join.json"), "--as-prover")
+live(
+  "a rollup needs no URL in an argument, and shows none when its servers fail",
+  ({ at, chain, configuration, configure, url }) =>
+    Effect.gen(function*() {
+      const [port, failingPort] = yield* freePorts(2)
+      const pair = yield* provideValidatorKey(at("validator.key"))
+      const validators = [{
+        publicKey: pair.publicKey,
+        possession: provePossession(pair),
+        url: `http://127.0.0.1:${port}`
+      }]
+      const l1 = { ...configuration.l1, url: undefined }
+      writeStandIn(at("keys"))
+      configure({
+        l1,
+        genesis: undefined,
+        ledger: undefined,
+        source: { kind: "evm" },
+        validators,
+        proofSystems: [{ keys: "keys" }]
+      })
+      writeFileSync(at("l1.txt"), `\uFEFF# two providers\r\n${url}\r\n\r\n${url}/\r\n`, { mode: 0o600 })
+      vi.stubEnv("LIGNUM_L1_URL_FILE", at("l1.txt")).stubEnv("LIGNUM_SOURCE_URL", url)
+      yield* Effect.promise(() => chain.mine({ blocks: 70 }))
+      yield* succeeds("deploy", "--config", at("rollup.json"))
+      yield* succeeds("watch", "--join", at("join.json"), "--once")
+      yield* succeeds("check", "deployment", at("join.json"), "--as-prover")
 
-    // The node's commands read the file, too. They return only with the confirmations.
-    const prover = ["--join", at("join.json"), "--data", at("prover"), "--l1-key-file", at(l1.keyFile), "--proving-keys", at("keys")]
-    const mine = Effect.delay(Effect.promise(() => chain.mine({ blocks: 1 })), "1 second")
-    yield* Effect.raceFirst(succeeds("register", ...prover, "--l1-confirmations", "4"), Effect.forever(mine))
-    const { provers: address } = JSON.parse(readFileSync(at("join.json"), "utf8"))
-    const blockNumber = (yield* Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 }))) - 3n
-    assert.isTrue((yield* Effect.promise(() => chain.getBalance({ address, blockNumber }))) > 0n)
+      // The node's commands read the file, too. They return only with the confirmations.
+      const prover = [
+        "--join",
+        at("join.json"),
+        "--data",
+        at("prover"),
+        "--l1-key-file",
+        at(l1.keyFile),
+        "--proving-keys",
+        at("keys")
+      ]
+      const mine = Effect.delay(Effect.promise(() => chain.mine({ blocks: 1 })), "1 second")
+      yield* Effect.raceFirst(succeeds("register", ...prover, "--l1-confirmations", "4"), Effect.forever(mine))
+      const { provers: address } = JSON.parse(readFileSync(at("join.json"), "utf8"))
+      const blockNumber = (yield* Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 }))) - 3n
+      assert.isTrue((yield* Effect.promise(() => chain.getBalance({ address, blockNumber }))) > 0n)
 
-    const server = createServer((request, response) => response.writeHead(502).end(`cannot serve ${request.url}`))
-    yield* Effect.addFinalizer(() => Effect.sync(() => server.close().closeAllConnections()))
-    server.listen(failingPort, "127.0.0.1")
-    const failing = `http://me:SECRETpassword@127.0.0.1:${failingPort}/v2/SECRETpath?key=SECRETquery`
-    writeFileSync(at("l1.txt"), failing)
-    const shown = []
-    const logged = Effect.provide(Logger.layer([Logger.make(({ message }) => void shown.push(String(message)))]))
-    const listen = { host: "127.0.0.1", port }
-    const files = { join: at("join.json"), data: at("data"), keyFile: at("validator.key") }
-    const validator = yield* logged(startValidator({ ...files, source: failing, l1: url, listen }))
-    const post = yield* logged(postRollup(at("rollup.json"), { ...listen, port: 0 }))
-    const routes = ["status", "metrics", "readyz", "offer"]
-    for (const server of [validator, post.url]) {
-      const ask = async () => (await Promise.all(routes.map(async (to) => (await fetch(`${server}/${to}`)).text()))).join()
-      shown.push(yield* until("an alarm has the failure", ask, { holds: (text) => /status 502/.test(text), every: "1 second" }))
-    }
-    assert.notInclude(shown.join(), "SECRET")
-  }))
+      const server = createServer((request, response) => response.writeHead(502).end(`cannot serve ${request.url}`))
+      yield* Effect.addFinalizer(() => Effect.sync(() => server.close().closeAllConnections()))
+      server.listen(failingPort, "127.0.0.1")
+      const failing = `http://me:SECRETpassword@127.0.0.1:${failingPort}/v2/SECRETpath?key=SECRETquery`
+      writeFileSync(at("l1.txt"), failing)
+      const shown = []
+      const logged = Effect.provide(Logger.layer([Logger.make(({ message }) => void shown.push(String(message)))]))
+      const listen = { host: "127.0.0.1", port }
+      const files = { join: at("join.json"), data: at("data"), keyFile: at("validator.key") }
+      const validator = yield* logged(startValidator({ ...files, source: failing, l1: url, listen }))
+      const post = yield* logged(postRollup(at("rollup.json"), { ...listen, port: 0 }))
+      const routes = ["status", "metrics", "readyz", "offer"]
+      for (const server of [validator, post.url]) {
+        const ask = async () =>
+          (await Promise.all(routes.map(async (to) => (await fetch(`${server}/${to}`)).text()))).join()
+        shown.push(
+          yield* until("an alarm has the failure", ask, { holds: (text) => /status 502/.test(text), every: "1 second" })
+        )
+      }
+      assert.notInclude(shown.join(), "SECRET")
+    })
+)

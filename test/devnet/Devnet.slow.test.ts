@@ -10,12 +10,23 @@ import { until } from "../support/until.ts"
 const start = Effect.fnUntraced(function*(...flags) {
   const folder = yield* temporaryFolder
   writeStandIn(`${folder}/keys`, { seconds: { prove: 600 } })
-  const words = ["devnet", "--data", `${folder}/data`, "--keys", `${folder}/keys`, "--operators", "1", "--block-time", "500 millis"]
+  const words = [
+    "devnet",
+    "--data",
+    `${folder}/data`,
+    "--keys",
+    `${folder}/keys`,
+    "--operators",
+    "1",
+    "--block-time",
+    "500 millis"
+  ]
   const { seen } = yield* Effect.acquireRelease(
     Effect.sync(() => lignum([...words, ...flags])),
     ({ ended, killAll }) => Effect.andThen(Effect.sync(killAll), Effect.promise(() => ended))
   )
-  const logs = (text) => until(`the devnet logs "${text}"`, seen, { holds: (log) => log.includes(text), within: "2 minutes" })
+  const logs = (text) =>
+    until(`the devnet logs "${text}"`, seen, { holds: (log) => log.includes(text), within: "2 minutes" })
   return { logs, seen }
 })
 

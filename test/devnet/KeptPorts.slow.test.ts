@@ -7,7 +7,10 @@ import { createServer } from "node:net"
 import { keepPorts, readPorts } from "../../src/devnet/KeptPorts.ts"
 import { defaultPolicy } from "../../src/devnet/DevnetConfig.ts"
 
-const devnetOf = (operators: number) => ({ l1Port: 0, operators: Array.from({ length: operators }, () => defaultPolicy) })
+const devnetOf = (operators: number) => ({
+  l1Port: 0,
+  operators: Array.from({ length: operators }, () => defaultPolicy)
+})
 
 describe("the ports of a devnet", () => {
   it.live("are the same at each start, and the devnet names the one that another program uses", () =>

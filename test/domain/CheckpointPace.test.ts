@@ -12,10 +12,13 @@ it.each([
   [500, 1, 64, /skips checkpoints, up to 64 blocks .* L1 keeps up/],
   [100, 1, 8, /skips checkpoints.* never catches up/],
   [100, 8, 8, /12 s\. L1 falls behind/]
-])("the pace of blocks of %i ms, %i to a checkpoint, skipping up to %s", (millis, checkpointInterval, skipsUpTo, said) => {
-  const warning = paceWarning({ blockTime: Duration.millis(millis), checkpointInterval, skipsUpTo })
-  assert.match(warning === undefined ? "fine" : `${warning.problem}. ${warning.cure}`, said)
-})
+])(
+  "the pace of blocks of %i ms, %i to a checkpoint, skipping up to %s",
+  (millis, checkpointInterval, skipsUpTo, said) => {
+    const warning = paceWarning({ blockTime: Duration.millis(millis), checkpointInterval, skipsUpTo })
+    assert.match(warning === undefined ? "fine" : `${warning.problem}. ${warning.cure}`, said)
+  }
+)
 
 it.effect("doctor warns of the pace, but only remarks on it on a development chain", () =>
   Effect.gen(function*() {

@@ -27,7 +27,10 @@ describe("whether this machine's clock is wrong", () => {
     for (const l1 of [hour, -hour]) {
       assert.isUndefined(clockError({ l1, provers: honest }))
       assert.isUndefined(clockError({ l1, provers: [...honest, l1, l1] }), "nor with two provers in league")
-      assert.isUndefined(clockError({ l1, provers: [-l1, -l1] }), "who disagree about the direction agree about nothing")
+      assert.isUndefined(
+        clockError({ l1, provers: [-l1, -l1] }),
+        "who disagree about the direction agree about nothing"
+      )
     }
   })
 

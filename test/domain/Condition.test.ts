@@ -10,7 +10,10 @@ it.for([
   [{ _tag: "RoleFailing", role: "reward-auditor", failure: "no disk" }, /^warning/],
   [{ _tag: "RoleFailing", role: "node", failure: "port 7710 is in use" }, /^warning/],
   [{ _tag: "AccountEmpty", balance: 0n, needed: 1n, account: "0xOwn" }, /Send ether to 0xOwn.*After a theft/],
-  [{ _tag: "JobQuarantined", job: "j", subject: "a proof", failure: "invalid", hosts: ["gpu-2"] }, /has failed only on gpu-2/],
+  [
+    { _tag: "JobQuarantined", job: "j", subject: "a proof", failure: "invalid", hosts: ["gpu-2"] },
+    /has failed only on gpu-2/
+  ],
   [{ _tag: "ProofsNotTaken", system: "groth16", isSwitchedOff: true }, /a decision .* Nothing is wrong with this node/],
   [{ _tag: "SourcePruned", reason: "no block 7" }, /op-node derive.*A block that cannot be read/]
 ])("the facts of %o decide severity and advice", ([condition, text]) => {

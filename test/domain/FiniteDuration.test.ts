@@ -24,6 +24,7 @@ describe("a configured duration", () => {
   })
 
   it("is refused without a unit, and without an end", () => {
-    for (const text of ["30", "soon", "Infinity", "30 x"]) assert.throws(() => Schema.decodeSync(FiniteDuration)(text), /a finite duration, such as/)
+    for (const text of ["30", "soon", "Infinity", "30 x"])
+      assert.throws(() => Schema.decodeSync(FiniteDuration)(text), /a finite duration, such as/)
   })
 })

@@ -29,29 +29,46 @@ describe("Header", () => {
   })
 
   it("hashes a keccak header's ABI encoding, and clears the top three bits", () => {
-    const words = parseAbiParameters("bytes32, uint64, bytes32, bytes32, bytes32, uint64, uint64, uint96, uint64, uint64")
+    const words = parseAbiParameters(
+      "bytes32, uint64, bytes32, bytes32, bytes32, uint64, uint64, uint96, uint64, uint64"
+    )
     for (let below = 1n; below <= 16n; below++) {
       const root = toHex32(2n ** 256n - below)
       const header = decode({ ...keccakJson, stateRoot: root })
-      const digest = keccak256(encodeAbiParameters(words, [toHex32(1n), 24_628_607n, root, toHex32(4n), toHex32(5n), 6n, 7n, 8n, 9n, 10n]))
+      const digest = keccak256(
+        encodeAbiParameters(words, [toHex32(1n), 24_628_607n, root, toHex32(4n), toHex32(5n), 6n, 7n, 8n, 9n, 10n])
+      )
       assert.strictEqual(BigInt(header.hash), BigInt(digest) % 2n ** 253n)
       assert.strictEqual(decode(encode(header)).hash, header.hash)
     }
   })
 
-  it.each(["stateRoot", "transactionsRoot", "inbox"])("takes a %s beyond the field only with keccak256, and says so", (root) => {
-    const large = { [root]: toHex32(fieldOrder) }
-    assert.include(decode({ ...keccakJson, ...large }), large)
-    assert.throws(() => decode({ ...json, ...large }), new RegExp(`the ${root} of block 24628607 .* "hashing": "keccak256"`))
-    assert.throws(() => new Header({ ...decode(json), ...large }))
-    decode({ ...json, [root]: toHex32(fieldOrder - 1n) })
-  })
+  it.each(["stateRoot", "transactionsRoot", "inbox"])(
+    "takes a %s beyond the field only with keccak256, and says so",
+    (root) => {
+      const large = { [root]: toHex32(fieldOrder) }
+      assert.include(decode({ ...keccakJson, ...large }), large)
+      assert.throws(
+        () => decode({ ...json, ...large }),
+        new RegExp(`the ${root} of block 24628607 .* "hashing": "keccak256"`)
+      )
+      assert.throws(() => new Header({ ...decode(json), ...large }))
+      decode({ ...json, [root]: toHex32(fieldOrder - 1n) })
+    }
+  )
 
   it("cannot change its hashing within a witness", () => {
     const witness = (parent: object, header: object) =>
-      Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness))({ parent: { ...parent, number: json.number - 1 }, header, data: null })
+      Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness))({
+        parent: { ...parent, number: json.number - 1 },
+        header,
+        data: null
+      })
     assert.strictEqual(witness(keccakJson, keccakJson).header.hashing, "keccak256")
-    assert.throws(() => witness(keccakJson, json), /block 24628607 is hashed with poseidon2 and block 24628606 with keccak256/)
+    assert.throws(
+      () => witness(keccakJson, json),
+      /block 24628607 is hashed with poseidon2 and block 24628606 with keccak256/
+    )
     assert.throws(() => witness(json, keccakJson), /every header needs the `hashing` of genesis/)
   })
 

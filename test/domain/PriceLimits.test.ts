@@ -10,7 +10,10 @@ const pricesOf = (gases, { backlog = false, multiplier = 1_000_000n, overdue = (
   const price = new PriceRule({ ...usualRule(floor, full, { blockTime: 1n, targetLag: 10n }, backlog), ...limits })
   let parent = { number: 0, proverPrice: floor, proverGasUsed: 0n, signalMultiplier: 1_000_000n, timestamp: 0n }
   return gases.map((proverGasUsed, i) => {
-    parent = { ...nextHeader({ price, checkpointInterval: 1 }, parent, { overdue, multiplier: () => multiplier }, BigInt(i)), proverGasUsed }
+    parent = {
+      ...nextHeader({ price, checkpointInterval: 1 }, parent, { overdue, multiplier: () => multiplier }, BigInt(i)),
+      proverGasUsed
+    }
     return parent.proverPrice
   })
 }

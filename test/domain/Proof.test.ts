@@ -8,8 +8,14 @@ import { concatStatements, Leaf, Proof, Statement } from "../../src/domain/Proof
 const hash = (n: number) => BlockHash.make(toHex32(BigInt(n)))
 const ref = (n: number) => new BlockRef({ number: BlockNumber.make(n), hash: hash(n) })
 const leaf = (n: number, fees = 3n) =>
-  new Leaf({ blockHash: hash(n), prover: toAddress(`0x${"1".repeat(40)}`), proverFees: Wei.make(fees), proverGas: ProverGas.make(16_000n) })
-const statement = (from: number, first: Leaf, ...rest: ReadonlyArray<Leaf>) => new Statement({ from: ref(from), leaves: [first, ...rest] })
+  new Leaf({
+    blockHash: hash(n),
+    prover: toAddress(`0x${"1".repeat(40)}`),
+    proverFees: Wei.make(fees),
+    proverGas: ProverGas.make(16_000n)
+  })
+const statement = (from: number, first: Leaf, ...rest: ReadonlyArray<Leaf>) =>
+  new Statement({ from: ref(from), leaves: [first, ...rest] })
 
 describe("a statement", () => {
   const two = statement(4, leaf(5), leaf(6))
@@ -25,7 +31,10 @@ describe("a statement", () => {
     assert.deepStrictEqual([joined.from, joined.to], [ref(4), ref(7)])
     assert.isTrue(Option.isNone(concatStatements(two, statement(7, leaf(8)))))
     assert.isTrue(Option.isNone(concatStatements(statement(6, leaf(7)), two)))
-    const fork = new Statement({ from: new BlockRef({ number: BlockNumber.make(6), hash: hash(99) }), leaves: [leaf(7)] })
+    const fork = new Statement({
+      from: new BlockRef({ number: BlockNumber.make(6), hash: hash(99) }),
+      leaves: [leaf(7)]
+    })
     assert.isTrue(Option.isNone(concatStatements(two, fork)), "the same height on another chain")
   })
 
@@ -33,7 +42,12 @@ describe("a statement", () => {
     const decode = (from: number, ...leaves: ReadonlyArray<Leaf>) =>
       Schema.decodeUnknownResult(Schema.toCodecJson(Statement))({
         from: { number: from, hash: hash(4) },
-        leaves: leaves.map(({ blockHash, prover, proverFees, proverGas }) => ({ blockHash, prover, proverFees: `${proverFees}`, proverGas: `${proverGas}` }))
+        leaves: leaves.map(({ blockHash, prover, proverFees, proverGas }) => ({
+          blockHash,
+          prover,
+          proverFees: `${proverFees}`,
+          proverGas: `${proverGas}`
+        }))
       })
     const heavy = (gas: bigint) => new Leaf({ ...leaf(5), proverGas: ProverGas.make(gas) })
     const last = Number.MAX_SAFE_INTEGER

@@ -37,9 +37,11 @@ const checkpoint = new Checkpoint({
   totalProverGas: 10n
 })
 const digest = checkpointDigest(domain, checkpoint.id)
-const certify = (over: HexBytes, ...indices: ReadonlyArray<number>) => certifyDigest(over, new Map(indices.map((i) => [i, pairs[i]!.secretKey])))
+const certify = (over: HexBytes, ...indices: ReadonlyArray<number>) =>
+  certifyDigest(over, new Map(indices.map((i) => [i, pairs[i]!.secretKey])))
 const certificate = certify(digest, 0, 2, 3)
-const tagOf = (result: Result.Result<unknown, { readonly _tag: string }>) => Result.isFailure(result) ? result.failure._tag : "ok"
+const tagOf = (result: Result.Result<unknown, { readonly _tag: string }>) =>
+  Result.isFailure(result) ? result.failure._tag : "ok"
 
 const g1Generator = "0x" +
   "0000000000000000000000000000000017f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb" +
@@ -72,7 +74,8 @@ describe("encodings of EIP-2537", () => {
   )
 
   it("refuses infinity, points off the curve, points outside the subgroup, unreduced coordinates and other lengths", () => {
-    const reason = (result: Result.Result<unknown, { readonly reason: string }>) => Result.isFailure(result) ? result.failure.reason : "ok"
+    const reason = (result: Result.Result<unknown, { readonly reason: string }>) =>
+      Result.isFailure(result) ? result.failure.reason : "ok"
     const fp = (value: bigint) => toHex(value, { size: 64 })
     const { Fp, Fp2 } = bls12_381.fields
     assert.match(reason(decodeG1(`0x${"0".repeat(256)}`)), /infinity/)
@@ -87,7 +90,10 @@ describe("encodings of EIP-2537", () => {
         return undefined
       }
     }).find((found) => found !== undefined)!
-    assert.match(reason(decodeG2(concat([fp(onTwist.x.c0), fp(onTwist.x.c1), fp(onTwist.y.c0), fp(onTwist.y.c1)]))), /subgroup/)
+    assert.match(
+      reason(decodeG2(concat([fp(onTwist.x.c0), fp(onTwist.x.c1), fp(onTwist.y.c0), fp(onTwist.y.c1)]))),
+      /subgroup/
+    )
     const { x, y } = bls12_381.G1.Point.BASE.toAffine()
     assert.match(reason(decodeG1(concat([fp(x + Fp.ORDER), fp(y)]))), /modulus/)
     assert.match(reason(decodeG1(`0x01${g1Generator.slice(4)}`)), /modulus/, "the padding is part of the number")
@@ -104,7 +110,9 @@ describe("CP-2: quorum certificates", () => {
     assert.deepStrictEqual(signerIndices(certificate.signers), [0, 2, 3])
   })
 
-  it.prop("the quorum is the least number above two thirds", [Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))], ([n]) => {
+  it.prop("the quorum is the least number above two thirds", [
+    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))
+  ], ([n]) => {
     assert.isTrue(quorumOf(n) * 3 > n * 2 && (quorumOf(n) - 1) * 3 <= n * 2 && quorumOf(n) <= n)
   })
 
@@ -116,8 +124,14 @@ describe("CP-2: quorum certificates", () => {
 
   it("a bit beyond the set is refused, however many others signed", () => {
     const signers = certificate.signers | (1n << 4n)
-    assert.strictEqual(tagOf(verifyCertificate(set, domain, checkpoint, new QuorumCertificate({ ...certificate, signers }))), "UnknownSigner")
-    assert.strictEqual(tagOf(verifyQuorum(set, digest, new QuorumCertificate({ ...certificate, signers: -1n }))), "UnknownSigner")
+    assert.strictEqual(
+      tagOf(verifyCertificate(set, domain, checkpoint, new QuorumCertificate({ ...certificate, signers }))),
+      "UnknownSigner"
+    )
+    assert.strictEqual(
+      tagOf(verifyQuorum(set, digest, new QuorumCertificate({ ...certificate, signers: -1n }))),
+      "UnknownSigner"
+    )
   })
 
   it("claiming a validator that did not sign is refused", () => {
@@ -127,7 +141,10 @@ describe("CP-2: quorum certificates", () => {
 
   it("a malformed signature is refused before the pairing", () => {
     for (const signature of [`0x${"0".repeat(256)}`, "0x", `0x${"f".repeat(256)}`] as const) {
-      assert.strictEqual(tagOf(verifyCertificate(set, domain, checkpoint, new QuorumCertificate({ ...certificate, signature }))), "PointMalformed")
+      assert.strictEqual(
+        tagOf(verifyCertificate(set, domain, checkpoint, new QuorumCertificate({ ...certificate, signature }))),
+        "PointMalformed"
+      )
     }
   })
 
@@ -137,7 +154,10 @@ describe("CP-2: quorum certificates", () => {
       assert.strictEqual(tagOf(verifyCertificate(set, changed, checkpoint, certificate)), "SignatureInvalid")
     }
     const next = new ValidatorSet({ epoch: 1n, publicKeys: keys })
-    assert.strictEqual(tagOf(verifyCertificate(next, { ...domain, epoch: 1n }, checkpoint, certificate)), "SignatureInvalid")
+    assert.strictEqual(
+      tagOf(verifyCertificate(next, { ...domain, epoch: 1n }, checkpoint, certificate)),
+      "SignatureInvalid"
+    )
     assert.strictEqual(tagOf(verifyCertificate(next, domain, checkpoint, certificate)), "EpochMismatch")
     for (const changed of [
       { parent: CheckpointId.make(toHex32(1n)) },
@@ -174,9 +194,15 @@ describe("CP-2: quorum certificates", () => {
   })
 
   it("a key outside the subgroup fails with the validator's index", () => {
-    const broken = new ValidatorSet({ epoch: 0n, publicKeys: [encodeG2(bls12_381.G2.Point.ZERO), ...keys.slice(1)] as const })
+    const broken = new ValidatorSet({
+      epoch: 0n,
+      publicKeys: [encodeG2(bls12_381.G2.Point.ZERO), ...keys.slice(1)] as const
+    })
     const result = verifyCertificate(broken, domain, checkpoint, certificate)
-    assert.isTrue(Result.isFailure(result) && result.failure._tag === "PointMalformed" && result.failure.point === "key of validator 0")
+    assert.isTrue(
+      Result.isFailure(result) && result.failure._tag === "PointMalformed" &&
+        result.failure.point === "key of validator 0"
+    )
   })
 })
 
@@ -226,7 +252,10 @@ describe("proof of possession", () => {
 
   it("is separated from checkpoint signatures by its tag", () => {
     const pair = pairs[0]!
-    assert.strictEqual(tagOf(verifyPossession(pair.publicKey, signDigest(pair.secretKey, keccak256(pair.publicKey)))), "SignatureInvalid")
+    assert.strictEqual(
+      tagOf(verifyPossession(pair.publicKey, signDigest(pair.secretKey, keccak256(pair.publicKey)))),
+      "SignatureInvalid"
+    )
   })
 
   it("stops a rogue key: the owner of a key made of others' keys cannot show possession", () => {
@@ -235,7 +264,11 @@ describe("proof of possession", () => {
     const rogue = encodeG2(Result.getOrThrow(decodeG2(b.publicKey)).subtract(Result.getOrThrow(decodeG2(a.publicKey))))
     const forged = new ValidatorSet({ epoch: 0n, publicKeys: [a.publicKey, rogue] })
     const alone = new QuorumCertificate({ signature: signDigest(b.secretKey, digest), signers: 3n })
-    assert.strictEqual(tagOf(verifyQuorum(forged, digest, alone)), "ok", "the attack works where possession is not checked")
+    assert.strictEqual(
+      tagOf(verifyQuorum(forged, digest, alone)),
+      "ok",
+      "the attack works where possession is not checked"
+    )
     assert.strictEqual(tagOf(verifyPossession(rogue, provePossession({ ...b, publicKey: rogue }))), "SignatureInvalid")
   })
 })
@@ -245,7 +278,10 @@ describe("CP-3: hand-over", () => {
     const next = [validatorKeyPairFrom("next").publicKey]
     const over = handOverDigest(domain, next, 9n)
     assert.strictEqual(tagOf(verifyQuorum(set, over, certify(over, 1, 2, 3))), "ok")
-    assert.strictEqual(tagOf(verifyQuorum(set, handOverDigest(domain, keys, 9n), certify(over, 1, 2, 3))), "SignatureInvalid")
+    assert.strictEqual(
+      tagOf(verifyQuorum(set, handOverDigest(domain, keys, 9n), certify(over, 1, 2, 3))),
+      "SignatureInvalid"
+    )
     assert.notStrictEqual(over, handOverDigest({ ...domain, epoch: 1n }, next, 9n))
     assert.notStrictEqual(over, handOverDigest(domain, next, 10n))
     assert.notStrictEqual(over, keccak256(stringToHex("lignum.handover.v1")))

@@ -7,7 +7,10 @@ import { Leaf, Proof, Statement } from "../../src/domain/Proof.ts"
 
 /** The block at a height of a chain that a test makes up. */
 export const ref = (number: number, fork = 0) =>
-  new BlockRef({ number: BlockNumber.make(number), hash: BlockHash.make(toHex32(BigInt(number) + (BigInt(fork) << 64n))) })
+  new BlockRef({
+    number: BlockNumber.make(number),
+    hash: BlockHash.make(toHex32(BigInt(number) + (BigInt(fork) << 64n)))
+  })
 
 export const prover = (n: number) => toAddress(`0x${n.toString(16).padStart(40, "0")}`)
 

@@ -15,7 +15,10 @@ export const soon = Schedule.spaced("200 millis")
 /** Reads where a node listens at the moment, and its process. */
 const whereabouts = (folder: string) => {
   const file = join(folder, rpcFile)
-  return Effect.try({ try: () => Schema.decodeSync(RpcFile)(readFileSync(file, "utf8")), catch: () => new Error(`${folder} has no node yet`) })
+  return Effect.try({
+    try: () => Schema.decodeSync(RpcFile)(readFileSync(file, "utf8")),
+    catch: () => new Error(`${folder} has no node yet`)
+  })
 }
 
 /** Connects to a node that runs in another process, by the files in its data folder. */
@@ -35,6 +38,9 @@ export const connect = Effect.fnUntraced(function*(folder: string) {
         Effect.map((view) => view.updates)
       ),
     /** Waits until L1 has paid it. */
-    isPaid: Context.get(node, RewardAuditor).changes().pipe(Stream.filter(({ own }) => own.credited > 0n), Stream.runHead)
+    isPaid: Context.get(node, RewardAuditor).changes().pipe(
+      Stream.filter(({ own }) => own.credited > 0n),
+      Stream.runHead
+    )
   }
 })

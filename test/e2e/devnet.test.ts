@@ -19,14 +19,21 @@ const reportOf = (ended: Ended): DevnetReport => {
 const assertSound = (report: DevnetReport) => {
   assert.isTrue(isSound(report), JSON.stringify(report.invariants))
   for (const [i, update] of report.updates.entries()) {
-    assert.strictEqual(update.from, i === 0 ? 0 : report.updates[i - 1]!.to, "updates follow each other without a gap or an overlap")
+    assert.strictEqual(
+      update.from,
+      i === 0 ? 0 : report.updates[i - 1]!.to,
+      "updates follow each other without a gap or an overlap"
+    )
     assert.strictEqual(update.blocks, update.to - update.from)
     assert.isAtLeast(update.continuedBy, update.to)
     assert.strictEqual(update.endIsCheckpoint, update.continuedBy === update.to)
   }
 }
 
-/** Asks a devnet for quotes at the address in its data folder until they are for a newer block, and stops it by Ctrl-C. Returns its report. */
+/**
+ * Asks a devnet for quotes at the address in its data folder until they are for a newer block, and stops it by Ctrl-C.
+ * Returns its report.
+ */
 const askedAndStopped = async (devnet: ReadonlyArray<string>, data: string): Promise<DevnetReport> => {
   const file = join(data, "rpc.json")
   const run = lignum(devnet)
@@ -61,7 +68,20 @@ describe("the devnet", () => {
     const data = mkdtempSync(join(tmpdir(), "lignum-kill-"))
     const random = seededRandom("kill", process.env.LIGNUM_TEST_SEED ?? "1")
     // Checkpoints have even numbers, so every other update ends at one.
-    const devnet = ["devnet", "--data", data, "--operators", "1", "--workers", "1", "--block-time", "8 seconds", "--blocks-per-update", "1", "--json"]
+    const devnet = [
+      "devnet",
+      "--data",
+      data,
+      "--operators",
+      "1",
+      "--workers",
+      "1",
+      "--block-time",
+      "8 seconds",
+      "--blocks-per-update",
+      "1",
+      "--json"
+    ]
     const untilUpdates = async (count: number) => {
       const report = reportOf(await lignum([...devnet, "--until-updates", String(count)]).ended)
       assertSound(report)
@@ -76,8 +96,10 @@ describe("the devnet", () => {
         assert.isNull(code, `it ended by itself before kill ${kill}: ${stderr}`)
       }
       let report = await untilUpdates(3)
-      // Where an update ends depends on the machine's speed: it goes on until one ended at a checkpoint and one elsewhere.
-      while (new Set(report.updates.map(({ endIsCheckpoint }) => endIsCheckpoint)).size < 2) report = await untilUpdates(report.updates.length + 1)
+      // Where an update ends depends on the machine's speed: it goes on until one ended at a checkpoint and one
+      // elsewhere.
+      while (new Set(report.updates.map(({ endIsCheckpoint }) => endIsCheckpoint)).size < 2)
+        report = await untilUpdates(report.updates.length + 1)
       assert.isAtLeast(report.checkpoints, 2)
       assert.isAtLeast(report.blocksProven, report.updates.at(-1)!.to)
       assert.isAbove(report.credits.length, 0)
@@ -94,7 +116,12 @@ describe("the devnet", () => {
 
   it("says in plain lines what happens; a second Ctrl-C ends it at once", async () => {
     // From the sources, as `npm start` runs it.
-    const run = lignum(["devnet", "--operators", "1", "--workers", "1", "--block-time", "500 millis", "--rpc-port", "0"], {}, undefined, "src/main.ts")
+    const run = lignum(
+      ["devnet", "--operators", "1", "--workers", "1", "--block-time", "500 millis", "--rpc-port", "0"],
+      {},
+      undefined,
+      "src/main.ts"
+    )
     onTestFinished(run.killAll)
     const expected = [
       /L1 is listening at http:\/\/127\.0\.0\.1:\d+/,

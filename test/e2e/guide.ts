@@ -26,14 +26,23 @@ export interface GuideOptions {
 }
 
 /** Follows a guide until its last command prints what `until` waits for. Ends all that it started. */
-export const followGuide = async (file: string, { amend, folder }: GuideOptions, until: (output: string) => boolean) => {
+export const followGuide = async (
+  file: string,
+  { amend, folder }: GuideOptions,
+  until: (output: string) => boolean
+) => {
   let printed = ""
   let stopped: string | undefined
   const started: Array<() => void> = []
   const run = (command: string) => {
     // Another node on this machine may use the usual port.
     const env = { ...process.env, LIGNUM_API_PORT: "0" }
-    const child = spawn("bash", ["-e", "-c", command], { cwd: folder, detached: true, env, stdio: ["ignore", "pipe", "pipe"] })
+    const child = spawn("bash", ["-e", "-c", command], {
+      cwd: folder,
+      detached: true,
+      env,
+      stdio: ["ignore", "pipe", "pipe"]
+    })
     let output = ""
     const keep = (chunk: Buffer) => {
       output += chunk.toString()
@@ -50,7 +59,9 @@ export const followGuide = async (file: string, { amend, folder }: GuideOptions,
     })
     return once(child, "close").then(([code]) => ({ code: code as number | null, output }))
   }
-  /** Tries a command again for a while, as a reader would. What was started in another terminal may not be ready yet. */
+  /**
+   * Tries a command again for a while, as a reader would. What was started in another terminal may not be ready yet.
+   */
   const succeed = async (command: string, attempts: number, isDone: (output: string) => boolean = () => true) => {
     for (let attempt = 0; attempt < attempts; attempt++) {
       const { code, output } = await run(command)

@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. Proofs are stand-ins. */
+/**
+ * A prover that the devnet does not know joins it, with the files and commands that any stranger would use. Proofs are
+ * stand-ins.
+ */
 import { assert, it } from "@effect/vitest"
 import { Redacted } from "effect"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"

@@ -1,4 +1,7 @@
-/** Plays a new operator: from a rollup's `join.json` and a funded account to the first reward, and out again with the bond. */
+/**
+ * Plays a new operator: from a rollup's `join.json` and a funded account to the first reward, and out again with the
+ * bond.
+ */
 import { Effect, Redacted, Schema } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -15,7 +18,18 @@ const mostCommands = 6
 
 /** A devnet whose prover keeps up with the blocks, on a slow machine too. */
 export const startDevnet = (folder: string, flags = ["--block-time", "10 seconds"]) =>
-  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--blocks-per-update", "2", ...flags])
+  lignumProcess([
+    "devnet",
+    "--data",
+    folder,
+    "--operators",
+    "1",
+    "--workers",
+    "1",
+    "--blocks-per-update",
+    "2",
+    ...flags
+  ])
 
 export interface JourneyOptions {
   readonly joinFile: string
@@ -33,7 +47,9 @@ export interface JourneyOptions {
 }
 
 /** Prepares the operator. Every step fails if a command does not do what a newcomer expects. */
-export const startJourney = ({ account, folder, joinFile, keys, l1, print = () => {}, privateKey, run }: JourneyOptions) => {
+export const startJourney = (
+  { account, folder, joinFile, keys, l1, print = () => {}, privateKey, run }: JourneyOptions
+) => {
   const config = join(folder, "prover.json")
   const keyFile = join(folder, "l1.key")
   const began = Date.now()
@@ -45,7 +61,8 @@ export const startJourney = ({ account, folder, joinFile, keys, l1, print = () =
     const since = Date.now()
     print(`${++commands}. lignum ${words.join(" ")}`)
     const { code, stderr, stdout } = await run(words)
-    if (code !== 0 || !expected.test(stdout)) throw new Error(`lignum ${words[0]} ended with ${code}, and did not say ${expected}: ${stdout}${stderr}`)
+    if (code !== 0 || !expected.test(stdout))
+      throw new Error(`lignum ${words[0]} ended with ${code}, and did not say ${expected}: ${stdout}${stderr}`)
     for (const line of stdout.trimEnd().split("\n")) print(`   ${line}`)
     print(`   ${seconds(since)}`)
   }
@@ -54,7 +71,13 @@ export const startJourney = ({ account, folder, joinFile, keys, l1, print = () =
   const contracts = { deployment, url: l1 ?? deployment.l1.url! }
   /** Asks L1 until the condition holds. A devnet that restarts does not answer meanwhile. */
   const untilFunds = (what: string, holds: (funds: ProverFunds) => boolean) =>
-    Effect.runPromise(until(what, readFunds(contracts, toAddress(account.address)), { holds, every: "500 millis", within: "20 minutes" }))
+    Effect.runPromise(
+      until(what, readFunds(contracts, toAddress(account.address)), {
+        holds,
+        every: "500 millis",
+        within: "20 minutes"
+      })
+    )
 
   return {
     /** Joins the rollup and waits for the first reward. Returns the running node. */
@@ -62,10 +85,16 @@ export const startJourney = ({ account, folder, joinFile, keys, l1, print = () =
       writeFileSync(keyFile, Redacted.value(privateKey), { mode: 0o600 })
       const provider = l1 === undefined ? [] : ["--l1", l1]
       const trust = keys === undefined ? [] : ["--proving-keys", keys]
-      await lignum(["init", "--join", joinFile, "--config", config, "--key-file", keyFile, ...provider, ...trust], new RegExp(account.address))
+      await lignum(
+        ["init", "--join", joinFile, "--config", config, "--key-file", keyFile, ...provider, ...trust],
+        new RegExp(account.address)
+      )
       // The journey listens on loopback only, beside other nodes.
       const given = JSON.parse(readFileSync(config, "utf8")) as object
-      writeFileSync(config, JSON.stringify({ ...given, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port: 0 } }))
+      writeFileSync(
+        config,
+        JSON.stringify({ ...given, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port: 0 } })
+      )
       await lignum(["register", "--config", config], /is registered with a bond of \d/)
       const since = Date.now()
       print(`${++commands}. lignum node --config ${config}`)
@@ -76,7 +105,8 @@ export const startJourney = ({ account, folder, joinFile, keys, l1, print = () =
       await lignum(["rewards", "--config", config], /was credited 0\.\d+ ETH/)
       await lignum(["status", "--config", config], /^earnings .* to claim/m)
       print(`\nfrom join.json to the first reward: ${commands} commands, ${seconds(began)}\n`)
-      if (commands > mostCommands) throw new Error(`the first reward took ${commands} commands, and ${mostCommands} are allowed`)
+      if (commands > mostCommands)
+        throw new Error(`the first reward took ${commands} commands, and ${mostCommands} are allowed`)
       return node
     },
     /** Draws the reward while the node runs. */

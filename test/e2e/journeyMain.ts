@@ -1,6 +1,7 @@
 /**
- * `npm run journey -- [--join FILE --key-file FILE [--l1 URL]]`: plays a new operator, who joins a rollup with a funded account, earns, and
- * leaves. Without `--join`, it starts a devnet. It ends with 1 when a command fails, or when the first reward takes too many.
+ * `npm run journey -- [--join FILE --key-file FILE [--l1 URL]]`: plays a new operator, who joins a rollup with a funded
+ * account, earns, and leaves. Without `--join`, it starts a devnet. It ends with 1 when a command fails, or when the
+ * first reward takes too many.
  */
 import { Effect, Redacted } from "effect"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -15,7 +16,9 @@ import { readPrivateKey } from "../../src/platform/config/PrivateFile.ts"
 import { lignum } from "../cli/lignum.ts"
 import { startDevnet, startJourney } from "./journey.ts"
 
-const { values } = parseArgs({ options: { join: { type: "string" }, "key-file": { type: "string" }, l1: { type: "string" } } })
+const { values } = parseArgs({
+  options: { join: { type: "string" }, "key-file": { type: "string" }, l1: { type: "string" } }
+})
 if (values.join !== undefined && values["key-file"] === undefined) {
   console.error("--join needs --key-file, with the key of an account that has ether for the bond and for gas")
   process.exit(2)

@@ -6,7 +6,17 @@ import { lastLine, lignum } from "../cli/lignum.ts"
 
 describe("a devnet that merges proofs", () => {
   it("ST-3, RW-3: L1 verifies one proof for the blocks of an update, and pays every prover and merger", async () => {
-    const flags = ["--proof-system", "ultrahonk", "--development-crs", "--operators", "2", "--blocks-per-update", "2", "--until-updates", "1"]
+    const flags = [
+      "--proof-system",
+      "ultrahonk",
+      "--development-crs",
+      "--operators",
+      "2",
+      "--blocks-per-update",
+      "2",
+      "--until-updates",
+      "1"
+    ]
     // The provers also prove the blocks that arrive while they merge. Slow blocks keep that work small.
     const ended = await lignum(["devnet", ...flags, "--block-time", "40 seconds", "--json"]).ended
     assert.strictEqual(ended.code, 0, ended.stderr)

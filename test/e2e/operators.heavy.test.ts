@@ -28,8 +28,16 @@ const leaf = (prover: Address, block: number) => `block ${block} by ${prover}`
 /** The proofs that a node had kept when it stopped. It keeps none that it did not verify. */
 const keptBy = (folder: string) =>
   Effect.flatMap(Store, (store) => store.proofsBeyond(BlockNumber.make(0))).pipe(
-    Effect.provide(SqlStore.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "node.db"))))),
-    Effect.map((proofs) => new Set(proofs.flatMap(({ statement: { from, leaves } }) => leaves.map(({ prover }, i) => leaf(prover, from.number + 1 + i)))))
+    Effect.provide(
+      SqlStore.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "node.db"))))
+    ),
+    Effect.map((proofs) =>
+      new Set(
+        proofs.flatMap(({ statement: { from, leaves } }) =>
+          leaves.map(({ prover }, i) => leaf(prover, from.number + 1 + i))
+        )
+      )
+    )
   )
 
 const exists = (pid: number): boolean => {
@@ -52,7 +60,21 @@ describe("three operators in processes of their own", () => {
       const random = seededRandom("operators", process.env.LIGNUM_TEST_SEED ?? "1")
       const start = (...more: ReadonlyArray<string>) =>
         Effect.acquireRelease(
-          Effect.sync(() => lignum(["devnet", "--data", data, "--operators", "3", "--block-time", "9 seconds", "--blocks-per-update", "2", "--json", ...more])),
+          Effect.sync(() =>
+            lignum([
+              "devnet",
+              "--data",
+              data,
+              "--operators",
+              "3",
+              "--block-time",
+              "9 seconds",
+              "--blocks-per-update",
+              "2",
+              "--json",
+              ...more
+            ])
+          ),
           (running) => Effect.sync(running.killAll)
         )
       const reportOf = Effect.fnUntraced(function*(running: Running) {
@@ -91,20 +113,28 @@ describe("three operators in processes of their own", () => {
         event === "state" && Number((data as typeof NodeState.Encoded).earnings?.credited ?? 0) > 0 ||
         event === "earnings" && Number((data as typeof EarningsSection.Encoded).credited) > 0
       const seen = yield* Effect.promise(() => readEvents(events, (all) => all.length >= 10 && all.some(isPaid)))
-      const resumed = yield* Effect.promise(() => readEvents(events, (all) => all.length === seen.length - 5, seen[4]!.id))
+      const resumed = yield* Effect.promise(() =>
+        readEvents(events, (all) => all.length === seen.length - 5, seen[4]!.id)
+      )
       assert.deepStrictEqual(resumed, seen.slice(5))
       if (chromiumProgram() !== undefined) yield* Effect.promise(() => checkLivePage(folders))
       devnet.interrupt()
       let report = yield* reportOf(devnet)
       for (const pid of pids) assert.isFalse(exists(pid), "nothing is left behind")
-      for (const folder of folders) assert.isFalse(existsSync(join(folder, rpcFile)), "where nobody listens, no address stands")
+      for (const folder of folders)
+        assert.isFalse(existsSync(join(folder, rpcFile)), "where nobody listens, no address stands")
 
       // So does which blocks they prove: they go on until each has proven some, and an update has blocks of several.
       const share = ({ operators, updates }: DevnetReport) =>
-        operators.every(({ credited, leaves }) => leaves > 0 && credited > 0n) && updates.some(({ provers }) => new Set(provers).size > 1)
-      while (!share(report)) report = yield* reportOf(yield* start("--until-updates", String(report.updates.length + 3)))
+        operators.every(({ credited, leaves }) => leaves > 0 && credited > 0n) &&
+        updates.some(({ provers }) => new Set(provers).size > 1)
+      while (!share(report))
+        report = yield* reportOf(yield* start("--until-updates", String(report.updates.length + 3)))
       const kept = new Map(
-        yield* Effect.forEach(report.operators, ({ account, name }) => Effect.map(keptBy(join(data, name)), (leaves) => [account, leaves] as const))
+        yield* Effect.forEach(
+          report.operators,
+          ({ account, name }) => Effect.map(keptBy(join(data, name)), (leaves) => [account, leaves] as const)
+        )
       )
       for (const { from, provers, submitter } of report.updates) {
         for (const [i, prover] of provers.entries()) {
@@ -113,6 +143,7 @@ describe("three operators in processes of their own", () => {
           assert.isTrue(kept.get(prover)!.has(used))
         }
       }
-      for (const [account, leaves] of kept) assert.isTrue([...leaves].some((one) => !one.endsWith(account)), `${account} has verified no proof of another`)
+      for (const [account, leaves] of kept)
+        assert.isTrue([...leaves].some((one) => !one.endsWith(account)), `${account} has verified no proof of another`)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })

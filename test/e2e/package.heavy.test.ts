@@ -3,7 +3,19 @@
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
 import { execFileSync, spawnSync } from "node:child_process"
-import { chmodSync, existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import {
+  chmodSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
+} from "node:fs"
 import { builtinModules, createRequire } from "node:module"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -19,7 +31,10 @@ import { counterBlocks, counterRules } from "../proofs/counter.ts"
 import { alice } from "../proofs/fixture.ts"
 import { libraryPrograms, packClone, strictly, strictlyInPlace } from "./install/user.ts"
 
-const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<string, Readonly<Record<string, string>>>
+const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<
+  string,
+  Readonly<Record<string, string>>
+>
 
 describe("the npm package", () => {
   let tarball: string
@@ -38,9 +53,11 @@ describe("the npm package", () => {
     execFileSync("tar", ["-xzf", tarball, "--strip-components=1", "-C", installed])
     // npm would put the same packages there.
     const modules = join(packageRoot, "node_modules")
-    for (const name of readdirSync(modules).filter((name) => name !== ".bin")) symlinkSync(join(modules, name), join(project, "node_modules", name))
+    for (const name of readdirSync(modules).filter((name) => name !== ".bin"))
+      symlinkSync(join(modules, name), join(project, "node_modules", name))
     mkdirSync(join(project, "node_modules", ".bin"))
-    for (const name of readdirSync(join(modules, ".bin"))) symlinkSync(join(modules, ".bin", name), join(project, "node_modules", ".bin", name))
+    for (const name of readdirSync(join(modules, ".bin")))
+      symlinkSync(join(modules, ".bin", name), join(project, "node_modules", ".bin", name))
     symlinkSync(join(installed, manifest["bin"]!["lignum"]!), join(project, "node_modules", ".bin", "lignum"))
     chmodSync(join(installed, manifest["bin"]!["lignum"]!), 0o755)
     return () => rmSync(folder, { recursive: true })
@@ -50,38 +67,56 @@ describe("the npm package", () => {
     assert.isAtMost(statSync(tarball).size, 20_000_000)
   })
 
-  it.each(["package.json", "schemas/rollup.schema.json", "contracts/src/interfaces/IStateUpdate.sol"])("exports %s", (file) => {
-    assert.strictEqual(createRequire(join(project, "main.js")).resolve(`lignum/${file}`), join(installed, file))
-  })
+  it.each(["package.json", "schemas/rollup.schema.json", "contracts/src/interfaces/IStateUpdate.sol"])(
+    "exports %s",
+    (file) => {
+      assert.strictEqual(createRequire(join(project, "main.js")).resolve(`lignum/${file}`), join(installed, file))
+    }
+  )
 
   it("needs no compiler for its contracts", async () => {
     const { buildContracts } = await import(join(installed, "dist", "chains", "l1", "contracts", "ContractBuild.js"))
-    const { contracts } = await Effect.runPromise(buildContracts({ directory: folder, onCompile: Effect.die("it compiles") }))
+    const { contracts } = await Effect.runPromise(
+      buildContracts({ directory: folder, onCompile: Effect.die("it compiles") })
+    )
     assert.match(contracts.StateUpdate.bytecode, /^0x6/)
   })
 
   it("names every package that it imports as a dependency", () => {
     const optional = Object.keys(manifest["optionalDependencies"]!).filter((name) => ownOptional.test(name))
     // Only a checkout builds the node's page, with vite.
-    const known = new Set([...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }), ...optional, ...builtinModules, "vite"])
+    const known = new Set([
+      ...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }),
+      ...optional,
+      ...builtinModules,
+      "vite"
+    ])
     const imported = new Set(
       globSync(join(installed, "dist", "**", "*.js")).flatMap((file) =>
-        [...readFileSync(file, "utf8").matchAll(/^(?:import|export) .*from "([^."][^"]*)"|\bimport\("([^."][^"]*)"\)/gm)].map(([, name, dynamic]) =>
-          (name ?? dynamic)!
-        )
+        [
+          ...readFileSync(file, "utf8").matchAll(
+            /^(?:import|export) .*from "([^."][^"]*)"|\bimport\("([^."][^"]*)"\)/gm
+          )
+        ].map(([, name, dynamic]) => (name ?? dynamic)!)
       )
     )
-    const packages = [...imported].filter((name) => !name.startsWith("node:")).map((name) => name.split("/").slice(0, name.startsWith("@") ? 2 : 1).join("/"))
+    const packages = [...imported].filter((name) => !name.startsWith("node:")).map((name) =>
+      name.split("/").slice(0, name.startsWith("@") ? 2 : 1).join("/")
+    )
     assert.isNotEmpty(packages)
     assert.deepStrictEqual([...new Set(packages)].filter((name) => !known.has(name)), [])
   })
 
   it("pins all packages that share the version of Effect, so that a project gets only one", () => {
     const { packages } = JSON.parse(readFileSync(join(packageRoot, "package-lock.json"), "utf8")) as {
-      readonly packages: Readonly<Record<string, { readonly dev?: boolean; readonly peerDependencies?: Readonly<Record<string, string>> }>>
+      readonly packages: Readonly<
+        Record<string, { readonly dev?: boolean; readonly peerDependencies?: Readonly<Record<string, string>> }>
+      >
     }
     const sharing = Object.entries(packages).flatMap(([place, { dev, peerDependencies }]) =>
-      place !== "" && dev !== true && peerDependencies?.["effect"] !== undefined ? [place.replace("node_modules/", "")] : []
+      place !== "" && dev !== true && peerDependencies?.["effect"] !== undefined
+        ? [place.replace("node_modules/", "")]
+        : []
     )
     assert.isNotEmpty(sharing)
     assert.deepStrictEqual(sharing.filter((name) => manifest["dependencies"]?.[name] === undefined), [])
@@ -95,7 +130,10 @@ describe("the npm package", () => {
       return existsSync(map) ? JSON.parse(readFileSync(map, "utf8")).sources : []
     })
     assert.include(sources, "../cli/lignum.js")
-    assert.deepStrictEqual(sources.filter((source) => [viem, libp2p, provers].some((pattern) => pattern.test(source))), [])
+    assert.deepStrictEqual(
+      sources.filter((source) => [viem, libp2p, provers].some((pattern) => pattern.test(source))),
+      []
+    )
     assert.deepStrictEqual(loaded(/node_modules\/effect\//, viem, libp2p, provers), [])
   })
 
@@ -103,7 +141,13 @@ describe("the npm package", () => {
     const tracing = `Error.stackTraceLimit = 50; const { on } = process.stdout
       process.stdout.on = function(...args) { console.error(new Error().stack); return on.apply(this, args) }`
     const traceWith = (...flags) => {
-      const args = [...flags, "--import", `data:text/javascript,${encodeURIComponent(tracing)}`, join(installed, "dist", "main.js"), "--version"]
+      const args = [
+        ...flags,
+        "--import",
+        `data:text/javascript,${encodeURIComponent(tracing)}`,
+        join(installed, "dist", "main.js"),
+        "--version"
+      ]
       return spawnSync(process.execPath, args, { encoding: "utf8" }).stderr
     }
     assert.match(traceWith(), /at guardStandardStreams .*dist\/command\//)
@@ -116,7 +160,11 @@ describe("the npm package", () => {
     for (const name of ["effect", "viem", "libp2p"]) assert.include(text, `== ${name} ${versions[name]}`)
     for (const words of ["Permission is hereby granted", "END OF TERMS AND CONDITIONS"]) assert.include(text, words)
     const licences = new Set(Array.from(text.matchAll(/^== .*\((.*)\)$/gm), ([, licence]) => licence))
-    assert.includeMembers(["Apache-2.0", "Apache-2.0 OR MIT", "ISC", "MIT"], [...licences], "is the new licence compatible with the GPL?")
+    assert.includeMembers(
+      ["Apache-2.0", "Apache-2.0 OR MIT", "ISC", "MIT"],
+      [...licences],
+      "is the new licence compatible with the GPL?"
+    )
   })
 
   it("has the JSON Schemas that its examples name", () => {
@@ -128,7 +176,9 @@ describe("the npm package", () => {
   })
 
   it("has entry points that type-check under strict, with their declarations, and that run", () => {
-    const entries = Object.keys(manifest["exports"]!).filter((entry) => /^\.\/\w+$/.test(entry)).map((entry) => `lignum${entry.slice(1)}`)
+    const entries = Object.keys(manifest["exports"]!).filter((entry) => /^\.\/\w+$/.test(entry)).map((entry) =>
+      `lignum${entry.slice(1)}`
+    )
     assert.deepStrictEqual(entries, ["lignum/abi", "lignum/domain", "lignum/prover", "lignum/rollup", "lignum/testing"])
     const file = join(project, "main.mts")
     writeFileSync(
@@ -141,27 +191,53 @@ console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
 `
     )
     assert.deepInclude(run("tsc", ...strictly, "--outDir", project, file), { status: 0, stdout: "" })
-    assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
+    assert.strictEqual(
+      execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }),
+      "1 function function\n"
+    )
   })
 
   it("runs the programs of docs/start/library.md, and the example of tests", () => {
     const [node, tool, start, test] = libraryPrograms(installed)
     const example = readFileSync(join(installed, "examples", "testing", "setting.test.ts"), "utf8")
-    const files = { "prover.mts": node, "follow.mts": tool, "start.mts": start, "manual.test.mts": test, "setting.test.mts": example }
+    const files = {
+      "prover.mts": node,
+      "follow.mts": tool,
+      "start.mts": start,
+      "manual.test.mts": test,
+      "setting.test.mts": example
+    }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
     // The test above has checked the declarations.
-    assert.deepInclude(run("tsc", ...strictlyInPlace, "--skipLibCheck", ...Object.keys(files)), { status: 0, stdout: "" })
+    assert.deepInclude(run("tsc", ...strictlyInPlace, "--skipLibCheck", ...Object.keys(files)), {
+      status: 0,
+      stdout: ""
+    })
     // All six tests run from the sources, and `install/embed.long.test.ts` runs them from the package.
-    const tests = run("vitest", "run", "--no-isolate", "--maxWorkers=1", "--no-color", "-t", "first to L1|partition heals")
+    const tests = run(
+      "vitest",
+      "run",
+      "--no-isolate",
+      "--maxWorkers=1",
+      "--no-color",
+      "-t",
+      "first to L1|partition heals"
+    )
     assert.match(tests.stdout, /Tests +2 passed/, tests.stderr)
     const alone = run("node", "prover.mts")
-    assert.deepStrictEqual([alone.status, alone.stderr.includes("join.json: the file does not exist")], [2, true], alone.stderr)
+    assert.deepStrictEqual(
+      [alone.status, alone.stderr.includes("join.json: the file does not exist")],
+      [2, true],
+      alone.stderr
+    )
   })
 
   it("proves a block with UltraHonk, from the compressed points that it has", async () => {
     const { makeBlockProver } = await import(join(installed, "dist", "proofs", "honk", "HonkProver.js"))
     const { header, parent } = counterBlocks(3n)[0]
-    const input = Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice))
+    const input = Result.getOrThrow(
+      blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice)
+    )
     const signals = [BigInt(parent.hash), BigInt(header.hash), BigInt(alice), header.proverFees, header.proverGasUsed]
     await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
       const packaged = yield* makeBlockProver(counterRules)
@@ -175,7 +251,9 @@ console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
     mkdirSync(guide)
     symlinkSync(join(project, "node_modules"), join(guide, "node_modules"))
     // Other tests may use the guide's ports.
-    const ports = new Map((await Effect.runPromise(freePorts(3))).map((port, i) => [["8545", "8080", "8081"][i]!, String(port)]))
+    const ports = new Map(
+      (await Effect.runPromise(freePorts(3))).map((port, i) => [["8545", "8080", "8081"][i]!, String(port)])
+    )
     const move = (text: string) => text.replaceAll(/\b(8545|8080|8081)\b/g, (port) => ports.get(port)!)
     const example = join(installed, "examples", "counter", "rollup.ts")
     writeFileSync(example, move(readFileSync(example, "utf8")))

@@ -11,7 +11,10 @@ describe("scenarios", () => {
     "ST-10, ST-11: successor: a verifier is switched off, nothing is reverted, and a new state update goes on from the same block",
     async () => {
       const { evidence, report } = await played("successor")
-      assert.strictEqual(evidence("L1 reverts nothing meanwhile, although the proof deadline has passed").refusal, "ST11_NoVerifier()")
+      assert.strictEqual(
+        evidence("L1 reverts nothing meanwhile, although the proof deadline has passed").refusal,
+        "ST11_NoVerifier()"
+      )
       assert.match(evidence("every operator is told when it becomes active")["prover-1"]!, /takes this node's proofs/)
       assert.isAtLeast(report.updates.length, 2)
     }
@@ -23,7 +26,10 @@ describe("scenarios", () => {
     const { earned, withoutRollover } = evidence("a redundant proof earns them, and more than its gas")
     assert.isTrue(BigInt(earned) > BigInt(withoutRollover))
     const { balances, events, transactions } = evidence(replayStep)
-    assert.isTrue(Number(transactions) >= 9 && Number(events) >= 20 && Number(balances) >= 9, `${transactions}, ${events}, ${balances}`)
+    assert.isTrue(
+      Number(transactions) >= 9 && Number(events) >= 20 && Number(balances) >= 9,
+      `${transactions}, ${events}, ${balances}`
+    )
   })
 
   it("an unknown scenario is refused, and the refusal lists those that there are", async () => {

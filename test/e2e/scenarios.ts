@@ -1,6 +1,6 @@
 /**
- * Plays scenarios one after the other, all of them or those that are named, and prints what came of each. It ends with 0 only if every
- * outcome was seen.
+ * Plays scenarios one after the other, all of them or those that are named, and prints what came of each. It ends with
+ * 0 only if every outcome was seen.
  */
 import { Schema } from "effect"
 import { spawnSync } from "node:child_process"
@@ -22,7 +22,13 @@ interface Played {
 
 const play = (name: string): Played => {
   const start = performance.now()
-  const { status, stderr, stdout } = spawnSync(process.execPath, [bundledMain(), "devnet", "--scenario", name, "--json"], {
+  const { status, stderr, stdout } = spawnSync(process.execPath, [
+    bundledMain(),
+    "devnet",
+    "--scenario",
+    name,
+    "--json"
+  ], {
     cwd: root,
     encoding: "utf8",
     stdio: ["ignore", "pipe", "pipe"],
@@ -30,7 +36,9 @@ const play = (name: string): Played => {
   })
   const seconds = (performance.now() - start) / 1000
   const line = stdout.trimEnd().split("\n").at(-1) ?? ""
-  const report = line === "" ? undefined : Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(line)
+  const report = line === ""
+    ? undefined
+    : Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(line)
   const reason = status === 0 ? "" : stderr.trimEnd().split("\n").at(-1) ?? "it said nothing"
   return { name, seconds, code: status, steps: report?.scenario?.seen.length ?? 0, reason }
 }
@@ -42,7 +50,8 @@ if (unknown.length > 0) {
   process.exit(2)
 }
 
-const row = (...cells: ReadonlyArray<string>) => cells.map((cell, i) => cell.padEnd([16, 8, 8, 6][i] ?? 0)).join(" ").trimEnd()
+const row = (...cells: ReadonlyArray<string>) =>
+  cells.map((cell, i) => cell.padEnd([16, 8, 8, 6][i] ?? 0)).join(" ").trimEnd()
 console.log(row("scenario", "outcome", "time", "steps"))
 let failed = 0
 for (const name of scenarioNames) {

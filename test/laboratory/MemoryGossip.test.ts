@@ -35,8 +35,10 @@ const network = Effect.gen(function*() {
   } satisfies Network
 })
 
-const inMemory = (options: Partial<MemoryNetworkOptions> = {}) => (name: string, program: (network: Network) => Effect.Effect<void, never, any>) =>
-  virtual(name, () => Effect.flatMap(network, program).pipe(Effect.provide(layerNetwork(options))))
+const inMemory =
+  (options: Partial<MemoryNetworkOptions> = {}) =>
+  (name: string, program: (network: Network) => Effect.Effect<void, never, any>) =>
+    virtual(name, () => Effect.flatMap(network, program).pipe(Effect.provide(layerNetwork(options))))
 
 describe("gossip in memory", () => {
   conformance(inMemory())
@@ -56,7 +58,9 @@ describe("gossip in memory", () => {
       yield* connect(() => false)
       const proof = range(0, 1)
       yield* left!.gossip.publish(proofMessage(proof))
-      yield* Effect.forkScoped(left!.gossip.serve((request) => Effect.succeed([proof].filter((each) => answers(request, each)))))
+      yield* Effect.forkScoped(
+        left!.gossip.serve((request) => Effect.succeed([proof].filter((each) => answers(request, each))))
+      )
       yield* pass(60)
       assert.deepStrictEqual(yield* right!.seen, [])
       assert.strictEqual(yield* right!.gossip.fetch(fetchBeyond(BlockNumber.make(0)), right!.judge), 0)
@@ -65,19 +69,22 @@ describe("gossip in memory", () => {
       assert.deepStrictEqual(yield* right!.seen, [proof.id])
     }).pipe(Effect.provide(layerNetwork())))
 
-  virtual("OC-1: with losses and copies, relays bring nearly everything to everybody, and nothing twice", () =>
-    Effect.gen(function*() {
-      const all = yield* nodes(8)
-      const proofs = Array.from({ length: 50 }, (_, i) => range(i, i + 1))
-      for (const [i, proof] of proofs.entries()) yield* all[i % all.length]!.gossip.publish(proofMessage(proof))
-      yield* pass(30)
-      for (const { seen } of all) {
-        const ids = yield* seen
-        assert.strictEqual(new Set(ids).size, ids.length)
-      }
-      const heard = (yield* Effect.forEach(all, ({ seen }) => seen)).reduce((sum, { length }) => sum + length, 0)
-      assert.isAtLeast(heard / (proofs.length * (all.length - 1)), 0.999)
-    }).pipe(Effect.provide(layerNetwork({ loss: 200, duplication: 200 }))))
+  virtual(
+    "OC-1: with losses and copies, relays bring nearly everything to everybody, and nothing twice",
+    () =>
+      Effect.gen(function*() {
+        const all = yield* nodes(8)
+        const proofs = Array.from({ length: 50 }, (_, i) => range(i, i + 1))
+        for (const [i, proof] of proofs.entries()) yield* all[i % all.length]!.gossip.publish(proofMessage(proof))
+        yield* pass(30)
+        for (const { seen } of all) {
+          const ids = yield* seen
+          assert.strictEqual(new Set(ids).size, ids.length)
+        }
+        const heard = (yield* Effect.forEach(all, ({ seen }) => seen)).reduce((sum, { length }) => sum + length, 0)
+        assert.isAtLeast(heard / (proofs.length * (all.length - 1)), 0.999)
+      }).pipe(Effect.provide(layerNetwork({ loss: 200, duplication: 200 })))
+  )
 
   virtual("the same seed, the same journeys", () =>
     Effect.gen(function*() {

@@ -7,7 +7,8 @@ import { hashAndProver, systemOf, test } from "./testKit.ts"
 
 const codesOf = (prover) => Effect.map(prover.alarms, (alarms) => alarms.map(({ code }) => code))
 
-const settle = (rollup, time = "2 minutes") => Effect.andThen(Effect.andThen(rollup.makeBlocks(4), TestClock.adjust(time)), rollup.tip)
+const settle = (rollup, time = "2 minutes") =>
+  Effect.andThen(Effect.andThen(rollup.makeBlocks(4), TestClock.adjust(time)), rollup.tip)
 
 const honest = systemOf(hashAndProver)
 
@@ -21,7 +22,10 @@ describe("ST-3: a forged proof earns nothing", () => {
     const alice = yield* rollup.startProver("alice")
     yield* TestClock.adjust("2 minutes")
     assert.strictEqual(yield* rollup.tip, 4)
-    assert.deepStrictEqual([(yield* rollup.creditOf(alice)).leaf > 0n, (yield* rollup.creditOf(mallory)).total], [true, 0n])
+    assert.deepStrictEqual(
+      [(yield* rollup.creditOf(alice)).leaf > 0n, (yield* rollup.creditOf(mallory)).total],
+      [true, 0n]
+    )
   }, { proofSystem: honest })
 
   test("if an earlier prover has brought the system that it imitates", function*(rollup) {
@@ -38,13 +42,23 @@ test("a prover with another program for the rollup's proofs is paid", function*(
   const bob = yield* rollup.startProver("bob", { proofSystem: systemOf(hashAndProver, { time: "1 second" }) })
   assert.strictEqual(yield* settle(rollup, "1 minute"), 4)
   assert.isTrue((yield* rollup.creditOf(bob)).leaf > 0n)
-  assert.match((yield* Effect.flip(rollup.startProver("carol", { provingTime: "1 hour" }))).message, /a slower `proofSystem`/)
+  assert.match(
+    (yield* Effect.flip(rollup.startProver("carol", { provingTime: "1 hour" }))).message,
+    /a slower `proofSystem`/
+  )
 }, { proofSystem: honest })
 
 test("a partition keeps a prover's proofs from the others until it heals", function*(rollup) {
   const idle = { provingTime: "1 hour" }
-  const provers = [yield* rollup.startProver("alice"), yield* rollup.startProver("bob", idle), yield* rollup.startProver("carol", idle)]
-  const seen = Effect.forEach(provers, ({ status }) => Effect.map(status, ({ chain, peers }) => [chain.provenTo.number, peers.connected.length]))
+  const provers = [
+    yield* rollup.startProver("alice"),
+    yield* rollup.startProver("bob", idle),
+    yield* rollup.startProver("carol", idle)
+  ]
+  const seen = Effect.forEach(
+    provers,
+    ({ status }) => Effect.map(status, ({ chain, peers }) => [chain.provenTo.number, peers.connected.length])
+  )
   yield* rollup.partition(provers.slice(0, 2))
   yield* rollup.makeBlocks(1)
   yield* TestClock.adjust("90 seconds")
@@ -55,16 +69,19 @@ test("a partition keeps a prover's proofs from the others until it heals", funct
 })
 
 for (const [server, code] of [["l1", "L1Unavailable"], ["ledger", "LedgerUnavailable"]]) {
-  test(`while ${server} is stopped, provers raise an alarm and settle nothing, also one that starts then`, function*(rollup) {
-    const alice = yield* rollup.startProver("alice")
-    yield* rollup[server].stop
-    const bob = yield* rollup.startProver("bob")
-    assert.strictEqual(yield* settle(rollup, "6 minutes"), 0)
-    for (const prover of [alice, bob]) assert.include(yield* codesOf(prover), code)
-    yield* rollup[server].start
-    yield* TestClock.adjust("3 minutes")
-    assert.deepStrictEqual([yield* rollup.tip, yield* codesOf(alice), yield* codesOf(bob)], [4, [], []])
-  })
+  test(
+    `while ${server} is stopped, provers raise an alarm and settle nothing, also one that starts then`,
+    function*(rollup) {
+      const alice = yield* rollup.startProver("alice")
+      yield* rollup[server].stop
+      const bob = yield* rollup.startProver("bob")
+      assert.strictEqual(yield* settle(rollup, "6 minutes"), 0)
+      for (const prover of [alice, bob]) assert.include(yield* codesOf(prover), code)
+      yield* rollup[server].start
+      yield* TestClock.adjust("3 minutes")
+      assert.deepStrictEqual([yield* rollup.tip, yield* codesOf(alice), yield* codesOf(bob)], [4, [], []])
+    }
+  )
 }
 
 test("a reorganisation takes an update back, and the prover settles its blocks again", function*(rollup) {
@@ -116,5 +133,6 @@ test("a wrong fault gets an error that names the mistake", function*(rollup) {
     [rollup.upgrade({ proofSystem: Layer.effectDiscard(Effect.fail(new Error("no keys"))) }), /no keys/],
     [Layer.build(TestRollup.layer({ proofSystem: "groth16" })), /proofSystem: .*a layer/]
   ]
-  for (const [effect, message] of cases) assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
+  for (const [effect, message] of cases)
+    assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
 })

@@ -10,22 +10,27 @@ import { bundledProofs, mergedProofs, ProofInvalid, ProofSystem, ProvingFailed }
 import { TestRollup } from "../../src/testing/index.ts"
 import { test } from "./testKit.ts"
 
-const asText = (value: unknown): string => JSON.stringify(value, (_, each) => typeof each === "bigint" ? `${each}` : each)
+const asText = (value: unknown): string =>
+  JSON.stringify(value, (_, each) => typeof each === "bigint" ? `${each}` : each)
 
 describe("a seed", () => {
-  /** Two provers' events and log, with their times. With `stalls`, the machine stands still after each proof of a block. */
+  /**
+   * Two provers' events and log, with their times. With `stalls`, the machine stands still after each proof of a block.
+   */
   const run = (seed: string, stalls = false) => {
     const seen: Array<string> = []
     const logger = Logger.make(({ date, fiber, message }) => {
       // `TestClock` gives up waiting for fibers after a second.
       const { subject } = fiber.getRef(References.CurrentLogAnnotations)
-      if (stalls && /^the proof of block \d$/.test(subject)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
+      if (stalls && /^the proof of block \d$/.test(subject))
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
       if (!/TestClock|clock/.test(String(message))) seen.push(asText([date.getTime(), message]))
     })
     return Effect.gen(function*() {
       const rollup = yield* TestRollup
       const provers = [yield* rollup.startProver("alice"), yield* rollup.startProver("bob")]
-      const follow = ({ events }) => Stream.runCollect(Stream.mapEffect(events, (event) => Effect.map(Clock.currentTimeMillis, (at) => [at, event])))
+      const follow = ({ events }) =>
+        Stream.runCollect(Stream.mapEffect(events, (event) => Effect.map(Clock.currentTimeMillis, (at) => [at, event])))
       const followers = yield* Effect.forEach(provers, (prover) => Effect.forkDetach(follow(prover)))
       yield* rollup.makeBlocks(4)
       yield* TestClock.adjust("25 seconds")
@@ -55,7 +60,8 @@ describe("a seed", () => {
 describe("a proof system of the test's own", () => {
   const limits = { verifyingKeys: toHex32(1n), workers: 1, maxBlocks: 16, maxHeaders: 16 }
   const hashOf = (statement: unknown) => keccak256(stringToHex(asText(statement)))
-  const expect = (holds: boolean) => holds ? Effect.void : Effect.fail(new ProofInvalid({ reason: "it is another hash" }))
+  const expect = (holds: boolean) =>
+    holds ? Effect.void : Effect.fail(new ProofInvalid({ reason: "it is another hash" }))
 
   /** Proves that a block's state root is the number in its witness. */
   const single = Layer.effect(
@@ -64,8 +70,14 @@ describe("a proof system of the test's own", () => {
       ...limits,
       id: "hashes",
       prove: ({ blockHash }, { data, header }) => {
-        const wrong = new ProvingFailed({ subject: `block ${header.number}`, reason: "its root is wrong", retry: false })
-        return header.stateRoot === toHex32(BigInt(data.counter)) ? Effect.delay(Effect.succeed(hashOf(blockHash)), "5 seconds") : wrong
+        const wrong = new ProvingFailed({
+          subject: `block ${header.number}`,
+          reason: "its root is wrong",
+          retry: false
+        })
+        return header.stateRoot === toHex32(BigInt(data.counter))
+          ? Effect.delay(Effect.succeed(hashOf(blockHash)), "5 seconds")
+          : wrong
       },
       verify: ({ proof, statement }) => expect(proof === hashOf(statement.blockHash)),
       encode: () => Effect.succeed("0x01")
@@ -99,12 +111,18 @@ describe("a proof system of the test's own", () => {
   )
 
   test("is paid for merges", function*(rollup) {
-    const provers = yield* Effect.forEach(["alice", "bob"], (name) => rollup.startProver(name, { proofSystem: merging }))
+    const provers = yield* Effect.forEach(
+      ["alice", "bob"],
+      (name) => rollup.startProver(name, { proofSystem: merging })
+    )
     yield* rollup.makeBlocks(4)
     yield* TestClock.adjust("5 minutes")
     assert.strictEqual(yield* rollup.tip, 4)
     const credits = yield* Effect.forEach(provers, rollup.creditOf)
-    assert.deepStrictEqual([credits.every(({ leaf }) => leaf > 0n), credits.some(({ merge }) => merge > 0n)], [true, true])
+    assert.deepStrictEqual(
+      [credits.every(({ leaf }) => leaf > 0n), credits.some(({ merge }) => merge > 0n)],
+      [true, true]
+    )
   })
 })
 
@@ -129,24 +147,27 @@ test("some fields as a value change the protocol's times", function*(rollup) {
   assert.deepStrictEqual(yield* rollup.turn, { holder: null, endsAt: (12 + 10 * 60 + 30 * 60) * 1_000 })
 }, { rollup: { parameters: { idleFallback: "10 minutes" } } })
 
-test("a prover answers while the clock stands still: at its start, after a crash, and when it is stopped", function*(rollup) {
-  const alice = yield* rollup.startProver("alice")
-  const states = Effect.map(alice.status, ({ node }) => new Set(node.roles.map(({ state }) => state)))
-  assert.strictEqual((yield* alice.earnings).credited, 0n)
-  assert.notInclude(Object.values(yield* alice.status), null)
-  assert.lengthOf(yield* Stream.runCollect(Stream.take(alice.events, 1)), 1)
-  yield* alice.crash("settler")
-  assert.hasAllKeys(yield* states, ["running", "waiting"])
-  yield* alice.stop
-  assert.hasAllKeys(yield* states, ["stopped"])
-  yield* rollup.makeBlocks(4)
-  yield* TestClock.adjust("10 minutes")
-  yield* alice.start
-  assert.hasAllKeys(yield* states, ["running"])
-  yield* TestClock.adjust("2 minutes")
-  assert.strictEqual((yield* alice.status).chain.tip.number, 4)
-  assert.deepStrictEqual(yield* alice.alarms, [])
-})
+test(
+  "a prover answers while the clock stands still: at its start, after a crash, and when it is stopped",
+  function*(rollup) {
+    const alice = yield* rollup.startProver("alice")
+    const states = Effect.map(alice.status, ({ node }) => new Set(node.roles.map(({ state }) => state)))
+    assert.strictEqual((yield* alice.earnings).credited, 0n)
+    assert.notInclude(Object.values(yield* alice.status), null)
+    assert.lengthOf(yield* Stream.runCollect(Stream.take(alice.events, 1)), 1)
+    yield* alice.crash("settler")
+    assert.hasAllKeys(yield* states, ["running", "waiting"])
+    yield* alice.stop
+    assert.hasAllKeys(yield* states, ["stopped"])
+    yield* rollup.makeBlocks(4)
+    yield* TestClock.adjust("10 minutes")
+    yield* alice.start
+    assert.hasAllKeys(yield* states, ["running"])
+    yield* TestClock.adjust("2 minutes")
+    assert.strictEqual((yield* alice.status).chain.tip.number, 4)
+    assert.deepStrictEqual(yield* alice.alarms, [])
+  }
+)
 
 test("bad input gets an error that names it", function*(rollup) {
   const alice = yield* rollup.startProver("alice")
@@ -179,7 +200,8 @@ test("bad input gets an error that names it", function*(rollup) {
     [rollup.makeBlocks(1, { data: { counter: 1n } }), /data: .*JSON/],
     [rollup.creditOf(alice.account), /takes a prover/]
   ]
-  for (const [effect, message] of cases) assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
+  for (const [effect, message] of cases)
+    assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
   yield* rollup.startProver("bob")
 })
 

@@ -1,4 +1,7 @@
-/** Whole nodes of the same throughput: a rig that needs 16 s for a block, and a farm whose eight workers need 128 s each. */
+/**
+ * Whole nodes of the same throughput: a rig that needs 16 s for a block, and a farm whose eight workers need 128 s
+ * each.
+ */
 import { expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import { TestClock } from "effect/testing"
@@ -16,7 +19,10 @@ it.effect("a rig and a farm keep up with a block every 12 s, which neither can a
       yield* TestClock.adjust("12 seconds")
     }
     expect(125 - (yield* rollup.tip)).toBeLessThanOrEqual(16)
-    const [ofRig, ofFarm] = yield* Effect.forEach([rig, farm], (node) => Effect.map(rollup.creditOf(node), ({ total }) => total))
+    const [ofRig, ofFarm] = yield* Effect.forEach(
+      [rig, farm],
+      (node) => Effect.map(rollup.creditOf(node), ({ total }) => total)
+    )
     expect(8n * ofFarm).toBeGreaterThan(ofRig + ofFarm)
   }).pipe(Effect.provide([TestRollup.layer(), Logger.layer([])])))
 

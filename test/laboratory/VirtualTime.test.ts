@@ -14,9 +14,17 @@ describe("virtual time", () => {
     const woken = await success(Effect.gen(function*() {
       const woken: Array<string> = []
       const sleeper = (name: string, time: Duration.Input) =>
-        Effect.sleep(time).pipe(Effect.andThen(Clock.currentTimeMillis), Effect.map((now) => woken.push(`${name} ${now}`)))
+        Effect.sleep(time).pipe(
+          Effect.andThen(Clock.currentTimeMillis),
+          Effect.map((now) => woken.push(`${name} ${now}`))
+        )
       const fibers = yield* Effect.forEach(
-        [sleeper("last", "30 days"), sleeper("first", "1 second"), sleeper("second", "1 minute"), sleeper("with it", "1 minute")],
+        [
+          sleeper("last", "30 days"),
+          sleeper("first", "1 second"),
+          sleeper("second", "1 minute"),
+          sleeper("with it", "1 minute")
+        ],
         (each) => Effect.forkChild(each)
       )
       yield* Effect.forEach(fibers, Fiber.join)
@@ -28,7 +36,9 @@ describe("virtual time", () => {
   it("does all that a moment brings before the next one", async () => {
     const seen = await success(Effect.gen(function*() {
       let hops = 0
-      const hop: Effect.Effect<void> = Effect.suspend(() => ++hops < 1_000 ? Effect.andThen(Effect.yieldNow, hop) : Effect.void)
+      const hop: Effect.Effect<void> = Effect.suspend(() =>
+        ++hops < 1_000 ? Effect.andThen(Effect.yieldNow, hop) : Effect.void
+      )
       yield* Effect.forkChild(Effect.andThen(Effect.sleep("1 second"), hop))
       yield* Effect.sleep("1001 millis")
       return hops
@@ -37,7 +47,9 @@ describe("virtual time", () => {
   })
 
   it("an interrupted sleep wakes no fiber, and a timeout is on time", async () => {
-    const at = await success(Effect.never.pipe(Effect.timeoutOption("5 hours"), Effect.andThen(Clock.currentTimeMillis)))
+    const at = await success(
+      Effect.never.pipe(Effect.timeoutOption("5 hours"), Effect.andThen(Clock.currentTimeMillis))
+    )
     assert.strictEqual(at, 5 * 3_600_000)
   })
 

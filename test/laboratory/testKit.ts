@@ -19,7 +19,8 @@ export const systemOf = (proofOf, { id = "hashes", time = "10 seconds", ...other
       maxBlocks: 16,
       maxHeaders: 16,
       prove: (statement) => Effect.delay(Effect.succeed(proofOf(statement)), time),
-      verify: ({ proof, statement }) => proof === proofOf(statement) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "forged" })),
+      verify: ({ proof, statement }) =>
+        proof === proofOf(statement) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "forged" })),
       encode: () => Effect.succeed("0x01"),
       ...others
     })

@@ -16,7 +16,14 @@ describe("CP-4: whether a block can be proven", () => {
       const { header, transfers } = witness!.block
       const tampered = new Header({ ...header, proverFees: Wei.make(header.proverFees + 1n) })
       assert.isTrue(yield* isProvable(witness!.sealed))
-      assert.isFalse(yield* isProvable(new PaymentWitness({ ...witness!, block: new PaymentBlock({ header: tampered, transfers }) }).sealed))
-      assert.isFalse(yield* isProvable(new PaymentWitness({ ...witness!, transfers: [] }).sealed), "it does not fit the circuit")
+      assert.isFalse(
+        yield* isProvable(
+          new PaymentWitness({ ...witness!, block: new PaymentBlock({ header: tampered, transfers }) }).sealed
+        )
+      )
+      assert.isFalse(
+        yield* isProvable(new PaymentWitness({ ...witness!, transfers: [] }).sealed),
+        "it does not fit the circuit"
+      )
     }))
 })

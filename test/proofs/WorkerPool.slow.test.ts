@@ -14,7 +14,8 @@ const options: WorkerPool.PoolOptions = {
 }
 
 /** A pool whose jobs answer the number of the thread that ran them. */
-const pool = (overrides: Partial<WorkerPool.PoolOptions> = {}) => WorkerPool.make<PoolRequest, number>({ ...options, ...overrides })
+const pool = (overrides: Partial<WorkerPool.PoolOptions> = {}) =>
+  WorkerPool.make<PoolRequest, number>({ ...options, ...overrides })
 
 /** Starts a job that never ends, and waits until it is in its loop. */
 const spin = (workers: WorkerPool.WorkerPool<PoolRequest, number>) =>
@@ -44,7 +45,9 @@ describe("WorkerPool", () => {
       const { run } = yield* pool()
       const log = new SharedArrayBuffer(4 * 9)
       const jobs = [1, 2, 3, 4, 5, 6, 7, 8]
-      yield* Effect.forEach(jobs, (entry) => run({ do: "answerLater", milliseconds: 5, log, entry }), { concurrency: "unbounded" })
+      yield* Effect.forEach(jobs, (entry) => run({ do: "answerLater", milliseconds: 5, log, entry }), {
+        concurrency: "unbounded"
+      })
       assert.deepStrictEqual([...new Int32Array(log)].slice(1), jobs)
     }))
 

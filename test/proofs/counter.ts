@@ -36,7 +36,11 @@ export const counterBlocks = (...additions: ReadonlyArray<bigint>): ReadonlyArra
       proverGasUsed: ProverGas.make(increments),
       proverFees: Wei.make(increments * price)
     })
-    const witness = new BlockWitness({ parent, header, data: { counter: String(counter), increments: String(increments) } })
+    const witness = new BlockWitness({
+      parent,
+      header,
+      data: { counter: String(counter), increments: String(increments) }
+    })
     ;[parent, counter] = [header, counter + increments]
     return witness
   })

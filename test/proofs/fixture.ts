@@ -21,7 +21,8 @@ export const headers = [chain.genesis, ...chain.blocks.map(({ block }) => block.
 export const quiet: OnProgress = () => Effect.void
 
 /** The devnet's proof system. */
-export const groth16 = (options: Omit<Groth16.Groth16Options, "keys">) => Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys, ...options })))
+export const groth16 = (options: Omit<Groth16.Groth16Options, "keys">) =>
+  Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys, ...options })))
 
 /** Proofs of blocks 1 (alice), 2 (bob) and 3 (alice), and what was heard while the first was made. */
 export class Proved extends Context.Service<Proved, {

@@ -17,7 +17,16 @@ export const verifierOnL1 = Effect.fnUntraced(function*(keys: string) {
   const client = createPublicClient({ transport: http(l1.url) })
   return ({ ancestry, proof, submitter }: Submission, bytes: HexBytes): Effect.Effect<boolean> => {
     const { from, leaves } = proof.statement
-    const args = [submitter, from.hash, leaves, mergersOf(proof), ancestry === undefined ? [] : [ancestry.checkpointBlock], bytes] as const
-    return Effect.promise(() => client.readContract({ address, abi: ultraHonkVerifierAbi, functionName: "verify", args }).catch(() => false))
+    const args = [
+      submitter,
+      from.hash,
+      leaves,
+      mergersOf(proof),
+      ancestry === undefined ? [] : [ancestry.checkpointBlock],
+      bytes
+    ] as const
+    return Effect.promise(() =>
+      client.readContract({ address, abi: ultraHonkVerifierAbi, functionName: "verify", args }).catch(() => false)
+    )
   }
 })

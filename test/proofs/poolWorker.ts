@@ -4,7 +4,12 @@ import { parentPort, threadId, workerData } from "node:worker_threads"
 export type PoolRequest =
   | { readonly do: "answer" | "crash" | "exit" | "refuse" | "exhaust" | "fillHeap" | "dieIdle" }
   | { readonly do: "spin"; readonly started: SharedArrayBuffer }
-  | { readonly do: "answerLater"; readonly milliseconds: number; readonly log: SharedArrayBuffer; readonly entry: number }
+  | {
+    readonly do: "answerLater"
+    readonly milliseconds: number
+    readonly log: SharedArrayBuffer
+    readonly entry: number
+  }
 
 const port = parentPort!
 const post = (message: unknown) => port.postMessage(message)

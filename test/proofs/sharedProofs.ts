@@ -1,4 +1,7 @@
-/** Real block proofs for tests that need some, and that do not test the prover. All of them share one proof of each block. */
+/**
+ * Real block proofs for tests that need some, and that do not test the prover. All of them share one proof of each
+ * block.
+ */
 import { Effect, Layer, Schema } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -10,7 +13,9 @@ import { groth16 } from "./fixture.ts"
 const folder = join(buildFolder, "test-proofs")
 const ProofFile = Schema.fromJsonString(Schema.toCodecJson(Proof))
 
-/** The devnet's proof system. It proves a block only if the build folder has no valid proof of it by the same prover. */
+/**
+ * The devnet's proof system. It proves a block only if the build folder has no valid proof of it by the same prover.
+ */
 export const sharedProofs = Layer.effect(
   ProofSystem,
   Effect.map(ProofSystem, (system) =>

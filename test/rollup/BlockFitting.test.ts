@@ -21,9 +21,12 @@ it.each([1, 2, 99, 100])("a block gets all %i inputs before one that is too larg
   expect(executions).toBeLessThanOrEqual(16)
 })
 
-it.each([[adding], [(inputs) => inputs.length === 0 ? undefined : adding(inputs)]])("blames a first input that fits no block", (execute) => {
-  expect(fit([101n, 1n], execute)).toMatchObject({ _tag: "InputTooLarge", index: 0, gas: 101n })
-})
+it.each([[adding], [(inputs) => inputs.length === 0 ? undefined : adding(inputs)]])(
+  "blames a first input that fits no block",
+  (execute) => {
+    expect(fit([101n, 1n], execute)).toMatchObject({ _tag: "InputTooLarge", index: 0, gas: 101n })
+  }
+)
 
 it("blames a later input that fits no block, if those before it make none", () => {
   const unlessIdle = (inputs) => sumOf(inputs) === 0n ? undefined : adding(inputs)

@@ -25,7 +25,8 @@ const counter = {
   input: Schema.BigInt,
   genesisState: 0n,
   stateRoot,
-  execute: (before: bigint, [increments = 0n]) => Effect.succeed({ state: before + increments, proverGas: increments, data: null, used: 1, inbox: 2n ** 255n }),
+  execute: (before: bigint, [increments = 0n]) =>
+    Effect.succeed({ state: before + increments, proverGas: increments, data: null, used: 1, inbox: 2n ** 255n }),
   validators,
   listen: { host: "127.0.0.1", port: 0 }
 }
@@ -62,7 +63,10 @@ describe("a rollup with keccak headers", () => {
 
       assert.isUndefined(yield* ledgerCheck(ledger, deployment).look)
       const circuits = { ...deployment, proofSystems: { groth16: deployment.proofSystems.counter } }
-      assert.deepStrictEqual(yield* ledgerCheck(ledger, circuits).look, { _tag: "HashingUnprovable", systems: ["groth16"] })
+      assert.deepStrictEqual(yield* ledgerCheck(ledger, circuits).look, {
+        _tag: "HashingUnprovable",
+        systems: ["groth16"]
+      })
     }))
 
     const { present, submit } = yield* startSequencer(config, { ...counter, isProvable: () => Effect.succeed(false) })

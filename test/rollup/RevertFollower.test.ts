@@ -32,7 +32,10 @@ const scene = Effect.gen(function*() {
 })
 
 const following = (chain: ReturnType<typeof makeBlockList>, confirmations: number) =>
-  Effect.flatMap(DevnetLedger, ({ rebuild }) => followReverts({ confirmations, rebuild })).pipe(Effect.provide(viewOf(chain.l1)), Effect.forkScoped)
+  Effect.flatMap(DevnetLedger, ({ rebuild }) => followReverts({ confirmations, rebuild })).pipe(
+    Effect.provide(viewOf(chain.l1)),
+    Effect.forkScoped
+  )
 
 describe("CP-4: consensus and reverts on L1", () => {
   it.effect("rebuilds from the proven tip once a revert is as deep as wanted, and once only", () =>
@@ -104,7 +107,10 @@ describe("CP-4: consensus and reverts on L1", () => {
         const rebuilt = yield* blocks(6, 3)
         yield* following(chain, 1)
         yield* TestClock.adjust("2 seconds")
-        assert.deepStrictEqual((yield* blocks(6, 3)).map(({ header }) => header.hash), rebuilt.map(({ header }) => header.hash))
+        assert.deepStrictEqual(
+          (yield* blocks(6, 3)).map(({ header }) => header.hash),
+          rebuilt.map(({ header }) => header.hash)
+        )
       }),
       registered
     ))
@@ -124,7 +130,10 @@ describe("CP-4: consensus and reverts on L1", () => {
         yield* TestClock.adjust("2 seconds")
         assert.strictEqual(yield* height, 7)
         const source = yield* LedgerSource
-        assert.strictEqual((yield* Effect.fromOption(yield* Stream.runHead(source.blocks(n(7))))).hash, made[7]!.header.hash)
+        assert.strictEqual(
+          (yield* Effect.fromOption(yield* Stream.runHead(source.blocks(n(7))))).hash,
+          made[7]!.header.hash
+        )
       }),
       registered
     ))

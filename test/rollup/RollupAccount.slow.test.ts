@@ -13,30 +13,33 @@ import * as signer from "../chains/l1/web3signer.ts"
 import { live, transactions } from "./deploying.ts"
 
 describe("a rollup's account", () => {
-  live("deploys by a remote signer, within its budget, where estimates take no third parameter", (setting) =>
-    Effect.gen(function*() {
-      const { at, chain, configuration, configure, deploy, refusal } = setting
-      const provider = yield* startHostileProvider(setting.url)
-      provider.lie("eth_estimateGas", (params, ask) => {
-        if (params.length > 2) throw new RpcRefusal("trailing characters at line 1 column 8442", -32_602)
-        return ask()
+  live(
+    "deploys by a remote signer, within its budget, where estimates take no third parameter",
+    (setting) =>
+      Effect.gen(function*() {
+        const { at, chain, configuration, configure, deploy, refusal } = setting
+        const provider = yield* startHostileProvider(setting.url)
+        provider.lie("eth_estimateGas", (params, ask) => {
+          if (params.length > 2) throw new RpcRefusal("trailing characters at line 1 column 8442", -32_602)
+          return ask()
+        })
+        const { url } = yield* Effect.promise(() => signer.serveSigner())
+        const l1 = { url: provider.url, chainId: configuration.l1.chainId, signer: { url, account: signer.account } }
+        const sent = Effect.promise(() => chain.getTransactionCount({ address: signer.account }))
+        yield* Effect.promise(() => chain.setBalance({ address: signer.account, value: parseEther("10") }))
+
+        configure({ l1, parameters: { crossSystemRedundancy: true } })
+        assert.match(yield* refusal, /trying StateUpdate: RW4_NoOtherSystem/)
+        configure({ l1: { ...l1, dailyBudget: "0.001 ETH" } })
+        assert.match(yield* refusal, /0 ETH of the 0\.001 ETH for 24 hours are spent.*raise dailyBudget/)
+        assert.strictEqual(yield* sent, 0)
+
+        configure({ l1: { ...l1, dailyBudget: "1 ETH" } })
+        yield* deploy
+        assert.strictEqual(yield* sent, transactions)
+        assert.isTrue(existsSync(at("l1-spendings.json")))
       })
-      const { url } = yield* Effect.promise(() => signer.serveSigner())
-      const l1 = { url: provider.url, chainId: configuration.l1.chainId, signer: { url, account: signer.account } }
-      const sent = Effect.promise(() => chain.getTransactionCount({ address: signer.account }))
-      yield* Effect.promise(() => chain.setBalance({ address: signer.account, value: parseEther("10") }))
-
-      configure({ l1, parameters: { crossSystemRedundancy: true } })
-      assert.match(yield* refusal, /trying StateUpdate: RW4_NoOtherSystem/)
-      configure({ l1: { ...l1, dailyBudget: "0.001 ETH" } })
-      assert.match(yield* refusal, /0 ETH of the 0\.001 ETH for 24 hours are spent.*raise dailyBudget/)
-      assert.strictEqual(yield* sent, 0)
-
-      configure({ l1: { ...l1, dailyBudget: "1 ETH" } })
-      yield* deploy
-      assert.strictEqual(yield* sent, transactions)
-      assert.isTrue(existsSync(at("l1-spendings.json")))
-    }))
+  )
 
   live(
     "deploys through the second provider while the first one's quota is used up",
@@ -51,17 +54,20 @@ describe("a rollup's account", () => {
       })
   )
 
-  live("may be a keystore, and has no budget unless one is configured", ({ at, configuration: { l1 }, configure }) =>
-    Effect.gen(function*() {
-      const open = (fields: object) => {
-        configure({ l1: { ...l1, ...fields } })
-        return Effect.flatMap(readRollupFile(at("rollup.json")), (file) => openRollupAccount(file, at))
-      }
-      writeFileSync(at("deployer.key"), textOf(examples.foundry), { mode: 0o600 })
-      writeFileSync(at("password"), password, { mode: 0o600 })
-      const { account, budget } = yield* open({ passwordFile: "password" })
-      assert.deepStrictEqual([account.address, budget], [privateKeyToAddress(key), undefined])
-      assert.match((yield* Effect.flip(open({}))).message, /it is encrypted.*`l1\.passwordFile`/)
-      assert.match((yield* Effect.flip(open({ keyFile: undefined }))).message, /`l1\.keyFile`, or a remote signer/)
-    }))
+  live(
+    "may be a keystore, and has no budget unless one is configured",
+    ({ at, configuration: { l1 }, configure }) =>
+      Effect.gen(function*() {
+        const open = (fields: object) => {
+          configure({ l1: { ...l1, ...fields } })
+          return Effect.flatMap(readRollupFile(at("rollup.json")), (file) => openRollupAccount(file, at))
+        }
+        writeFileSync(at("deployer.key"), textOf(examples.foundry), { mode: 0o600 })
+        writeFileSync(at("password"), password, { mode: 0o600 })
+        const { account, budget } = yield* open({ passwordFile: "password" })
+        assert.deepStrictEqual([account.address, budget], [privateKeyToAddress(key), undefined])
+        assert.match((yield* Effect.flip(open({}))).message, /it is encrypted.*`l1\.passwordFile`/)
+        assert.match((yield* Effect.flip(open({ keyFile: undefined }))).message, /`l1\.keyFile`, or a remote signer/)
+      })
+  )
 })

@@ -38,13 +38,21 @@ const counter: SequencerOptions<bigint, bigint, never, never> = {
 }
 
 const live = (name: string, test: () => Effect.Effect<void, unknown, NodeServices.NodeServices>) =>
-  it.live(name, () => test().pipe(Effect.provide([NodeServices.layer, Logger.layer([])]), Effect.provideService(L1PollInterval, "100 millis")))
+  it.live(
+    name,
+    () =>
+      test().pipe(
+        Effect.provide([NodeServices.layer, Logger.layer([])]),
+        Effect.provideService(L1PollInterval, "100 millis")
+      )
+  )
 
 describe("a rollup with a single sequencer", () => {
   live("keeps `blockGas` and the ceiling, sets a larger input aside, and goes on", () =>
     Effect.gen(function*() {
       const { config, paid, registers } = yield* deployCounter("http://ledger.example")
-      const execute = (before, inputs) => Effect.succeed({ state: before + sumOf(inputs), proverGas: sumOf(inputs), data: {} })
+      const execute = (before, inputs) =>
+        Effect.succeed({ state: before + sumOf(inputs), proverGas: sumOf(inputs), data: {} })
       const alarms = yield* Layer.build(Alarms.layer)
       yield* Effect.scoped(Effect.gen(function*() {
         const { submit } = yield* Effect.provideContext(startSequencer(config, { ...counter, execute }), alarms)
@@ -61,70 +69,85 @@ describe("a rollup with a single sequencer", () => {
       assert.isBelow(Number(yield* paid), Number(1_720n * 4n * price))
     }).pipe(Effect.scoped))
 
-  live("its checkpoints reach L1 once, also after a restart, and a revert loses no input", () =>
-    Effect.gen(function*() {
-      const { config, deployment, paid, registered, registers, revert } = yield* deployCounter("http://ledger.example")
-
-      yield* Effect.scoped(Effect.gen(function*() {
-        const { ledger, submit } = yield* startSequencer(config, counter)
-        yield* Effect.forEach([3n, 4n, 5n], submit)
-        yield* registers(12n)
-        const { header, parent } = yield* Effect.flatMap(LedgerSource, ({ witness }) => witness(BlockNumber.make(1))).pipe(
-          Effect.provide(RemoteLedger.layer(ledger))
+  live(
+    "its checkpoints reach L1 once, also after a restart, and a revert loses no input",
+    () =>
+      Effect.gen(function*() {
+        const { config, deployment, paid, registered, registers, revert } = yield* deployCounter(
+          "http://ledger.example"
         )
-        assert.deepStrictEqual(parent, genesis)
-        assert.strictEqual(header.proverFees, header.proverGasUsed * price)
-      }))
 
-      const before = yield* registered
-      const { present, submit } = yield* startSequencer(config, counter)
-      yield* submit(8n)
-      const all = yield* registers(20n)
-      assert.deepStrictEqual(all.slice(0, before.length), before)
-      assert.deepStrictEqual(all.map(({ number }) => Number(number)), all.map((_, index) => 2 * index))
+        yield* Effect.scoped(Effect.gen(function*() {
+          const { ledger, submit } = yield* startSequencer(config, counter)
+          yield* Effect.forEach([3n, 4n, 5n], submit)
+          yield* registers(12n)
+          const { header, parent } = yield* Effect.flatMap(LedgerSource, ({ witness }) => witness(BlockNumber.make(1)))
+            .pipe(
+              Effect.provide(RemoteLedger.layer(ledger))
+            )
+          assert.deepStrictEqual(parent, genesis)
+          assert.strictEqual(header.proverFees, header.proverGasUsed * price)
+        }))
 
-      yield* revert
-      const after = (yield* registered).length
-      const replacement = (yield* registers(20n, { after }))[after]!
-      assert.strictEqual(replacement.parentId, deployment.genesis)
-      assert.notStrictEqual(replacement.blockHash, all[1]!.blockHash)
-      assert.strictEqual((yield* present).state, 20n)
-      assert.strictEqual(yield* paid, 20n * price)
-    }).pipe(Effect.scoped))
+        const before = yield* registered
+        const { present, submit } = yield* startSequencer(config, counter)
+        yield* submit(8n)
+        const all = yield* registers(20n)
+        assert.deepStrictEqual(all.slice(0, before.length), before)
+        assert.deepStrictEqual(all.map(({ number }) => Number(number)), all.map((_, index) => 2 * index))
 
-  live("goes on after a defect in any loop, and a revert keeps the blocks that the rollup calls provable", () =>
-    Effect.gen(function*() {
-      const { config, registers, revert } = yield* deployCounter("http://ledger.example")
-      const calls = { poster: 0, prices: 0, producer: 0, pruner: 0, reverts: 0 }
-      const failOnce = (loop, value) => ++calls[loop] === 1 ? assert.fail(`a defect in the ${loop}`) : value
-      const recover = (...loops) => Effect.repeat(Effect.void, { until: () => loops.every((loop) => calls[loop] > 1), schedule: Schedule.spaced(50) })
+        yield* revert
+        const after = (yield* registered).length
+        const replacement = (yield* registers(20n, { after }))[after]!
+        assert.strictEqual(replacement.parentId, deployment.genesis)
+        assert.notStrictEqual(replacement.blockHash, all[1]!.blockHash)
+        assert.strictEqual((yield* present).state, 20n)
+        assert.strictEqual(yield* paid, 20n * price)
+      }).pipe(Effect.scoped)
+  )
 
-      const rollup = yield* readDeployedRollup(config)
-      yield* connectToL1({ ...rollup, signals: makePriceSignals(rollup.parameters), rebuild: () => Effect.never }).pipe(
-        Effect.provideService(LedgerSource, {
-          genesis: Effect.succeed(genesis),
-          blocks: () => failOnce("prices", Stream.never),
-          checkpoints: () => failOnce("poster", Stream.never)
-        }),
-        Effect.andThen(recover("poster", "prices")),
-        Effect.scoped
-      )
+  live(
+    "goes on after a defect in any loop, and a revert keeps the blocks that the rollup calls provable",
+    () =>
+      Effect.gen(function*() {
+        const { config, registers, revert } = yield* deployCounter("http://ledger.example")
+        const calls = { poster: 0, prices: 0, producer: 0, pruner: 0, reverts: 0 }
+        const failOnce = (loop, value) => ++calls[loop] === 1 ? assert.fail(`a defect in the ${loop}`) : value
+        const recover = (...loops) =>
+          Effect.repeat(Effect.void, {
+            until: () => loops.every((loop) => calls[loop] > 1),
+            schedule: Schedule.spaced(50)
+          })
 
-      const { submit } = yield* startSequencer(config, {
-        ...counter,
-        execute: (state, inputs) => failOnce("producer", inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs)),
-        isProvable: () => failOnce("reverts", Effect.succeed(true)),
-        get keptFiles() {
-          return failOnce("pruner", 1)
-        }
-      })
-      yield* Effect.forEach([3n, 4n], submit)
-      const before = yield* registers(7n)
-      yield* revert
-      const after = yield* registers(7n, { after: before.length })
-      assert.strictEqual(after.at(-1).blockHash, before.at(-1).blockHash)
-      yield* recover("producer", "pruner", "reverts")
-    }).pipe(Effect.scoped))
+        const rollup = yield* readDeployedRollup(config)
+        yield* connectToL1({ ...rollup, signals: makePriceSignals(rollup.parameters), rebuild: () => Effect.never })
+          .pipe(
+            Effect.provideService(LedgerSource, {
+              genesis: Effect.succeed(genesis),
+              blocks: () => failOnce("prices", Stream.never),
+              checkpoints: () => failOnce("poster", Stream.never)
+            }),
+            Effect.andThen(recover("poster", "prices")),
+            Effect.scoped
+          )
+
+        const { submit } = yield* startSequencer(config, {
+          ...counter,
+          execute: (state, inputs) =>
+            failOnce("producer", inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs)),
+          isProvable: () => failOnce("reverts", Effect.succeed(true)),
+          get keptFiles() {
+            return failOnce("pruner", 1)
+          }
+        })
+        yield* Effect.forEach([3n, 4n], submit)
+        const before = yield* registers(7n)
+        yield* revert
+        const after = yield* registers(7n, { after: before.length })
+        assert.strictEqual(after.at(-1).blockHash, before.at(-1).blockHash)
+        yield* recover("producer", "pruner", "reverts")
+      }).pipe(Effect.scoped)
+  )
 
   live("RW-11: tells the rollup what a block costs it, and pays that into the fund", () =>
     Effect.gen(function*() {
@@ -148,10 +171,14 @@ describe("a rollup with a single sequencer", () => {
   live("makes no block in a slot in which the rollup has nothing to execute", () =>
     Effect.gen(function*() {
       const { config, registers } = yield* deployCounter("http://ledger.example")
-      const execute = (state, inputs, header) => inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
+      const execute = (state, inputs, header) =>
+        inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
       const warnings = []
       const logger = Logger.make(({ logLevel, message }) => logLevel === "Warn" && warnings.push(String(message)))
-      const { present, submit } = yield* Effect.provide(startSequencer(config, { ...counter, execute }), Logger.layer([logger]))
+      const { present, submit } = yield* Effect.provide(
+        startSequencer(config, { ...counter, execute }),
+        Logger.layer([logger])
+      )
       yield* Effect.forEach([3n, 4n], submit)
       yield* registers(7n)
       assert.strictEqual((yield* present).header.number, 2)
@@ -162,7 +189,9 @@ describe("a rollup with a single sequencer", () => {
     "CP-3: goes on after a hand-over of the validators, also with checkpoints that the former ones have certified, and after a revert",
     () =>
       Effect.gen(function*() {
-        const { chain, config, handOver, paid, registers, revert, waiting } = yield* deployCounter("http://ledger.example")
+        const { chain, config, handOver, paid, registers, revert, waiting } = yield* deployCounter(
+          "http://ledger.example"
+        )
         const next = ["a", "b"].map((name) => validatorKeyPairFrom(`next/${name}`))
         const { submit } = yield* startSequencer(config, { ...counter, validators: [...validators, ...next] })
         yield* submit(1n)
@@ -178,21 +207,34 @@ describe("a rollup with a single sequencer", () => {
         yield* revert
         yield* registers(3n, { after })
         assert.strictEqual(yield* paid, 3n * price)
-        assert.match((yield* Effect.flip(startSequencer(config, counter))).message, /keys of 2 validators of L1's current set, but only 0 were given/)
+        assert.match(
+          (yield* Effect.flip(startSequencer(config, counter))).message,
+          /keys of 2 validators of L1's current set, but only 0 were given/
+        )
       }).pipe(Effect.scoped)
   )
 
-  live("does not start with too few validators' keys, or with a state that is not that of the genesis block", () =>
-    Effect.gen(function*() {
-      const { config } = yield* deployCounter("http://ledger.example")
-      const refusal = (changes: Partial<typeof counter>) =>
-        Effect.map(Effect.flip(startSequencer(config, { ...counter, ...changes })), ({ message }) => message)
-      assert.match(yield* refusal({ validators: validators.slice(2) }), /keys of 3 validators of L1's current set, but only 2/)
-      // A rollup's team can learn the root before it deploys.
-      rmSync(join(dirname(config), "join.json"))
-      assert.match(
-        yield* refusal({ genesisState: 1n }),
-        new RegExp(`the root of its first state is ${toHex32(stateRoot(1n))}, but .*genesis\\.stateRoot.* is ${genesis.stateRoot}`)
-      )
-    }).pipe(Effect.scoped))
+  live(
+    "does not start with too few validators' keys, or with a state that is not that of the genesis block",
+    () =>
+      Effect.gen(function*() {
+        const { config } = yield* deployCounter("http://ledger.example")
+        const refusal = (changes: Partial<typeof counter>) =>
+          Effect.map(Effect.flip(startSequencer(config, { ...counter, ...changes })), ({ message }) => message)
+        assert.match(
+          yield* refusal({ validators: validators.slice(2) }),
+          /keys of 3 validators of L1's current set, but only 2/
+        )
+        // A rollup's team can learn the root before it deploys.
+        rmSync(join(dirname(config), "join.json"))
+        assert.match(
+          yield* refusal({ genesisState: 1n }),
+          new RegExp(
+            `the root of its first state is ${
+              toHex32(stateRoot(1n))
+            }, but .*genesis\\.stateRoot.* is ${genesis.stateRoot}`
+          )
+        )
+      }).pipe(Effect.scoped)
+  )
 })

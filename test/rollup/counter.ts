@@ -38,12 +38,24 @@ export const genesis = Schema.decodeSync(Header)({
 })
 
 /** What a rollup's L1 has, and how its checkpoints are reverted. */
-export const l1Of = (url: string, { registry, stateUpdate }: Pick<Deployment, "registry" | "stateUpdate">, genesis: Header) => {
+export const l1Of = (
+  url: string,
+  { registry, stateUpdate }: Pick<Deployment, "registry" | "stateUpdate">,
+  genesis: Header
+) => {
   const chain = createTestClient({ mode: "anvil", chain: anvil, transport: http(url) }).extend(publicActions)
-  const wallet = createWalletClient({ account: mnemonicToAccount(mnemonic, { addressIndex: 1 }), chain: anvil, transport: http(url) })
+  const wallet = createWalletClient({
+    account: mnemonicToAccount(mnemonic, { addressIndex: 1 }),
+    chain: anvil,
+    transport: http(url)
+  })
   /** All checkpoints that L1 ever took. The first one is that of the genesis block. */
   const registered = Effect.promise(async () =>
-    parseEventLogs({ abi: checkpointRegistryAbi, eventName: "CheckpointRegistered", logs: await chain.getLogs({ address: registry, fromBlock: 0n }) }).map((
+    parseEventLogs({
+      abi: checkpointRegistryAbi,
+      eventName: "CheckpointRegistered",
+      logs: await chain.getLogs({ address: registry, fromBlock: 0n })
+    }).map((
       { args }
     ) => args)
   )
@@ -56,67 +68,84 @@ export const l1Of = (url: string, { registry, stateUpdate }: Pick<Deployment, "r
       Effect.promise(async () => {
         const call = { address: stateUpdate, abi: stateUpdateAbi } as const
         await chain.increaseTime({ seconds: defaultParameters.proofDeadline + 1 })
-        await chain.waitForTransactionReceipt({ hash: await wallet.writeContract({ ...call, functionName: "announceRevert" }) })
+        await chain.waitForTransactionReceipt({
+          hash: await wallet.writeContract({ ...call, functionName: "announceRevert" })
+        })
         await chain.increaseTime({ seconds: defaultParameters.turnLength + 1 })
         const args = [encodeCheckpoint(genesisCheckpoint(genesis.ref, genesis.stateRoot)), oldest!] as const
-        await chain.waitForTransactionReceipt({ hash: await wallet.writeContract({ ...call, functionName: "revertUnproven", args }) })
+        await chain.waitForTransactionReceipt({
+          hash: await wallet.writeContract({ ...call, functionName: "revertUnproven", args })
+        })
       }))
   }
 }
 
 /** Deploys the rollup. Its provers would read the ledger at the URL. */
-export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first = genesis, keys = devnetKeysDirectory, market = undefined } = {}) {
-  const { url } = yield* Anvil.start({ port: 0, chainId: anvil.id })
-  const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-  const config = join(folder, "rollup.json")
-  writeFileSync(join(folder, "l1.key"), toHex(sequencer.getHdKey().privateKey!), { mode: 0o600 })
-  writeFileSync(
-    config,
-    JSON.stringify({
-      l1: { url, chainId: anvil.id, keyFile: "l1.key" },
-      genesis: Schema.encodeSync(Header)(first),
-      validators: validators.map((pair) => ({ publicKey: pair.publicKey, possession: provePossession(pair) })),
-      // No block is proven here. The keys are for another rollup, so its circuit refuses all blocks of the counter.
-      proofSystems: [{ keys }],
-      ...withStatedMarket({ market }),
-      reserve: "0.01 ETH",
-      blockGas: 100,
-      blockTime: "500 millis",
-      checkpointInterval: 2,
-      ledger: { url: ledger }
-    })
-  )
-  const deployment = (yield* deployRollup(config))!
-  const { chain, registered, revert, wallet } = l1Of(url, deployment, first)
-  return {
-    config,
-    deployment,
-    l1: url,
-    chain,
-    /** Waits until L1 has got a transaction of the sequencer that no block has. */
-    waiting: Effect.repeat(
-      Effect.promise(async () => {
-        const [executed, sent] = await Promise.all([chain.getTransactionCount(sequencer), chain.getTransactionCount({ ...sequencer, blockTag: "pending" })])
-        return sent - executed
-      }),
-      { schedule: Schedule.spaced("100 millis"), until: (count) => count > 0 }
-    ),
-    registered,
-    /** Waits until L1 has taken more than some number of checkpoints, and the newest one is of a state. */
-    registers: (counter: bigint, { after = 0 } = {}) =>
-      Effect.repeat(registered, {
-        schedule: Schedule.spaced("100 millis"),
-        until: (all) => all.length > after && all.at(-1)!.stateRoot === toHex32(stateRoot(counter))
-      }),
-    /** The prover fees that L1 ever got, without what the deployment paid to the protocol reserve from the same account. */
-    paid: Effect.promise(async () =>
-      parseEventLogs({ abi: rewardVaultAbi, eventName: "Funded", logs: await chain.getLogs({ address: deployment.vault, fromBlock: 0n }) }).reduce(
-        (sum, { args }) => sum + args.amount,
-        -defaultParameters.fallbackBounty
-      )
-    ),
-    /** Replaces the validators, in a block of its own or, if L1 makes none by itself, in the next one. */
-    handOver: (after: ReadonlyArray<ValidatorKeyPair>) => handOver({ address: deployment.registry, chain, wallet }, validators, after),
-    revert
+export const deployCounter = Effect.fnUntraced(
+  function*(ledger: string, { first = genesis, keys = devnetKeysDirectory, market = undefined } = {}) {
+    const { url } = yield* Anvil.start({ port: 0, chainId: anvil.id })
+    const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+    const config = join(folder, "rollup.json")
+    writeFileSync(join(folder, "l1.key"), toHex(sequencer.getHdKey().privateKey!), { mode: 0o600 })
+    writeFileSync(
+      config,
+      JSON.stringify({
+        l1: { url, chainId: anvil.id, keyFile: "l1.key" },
+        genesis: Schema.encodeSync(Header)(first),
+        validators: validators.map((pair) => ({ publicKey: pair.publicKey, possession: provePossession(pair) })),
+        // No block is proven here. The keys are for another rollup, so its circuit refuses all blocks of the counter.
+        proofSystems: [{ keys }],
+        ...withStatedMarket({ market }),
+        reserve: "0.01 ETH",
+        blockGas: 100,
+        blockTime: "500 millis",
+        checkpointInterval: 2,
+        ledger: { url: ledger }
+      })
+    )
+    const deployment = (yield* deployRollup(config))!
+    const { chain, registered, revert, wallet } = l1Of(url, deployment, first)
+    return {
+      config,
+      deployment,
+      l1: url,
+      chain,
+      /** Waits until L1 has got a transaction of the sequencer that no block has. */
+      waiting: Effect.repeat(
+        Effect.promise(async () => {
+          const [executed, sent] = await Promise.all([
+            chain.getTransactionCount(sequencer),
+            chain.getTransactionCount({ ...sequencer, blockTag: "pending" })
+          ])
+          return sent - executed
+        }),
+        { schedule: Schedule.spaced("100 millis"), until: (count) => count > 0 }
+      ),
+      registered,
+      /** Waits until L1 has taken more than some number of checkpoints, and the newest one is of a state. */
+      registers: (counter: bigint, { after = 0 } = {}) =>
+        Effect.repeat(registered, {
+          schedule: Schedule.spaced("100 millis"),
+          until: (all) => all.length > after && all.at(-1)!.stateRoot === toHex32(stateRoot(counter))
+        }),
+      /**
+       * The prover fees that L1 ever got, without what the deployment paid to the protocol reserve from the same
+       * account.
+       */
+      paid: Effect.promise(async () =>
+        parseEventLogs({
+          abi: rewardVaultAbi,
+          eventName: "Funded",
+          logs: await chain.getLogs({ address: deployment.vault, fromBlock: 0n })
+        }).reduce(
+          (sum, { args }) => sum + args.amount,
+          -defaultParameters.fallbackBounty
+        )
+      ),
+      /** Replaces the validators, in a block of its own or, if L1 makes none by itself, in the next one. */
+      handOver: (after: ReadonlyArray<ValidatorKeyPair>) =>
+        handOver({ address: deployment.registry, chain, wallet }, validators, after),
+      revert
+    }
   }
-})
+)

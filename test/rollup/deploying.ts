@@ -59,7 +59,8 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }
     ledger: { url: "http://127.0.0.1:8080" },
     bootstrap: ["/ip4/127.0.0.1/tcp/9000"]
   }
-  const configure = (changes: object) => writeFileSync(at("rollup.json"), JSON.stringify(withStatedMarket({ ...configuration, ...changes })))
+  const configure = (changes: object) =>
+    writeFileSync(at("rollup.json"), JSON.stringify(withStatedMarket({ ...configuration, ...changes })))
   writeFileSync(at("deployer.key"), toHex(account.getHdKey().privateKey!), { mode: 0o600 })
   configure({})
   const chain = createTestClient({ mode: "anvil", chain: anvil, transport: http(url) }).extend(publicActions)
@@ -80,5 +81,11 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }
 export const setting = Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ url }))
 
 /** A test with such a setting. */
-export const live = (name: string, test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>) =>
-  it.live(name, () => Effect.flatMap(setting, test).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])])))
+export const live = (
+  name: string,
+  test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>
+) =>
+  it.live(
+    name,
+    () => Effect.flatMap(setting, test).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])]))
+  )

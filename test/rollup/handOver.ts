@@ -20,7 +20,10 @@ export const handOver = (
     const keys = concat(after.map(({ publicKey }) => publicKey))
     const validUntil = 2n ** 64n - 1n
     const digest = await chain.readContract({ ...registry, functionName: "handOverDigest", args: [keys, validUntil] })
-    const { signature, signers } = certifyDigest(digest, new Map(before.map(({ secretKey }, index) => [index, secretKey])))
+    const { signature, signers } = certifyDigest(
+      digest,
+      new Map(before.map(({ secretKey }, index) => [index, secretKey]))
+    )
     const args = [keys, concat(after.map(provePossession)), validUntil, signers, signature] as const
     return await wallet.writeContract({ ...registry, functionName: "handOver", args })
   })

@@ -30,12 +30,16 @@ export const bundledMain = (): string => {
 }
 
 /** The entry of a checkout. An earlier release runs from its sources. */
-export const mainOf = (checkout: string): string => checkout === packageRoot ? bundledMain() : join(checkout, "src/main.ts")
+export const mainOf = (checkout: string): string =>
+  checkout === packageRoot ? bundledMain() : join(checkout, "src/main.ts")
 
 const buildInto = async (folder: string): Promise<void> => {
   const { bundle } = await import("../../packaging/bundle.ts")
   const entry = `import.meta.resolve("./main.js")`
-  const handler = (code: string) => ({ code: code.replace(`moduleUrl("../../main.ts", import.meta.url)`, entry), map: null })
+  const handler = (code: string) => ({
+    code: code.replace(`moduleUrl("../../main.ts", import.meta.url)`, entry),
+    map: null
+  })
   const forChildren = { name: "bundled-children", transform: { filter: { id: /\/Programs\.ts$/ }, handler } }
   for (const old of globSync(join(bundles, "*"))) {
     const age = Date.now() - (statSync(old, { throwIfNoEntry: false })?.mtimeMs ?? 0)

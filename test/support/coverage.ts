@@ -1,9 +1,9 @@
 /**
  * How much of `contracts/src` the contracts' tests run through. Fails below the bars; prints what is missing.
  *
- * Coverage is counted on code that is barely optimised, so that source lines can be told apart: gas tests do not run here, and
- * fuzz tests run shorter than in `npm test`. Lines inside assembly blocks are left out: the compiler's source maps do not reach
- * into them, and the statement around them is counted.
+ * Coverage is counted on code that is barely optimised, so that source lines can be told apart: gas tests do not run
+ * here, and fuzz tests run shorter than in `npm test`. Lines inside assembly blocks are left out: the compiler's source
+ * maps do not reach into them, and the statement around them is counted.
  */
 import { spawnSync } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
@@ -48,10 +48,15 @@ const coverageOf = (record: string): FileCoverage | undefined => {
   if (file === undefined || !file.startsWith(source)) return undefined
   const assembly = assemblyOf(file)
   const read = (pattern: RegExp) =>
-    [...record.matchAll(pattern)].flatMap(([, line, hits]) => assembly.has(Number(line)) ? [] : [{ line: Number(line), hit: hits !== "0" && hits !== "-" }])
+    [...record.matchAll(pattern)].flatMap(([, line, hits]) =>
+      assembly.has(Number(line)) ? [] : [{ line: Number(line), hit: hits !== "0" && hits !== "-" }]
+    )
   const lines = read(/^DA:(\d+),(\d+)/gm)
   const branches = read(/^BRDA:(\d+),\d+,\d+,(\S+)/gm)
-  const tally = (all: ReadonlyArray<{ readonly hit: boolean }>): Tally => ({ hit: all.filter(({ hit }) => hit).length, found: all.length })
+  const tally = (all: ReadonlyArray<{ readonly hit: boolean }>): Tally => ({
+    hit: all.filter(({ hit }) => hit).length,
+    found: all.length
+  })
   return {
     file: file.slice(source.length),
     lines: tally(lines),
@@ -64,13 +69,24 @@ const coverageOf = (record: string): FileCoverage | undefined => {
 }
 
 const percent = ({ found, hit }: Tally): number => found === 0 ? 100 : hit * 100 / found
-const show = (tally: Tally): string => `${percent(tally).toFixed(1).padStart(5)} % ${`(${tally.hit}/${tally.found})`.padEnd(11)}`
+const show = (tally: Tally): string =>
+  `${percent(tally).toFixed(1).padStart(5)} % ${`(${tally.hit}/${tally.found})`.padEnd(11)}`
 
 const scratch = mkdtempSync(join(tmpdir(), "lignum-coverage-"))
 const report = join(scratch, "lcov.info")
 const { status } = spawnSync(
   join(root, "node_modules", ".bin", "forge"),
-  ["coverage", "--ir-minimum", "--exclude-tests", "--no-match-test", "test_gas", "--report", "lcov", "--report-file", report],
+  [
+    "coverage",
+    "--ir-minimum",
+    "--exclude-tests",
+    "--no-match-test",
+    "test_gas",
+    "--report",
+    "lcov",
+    "--report-file",
+    report
+  ],
   {
     cwd: root,
     // Artifacts and gas snapshots of code that nobody deploys stay apart from those of `forge test`.
@@ -93,11 +109,17 @@ if (status !== 0) {
   rmSync(scratch, { recursive: true, force: true })
   process.exit(1)
 }
-const files = readFileSync(report, "utf8").split("end_of_record").flatMap((record) => coverageOf(record) ?? []).sort((a, b) => a.file < b.file ? -1 : 1)
+const files = readFileSync(report, "utf8").split("end_of_record").flatMap((record) => coverageOf(record) ?? []).sort((
+  a,
+  b
+) => a.file < b.file ? -1 : 1)
 rmSync(scratch, { recursive: true, force: true })
 
 const sum = (pick: (file: FileCoverage) => Tally): Tally =>
-  files.map(pick).reduce((total, { found, hit }) => ({ hit: total.hit + hit, found: total.found + found }), { hit: 0, found: 0 })
+  files.map(pick).reduce((total, { found, hit }) => ({ hit: total.hit + hit, found: total.found + found }), {
+    hit: 0,
+    found: 0
+  })
 const total = { lines: sum(({ lines }) => lines), branches: sum(({ branches }) => branches) }
 
 console.log(`\n${"".padEnd(28)} lines               branches`)
@@ -105,7 +127,11 @@ for (const { branches, file, lines, missing } of files) {
   console.log(`${file.padEnd(28)} ${show(lines)} ${show(branches)}`)
   for (const each of missing) console.log(`    not run through: ${each}`)
 }
-console.log(`${"all".padEnd(28)} ${show(total.lines)} ${show(total.branches)}   bars: ${bars.lines} % of lines, ${bars.branches} % of branches`)
+console.log(
+  `${"all".padEnd(28)} ${show(total.lines)} ${
+    show(total.branches)
+  }   bars: ${bars.lines} % of lines, ${bars.branches} % of branches`
+)
 
 const uncounted = contractNames.filter((name) => !files.some(({ file }) => file === `${name}.sol`))
 if (uncounted.length > 0) console.error(`forge did not count ${uncounted.join(", ")}`)

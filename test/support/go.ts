@@ -2,4 +2,5 @@
 import { spawnSync } from "node:child_process"
 
 export const hasGo = spawnSync("go", ["version"]).status === 0
-if (!hasGo) console.warn("The examples with geth and CometBFT, and geth as L1, are not tested, because this machine has no go.")
+if (!hasGo)
+  console.warn("The examples with geth and CometBFT, and geth as L1, are not tested, because this machine has no go.")

@@ -11,7 +11,9 @@ const entriesOf = (list) => list.split(",").map((entry) => entry.replace(/\btype
 
 const findExports = (file) => {
   const text = textOf(file)
-  const declared = text.matchAll(/^export (?:(?:abstract|async) )?(?:class|const|function\*?|interface|let|type|\* as) (\w+)/gm)
+  const declared = text.matchAll(
+    /^export (?:(?:abstract|async) )?(?:class|const|function\*?|interface|let|type|\* as) (\w+)/gm
+  )
   const listed = text.matchAll(/^export (?:const |type )?[{[]([^\]}]*)/gm)
   const passedOn = text.matchAll(/^export \* from "(\..*)"/gm)
   return [

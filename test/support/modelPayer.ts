@@ -15,7 +15,12 @@ import { modelAccount } from "./modelPosting.ts"
 export const genesis = genesisCheckpoint(new BlockRef({ number: 0, hash: toHex32(1n) }), toHex32(1n))
 
 export const openModelPayer = Effect.fnUntraced(function*(options = {}) {
-  const l1 = Chain.layer({ parameters: defaultParameters, genesis, validators: modelValidators("payer", 4), ...options })
+  const l1 = Chain.layer({
+    parameters: defaultParameters,
+    genesis,
+    validators: modelValidators("payer", 4),
+    ...options
+  })
   const services = yield* Layer.build(Layer.provideMerge(ModelL1.layer(consensusAccount), l1))
   const chain = Context.get(services, Chain.ModelChain)
   const account = modelAccount(chain, Context.get(services, L1))

@@ -21,7 +21,11 @@ import type { PostingGetters } from "../../src/rollup/posting/PostingGetters.ts"
 
 /** As for a poster with the first `join.json`. */
 const objectionsIn = ({ office: { named }, systems }, first) => {
-  const off = [...first.systems].filter(([id]) => !systems.has(id)).map(([id, { keys = null }]) => ({ system: `system-${id}`, id, keys }))
+  const off = [...first.systems].filter(([id]) => !systems.has(id)).map(([id, { keys = null }]) => ({
+    system: `system-${id}`,
+    id,
+    keys
+  }))
   const verifiers = [...named?.systems ?? []].map(([id, { keys = null }]) => ({ id, keys }))
   return { revivals: sameKeys(verifiers, off), isDisabled: named?.systems.size === 0 }
 }
@@ -29,25 +33,36 @@ const objectionsIn = ({ office: { named }, systems }, first) => {
 type Chain = ModelChain["Service"]
 
 const called = ["register", "fund", "fundSettlement", "payDebts", "installSuccessor", "revertUnproven"]
-const abi = [...checkpointRegistryAbi, ...rewardVaultAbi, ...stateUpdateAbi].filter((item) => "name" in item && called.includes(item.name))
+const abi = [...checkpointRegistryAbi, ...rewardVaultAbi, ...stateUpdateAbi].filter((item) =>
+  "name" in item && called.includes(item.name)
+)
 
-const checkpointOf = ({ number, parentId, ...rest }) => new Checkpoint({ ...rest, parent: parentId, number: Number(number) } as never)
+const checkpointOf = ({ number, parentId, ...rest }) =>
+  new Checkpoint({ ...rest, parent: parentId, number: Number(number) } as never)
 
 const callOf = ({ data, value }: Transaction): ModelCall => {
   if (data === "0x") return { kind: "nothing" }
   const { args, functionName } = decodeFunctionData({ abi, data })
   if (functionName === "installSuccessor") return { kind: "install" }
   if (functionName === "payDebts") return { kind: "payDebts", blocks: Number(args[0]) }
-  if (functionName === "revertUnproven") return { kind: "revert", fallback: checkpointOf(args[0]), oldest: checkpointOf(args[1]) }
+  if (functionName === "revertUnproven")
+    return { kind: "revert", fallback: checkpointOf(args[0]), oldest: checkpointOf(args[1]) }
   if (functionName !== "register") return { kind: functionName, amount: value } as ModelCall
   const [encoded, signers, signature] = args
-  return { kind: "checkpoint", checkpoint: checkpointOf(encoded), certificate: new QuorumCertificate({ signature, signers }) }
+  return {
+    kind: "checkpoint",
+    checkpoint: checkpointOf(encoded),
+    certificate: new QuorumCertificate({ signature, signers })
+  }
 }
 
 const failed = ({ reason }: { readonly reason: string }) => new L1StepFailed({ step: "asking the model", reason })
 
 const blockAt = (chain: Chain, number: number) =>
-  Effect.flatMap(chain.blocks, (blocks) => blocks[number] ? Effect.succeed(blocks[number]) : failed({ reason: "header not found" }))
+  Effect.flatMap(
+    chain.blocks,
+    (blocks) => blocks[number] ? Effect.succeed(blocks[number]) : failed({ reason: "header not found" })
+  )
 
 /** @param l1 the account's port. The balance is always the newest, and counts only gas. */
 export const modelAccount = (chain: Chain, l1: L1["Service"]): L1Account["Service"] => ({
@@ -102,11 +117,24 @@ export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
   officeAt: (number) =>
     Effect.zipWith(blockAt(chain, number), blockAt(chain, 0), ({ state, timestamp }, first) => {
       const { proofDeadline, successionDelay, turnLength } = state.parameters
-      const seen = { ...observe(state, timestamp, []), proofDeadline: BigInt(proofDeadline), turnLength: BigInt(turnLength) }
+      const seen = {
+        ...observe(state, timestamp, []),
+        proofDeadline: BigInt(proofDeadline),
+        turnLength: BigInt(turnLength)
+      }
       const objections = objectionsIn(state, first.state)
-      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false, successionDelay, objections }
+      return {
+        stateUpdate: seen.stateUpdate,
+        isRevertEarly: isRevertEarly(seen),
+        namesWindDown: false,
+        successionDelay,
+        objections
+      }
     }),
   validators: Effect.map(chain.blocks, validatorsIn),
   numberOf: (id) => Effect.map(chain.head, ({ state }) => state.registry.records.get(id)?.number ?? 0),
-  fundRules: Effect.map(chain.head, ({ state: { parameters } }) => hasFund(parameters) ? rulesOf(parameters) : undefined)
+  fundRules: Effect.map(
+    chain.head,
+    ({ state: { parameters } }) => hasFund(parameters) ? rulesOf(parameters) : undefined
+  )
 })

@@ -11,7 +11,10 @@ export const needs = [
   { tag: "openssl", missing: unless(opensslProgram(), "They need the program openssl.") },
   { tag: "pgbouncer", missing: unless(pgbouncerProgram(), "They need PgBouncer.") },
   { tag: "browser", missing: unless(chromiumProgram(), chromiumMissing) },
-  { tag: "addresses", missing: process.platform === "linux" ? undefined : "They need many loopback addresses, which only Linux has." },
+  {
+    tag: "addresses",
+    missing: process.platform === "linux" ? undefined : "They need many loopback addresses, which only Linux has."
+  },
   { tag: "nix", missing: process.arch === "x64" ? whyNotAll("nix", "patchelf") : "They need Linux on x64." },
   { tag: "buildah", missing: whyNotAll("buildah", "debootstrap") },
   { tag: "kubernetes", missing: whyNotAll("etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "openssl") },

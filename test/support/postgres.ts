@@ -24,15 +24,20 @@ export class Postgres extends Context.Service<Postgres, PostgresServer>()("test/
 let databases = 0
 
 /** The URL of a database of that server that nobody else uses. */
-export const freshDatabase: Effect.Effect<Redacted.Redacted<string>, never, Postgres | Scope.Scope> = Effect.gen(function*() {
-  const { url } = yield* Postgres
-  const name = `test_${databases++}`
-  const client = yield* PgClient.layer({ url, maxConnections: 1 }).pipe(Layer.build, Effect.map((built) => Context.get(built, PgClient.PgClient)))
-  yield* client`CREATE DATABASE ${client(name)}`
-  const its = new URL(Redacted.value(url))
-  its.pathname = `/${name}`
-  return Redacted.make(its.href)
-}).pipe(Effect.scoped, Effect.orDie)
+export const freshDatabase: Effect.Effect<Redacted.Redacted<string>, never, Postgres | Scope.Scope> = Effect.gen(
+  function*() {
+    const { url } = yield* Postgres
+    const name = `test_${databases++}`
+    const client = yield* PgClient.layer({ url, maxConnections: 1 }).pipe(
+      Layer.build,
+      Effect.map((built) => Context.get(built, PgClient.PgClient))
+    )
+    yield* client`CREATE DATABASE ${client(name)}`
+    const its = new URL(Redacted.value(url))
+    its.pathname = `/${name}`
+    return Redacted.make(its.href)
+  }
+).pipe(Effect.scoped, Effect.orDie)
 
 /** The flags that name a database, whose URL this writes into a private file in `folder`. */
 export const databaseFlags = (url: Redacted.Redacted<string> | string, folder: string): Array<string> => {

@@ -1,5 +1,6 @@
 /**
- * Fails when a rule of `docs/spec/README.md` has no test, or no section in `docs/spec/`. With `--list`, it prints each rule's tests.
+ * Fails when a rule of `docs/spec/README.md` has no test, or no section in `docs/spec/`. With `--list`, it prints each
+ * rule's tests.
  */
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -8,9 +9,12 @@ import { fileURLToPath } from "node:url"
 const root = fileURLToPath(new URL("../..", import.meta.url))
 
 const filesBelow = (folder: string, suffix: RegExp): ReadonlyArray<string> =>
-  readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).map((file) => join(folder, file)).filter((file) => suffix.test(file)).sort()
+  readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).map((file) => join(folder, file)).filter((
+    file
+  ) => suffix.test(file)).sort()
 
-const idsIn = (file: string, pattern: RegExp): ReadonlyArray<string> => Array.from(readFileSync(join(root, file), "utf8").matchAll(pattern), ([, id]) => id!)
+const idsIn = (file: string, pattern: RegExp): ReadonlyArray<string> =>
+  Array.from(readFileSync(join(root, file), "utf8").matchAll(pattern), ([, id]) => id!)
 
 /** Rule IDs in the order of the document's table, which has ranges such as "CP-1 to CP-4". */
 const rules = idsIn("docs/spec/README.md", /\b[A-Z]{2}-1 to ([A-Z]{2}-\d+)/g).flatMap((last) =>
@@ -19,21 +23,27 @@ const rules = idsIn("docs/spec/README.md", /\b[A-Z]{2}-1 to ([A-Z]{2}-\d+)/g).fl
 const sections = filesBelow("docs/spec", /\.md$/).flatMap((file) => idsIn(file, /^#+ ([A-Z]{2}-\d+): /gm))
 
 /**
- * Names of tests by file: the texts of `describe`, `it` and their like, names in tables, and forge's test functions, whose names spell
- * CP-1 as CP1.
+ * Names of tests by file: the texts of `describe`, `it` and their like, names in tables, and forge's test functions,
+ * whose names spell CP-1 as CP1.
  */
 const namesIn = (file: string): ReadonlyArray<string> => {
   const text = readFileSync(join(root, file), "utf8")
   return file.endsWith(".sol")
     ? [...text.matchAll(/function ((?:test|invariant)\w+)/g)].map(([, name]) => name!)
-    : [...text.matchAll(/(?:\b(?:it|describe|layer|virtual|test)\b|\bname:)[^"`\n]*["`]([^"`]+)["`]/g)].map(([, name]) => name!)
+    : [...text.matchAll(/(?:\b(?:it|describe|layer|virtual|test)\b|\bname:)[^"`\n]*["`]([^"`]+)["`]/g)].map((
+      [, name]
+    ) => name!)
 }
 
-const tests = [...filesBelow("test", /\.test\.ts$/), ...filesBelow("contracts/test", /\.t\.sol$/)].map((file) => ({ file, names: namesIn(file) }))
+const tests = [...filesBelow("test", /\.test\.ts$/), ...filesBelow("contracts/test", /\.t\.sol$/)].map((file) => ({
+  file,
+  names: namesIn(file)
+}))
 
 /** Whether a test's name cites a rule. */
 const cites = (name: string, id: string): boolean =>
-  new RegExp(`\\b${id}\\b`).test(name) || new RegExp(`(?:test|_|invariant)(?:Fuzz_)?${id.replace("-", "")}(?!\\d)`).test(name)
+  new RegExp(`\\b${id}\\b`).test(name) ||
+  new RegExp(`(?:test|_|invariant)(?:Fuzz_)?${id.replace("-", "")}(?!\\d)`).test(name)
 
 let uncited = 0
 for (const id of rules) {
@@ -42,7 +52,8 @@ for (const id of rules) {
     return count === 0 ? [] : [`${file} (${count})`]
   })
   if (citing.length === 0) uncited++
-  if (citing.length === 0 || process.argv.includes("--list")) console.log(`${id}  ${citing.length > 0 ? citing.join(", ") : "NO TEST CITES IT"}`)
+  if (citing.length === 0 || process.argv.includes("--list"))
+    console.log(`${id}  ${citing.length > 0 ? citing.join(", ") : "NO TEST CITES IT"}`)
 }
 if (rules.length === 0) throw new Error("docs/spec/README.md lists no rules")
 if (uncited > 0) console.log(`${uncited} rules are cited by no test`)

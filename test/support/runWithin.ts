@@ -28,7 +28,12 @@ const endGroup = async (group: number) => {
 }
 
 export const runWithin = async (milliseconds: number, command: string, args: ReadonlyArray<string>, env = {}) => {
-  const child = spawn(command, args, { cwd: root, env: { ...process.env, ...env }, detached: true, stdio: ["ignore", "inherit", "inherit"] })
+  const child = spawn(command, args, {
+    cwd: root,
+    env: { ...process.env, ...env },
+    detached: true,
+    stdio: ["ignore", "inherit", "inherit"]
+  })
   const { promise: cutShort, resolve: cut } = Promise.withResolvers<"late" | "interrupted">()
   const timer = setTimeout(() => cut("late"), milliseconds)
   const interrupt = () => cut("interrupted")

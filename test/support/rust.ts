@@ -9,6 +9,7 @@ if (!hasRust) console.warn("The Rust of examples/sp1 is not tested, because this
 /** SP1 and its programs also need tools from conda-forge. */
 export const canBuildSp1 = () => {
   const hasMicromamba = spawnSync("micromamba", ["--version"]).status === 0
-  if (!hasMicromamba) console.warn("The programs of examples/sp1 are not built, because this machine has no micromamba.")
+  if (!hasMicromamba)
+    console.warn("The programs of examples/sp1 are not built, because this machine has no micromamba.")
   return hasRust && hasMicromamba
 }

@@ -40,7 +40,8 @@ export const until = Effect.fnUntraced(function*<A, R = never>(
   const limit = Duration.fromInputUnsafe(within)
   const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(limit)
   let last: Exit.Exit<A, unknown> | undefined
-  const giveUp = () => Effect.die(new Cause.TimeoutError(`waited ${Duration.format(limit)} until ${what}, but ${describe(last)}`))
+  const giveUp = () =>
+    Effect.die(new Cause.TimeoutError(`waited ${Duration.format(limit)} until ${what}, but ${describe(last)}`))
   const poll = Effect.gen(function*() {
     while (true) {
       last = yield* Effect.exit(ask)
@@ -55,4 +56,5 @@ export const until = Effect.fnUntraced(function*<A, R = never>(
 })
 
 /** The same with other defaults, for tests that share a clock or a pace. */
-export const untilWith = (usual: Waiting<unknown>): typeof until => (what, question, waiting) => until(what, question, { ...usual, ...waiting })
+export const untilWith = (usual: Waiting<unknown>): typeof until => (what, question, waiting) =>
+  until(what, question, { ...usual, ...waiting })

@@ -1,6 +1,6 @@
 /**
- * Raises an alarm while L1 refuses some kind of request, or shows no new block. Roles wait for L1 and resume by themselves, so without it
- * they would stand still in silence.
+ * Raises an alarm while L1 refuses some kind of request, or shows no new block. Roles wait for L1 and resume by
+ * themselves, so without it they would stand still in silence.
  */
 import { Duration, Effect, Layer } from "effect"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -9,8 +9,8 @@ import { uptime } from "../../platform/time/Uptime.ts"
 import { L1, type L1Block, L1Unavailable, mapRequests } from "./L1.ts"
 
 /**
- * How long L1 may show no higher block. Ethereum makes one every 12 seconds. A development chain may make one only for a transaction, so the
- * shorter limit holds once a number of blocks have come steadily.
+ * How long L1 may show no higher block. Ethereum makes one every 12 seconds. A development chain may make one only for
+ * a transaction, so the shorter limit holds once a number of blocks have come steadily.
  */
 const standstill = { steady: Duration.seconds(90), otherwise: Duration.minutes(10) }
 const steady = { blocks: 5, within: Duration.toMillis("40 seconds") }

@@ -1,12 +1,18 @@
 /**
  * Reads the blocks that agree with L1's checkpoints, and leaves a server whose blocks do not.
  *
- * A server that is forked or stuck breaks no connection, so `LedgerFollower.ts` alone would stay with that server for ever.
+ * A server that is forked or stuck breaks no connection, so `LedgerFollower.ts` alone would stay with that server for
+ * ever.
  */
 import { Effect, FiberHandle, Latch, type Scope, Semaphore, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
-import { type CertifiedBlock, type ChainChange, CheckedChain, type Mismatch } from "../../domain/planning/CheckedChain.ts"
+import {
+  type CertifiedBlock,
+  type ChainChange,
+  CheckedChain,
+  type Mismatch
+} from "../../domain/planning/CheckedChain.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { followBlocks } from "./LedgerFollower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
@@ -42,7 +48,10 @@ export class CheckedReader {
   #mismatch: Mismatch | undefined
   #connection: Connection | undefined
   #lastServer: Ledger | undefined
-  /** Open from a mismatch until blocks agree. A mismatch also ends when other provers settle the checkpoint, which shows nothing. */
+  /**
+   * Open from a mismatch until blocks agree. A mismatch also ends when other provers settle the checkpoint, which shows
+   * nothing.
+   */
   readonly #suspicion = Latch.makeUnsafe()
   #idleSeconds = 0
   /** The servers that were left for being idle since blocks last agreed. */
@@ -110,7 +119,8 @@ export class CheckedReader {
           this.#idleSeconds = 0
         })
     })
-    const take = (header: Header): Effect.Effect<void> => this.#turn.withPermit(Effect.suspend(() => this.#take(header)))
+    const take = (header: Header): Effect.Effect<void> =>
+      this.#turn.withPermit(Effect.suspend(() => this.#take(header)))
     return FiberHandle.run(this.#reading, Stream.runForEach(blocks, take))
   }
 
@@ -124,7 +134,10 @@ export class CheckedReader {
     this.#chain.offer(header)
     // Between servers that are all wrong, the reader moves every second.
     if (!hasMoved || this.#contradiction.areFailing) return this.#check()
-    return Effect.andThen(Effect.logInfo(`the ledger's blocks now come from ${nameOf(connection.server)}`), this.#check())
+    return Effect.andThen(
+      Effect.logInfo(`the ledger's blocks now come from ${nameOf(connection.server)}`),
+      this.#check()
+    )
   }
 
   readonly #check = Effect.fnUntraced(function*(this: CheckedReader) {
@@ -132,7 +145,8 @@ export class CheckedReader {
     const change = this.#chain.check(this.#checkpoints)
     const { blocks, dropAfter, mismatch } = change
     this.#mismatch = mismatch
-    if (blocks.length > 0 || dropAfter !== undefined || mismatch?.wrong) yield* this.#options.onChange(change, this.#chain)
+    if (blocks.length > 0 || dropAfter !== undefined || mismatch?.wrong)
+      yield* this.#options.onChange(change, this.#chain)
     if (mismatch === undefined) return yield* this.#chain.isEmpty ? Effect.void : this.#trust()
     yield* this.#suspicion.open
     const forked = this.#forkedServer()
@@ -143,7 +157,9 @@ export class CheckedReader {
   #forkedServer(): Ledger | undefined {
     const connection = this.#connection
     const wrong = this.#mismatch?.wrong
-    return connection && wrong && !connection.hasReplaced && connection.reached >= wrong.number ? connection.server : undefined
+    return connection && wrong && !connection.hasReplaced && connection.reached >= wrong.number
+      ? connection.server
+      : undefined
   }
 
   #trust(): Effect.Effect<void> {
@@ -156,7 +172,8 @@ export class CheckedReader {
     const mismatch = this.#mismatch
     const { servers } = this.#ledger
     const isForked = this.#forkedServer() !== undefined
-    if (server && mismatch && isForked) yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
+    if (server && mismatch && isForked)
+      yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
     const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll
     if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
     const block = mismatch?.checkpoint ?? this.#options.from() - 1

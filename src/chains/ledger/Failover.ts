@@ -18,7 +18,11 @@ const summaryOf = <E extends Error>(failures: ReadonlyArray<E | LedgerUnavailabl
   if (mildest === undefined) return outages[0] ?? failures[0]!
   const reasons = failures.map((failure) => failure instanceof LedgerUnavailable ? failure.reason : failure.message)
   const invalid = outages.every((outage) => outage.invalid === true)
-  return new LedgerUnavailable({ number: mildest.number, reason: reasons.toSorted().join("; "), ...(invalid && { invalid }) })
+  return new LedgerUnavailable({
+    number: mildest.number,
+    reason: reasons.toSorted().join("; "),
+    ...(invalid && { invalid })
+  })
 }
 
 /**
@@ -86,7 +90,10 @@ class Servers implements LedgerServers {
 
   constructor(all: ReadonlyArray<Ledger>) {
     this.#order = all.map((plain) => {
-      const server: Ledger = { ...plain, blocks: (from) => Stream.interruptWhen(plain.blocks(from), this.#left(server, from)) }
+      const server: Ledger = {
+        ...plain,
+        blocks: (from) => Stream.interruptWhen(plain.blocks(from), this.#left(server, from))
+      }
       this.#departures.set(server, Deferred.makeUnsafe())
       return server
     })

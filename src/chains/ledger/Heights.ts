@@ -20,7 +20,9 @@ export type HeightOf = (batch: Tip) => Effect.Effect<number | null>
 
 const Page = Schema.Array(Batch)
 
-export const serversOf = ({ ledger, validators = [] }: Pick<JoinFile, "ledger" | "validators">): ReadonlyArray<string> => {
+export const serversOf = (
+  { ledger, validators = [] }: Pick<JoinFile, "ledger" | "validators">
+): ReadonlyArray<string> => {
   return [...new Set([...ledger === undefined ? [] : urlsOf(ledger.url), ...validators.map(({ url }) => url)])]
 }
 
@@ -36,7 +38,9 @@ export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ se
   const ask = Effect.fnUntraced(function*(server: string, index: number) {
     yield* Effect.sleep(1_000 * index / servers.length)
     const [batch] = yield* askBatches(server, tip.number)
-    return batch?.header.hash === tip.hash ? { server, batch } : yield* Effect.fail({ reason: `it lacks batch ${tip.number}` })
+    return batch?.header.hash === tip.hash
+      ? { server, batch }
+      : yield* Effect.fail({ reason: `it lacks batch ${tip.number}` })
   })
   return servers.length === 0 ? Effect.fail({ reason: "join.json names none" }) : Effect.raceAll(servers.map(ask))
 }

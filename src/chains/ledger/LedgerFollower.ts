@@ -9,7 +9,8 @@ import { type Ledger, type LedgerSource, LedgerUnavailable } from "./LedgerSourc
 import { retryForever, type RetryForeverOptions, retryStream } from "../../platform/telemetry/Retry.ts"
 
 /**
- * Repeats a question to a ledger. An outage of half a minute raises no alarm, because servers are restarted now and then.
+ * Repeats a question to a ledger. An outage of half a minute raises no alarm, because servers are restarted now and
+ * then.
  *
  * @param wanted what the question is for, such as "witness of block 6". Default: the blocks.
  */
@@ -24,7 +25,8 @@ export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUn
 })
 
 /** Asks for the first block until the ledger answers. */
-export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> => retryForever(ledger.genesis, askingLedger())
+export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> =>
+  retryForever(ledger.genesis, askingLedger())
 
 export interface FollowOptions {
   /** Returns where to begin a new stream: at the first block that may still be replaced. */
@@ -36,10 +38,14 @@ export interface FollowOptions {
 }
 
 /**
- * Returns the ledger's blocks in order, replacements included (CP-4). Each stream of the ledger begins at a block that may have been replaced
- * since the last one broke. Blocks before it, and blocks that were returned before, are left out.
+ * Returns the ledger's blocks in order, replacements included (CP-4). Each stream of the ledger begins at a block that
+ * may have been replaced since the last one broke. Blocks before it, and blocks that were returned before, are left
+ * out.
  */
-export const followBlocks = (ledger: LedgerSource["Service"], { from, onConnect, onTrouble = () => Effect.void }: FollowOptions): Stream.Stream<Header> =>
+export const followBlocks = (
+  ledger: LedgerSource["Service"],
+  { from, onConnect, onTrouble = () => Effect.void }: FollowOptions
+): Stream.Stream<Header> =>
   Stream.suspend(() => {
     /** Blocks that were returned and may still be replaced. */
     const known = new Map<number, BlockHash>()
@@ -60,7 +66,11 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onConnect,
       const parent = known.get(number - 1)
       if (parent === undefined ? number > first : parent !== parentHash) {
         return Effect.fail(
-          new LedgerUnavailable({ number, reason: `it returned block ${number}, which does not continue the blocks before it`, invalid: true })
+          new LedgerUnavailable({
+            number,
+            reason: `it returned block ${number}, which does not continue the blocks before it`,
+            invalid: true
+          })
         )
       }
       for (let replaced = number; known.delete(replaced); replaced++);

@@ -24,33 +24,42 @@ export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("
 }
 
 /**
- * A ledger may replace its newest blocks: after a revert on L1 (CP-4) consensus replaces those that cannot be proven, so that blocks beyond
- * the tip are never final. Both streams tell it the same way: **an item whose number is not above the last one's replaces it and
- * everything after it.** So a stream goes on with the first block that was replaced, wherever it was:
+ * A ledger may replace its newest blocks: after a revert on L1 (CP-4) consensus replaces those that cannot be proven,
+ * so that blocks beyond the tip are never final. Both streams tell it the same way: **an item whose number is not above
+ * the last one's replaces it and everything after it.** So a stream goes on with the first block that was replaced,
+ * wherever it was:
  *
  * - ahead of the last block that stays, it goes back to the one after it, even below the number that it was started at;
  * - at that block or behind it, it just goes on, and never gives a block that is gone.
  *
- * What is not replaced is never given twice, and apart from replacements numbers have no gap. A stream tells of rebuilds since it
- * was started. A reader that goes on in a new stream begins it at a block that cannot be replaced: the one after the proven tip.
+ * What is not replaced is never given twice, and apart from replacements numbers have no gap. A stream tells of
+ * rebuilds since it was started. A reader that goes on in a new stream begins it at a block that cannot be replaced:
+ * the one after the proven tip.
  */
 export class LedgerSource extends Context.Service<LedgerSource, {
   /** The header of the block that everything starts from. */
   readonly genesis: Effect.Effect<Header, LedgerUnavailable>
-  /** The header of every block from `number` on, in order, without an end: those made already and then each as it is made, replacements included. */
+  /**
+   * The header of every block from `number` on, in order, without an end: those made already and then each as it is
+   * made, replacements included.
+   */
   readonly blocks: (from: BlockNumber) => Stream.Stream<Header, LedgerUnavailable>
   /**
-   * The witness of the block that has the number now. A caller that wants a certain block compares hashes, because the block may have
-   * been replaced.
+   * The witness of the block that has the number now. A caller that wants a certain block compares hashes, because the
+   * block may have been replaced.
    */
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, LedgerUnavailable>
   /** The bytes that a witness names as its `file`. A ledger whose witnesses have no files can leave this out. */
   readonly witnessFile?: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
   /** Some or all of the parts with these hashes, which a block's witness lacks. Only a remote server has this. */
-  readonly witnessParts?: (number: BlockNumber, hashes: ReadonlyArray<Bytes32>) => Effect.Effect<Parts, LedgerUnavailable>
+  readonly witnessParts?: (
+    number: BlockNumber,
+    hashes: ReadonlyArray<Bytes32>
+  ) => Effect.Effect<Parts, LedgerUnavailable>
   /**
-   * Every certified checkpoint of a block after `number`, in order, without an end, replacements included. The parent of each is the
-   * checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all later ones are replaced.
+   * Every certified checkpoint of a block after `number`, in order, without an end, replacements included. The parent
+   * of each is the checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all
+   * later ones are replaced.
    */
   readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
   /** The server's host, for messages. */
@@ -73,13 +82,19 @@ export interface LedgerServers {
 const headerWithin = Duration.seconds(10)
 
 /** The header of the block that has the number now. Fails unless the block exists or is made within seconds. */
-export const headerAt = (ledger: typeof LedgerSource.Service, number: BlockNumber): Effect.Effect<Header, LedgerUnavailable> =>
+export const headerAt = (
+  ledger: typeof LedgerSource.Service,
+  number: BlockNumber
+): Effect.Effect<Header, LedgerUnavailable> =>
   ledger.blocks(number).pipe(
     Stream.filter((header) => header.number === number),
     Stream.runHead,
     Effect.timeoutOption(headerWithin),
     Effect.flatMap((header) => Effect.fromOption(Option.flatten(header))),
-    Effect.catchTag("NoSuchElementError", () => new LedgerUnavailable({ number, reason: `it sent no such block within ${Duration.format(headerWithin)}` }))
+    Effect.catchTag(
+      "NoSuchElementError",
+      () => new LedgerUnavailable({ number, reason: `it sent no such block within ${Duration.format(headerWithin)}` })
+    )
   )
 
 /** Holds for as long as numbers rise one by one, from this one on. */
@@ -89,8 +104,8 @@ const inOrderFrom = (first: number) => {
 }
 
 /**
- * The headers from the block with a number up to a certain block, both included; none if the ledger has another block in its place
- * (CP-4). Where a revert removed the last one and nothing replaces it soon, the ledger has no answer.
+ * The headers from the block with a number up to a certain block, both included; none if the ledger has another block
+ * in its place (CP-4). Where a revert removed the last one and nothing replaces it soon, the ledger has no answer.
  */
 export const headersUpTo = (
   ledger: typeof LedgerSource.Service,

@@ -16,7 +16,10 @@ type Connect<R> = (urls: string, change: (server: Ledger) => Ledger) => Effect.E
 
 const until = (moved: Deferred.Deferred<void>) => (server: Ledger): Ledger => {
   const ended = (number: BlockNumber): Effect.Effect<never, LedgerUnavailable> => {
-    return Effect.andThen(Deferred.await(moved), Effect.fail(new LedgerUnavailable({ number, reason: "its address has changed" })))
+    return Effect.andThen(
+      Deferred.await(moved),
+      Effect.fail(new LedgerUnavailable({ number, reason: "its address has changed" }))
+    )
   }
   return {
     ...server,
@@ -47,7 +50,8 @@ export const followLedger = Effect.fnUntraced(function*<R>(
     blocks: (from) => Stream.suspend(() => present.ledger.blocks(from)),
     witness: (number) => Effect.suspend(() => present.ledger.witness(number)),
     witnessFile: (number) => Stream.suspend(() => present.ledger.witnessFile?.(number) ?? Stream.empty),
-    witnessParts: (number, hashes) => Effect.suspend(() => present.ledger.witnessParts?.(number, hashes) ?? Effect.succeed([])),
+    witnessParts: (number, hashes) =>
+      Effect.suspend(() => present.ledger.witnessParts?.(number, hashes) ?? Effect.succeed([])),
     checkpoints: (after) => Stream.suspend(() => present.ledger.checkpoints(after)),
     get name() {
       return present.ledger.name

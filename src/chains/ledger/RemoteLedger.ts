@@ -1,9 +1,9 @@
 /**
- * The ledger of a rollup behind a URL, by the protocol of `docs/rollup/ledger.md`. The server may be written in any language, so every answer is
- * decoded, and its length and time are limited.
+ * The ledger of a rollup behind a URL, by the protocol of `docs/rollup/ledger.md`. The server may be written in any
+ * language, so every answer is decoded, and its length and time are limited.
  *
- * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that
- * cannot be replaced, as `LedgerFollower.ts` does.
+ * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again
+ * from a block that cannot be replaced, as `LedgerFollower.ts` does.
  */
 import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
@@ -36,7 +36,9 @@ const maxLine = 64 * 1024
 /** Time limit for each MiB of an answer. So a slow line brings a long one, but a server cannot drip one for ever. */
 const answerWithin = Duration.minutes(1)
 
-/** A connection without a byte for this long counts as broken. Servers send an empty line at least every ten seconds. */
+/**
+ * A connection without a byte for this long counts as broken. Servers send an empty line at least every ten seconds.
+ */
 const silentFor = Duration.seconds(30)
 
 /** The same for a stream of lines, if another server can take over. */
@@ -48,7 +50,8 @@ class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", Struct.omit(Le
 const decodeRefusal = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ reason: Schema.String })))
 
 /** The ledger's own reason, if it sent one. */
-const refusalIn = (text: string): Option.Option<string> => Option.map(decodeRefusal(text), ({ reason }) => excerpt(reason))
+const refusalIn = (text: string): Option.Option<string> =>
+  Option.map(decodeRefusal(text), ({ reason }) => excerpt(reason))
 
 /** Makes a decoder of answers or lines. The ledger may send a reason in their place. */
 const decoderOf = <A, I>(schema: Schema.Codec<A, I>) => {
@@ -59,7 +62,8 @@ const decoderOf = <A, I>(schema: Schema.Codec<A, I>) => {
       ({ message }) =>
         Option.match(refusalIn(text), {
           onSome: (reason) => new NoAnswer({ reason }),
-          onNone: () => new NoAnswer({ reason: `its answer does not follow the protocol: ${excerpt(message)}`, invalid: true })
+          onNone: () =>
+            new NoAnswer({ reason: `its answer does not follow the protocol: ${excerpt(message)}`, invalid: true })
         })
     )
 }
@@ -117,12 +121,17 @@ const pieces: Omit<Resumable<NoAnswer>, "askAgain"> = {
 export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> =>
   Effect.map(HttpClient.HttpClient, HttpClient.mapRequest(HttpClientRequest.prependUrl(url)))
 
-/** The bytes of an answer. Fails if its status is not 200. The request ends with the stream, and resumes if the server allows it. */
+/**
+ * The bytes of an answer. Fails if its status is not 200. The request ends with the stream, and resumes if the server
+ * allows it.
+ */
 export const request = (client: HttpClient.HttpClient, question: string): Stream.Stream<Uint8Array, NoAnswer> =>
   Stream.unwrap(Effect.gen(function*() {
-    const ask = (more = {}) => Effect.mapError(HttpClient.withScope(client).get(question, { headers: { ...headers, ...more } }), broken)
+    const ask = (more = {}) =>
+      Effect.mapError(HttpClient.withScope(client).get(question, { headers: { ...headers, ...more } }), broken)
     const response = yield* ask()
-    if (response.status === 200 && canResume(response)) return bodyOf(response, resuming(response, { ...pieces, askAgain: ask }))
+    if (response.status === 200 && canResume(response))
+      return bodyOf(response, resuming(response, { ...pieces, askAgain: ask }))
     const bytes = bodyOf(response, Stream.mapError(response.stream, broken))
     if (response.status === 200) return bytes
     const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
@@ -131,8 +140,12 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
   }))
 
 /** Fails if a stream sends nothing for some time. */
-export const notSilent = (duration: Duration.Duration) => <A>(stream: Stream.Stream<A, NoAnswer>): Stream.Stream<A, NoAnswer> =>
-  Stream.timeoutOrElse(stream, { duration, orElse: () => Stream.fail(new NoAnswer({ reason: `it sent nothing for ${Duration.format(duration)}` })) })
+export const notSilent =
+  (duration: Duration.Duration) => <A>(stream: Stream.Stream<A, NoAnswer>): Stream.Stream<A, NoAnswer> =>
+    Stream.timeoutOrElse(stream, {
+      duration,
+      orElse: () => Stream.fail(new NoAnswer({ reason: `it sent nothing for ${Duration.format(duration)}` }))
+    })
 
 /** Calls `progress` whenever another MiB has passed. */
 const countingMiB = <E>(bytes: Stream.Stream<Uint8Array, E>, progress: () => void): Stream.Stream<Uint8Array, E> =>
@@ -162,7 +175,11 @@ const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Du
   const { host } = new URL(url)
 
   const unavailable = (number: BlockNumber) => (failure: NoAnswer) =>
-    new LedgerUnavailable({ ...Struct.pick(failure, ["exceededLimit", "invalid"]), number, reason: `${host}: ${failure.reason}` })
+    new LedgerUnavailable({
+      ...Struct.pick(failure, ["exceededLimit", "invalid"]),
+      number,
+      reason: `${host}: ${failure.reason}`
+    })
 
   const ask = <A>(question: string, about: BlockNumber, decode: (text: string) => Effect.Effect<A, NoAnswer>) =>
     Effect.mapError(Effect.flatMap(answerTo(client, question), decode), unavailable(about))
@@ -179,14 +196,18 @@ const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Du
     genesis: ask("genesis", BlockNumber.make(0), decodeHeader),
     blocks: (from) => listen(`blocks?from=${from}`, from, decodeHeader),
     witness: (number) => ask(`witness?block=${number}`, number, decodeWitness),
-    witnessFile: (number) => Stream.mapError(notSilent(silentFor)(request(client, `witness-file?block=${number}`)), unavailable(number)),
+    witnessFile: (number) =>
+      Stream.mapError(notSilent(silentFor)(request(client, `witness-file?block=${number}`)), unavailable(number)),
     witnessParts: (number, hashes) => ask(`witness-parts?hashes=${hashes.join(",")}`, number, decodeParts),
     checkpoints: (after) => listen(`checkpoints?after=${after}`, after, decodeCheckpoint)
   })
 })
 
 /** Makes the ledger behind one URL, or behind several with commas between them. `change` gets each server. */
-export const make = (url: string, change: (server: Ledger) => Ledger = identity): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
+export const make = (
+  url: string,
+  change: (server: Ledger) => Ledger = identity
+): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
   const urls = [...new Set(urlsOf(url))]
   const silence = urls.length === 1 ? silentFor : silentAmongSeveral
   return Effect.map(Effect.forEach(urls, (each) => Effect.map(makeServer(each, silence), change)), failover)
@@ -209,4 +230,5 @@ export const layerKeptHttp: Layer.Layer<HttpClient.HttpClient> = Layer.fresh(
 )
 
 /** The ledger behind one URL or several, over the network. */
-export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)
+export const layer = (url: string): Layer.Layer<LedgerSource> =>
+  Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)

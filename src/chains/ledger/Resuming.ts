@@ -31,13 +31,17 @@ export const canResume = ({ headers }: Response): boolean => {
 }
 
 /** @param first an answer for which `canResume` holds */
-export const resuming = <E>(first: Response, { askAgain, bytesOf, fail }: Resumable<E>): Stream.Stream<Uint8Array, E> => {
+export const resuming = <E>(
+  first: Response,
+  { askAgain, bytesOf, fail }: Resumable<E>
+): Stream.Stream<Uint8Array, E> => {
   let received = 0
   let asked = 0
   const rest = Effect.filterOrFail(
     Effect.suspend(() => askAgain({ "range": `bytes=${received}-`, "if-range": first.headers["etag"]! })),
     ({ headers, status }) => status === 206 && headers["content-range"]?.startsWith(`bytes ${received}-`) === true,
-    ({ status }) => fail(`the connection broke after ${received} bytes, and a request for the rest got status ${status}`)
+    ({ status }) =>
+      fail(`the connection broke after ${received} bytes, and a request for the rest got status ${status}`)
   )
   const next = Effect.suspend(() => ++asked === 1 ? Effect.succeed(first) : rest)
   const piece = Stream.unwrap(Effect.map(next, (response) => bytesOf(response, silence)))

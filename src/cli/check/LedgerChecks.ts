@@ -1,12 +1,18 @@
 /**
- * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most questions go through the client that nodes use,
- * so the answers are judged as nodes judge them.
+ * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most questions go through
+ * the client that nodes use, so the answers are judged as nodes judge them.
  */
 import { ByteSize, Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import { type HttpClient, HttpIncomingMessage } from "effect/http"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { hashingChange, type Header } from "../../domain/Block.ts"
-import { addBlocks, type CertifiedCheckpoint, genesisCheckpoint, nextCheckpoint, noTotals } from "../../domain/Checkpoint.ts"
+import {
+  addBlocks,
+  type CertifiedCheckpoint,
+  genesisCheckpoint,
+  nextCheckpoint,
+  noTotals
+} from "../../domain/Checkpoint.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
@@ -17,20 +23,26 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** The sentences of `docs/rollup/ledger.md` that a server can break. */
 export const ledgerRules = {
-  genesis: "`GET /genesis` answers with the header of the first block, whose parent hash, prover gas and prover fees are 0.",
-  blocks: "`GET /blocks?from=N` sends the header of each block from number N on, and goes on with each new block without an end.",
+  genesis:
+    "`GET /genesis` answers with the header of the first block, whose parent hash, prover gas and prover fees are 0.",
+  blocks:
+    "`GET /blocks?from=N` sends the header of each block from number N on, and goes on with each new block without an end.",
   order: "The numbers rise one by one, and each header has the hash of the header before it as its `parentHash`.",
   hashing: "Every header has the same `hashing` as the first block.",
   lines: "A stream sends a line at least every ten seconds, and an empty line if there is nothing else to send.",
-  replaced: "When the rollup replaces blocks, each open stream goes back to the first new header, and goes on from there.",
+  replaced:
+    "When the rollup replaces blocks, each open stream goes back to the first new header, and goes on from there.",
   witness: "`GET /witness?block=N` answers with the witness of block N, for each block after the first one.",
-  sameHeader: "The witness has the same `header` as the stream of blocks, and the header of the block before it as `parent`.",
+  sameHeader:
+    "The witness has the same `header` as the stream of blocks, and the header of the block before it as `parent`.",
   file: "`GET /witness-file?block=N` answers with exactly the bytes that the witness of block N names.",
   error: "An error has the status 400, 404 or 503, and the body `{\"reason\": \"…\"}`.",
-  checkpoints: "`GET /checkpoints?after=N` sends the certified checkpoints of all blocks after number N, and goes on with each new one without an end.",
+  checkpoints:
+    "`GET /checkpoints?after=N` sends the certified checkpoints of all blocks after number N, and goes on with each new one without an end.",
   checkpointBlock: "A checkpoint has the number, the hash and the state root of a block of the ledger.",
   totals: "`totalProverFees` and `totalProverGas` are the sums over all blocks up to this one.",
-  checkpointParent: "The `parent` of a checkpoint is the id of the checkpoint before it, and that of the first one is the id of the genesis checkpoint.",
+  checkpointParent:
+    "The `parent` of a checkpoint is the id of the checkpoint before it, and that of the first one is the id of the genesis checkpoint.",
   certificate: "More than two thirds of the validators must sign each checkpoint."
 } as const
 
@@ -62,7 +74,10 @@ const farAhead = 1_000_000_000
 
 const decodeRefusal = Schema.decodeUnknownEffect(Schema.Struct({ reason: Schema.NonEmptyString }))
 
-/** Returns the checks of the ledger behind a URL. They share a stream of its blocks, which is open until the scope closes. */
+/**
+ * Returns the checks of the ledger behind a URL. They share a stream of its blocks, which is open until the scope
+ * closes.
+ */
 export const ledgerChecks = Effect.fnUntraced(function*(
   url: string,
   { blocks, deployed }: LedgerCheckOptions
@@ -83,7 +98,12 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   /** Whether something becomes true of the chain in time. */
   const becomes = (condition: () => boolean, within: Duration.Duration) =>
-    SubscriptionRef.changes(changes).pipe(Stream.filter(condition), Stream.runHead, Effect.timeoutOption(within), Effect.map(Option.isSome))
+    SubscriptionRef.changes(changes).pipe(
+      Stream.filter(condition),
+      Stream.runHead,
+      Effect.timeoutOption(within),
+      Effect.map(Option.isSome)
+    )
 
   /** Whether a new stream has a block. */
   const isInNewStream = (number: number, hash: BlockHash) =>
@@ -95,7 +115,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     )
 
   const notTold = (number: number, hash: BlockHash) =>
-    finding("replaced", `block ${number} was replaced by the block ${hash}, but a stream that was open did not send the new header`)
+    finding(
+      "replaced",
+      `block ${number} was replaced by the block ${hash}, but a stream that was open did not send the new header`
+    )
 
   /** Fails unless the shared stream has a block, now or soon. */
   const expectTold = Effect.fnUntraced(function*(number: number, hash: BlockHash, otherwise: () => Finding) {
@@ -109,7 +132,9 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     if (number > next || number < start) {
       return yield* finding(
         "order",
-        next === start ? `the stream from block ${start} begins with block ${number}` : `block ${number} follows block ${next - 1}`
+        next === start
+          ? `the stream from block ${start} begins with block ${number}`
+          : `block ${number} follows block ${next - 1}`
       )
     }
     const change = hashingChange(yield* firstBlock, header)
@@ -119,7 +144,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     if (parent !== undefined && parent.hash !== parentHash) {
       return yield* (yield* isInNewStream(number - 1, parentHash))
         ? notTold(number - 1, parentHash)
-        : finding("order", `the parentHash of block ${number} is ${parentHash}, but the hash of block ${number - 1} is ${parent.hash}`)
+        : finding(
+          "order",
+          `the parentHash of block ${number} is ${parentHash}, but the hash of block ${number - 1} is ${parent.hash}`
+        )
     }
     hasReplaced ||= number < next
     chain.splice(number - start, Infinity, header)
@@ -142,17 +170,26 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       if (BigInt(header[field]) !== 0n) return yield* finding("genesis", `its ${field} is ${header[field]}`)
     }
     if (deployed !== undefined && header.hash !== deployed.genesis.hash) {
-      return yield* finding("genesis", `its hash is ${header.hash}, but the hash of the first block in the configuration is ${deployed.genesis.hash}`)
+      return yield* finding(
+        "genesis",
+        `its hash is ${header.hash}, but the hash of the first block in the configuration is ${deployed.genesis.hash}`
+      )
     }
   })
 
   const stream = Effect.gen(function*() {
     yield* becomes(() => chain.length > blocks, patience)
     if (chain.length < 2)
-      return yield* finding("blocks", `it sent ${chain.length === 0 ? "no block" : "only the first block"} within ${Duration.format(patience)}`)
+      return yield* finding(
+        "blocks",
+        `it sent ${chain.length === 0 ? "no block" : "only the first block"} within ${Duration.format(patience)}`
+      )
     const first = yield* firstBlock
     if (chain[0]!.hash !== first.hash)
-      return yield* finding("blocks", `the hash of block ${start} is ${chain[0]!.hash}, but in the answer to /genesis it is ${first.hash}`)
+      return yield* finding(
+        "blocks",
+        `the hash of block ${start} is ${chain[0]!.hash}, but in the answer to /genesis it is ${first.hash}`
+      )
   }).pipe(whileFollowing)
 
   /** Starts at once to wait for lines of a stream that has nothing to send. */
@@ -171,11 +208,18 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const witnesses = Effect.gen(function*() {
     for (const { hash, number, parentHash } of chain.slice(1, blocks + 1)) {
-      const { header, parent } = yield* Effect.mapError(retry(ledger.witness(number), whileReplaced), refused("witness"))
+      const { header, parent } = yield* Effect.mapError(
+        retry(ledger.witness(number), whileReplaced),
+        refused("witness")
+      )
       yield* expectTold(
         number,
         header.hash,
-        () => finding("sameHeader", `the hash of the header in the witness of block ${number} is ${header.hash}, but the block's hash is ${hash}`)
+        () =>
+          finding(
+            "sameHeader",
+            `the hash of the header in the witness of block ${number} is ${header.hash}, but the block's hash is ${hash}`
+          )
       )
       if (parent.hash !== header.parentHash) {
         return yield* finding(
@@ -192,20 +236,28 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         Effect.flatMap((fault) => fault === undefined ? Effect.void : finding("file", fault))
       )
     }
-    const asked = yield* Effect.forEach(chain.slice(1, blocks + 1), ({ number }) => Effect.option(ledger.witness(number)))
-    if (!asked.some(Option.exists(({ file }) => file !== undefined))) return yield* new Unchecked({ reason: "no witness names a file" })
+    const asked = yield* Effect.forEach(
+      chain.slice(1, blocks + 1),
+      ({ number }) => Effect.option(ledger.witness(number))
+    )
+    if (!asked.some(Option.exists(({ file }) => file !== undefined)))
+      return yield* new Unchecked({ reason: "no witness names a file" })
   })
 
   const errors = Effect.gen(function*() {
     const response = yield* client.get(`witness?block=${farAway}`)
     if (![400, 404, 503].includes(response.status))
       return yield* finding("error", `the status for the witness of a block that does not exist is ${response.status}`)
-    yield* Effect.flatMap(Effect.provideService(response.json, HttpIncomingMessage.MaxBodySize, ByteSize.mebibytes(1)), decodeRefusal)
+    yield* Effect.flatMap(
+      Effect.provideService(response.json, HttpIncomingMessage.MaxBodySize, ByteSize.mebibytes(1)),
+      decodeRefusal
+    )
   }).pipe(
     Effect.timeout(lineWithin),
     Effect.catchTag(
       ["HttpClientError", "SchemaError", "TimeoutError"],
-      ({ message }) => finding("error", `the answer for the witness of a block that does not exist has no reason: ${message}`)
+      ({ message }) =>
+        finding("error", `the answer for the witness of a block that does not exist has no reason: ${message}`)
     )
   )
 
@@ -237,7 +289,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       ] as const
     ) {
       if (checkpoint[field] !== expected[field]) {
-        return yield* finding(rule, `the ${field} in the checkpoint of block ${number} is ${checkpoint[field]} instead of ${expected[field]}`)
+        return yield* finding(
+          rule,
+          `the ${field} in the checkpoint of block ${number} is ${checkpoint[field]} instead of ${expected[field]}`
+        )
       }
     }
     certified.push(given)
@@ -248,7 +303,11 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     Stream.timeout(patience),
     Stream.takeUntil(({ checkpoint }) => checkpoint.number >= start + blocks),
     Stream.runForEach(hearCheckpoint),
-    Effect.flatMap(() => certified.length > 0 ? Effect.void : finding("checkpoints", `it sent no checkpoint within ${Duration.format(patience)}`))
+    Effect.flatMap(() =>
+      certified.length > 0
+        ? Effect.void
+        : finding("checkpoints", `it sent no checkpoint within ${Duration.format(patience)}`)
+    )
   )
 
   const certificates = deployed === undefined
@@ -261,7 +320,8 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         ({ certificate, checkpoint }) =>
           Effect.mapError(
             Effect.fromResult(verifyCertificate(deployed.validators, deployed.domain, checkpoint, certificate)),
-            ({ message }) => finding("certificate", `the certificate of the checkpoint of block ${checkpoint.number}: ${message}`)
+            ({ message }) =>
+              finding("certificate", `the certificate of the checkpoint of block ${checkpoint.number}: ${message}`)
           ),
         { discard: true }
       )
@@ -276,7 +336,9 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     )
   ).pipe(
     whileFollowing,
-    Effect.flatMap(() => hasReplaced ? Effect.void : new Unchecked({ reason: "the ledger has replaced none meanwhile" }))
+    Effect.flatMap(() =>
+      hasReplaced ? Effect.void : new Unchecked({ reason: "the ledger has replaced none meanwhile" })
+    )
   )
 
   return [
@@ -287,7 +349,11 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     { subject: "the witness files", needs: "the witnesses", look: witnessFiles },
     { subject: "errors", needs: "the first block", look: errors },
     { subject: "the checkpoints", needs: "the blocks", look: checkpoints },
-    { subject: "empty lines between checkpoints", needs: "the checkpoints", look: yield* linesOf("checkpoints", "after") },
+    {
+      subject: "empty lines between checkpoints",
+      needs: "the checkpoints",
+      look: yield* linesOf("checkpoints", "after")
+    },
     { subject: "the certificates", needs: "the checkpoints", look: certificates },
     { subject: "replaced blocks", needs: "the blocks", look: replacements }
   ]

@@ -20,5 +20,8 @@ export const timelockChecks = (client: PublicClient, deployment: Deployment): Ef
     return [{ ...timelock, look: Effect.void, caution: Effect.succeed(warning) }]
   }).pipe(Effect.orElseSucceed(() => {
     const unverified = "whether an upgrade is pending"
-    return [{ ...timelock, look: new Unchecked({ reason: "L1 did not tell whether a successor is named", unverified }) }]
+    return [{
+      ...timelock,
+      look: new Unchecked({ reason: "L1 did not tell whether a successor is named", unverified })
+    }]
   }))

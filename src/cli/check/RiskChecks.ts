@@ -41,19 +41,24 @@ export interface RiskOptions {
 }
 
 /** Judges the newest terms, and the parameters in `join.json`, because `rollup.json` may be a draft. */
-export const riskChecks = Effect.fnUntraced(function*(
-  file: string,
-  { asProver, maxBlockGas }: RiskOptions
-): Effect.fn.Return<ReadonlyArray<Check>, ConfigurationUnusable, FileSystem.FileSystem> {
-  const join = yield* Effect.orElseSucceed(readJoinFile(file), () => undefined)
-  if (join === undefined) return []
-  const { parameters, price } = join.rollup
-  const changes = yield* readTermsIfAny(termsBeside(file), join)
-  const terms = termsAt(firstRulesOf(join), changes, Infinity)
-  // Provers need no terms.json, so they usually see the terms of the deployment.
-  const hint = changes.length > 0 ? "" : " If the team has changed the terms, put its terms.json beside join.json."
-  const ofTerms = join.source === undefined
-    ? sequencerRisks(parameters, terms, price.backlogStep > 0n)
-    : Array.from(sourceRisks(join, terms, maxBlockGas), (risk) => ({ ...risk, cure: risk.cure + hint }))
-  return [...ofTerms, ...systemRisks(join)].map((risk) => riskCheck(risk, !asProver))
-}, Effect.catch(({ message }) => Effect.succeed([{ subject: "the incentives", look: new Unchecked({ reason: message }) }])))
+export const riskChecks = Effect.fnUntraced(
+  function*(
+    file: string,
+    { asProver, maxBlockGas }: RiskOptions
+  ): Effect.fn.Return<ReadonlyArray<Check>, ConfigurationUnusable, FileSystem.FileSystem> {
+    const join = yield* Effect.orElseSucceed(readJoinFile(file), () => undefined)
+    if (join === undefined) return []
+    const { parameters, price } = join.rollup
+    const changes = yield* readTermsIfAny(termsBeside(file), join)
+    const terms = termsAt(firstRulesOf(join), changes, Infinity)
+    // Provers need no terms.json, so they usually see the terms of the deployment.
+    const hint = changes.length > 0 ? "" : " If the team has changed the terms, put its terms.json beside join.json."
+    const ofTerms = join.source === undefined
+      ? sequencerRisks(parameters, terms, price.backlogStep > 0n)
+      : Array.from(sourceRisks(join, terms, maxBlockGas), (risk) => ({ ...risk, cure: risk.cure + hint }))
+    return [...ofTerms, ...systemRisks(join)].map((risk) => riskCheck(risk, !asProver))
+  },
+  Effect.catch(({ message }) =>
+    Effect.succeed([{ subject: "the incentives", look: new Unchecked({ reason: message }) }])
+  )
+)

@@ -13,7 +13,8 @@ import type { Check } from "./Findings.ts"
 
 const subject = "the node's part of the work"
 
-const cure = "To get the urgent blocks, prove on a faster machine. Further workers do not help with those, because each proof takes as long. " +
+const cure =
+  "To get the urgent blocks, prove on a faster machine. Further workers do not help with those, because each proof takes as long. " +
   "The node measures its speed again by itself."
 
 /** Returns no check until the node has seen enough proofs. */

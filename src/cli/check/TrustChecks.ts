@@ -67,5 +67,7 @@ export class ContractsUnverified extends Schema.TaggedError<ContractsUnverified>
 /** A script takes exit code 0 for trust. So a check of the contracts that could not be made does not pass. */
 export const expectVerified = (results: ReadonlyArray<Result>): Effect.Effect<void, ContractsUnverified> => {
   const open = results.find(({ unverified }) => unverified !== undefined)
-  return open === undefined ? Effect.void : Effect.fail(new ContractsUnverified({ question: open.unverified!, reason: open.reason! }))
+  return open === undefined
+    ? Effect.void
+    : Effect.fail(new ContractsUnverified({ question: open.unverified!, reason: open.reason! }))
 }

@@ -58,7 +58,9 @@ export const checkLedger = Command.make(
       const deployed = yield* Option.match(config, { onNone: () => Effect.undefined, onSome: readCertification })
       const urls = urlsOf(url)
       const all = yield* Effect.forEach(urls, (each) => ledgerChecks(each, { blocks, deployed }))
-      const checks = urls.length === 1 ? all.flat() : urls.flatMap((each, i) => all[i]!.map((check) => checkAt(each, check)))
+      const checks = urls.length === 1
+        ? all.flat()
+        : urls.flatMap((each, i) => all[i]!.map((check) => checkAt(each, check)))
       yield* report("docs/rollup/ledger.md", checks, json)
     },
     Effect.scoped,
@@ -68,6 +70,9 @@ export const checkLedger = Command.make(
   Command.withDescription("Say what a ledger's server lacks, with the rule that requires it"),
   Command.withExamples([
     { command: "lignum check ledger http://127.0.0.1:4600", description: "Check a new rollup's first ten blocks" },
-    { command: "lignum check ledger http://127.0.0.1:4600 --config rollup.json", description: "Check the validators' certificates, too" }
+    {
+      command: "lignum check ledger http://127.0.0.1:4600 --config rollup.json",
+      description: "Check the validators' certificates, too"
+    }
   ])
 )

@@ -25,14 +25,19 @@ import { urlList } from "../support/urlFlags.ts"
 import * as Shared from "../support/sharedFlags.ts"
 
 /** The check has no blocks to prove. */
-export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
+export class WitnessesMissing
+  extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String })
+{
   override get message() {
     return `there are no blocks to prove: ${this.reason}`
   }
 }
 
 const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
-  Schema.makeFilter((all) => all.every(({ parent }, i) => i === 0 || parent.hash === all[i - 1]!.header.hash) || "the witnesses of consecutive blocks")
+  Schema.makeFilter((all) =>
+    all.every(({ parent }, i) => i === 0 || parent.hash === all[i - 1]!.header.hash) ||
+    "the witnesses of consecutive blocks"
+  )
 )
 
 /** The file is parsed as a whole, which takes up to ten times its size in memory. */
@@ -50,7 +55,9 @@ const readWitnessesText = async (file: string): Promise<string> => {
 const readWitnesses = (file: string) =>
   Effect.tryPromise({ try: () => readWitnessesText(file), catch: (error) => error as Error }).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),
-    Effect.mapError(({ message }) => new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` }))
+    Effect.mapError(({ message }) =>
+      new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` })
+    )
   )
 
 /** The ledger's first three blocks, or as many as it has. */
@@ -70,13 +77,20 @@ const fetchWitnesses = Effect.fnUntraced(function*(url: string) {
 const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<BlockWitness>, url: string | undefined) {
   const named = witnesses.slice(0, 2).filter(({ file }) => file !== undefined)
   if (named.length === 0) return Context.empty()
-  if (url === undefined) return yield* new WitnessesMissing({ reason: "the witnesses name files: add --ledger URL, which serves them" })
+  if (url === undefined)
+    return yield* new WitnessesMissing({ reason: "the witnesses name files: add --ledger URL, which serves them" })
   const fromLedger = yield* witnessFilesFrom({ ledger: { url } }, fetchOnce)
   const paths = yield* Effect.forEach(named, witnessFile).pipe(
     Effect.provideContext(fromLedger),
-    Effect.mapError(({ reason }) => new WitnessesMissing({ reason: `${reason}. \`lignum check ledger URL\` checks the ledger` }))
+    Effect.mapError(({ reason }) =>
+      new WitnessesMissing({ reason: `${reason}. \`lignum check ledger URL\` checks the ledger` })
+    )
   )
-  return Context.add(fromLedger, WitnessFiles, ({ hash }) => Effect.succeed(paths[named.findIndex(({ header }) => header.hash === hash)]!))
+  return Context.add(
+    fromLedger,
+    WitnessFiles,
+    ({ hash }) => Effect.succeed(paths[named.findIndex(({ header }) => header.hash === hash)]!)
+  )
 })
 
 export const checkProver = Command.make(
@@ -119,7 +133,9 @@ export const checkProver = Command.make(
         ? yield* fetchWitnesses(ledger.value)
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
       const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
-      const document = command.manifest.protocol === 1 ? "docs/rollup/proof-systems.md" : "docs/rollup/prover-protocol.md"
+      const document = command.manifest.protocol === 1
+        ? "docs/rollup/proof-systems.md"
+        : "docs/rollup/prover-protocol.md"
       const purse = Option.match(budget, { onNone: Purse.defaultValue, onSome: checkPurse })
       const checks = yield* proverChecks(command, { witnesses, unbound, l1 })
       yield* Effect.provideContext(report(document, checks, json), Context.add(files, Purse, purse))
@@ -130,6 +146,9 @@ export const checkProver = Command.make(
 ).pipe(
   Command.withDescription("Say what a proof system's command and verifier lack, and which rule requires it"),
   Command.withExamples([
-    { command: "lignum check prover keys --ledger http://127.0.0.1:4600", description: "Prove a rollup's first blocks, and try to cheat with the proofs" }
+    {
+      command: "lignum check prover keys --ledger http://127.0.0.1:4600",
+      description: "Prove a rollup's first blocks, and try to cheat with the proofs"
+    }
   ])
 )

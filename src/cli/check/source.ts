@@ -37,12 +37,18 @@ const readConfig = Effect.fnUntraced(function*(path: string): Reading {
   const stated = yield* readRollupDocument(path)
   const values = yield* readDeployedValues({ folder: stated.folder, isDeploying: true }, true)
   const document = adding(stated, values ?? {})
-  const { l1, proofSystems, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
+  const { l1, proofSystems, source } = yield* decodeDocument(
+    Sections,
+    { ...document, json: statedIn(document) },
+    "ignore"
+  )
   if (source === undefined) return yield* withoutSource(path)
   const joinPath = resolve(dirname(path), "join.json")
   const hasTerms = existsSync(termsBeside(path)) && existsSync(joinPath)
   const deployed = readJoin(joinPath)
-  const { batchGas, changes = [] } = yield* hasTerms ? deployed : Effect.orElseSucceed(deployed, (): SourcedRollup => ({}))
+  const { batchGas, changes = [] } = yield* hasTerms
+    ? deployed
+    : Effect.orElseSucceed(deployed, (): SourcedRollup => ({}))
   const keys = proofSystems?.[0]?.keys
   const { maxBlockGas } = keys === undefined ? {} : yield* readSpeed(resolve(document.folder, keys))
   return { l1, changes, batchGas, maxBlockGas, source }
@@ -55,15 +61,17 @@ const readJoin = Effect.fnUntraced(function*(path: string): Reading {
   return { source: join.source, changes, batchGas: Number((changes.at(-1) ?? join.rollup).blockGas) }
 })
 
-const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined, node: string): Reading {
-  if (config !== undefined && join !== undefined) {
-    return yield* new ConfigurationUnusable({ path: "--join", reason: "--config names a rollup, too. Leave one out" })
+const findRollup = Effect.fnUntraced(
+  function*(config: string | undefined, join: string | undefined, node: string): Reading {
+    if (config !== undefined && join !== undefined) {
+      return yield* new ConfigurationUnusable({ path: "--join", reason: "--config names a rollup, too. Leave one out" })
+    }
+    if (join !== undefined) return yield* readJoin(yield* joinPathOf(join))
+    if (config !== undefined || existsSync("rollup.json")) return yield* readConfig(config ?? "rollup.json")
+    if (existsSync("join.json")) return yield* readJoin("join.json")
+    return { source: Schema.decodeSync(SourceSection)({ kind: (yield* recogniseSource(node)).kind }) }
   }
-  if (join !== undefined) return yield* readJoin(yield* joinPathOf(join))
-  if (config !== undefined || existsSync("rollup.json")) return yield* readConfig(config ?? "rollup.json")
-  if (existsSync("join.json")) return yield* readJoin("join.json")
-  return { source: Schema.decodeSync(SourceSection)({ kind: (yield* recogniseSource(node)).kind }) }
-})
+)
 
 const checkOf = (finding: SourceFinding): Check => {
   const { subject, text } = finding
@@ -81,8 +89,10 @@ const checkOf = (finding: SourceFinding): Check => {
 }
 
 /** Prints the findings, and fails if one is a fault. */
-export const reportSource = (findings: ReadonlyArray<SourceFinding>, json: boolean): Effect.Effect<void, ChecksFailed> =>
-  report("docs/rollup/sources.md", findings.map(checkOf), json)
+export const reportSource = (
+  findings: ReadonlyArray<SourceFinding>,
+  json: boolean
+): Effect.Effect<void, ChecksFailed> => report("docs/rollup/sources.md", findings.map(checkOf), json)
 
 export const checkSource = Command.make(
   "source",
@@ -107,6 +117,9 @@ export const checkSource = Command.make(
   Command.withDescription("Say whether a node's chain can be settled and proven"),
   Command.withExamples([
     { command: "lignum check source --source http://127.0.0.1:9545", description: "Check a chain before you deploy" },
-    { command: "lignum check source --source http://127.0.0.1:9545 --join join.json", description: "Check a validator's node" }
+    {
+      command: "lignum check source --source http://127.0.0.1:9545 --join join.json",
+      description: "Check a validator's node"
+    }
   ])
 )

@@ -16,7 +16,10 @@ export const configFields = Command.make(
       return { name, flag: `--${flag}`, variable, default: defaultOf(field), description }
     })
     yield* print(json, { fields }, [
-      ...table([["field", "default", "does"], ...fields.map((field) => [field.name, textOf(field.default), field.description])]),
+      ...table([
+        ["field", "default", "does"],
+        ...fields.map((field) => [field.name, textOf(field.default), field.description])
+      ]),
       "",
       "Each field has a flag and a variable, too: l1.keyFile is --l1-key-file and LIGNUM_L1_KEY_FILE. Lists are separated by commas."
     ])

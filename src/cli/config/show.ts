@@ -10,11 +10,14 @@ import { configuration, readConfiguration, readConfigurationSources } from "../s
 import { json, print, table } from "../support/output.ts"
 
 /** Leaves out the parts of addresses that may hold passwords or API keys. */
-const mask = (value: unknown): unknown => Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value
+const mask = (value: unknown): unknown =>
+  Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value
 
 /** The values in a JSON object with their names, like `l1.url`. */
 const valuesIn = (value: unknown, name = ""): ReadonlyArray<{ readonly name: string; readonly value: unknown }> =>
-  isObject(value) ? Object.entries(value).flatMap(([key, inner]) => valuesIn(inner, name === "" ? key : `${name}.${key}`)) : [{ name, value }]
+  isObject(value)
+    ? Object.entries(value).flatMap(([key, inner]) => valuesIn(inner, name === "" ? key : `${name}.${key}`))
+    : [{ name, value }]
 
 const fieldOf = (name: string) => nodeFields.find((field) => name === field.name || name.startsWith(`${field.name}.`))!
 
@@ -34,9 +37,16 @@ export const configShow = Command.make(
       value: lacksSecretFile(fieldOf(name), String(value)) ? "(file not found)" : mask(value),
       source: originOf(sources, name)
     }))
-    yield* print(json, { fields }, table([["field", "value", "source"], ...fields.map(({ name, source, value }) => [name, textOf(value), source])]))
+    yield* print(
+      json,
+      { fields },
+      table([["field", "value", "source"], ...fields.map(({ name, source, value }) => [name, textOf(value), source])])
+    )
   })
 ).pipe(
   Command.withDescription("Show each field of a node's configuration, and where it comes from"),
-  Command.withExamples([{ command: "lignum config show --config prover.json", description: "Show what the node would use, without passwords and API keys" }])
+  Command.withExamples([{
+    command: "lignum config show --config prover.json",
+    description: "Show what the node would use, without passwords and API keys"
+  }])
 )

@@ -15,10 +15,14 @@ import { InitStopped, type Step } from "../init/questions.ts"
 /** The fields of `source` that follow from the key folder. */
 export const sourceOfKeys = Effect.fnUntraced(
   function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
-    const readsNone = yield* Effect.match(readCommandManifest(folder), { onSuccess: ({ witnesses }) => witnesses === false, onFailure: () => false })
+    const readsNone = yield* Effect.match(readCommandManifest(folder), {
+      onSuccess: ({ witnesses }) => witnesses === false,
+      onFailure: () => false
+    })
     const schedule = (yield* readScheduleFile(folder))?.surcharges
     const fault = kind === "evm" && schedule !== undefined ? faultOfEvmSchedule(schedule) : undefined
-    if (fault !== undefined) return yield* new InitStopped({ reason: `correct ${folder}/schedule.json, because ${fault}` })
+    if (fault !== undefined)
+      return yield* new InitStopped({ reason: `correct ${folder}/schedule.json, because ${fault}` })
     return { ...readsNone && { witnesses: false }, ...schedule && { schedule: cappedRates(schedule) } }
   }
 )
@@ -40,9 +44,13 @@ const written: Fact = [
 const omitted = "rollup.json has no gas schedule, because validators with such a node could not agree on surcharges. " +
   "So one cheap batch can stall settlement for hours. Fix the node, and configure again"
 
-const miscounts = (finding: SourceFinding): boolean => "cure" in finding && /^(surcharges|tracers)$/.test(finding.subject)
+const miscounts = (finding: SourceFinding): boolean =>
+  "cure" in finding && /^(surcharges|tracers)$/.test(finding.subject)
 
-export const decideSchedule = (source: Partial<SourceSection>, findings: ReadonlyArray<SourceFinding>): ScheduleDecision => {
+export const decideSchedule = (
+  source: Partial<SourceSection>,
+  findings: ReadonlyArray<SourceFinding>
+): ScheduleDecision => {
   if (source.schedule === undefined) return { source, facts: [], warnings: [] }
   if (findings.some(miscounts)) return { source: Struct.omit(source, ["schedule"]), facts: [], warnings: [omitted] }
   return { source, facts: [written], warnings: [] }

@@ -18,7 +18,8 @@ export const trafficFlag: Flag.Flag<string | undefined> = Flag.String("traffic")
 export const trafficJson = Effect.fnUntraced(function*(text: string): Effect.fn.Return<object, ConfigurationUnusable> {
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--traffic", reason })
   const [amount = "", time, ...rest] = text.split(/\bevery\b/i).map((part) => part.trim())
-  if (time === undefined || rest.length > 0) return yield* unusable(`Expected a block's gas and its time, like ${example}`)
+  if (time === undefined || rest.length > 0)
+    return yield* unusable(`Expected a block's gas and its time, like ${example}`)
   const gas = parseGas(amount)
   if (Result.isFailure(gas)) return yield* unusable(`Expected ${gas.failure}`)
   const json = { blockTime: /^\d|^\./.test(time) ? time : `1 ${time}`, gas: Number(gas.success) }

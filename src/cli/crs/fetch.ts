@@ -32,12 +32,16 @@ export const crsFetch = Command.make(
       directory: resolve(directory),
       from,
       points,
-      onProgress: (stage, fraction) => progress({ step: stage === "downloading" ? 1 : 2, steps: 2, stage, detail: `${Math.floor(fraction * 100)} %` })
+      onProgress: (stage, fraction) =>
+        progress({ step: stage === "downloading" ? 1 : 2, steps: 2, stage, detail: `${Math.floor(fraction * 100)} %` })
     })
     if (process.stderr.isTTY) process.stderr.write("\n")
     yield* Console.log(`${resolve(directory)} has the first ${points} points of the canonical setup`)
   })
 ).pipe(
   Command.withDescription("Download and check the setup's points for merged proofs"),
-  Command.withExamples([{ command: "lignum crs fetch --directory ./crs", description: "Download 64 MB, check every point, and unpack them" }])
+  Command.withExamples([{
+    command: "lignum crs fetch --directory ./crs",
+    description: "Download 64 MB, check every point, and unpack them"
+  }])
 )

@@ -11,15 +11,17 @@ import { packageRoot } from "../../platform/process/Folders.ts"
 import type { PreparedKey } from "./accountKey.ts"
 import { InitStopped, type Step } from "./questions.ts"
 
-export const expectNew = Effect.fnUntraced(function*({ config, keyFile }: Record<"config" | "keyFile", string>): Step<void> {
-  if (yield* (yield* FileSystem.FileSystem).exists(config)) {
-    const reason = "it exists already: edit it, or write another file with --config"
-    return yield* new ConfigurationUnusable({ path: config, reason })
+export const expectNew = Effect.fnUntraced(
+  function*({ config, keyFile }: Record<"config" | "keyFile", string>): Step<void> {
+    if (yield* (yield* FileSystem.FileSystem).exists(config)) {
+      const reason = "it exists already: edit it, or write another file with --config"
+      return yield* new ConfigurationUnusable({ path: config, reason })
+    }
+    if (resolve(config) === resolve(keyFile)) {
+      return yield* new InitStopped({ reason: "--config and --l1-key-file name the same file: give each its own" })
+    }
   }
-  if (resolve(config) === resolve(keyFile)) {
-    return yield* new InitStopped({ reason: "--config and --l1-key-file name the same file: give each its own" })
-  }
-})
+)
 
 /**
  * Writes both files or neither. The key comes after all that is likely to fail, so that no command ever has to delete

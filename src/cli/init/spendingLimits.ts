@@ -39,7 +39,10 @@ const sectionOf = (limits: Partial<OperatorLimits>): Limits["settling"] => {
 
 export const chooseLimits = (join: JoinFile, { dailyBudget, grossDailyBudget, ...chosen }: ChosenLimits): Limits => {
   const highestBaseFee = chosen.highestBaseFee ?? refundedUpTo(join)
-  const own = { ...dailyBudget !== undefined && { dailyBudget }, ...grossDailyBudget !== undefined && { grossDailyBudget } }
+  const own = {
+    ...dailyBudget !== undefined && { dailyBudget },
+    ...grossDailyBudget !== undefined && { grossDailyBudget }
+  }
   const derived = deriveLimits(join, highestBaseFee)
   // The node derives a development chain's large budgets itself. In the file, they would also hold on any later chain.
   const written = isDevelopmentChain(join.chainId) ? Struct.omit(derived, ["dailyBudget", "grossDailyBudget"]) : derived
@@ -72,17 +75,23 @@ export const explainLimits = (
     `  settling.dailyBudget       ${exactAmount(dailyBudget)}`,
     `  settling.grossDailyBudget  ${exactAmount(grossBudgetOf(settling))}`,
     `  settling.claimAtLeast      ${exactAmount(claimAtLeast)}`,
-    `Only to go on settling in a spike of ${gwei(highestBaseFee)}, keep ${ether(dailyBudget + claimAtLeast)} in the account. ` +
+    `Only to go on settling in a spike of ${gwei(highestBaseFee)}, keep ${
+      ether(dailyBudget + claimAtLeast)
+    } in the account. ` +
     "Claims refill it, unless l1.earnings is set."
   ]
   return [
     live.baseFee >= highestBaseFee
       ? `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`
-      : `Three provers with these limits keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`,
+      : `Three provers with these limits keep up only to ${
+        gwei(live.baseFee, 3)
+      }. Raise settling.${live.limitedBy} to go further.`,
     ...hasDetails ? details : [],
     ...highestBaseFee <= refunded
       ? []
-      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`]
+      : [
+        `The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`
+      ]
   ]
 }
 

@@ -56,7 +56,9 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
   "no one can restore the account, its bond or its rewards without it.",
   ...key.isEncrypted || isDevelopmentChain(rollup.chainId) ? [] : [plainKeyWarning],
   ...[
-    ...node.flagging === undefined ? [`Find out whether proving covers your cost. ${costCure(["--config", config])}`] : [],
+    ...node.flagging === undefined
+      ? [`Find out whether proving covers your cost. ${costCure(["--config", config])}`]
+      : [],
     fundingStep(rollup),
     `Run ${shellCommand("lignum", "register", "--config", config, ...bondFlags(rollup.rollup.parameters.bond))}.`,
     `Run ${shellCommand("lignum", "node", "--config", config)}.`
@@ -66,7 +68,16 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
 /** `init` reads only files, and the rollup's team wrote those. */
 const uncheckedContracts = ({ node }: NewNode): string => {
   const keys = keyFolders(node.proving).flatMap((folder) => ["--keys", folder])
-  const check = shellCommand("lignum", "check", "deployment", node.l1.addressesFile, "--l1", "URL", ...keys, "--as-prover")
+  const check = shellCommand(
+    "lignum",
+    "check",
+    "deployment",
+    node.l1.addressesFile,
+    "--l1",
+    "URL",
+    ...keys,
+    "--as-prover"
+  )
   return `\`init\` has not checked the rollup's contracts, which decide your pay. Before you register, run ${check}.`
 }
 

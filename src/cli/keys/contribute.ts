@@ -16,8 +16,14 @@ export const keysContribute = Command.make(
     circuit,
     ptau,
     output,
-    statement: Flag.String("statement").pipe(Flag.withDescription("A text to publish with your contribution"), Flag.optional),
-    entropy: Flag.String("entropy").pipe(Flag.withDescription("Text to mix into the system's randomness"), Flag.optional),
+    statement: Flag.String("statement").pipe(
+      Flag.withDescription("A text to publish with your contribution"),
+      Flag.optional
+    ),
+    entropy: Flag.String("entropy").pipe(
+      Flag.withDescription("Text to mix into the system's randomness"),
+      Flag.optional
+    ),
     json
   },
   Effect.fn(function*({ circuit, entropy, json, statement, ...given }) {

@@ -24,7 +24,9 @@ export const keysFinish = Command.make(
     json
   },
   Effect.fn(function*({ circuit, json, ...given }) {
-    const manifest = yield* Effect.scoped(finish({ ...given, circuit: Option.getOrUndefined(circuit), onProgress: keyProgress(json) }))
+    const manifest = yield* Effect.scoped(
+      finish({ ...given, circuit: Option.getOrUndefined(circuit), onProgress: keyProgress(json) })
+    )
     if (json) return yield* Console.log(JSON.stringify(JSON.parse(encodeManifest(manifest))))
     const lines = [
       `Checked ${given.file} and wrote the keys to ${given.directory}. ${manifest.why}`,

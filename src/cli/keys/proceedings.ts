@@ -17,7 +17,9 @@ export const json = Shared.json()
 
 /** A contribution's hash, as `lignum keys contribute` prints it. */
 export const contribution = digitsFlag("contribution").pipe(
-  Flag.withSchema(Schema.String.check(Schema.makeFilter((text: string) => /^[0-9a-f]{64}$/.test(text) || "64 hexadecimal digits"))),
+  Flag.withSchema(
+    Schema.String.check(Schema.makeFilter((text: string) => /^[0-9a-f]{64}$/.test(text) || "64 hexadecimal digits"))
+  ),
   Flag.withDescription("Fail unless the contribution with this hash is included"),
   Flag.optional
 )
@@ -25,16 +27,24 @@ export const contribution = digitsFlag("contribution").pipe(
 const command = "lignum keys"
 
 /** The options with which every step compiles the circuits and checks the keys. */
-export const sources = ({ circuits: { block: { parameters } } }: Pick<KeyManifest, "circuits"> | CeremonyRecord): string =>
-  `${"program" in parameters ? `--circuit ${parameters.program} ` : ""}--ptau PTAU`
+export const sources = (
+  { circuits: { block: { parameters } } }: Pick<KeyManifest, "circuits"> | CeremonyRecord
+): string => `${"program" in parameters ? `--circuit ${parameters.program} ` : ""}--ptau PTAU`
 
 /** What has to happen next with a ceremony file. */
 const nextStep = (path: string, record: CeremonyRecord): ReadonlyArray<string> => {
   const { ceremony } = record
   const next = nextContributor(ceremony)
-  if (next !== undefined) return [`Next: send ${path} to ${next}, who runs`, `  ${command} contribute ${path} --name "${next}" ${sources(record)} --out NEW`]
+  if (next !== undefined)
+    return [
+      `Next: send ${path} to ${next}, who runs`,
+      `  ${command} contribute ${path} --name "${next}" ${sources(record)} --out NEW`
+    ]
   return ceremony.beacon.value === undefined
-    ? [`Next: all have contributed. When ${ceremony.beacon.source} is public, run`, `  ${command} beacon ${path} --value VALUE ${sources(record)} --out NEW`]
+    ? [
+      `Next: all have contributed. When ${ceremony.beacon.source} is public, run`,
+      `  ${command} beacon ${path} --value VALUE ${sources(record)} --out NEW`
+    ]
     : ["Next: write the keys with", `  ${command} finish ${path} ${sources(record)} --directory KEYS`]
 }
 
@@ -51,12 +61,17 @@ export const proceedings = ({ beacon, contributors }: Ceremony): ReadonlyArray<s
 const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(CeremonyRecord)))
 
 /** Prints what a command did, where the ceremony stands, and the next step. */
-export const report = Effect.fnUntraced(function*(record: CeremonyRecord, path: string, asJson: boolean, did: ReadonlyArray<string>) {
-  if (asJson) return yield* Console.log(encode(record))
-  const { ceremony, powersOfTau } = record
-  const facts = [
-    `Circuits: ${circuitOptions(parametersOf(record))}`,
-    `Powers of tau: ${powersOfTau.published ?? `not of the public ceremony, so their maker must be trusted (SHA-256 ${powersOfTau.sha256})`}.`
-  ]
-  yield* printLines([...did, "", ...facts, ...proceedings(ceremony), "", ...nextStep(path, record)])
-})
+export const report = Effect.fnUntraced(
+  function*(record: CeremonyRecord, path: string, asJson: boolean, did: ReadonlyArray<string>) {
+    if (asJson) return yield* Console.log(encode(record))
+    const { ceremony, powersOfTau } = record
+    const facts = [
+      `Circuits: ${circuitOptions(parametersOf(record))}`,
+      `Powers of tau: ${
+        powersOfTau.published ??
+          `not of the public ceremony, so their maker must be trusted (SHA-256 ${powersOfTau.sha256})`
+      }.`
+    ]
+    yield* printLines([...did, "", ...facts, ...proceedings(ceremony), "", ...nextStep(path, record)])
+  }
+)

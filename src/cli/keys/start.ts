@@ -12,9 +12,16 @@ export const keysStart = Command.make(
   "start",
   {
     ...sizes,
-    contributors: Flag.String("contributor").pipe(Flag.withDescription("Name of a contributor; once for each, in their order"), Flag.atLeast(2)),
-    beacon: Flag.String("beacon").pipe(Flag.withDescription("Future randomness that ends the ceremony, as in \"Ethereum block NUMBER\"")),
-    ptau: Flag.String("ptau").pipe(Flag.withDescription("Powers of tau of the public ceremony: powersOfTau28_hez_final_NN.ptau")),
+    contributors: Flag.String("contributor").pipe(
+      Flag.withDescription("Name of a contributor; once for each, in their order"),
+      Flag.atLeast(2)
+    ),
+    beacon: Flag.String("beacon").pipe(
+      Flag.withDescription("Future randomness that ends the ceremony, as in \"Ethereum block NUMBER\"")
+    ),
+    ptau: Flag.String("ptau").pipe(
+      Flag.withDescription("Powers of tau of the public ceremony: powersOfTau28_hez_final_NN.ptau")
+    ),
     otherPowersOfTau: Flag.Boolean("other-ptau").pipe(
       Flag.withDescription("Accept powers of tau whose maker all must trust; the manifest says so"),
       Flag.withDefault(false)
@@ -23,7 +30,9 @@ export const keysStart = Command.make(
     json
   },
   Effect.fn(function*({ json, ...given }) {
-    const record = yield* Effect.scoped(start({ ...given, parameters: yield* parametersFrom(given), onProgress: keyProgress(json) }))
+    const record = yield* Effect.scoped(
+      start({ ...given, parameters: yield* parametersFrom(given), onProgress: keyProgress(json) })
+    )
     yield* report(record, given.output, json, [`Started a ceremony in ${given.output}.`])
   })
 ).pipe(

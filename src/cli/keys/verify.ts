@@ -50,9 +50,15 @@ export const keysVerify = Command.make(
       onProgress: keyProgress(json)
     })
     const { ceremony } = report.manifest
-    if (Option.isSome(contribution)) yield* expectContribution(directory, ceremony?.contributors ?? [], contribution.value)
-    if (json) return yield* Console.log(JSON.stringify({ ...report, manifest: JSON.parse(encodeManifest(report.manifest)) }))
-    yield* Console.log(`the keys in ${directory} are complete and match the circuits${Option.isSome(ptau) ? ", and their setup is valid" : ""}`)
+    if (Option.isSome(contribution))
+      yield* expectContribution(directory, ceremony?.contributors ?? [], contribution.value)
+    if (json)
+      return yield* Console.log(JSON.stringify({ ...report, manifest: JSON.parse(encodeManifest(report.manifest)) }))
+    yield* Console.log(
+      `the keys in ${directory} are complete and match the circuits${
+        Option.isSome(ptau) ? ", and their setup is valid" : ""
+      }`
+    )
     yield* printLines(ceremony === undefined ? ["They are for development only."] : proceedings(ceremony))
   })
 ).pipe(

@@ -8,7 +8,9 @@ import { AmountWithUnit } from "../../domain/Ether.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 
 /** A cost in a currency was given without the price of an ether in it. */
-class RateMissing extends Schema.TaggedError<RateMissing>()("RateMissing", { flag: Schema.String, cost: Schema.String }) {
+class RateMissing
+  extends Schema.TaggedError<RateMissing>()("RateMissing", { flag: Schema.String, cost: Schema.String })
+{
   override get message(): string {
     return `--${this.flag} ${this.cost} is an amount of your currency: add --ether-price with the price of an ether in it, or give the cost as "0.00002 ETH"`
   }
@@ -16,9 +18,14 @@ class RateMissing extends Schema.TaggedError<RateMissing>()("RateMissing", { fla
 
 const plainNumber = /^\d+(\.\d{1,18})?$/
 
-const Plain = Schema.String.check(Schema.makeFilter((text: string) => plainNumber.test(text) || "a number like 3000 or 0.05"))
+const Plain = Schema.String.check(
+  Schema.makeFilter((text: string) => plainNumber.test(text) || "a number like 3000 or 0.05")
+)
 const Cost = Schema.String.check(
-  Schema.makeFilter((text: string) => plainNumber.test(text) || Schema.is(Schema.toEncoded(AmountWithUnit))(text) || "an amount like \"0.00002 ETH\" or 0.05")
+  Schema.makeFilter((text: string) =>
+    plainNumber.test(text) || Schema.is(Schema.toEncoded(AmountWithUnit))(text) ||
+    "an amount like \"0.00002 ETH\" or 0.05"
+  )
 )
 
 const optional = (name: string, schema: typeof Plain, description: string): Flag.Flag<string | undefined> =>
@@ -38,17 +45,20 @@ export interface Costs {
   readonly costPerProof: bigint | undefined
 }
 
-const weiOf = Effect.fnUntraced(function*(flag: string, cost: string, etherPrice = "0"): Effect.fn.Return<bigint, RateMissing> {
-  if (!plainNumber.test(cost)) return Schema.decodeSync(AmountWithUnit)(cost)
-  if (parseEther(etherPrice) === 0n) return yield* new RateMissing({ flag, cost })
-  return parseEther(cost) * 10n ** 18n / parseEther(etherPrice)
-})
+const weiOf = Effect.fnUntraced(
+  function*(flag: string, cost: string, etherPrice = "0"): Effect.fn.Return<bigint, RateMissing> {
+    if (!plainNumber.test(cost)) return Schema.decodeSync(AmountWithUnit)(cost)
+    if (parseEther(etherPrice) === 0n) return yield* new RateMissing({ flag, cost })
+    return parseEther(cost) * 10n ** 18n / parseEther(etherPrice)
+  }
+)
 
 export const readCosts = Effect.fnUntraced(function*(
   { costPerHour, costPerProof, etherPrice }: Given
 ): Effect.fn.Return<Costs, ConfigurationUnusable | RateMissing> {
   if (costPerHour === undefined && costPerProof === undefined) {
-    const reason = `it is missing. State what your machine costs, like "0.00002 ETH", or a service's price with --cost-per-proof`
+    const reason =
+      `it is missing. State what your machine costs, like "0.00002 ETH", or a service's price with --cost-per-proof`
     return yield* new ConfigurationUnusable({ path: "--cost-per-hour", reason })
   }
   return {

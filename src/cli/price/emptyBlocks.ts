@@ -20,7 +20,9 @@ export const explainEmptyBlocks = (
   const pays = leafPay(empty, undefined, { ...pay, reservationPrice: price })
   return [
     `The figures above are for full ${unit.many} of ${proverGas} prover gas.`,
-    `${unit.Many} ${headers[0]!.number} to ${number} were empty, and the proof of an empty ${unit.one} earns ${shortAmount(pays)}.`,
+    `${unit.Many} ${headers[0]!.number} to ${number} were empty, and the proof of an empty ${unit.one} earns ${
+      shortAmount(pays)
+    }.`,
     ""
   ]
 }

@@ -22,7 +22,11 @@ export interface UpdateGas {
 }
 
 /** join.json has an upper bound for the newest fork, which may not be L1's yet. So it is only the last resort. */
-export const readGas = async (client: PublicClient, deployment: Deployment, rollup: RollupConfig): Promise<UpdateGas> => {
+export const readGas = async (
+  client: PublicClient,
+  deployment: Deployment,
+  rollup: RollupConfig
+): Promise<UpdateGas> => {
   const { block, proofSystems, registry } = deployment
   const fork = await readFork(client)
   const stated = repricedGas({ proofSystems, rollup }, fork)
@@ -31,7 +35,8 @@ export const readGas = async (client: PublicClient, deployment: Deployment, roll
     return { fork, settlementGas: measuredGas(stated, samples), gasOrigin: "by the receipts of recent updates" }
   }
   const system = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
-  if (system === undefined) return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
+  if (system === undefined)
+    return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
   const expected = expectedGas(system, rulesOf(rollup.parameters), fork)
   const gas = worstGas(expected, stated.blocksPerUpdate, rollup.checkpointInterval)
   const settlementGas = { ...stated, update: gas.update, block: gas.block }

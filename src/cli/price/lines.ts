@@ -26,7 +26,9 @@ export interface GasAssumptions {
   readonly suggestedPriorityFee: bigint
 }
 
-const gasRows = ({ baseFee, gasOrigin, priorityFee, suggestedPriorityFee, updateGas }: GasAssumptions): ReadonlyArray<ReadonlyArray<string>> => [
+const gasRows = (
+  { baseFee, gasOrigin, priorityFee, suggestedPriorityFee, updateGas }: GasAssumptions
+): ReadonlyArray<ReadonlyArray<string>> => [
   ["L1 update", gasText(Number(updateGas)), gasOrigin],
   ["base fee", gwei(baseFee, 3), "as in L1's newest block"],
   [
@@ -43,7 +45,12 @@ export const highTipLine = ({ suggestedPriorityFee }: GasAssumptions, { profit }
   `If builders demand a priority fee of ${gwei(suggestedPriorityFee, 3)}, expect ` +
   (profit >= 0n ? `a profit of ${shortAmount(profit)} a day.` : `a loss of ${shortAmount(-profit)} a day.`)
 
-export const assumptionLines = (facts: OutlookOptions, speed: Speed, l1: GasAssumptions, unit: Unit): ReadonlyArray<string> => {
+export const assumptionLines = (
+  facts: OutlookOptions,
+  speed: Speed,
+  l1: GasAssumptions,
+  unit: Unit
+): ReadonlyArray<string> => {
   const { blockTime, headers } = facts
   const { areWorkersOffered, isMeasured, merge, mergeWork, submission, workers, workerTime } = speed
   const gas = Number(sumOf(headers.map(({ proverGasUsed }) => proverGasUsed))) / headers.length
@@ -65,10 +72,18 @@ export const assumptionLines = (facts: OutlookOptions, speed: Speed, l1: GasAssu
     ...gasRows(l1)
   ]
   const caution = "WARN the sample is too small to stand for a day. Run this again later."
-  return ["Assumptions:", ...table(rows).map((row) => `  ${row}`), ...isSmallSample(headers.length, blockTime) ? [caution] : []]
+  return [
+    "Assumptions:",
+    ...table(rows).map((row) => `  ${row}`),
+    ...isSmallSample(headers.length, blockTime) ? [caution] : []
+  ]
 }
 
-export const outlookLines = ({ costPerHour, proofTime }: OutlookOptions, outlook: Outlook, unit: Unit): ReadonlyArray<string> => {
+export const outlookLines = (
+  { costPerHour, proofTime }: OutlookOptions,
+  outlook: Outlook,
+  unit: Unit
+): ReadonlyArray<string> => {
   const { breakEvenPrice, costPerProof, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
   const perGas = inOneUnit(price, breakEvenPrice, reservationPrice)
   const perProof = inOneUnit(costPerProof, earnedPerProof)
@@ -76,7 +91,12 @@ export const outlookLines = ({ costPerHour, proofTime }: OutlookOptions, outlook
     ? `none: the least pay of a ${unit.one} already covers your costs`
     : `a price of ${perGas(breakEvenPrice)} per prover gas, at which a day has no profit. It is ${perGas(price)} now`
   return table([
-    ["proofs", proofsPerHour === null ? "without a limit" : `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
+    [
+      "proofs",
+      proofsPerHour === null
+        ? "without a limit"
+        : `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`
+    ],
     ["cost", `${perProof(costPerProof)} for a proof${costPerHour > 0n ? `, ${shortAmount(costPerHour)} an hour` : ""}`],
     ["your cost", `${perGas(reservationPrice)} per prover gas, for ${unit.many} of ${proverGas} prover gas`],
     ["earnings", `${perProof(earnedPerProof)} for a proof, which is its share of the ${unit.one}'s pay`],
@@ -84,7 +104,11 @@ export const outlookLines = ({ costPerHour, proofTime }: OutlookOptions, outlook
   ])
 }
 
-export const dayLines = ({ otherProvers = 0, update }: OutlookOptions, { day }: Outlook, unit: Unit): ReadonlyArray<string> => {
+export const dayLines = (
+  { otherProvers = 0, update }: OutlookOptions,
+  { day }: Outlook,
+  unit: Unit
+): ReadonlyArray<string> => {
   const { blocks, earnings, gas, profit, proving } = day
   const amount = inOneUnit(earnedIn(day), gas, proving)
   const company = otherProvers === 0 ? "as the only prover" : `beside ${countOf(otherProvers, "other prover")}`
@@ -100,7 +124,9 @@ export const dayLines = ({ otherProvers = 0, update }: OutlookOptions, { day }: 
   return [
     `A day ${company}, at the present price and a base fee of ${gwei(update?.cover.baseFee ?? 0n, 3)}:`,
     ...table(rows),
-    profit >= 0n ? `Proving pays: expect a profit of ${amount(profit)} a day.` : `Proving does not pay: expect a loss of ${amount(-profit)} a day.`
+    profit >= 0n
+      ? `Proving pays: expect a profit of ${amount(profit)} a day.`
+      : `Proving does not pay: expect a loss of ${amount(-profit)} a day.`
   ]
 }
 

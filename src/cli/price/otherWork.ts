@@ -11,7 +11,9 @@ export interface Work {
 export interface WorkFacts {
   /** What the key folder's manifest says. */
   readonly stated: Partial<ProofSpeed>
-  /** A usual block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed. */
+  /**
+   * A usual block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed.
+   */
   readonly gas: number
   readonly workerTime: number
   readonly hasBatches: boolean

@@ -12,7 +12,9 @@ import { writeDurably } from "../../platform/files/DurableFile.ts"
 const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
   const field = `"provingCost": "${cost}"`
   const at = (pattern: RegExp, replace: (found: string) => string) =>
-    [...text.matchAll(pattern)].map(({ 0: found, index }) => text.slice(0, index) + replace(found) + text.slice(index + found.length))
+    [...text.matchAll(pattern)].map(({ 0: found, index }) =>
+      text.slice(0, index) + replace(found) + text.slice(index + found.length)
+    )
   return [
     ...at(/"provingCost"\s*:\s*("[^"]*"|[\w.+-]+)/g, () => field),
     ...at(/"flagging"\s*:\s*\{/g, (found) => `${found} ${field},`),

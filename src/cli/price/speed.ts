@@ -20,7 +20,11 @@ import { keyProgress } from "../keys/progress.ts"
 import { typedFlag } from "../support/typedFlag.ts"
 import { type Work, workOf } from "./otherWork.ts"
 
-const optional = <S extends Schema.Codec<unknown, unknown>>(name: string, schema: S, description: string): Flag.Flag<S["Type"] | undefined> =>
+const optional = <S extends Schema.Codec<unknown, unknown>>(
+  name: string,
+  schema: S,
+  description: string
+): Flag.Flag<S["Type"] | undefined> =>
   typedFlag(name, schema).pipe(Flag.withDescription(description), Flag.withDefault(undefined))
 
 export const speedFlags = {
@@ -59,7 +63,9 @@ export interface Speed {
   readonly submission: Work
 }
 
-/** As the node, this takes the count of a prover that stays running. One job of its capacity is for the proof for L1. */
+/**
+ * As the node, this takes the count of a prover that stays running. One job of its capacity is for the proof for L1.
+ */
 const offeredWorkers = ({ resident }: ProofSystem["Service"]): Effect.Effect<number | undefined> => {
   const offer = Stream.runHead(resident?.offers ?? Stream.empty)
   return Effect.map(offer, Option.match({ onNone: () => undefined, onSome: ({ capacity }) => capacity - 1 }))
@@ -91,7 +97,9 @@ const measure = Effect.fnUntraced(function*(
   const witnesses = yield* Effect.forEach(headers.slice(0, workers), ({ number }) => ledger.witness(number))
   const prove = (index: number) => system.proveBlock(witnesses[index % witnesses.length]!, anyProver, () => Effect.void)
   progress({ step: 2, steps: 2, stage: `measuring ${countOf(runs * workers, "proof")}, ${workers} at a time` })
-  const [time] = yield* Effect.timed(Effect.forEach(Array.from({ length: runs * workers }, (_, index) => index), prove, { concurrency: workers }))
+  const [time] = yield* Effect.timed(
+    Effect.forEach(Array.from({ length: runs * workers }, (_, index) => index), prove, { concurrency: workers })
+  )
   if (!isQuiet && process.stderr.isTTY) process.stderr.write("\n")
   return { mergeWork: system.mergeWork, workers, workerTime: Duration.toMillis(time) / runs }
 })
@@ -111,10 +119,14 @@ export const findSpeed = Effect.fnUntraced(function*(
   options: SpeedOptions
 ) {
   if (options.proofTime !== undefined && options.gasPerSecond !== undefined) {
-    return yield* new ConfigurationUnusable({ path: "--proof-time", reason: "--gas-per-second states the speed, too. Leave one out" })
+    return yield* new ConfigurationUnusable({
+      path: "--proof-time",
+      reason: "--gas-per-second states the speed, too. Leave one out"
+    })
   }
   const [folder = ""] = keyFolders(node.proving)
-  const gas = headers.reduce((sum, { proverGasUsed }) => sum + Number(proverGasUsed), 0) / headers.length || Number(node.rollup.blockGas)
+  const gas = headers.reduce((sum, { proverGasUsed }) => sum + Number(proverGasUsed), 0) / headers.length ||
+    Number(node.rollup.blockGas)
   const time = statedTime(options, gas)
   const merges = Effect.match(readSystem(folder), {
     onSuccess: (system) => system.merges,

@@ -1,5 +1,6 @@
 /**
- * The part of `lignum prover-gas calibrate` for keys of merged proofs: what an update takes, and the shares that pay for it (RW-2).
+ * The part of `lignum prover-gas calibrate` for keys of merged proofs: what an update takes, and the shares that pay
+ * for it (RW-2).
  */
 import { Console, Effect, Runtime, Schema } from "effect"
 import { adviceOnMerging, evenShares, workOf } from "../../domain/contracts/MergingPay.ts"
@@ -43,18 +44,28 @@ export const calibrateMerging = Effect.fnUntraced(function*({ blocks, json, keys
   const { blocksPerMerge, ...cpuSeconds } = costs
   if (json)
     return yield* Console.log(
-      JSON.stringify({ transfers, blocks, blocksPerMerge, cpuSeconds, shares: { leaf, merge, submission }, transferGas, mergingPays: advice === undefined })
+      JSON.stringify({
+        transfers,
+        blocks,
+        blocksPerMerge,
+        cpuSeconds,
+        shares: { leaf, merge, submission },
+        transferGas,
+        mergingPays: advice === undefined
+      })
     )
   yield* Console.log(
-    `CPU time: ${seconds(costs.block)} for a block of ${transfers} transfers, ${seconds(costs.merge)} for a merge of up to ${1 + blocksPerMerge} blocks, ${
-      seconds(costs.settlement)
-    } for the final proof`
+    `CPU time: ${seconds(costs.block)} for a block of ${transfers} transfers, ${
+      seconds(costs.merge)
+    } for a merge of up to ${1 + blocksPerMerge} blocks, ${seconds(costs.settlement)} for the final proof`
   )
   yield* Console.log(
     `an update of ${blocks} blocks takes ${
       seconds(all / transfers)
     } a transfer; at the price of its block proof alone, a transfer needs ${transferGas} prover gas`
   )
-  yield* Console.log(`all of this work earns the same with the shares leaf ${leaf}, merge ${merge}, submission ${submission} basis points`)
+  yield* Console.log(
+    `all of this work earns the same with the shares leaf ${leaf}, merge ${merge}, submission ${submission} basis points`
+  )
   if (advice !== undefined) yield* Console.log(advice)
 })

@@ -4,7 +4,12 @@
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname } from "node:path"
-import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../devnet/payments/ProverGasTable.ts"
+import {
+  decodeProverGasTable,
+  encodeProverGasTable,
+  type ProverGasTable,
+  ProverGasTableUnusable
+} from "../../devnet/payments/ProverGasTable.ts"
 import { readSmallFile } from "../../platform/config/SmallFile.ts"
 import { writeDurably } from "../../platform/files/DurableFile.ts"
 
@@ -20,7 +25,10 @@ export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("Ta
 
 /** Reads and validates a table. */
 export const readProverGasTable = Effect.fnUntraced(function*(file: string) {
-  const bytes = yield* Effect.mapError(readSmallFile(file), (reason) => new ProverGasTableUnusable({ source: file, reason }))
+  const bytes = yield* Effect.mapError(
+    readSmallFile(file),
+    (reason) => new ProverGasTableUnusable({ source: file, reason })
+  )
   return yield* Effect.fromResult(decodeProverGasTable(legacyHookDecode(bytes), file))
 })
 
@@ -28,7 +36,10 @@ export const readProverGasTable = Effect.fnUntraced(function*(file: string) {
 export const requireWritable = Effect.fnUntraced(function*(file: string) {
   const files = yield* FileSystem.FileSystem
   const refuse = (reason: string) => () => new TableNotWritable({ file, reason })
-  yield* Effect.mapError(files.access(dirname(file), { writable: true }), refuse("its folder does not exist or is not writable"))
+  yield* Effect.mapError(
+    files.access(dirname(file), { writable: true }),
+    refuse("its folder does not exist or is not writable")
+  )
   const known = yield* Effect.orElseSucceed(files.exists(file), () => true)
   // Only an older table may be overwritten.
   if (known) yield* Effect.mapError(readProverGasTable(file), refuse("the file exists and is no prover gas table"))
@@ -36,4 +47,7 @@ export const requireWritable = Effect.fnUntraced(function*(file: string) {
 
 /** Writes a table atomically. */
 export const writeProverGasTable = (file: string, table: ProverGasTable) =>
-  Effect.mapError(writeDurably(file, encodeProverGasTable(table)), (error) => new TableNotWritable({ file, reason: error.message }))
+  Effect.mapError(
+    writeDurably(file, encodeProverGasTable(table)),
+    (error) => new TableNotWritable({ file, reason: error.message })
+  )

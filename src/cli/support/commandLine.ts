@@ -28,7 +28,9 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   return error instanceof CliError.ShowHelp ? (error.errors.length === 0 ? 0 : 2) : exitCodeOf(exit)
 }
 
-/** The flag that was probably meant, if it has a longer name, or is one for a node's configuration that no help lists. */
+/**
+ * The flag that was probably meant, if it has a longer name, or is one for a node's configuration that no help lists.
+ */
 const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
   if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0) return ""
   const typed = error.option.replace(/^-+/, "")
@@ -59,7 +61,9 @@ const presenter = (mask: Mask) => CliOutput.layerPresenter({
       event.errors,
       (error) => Effect.map(meantField(error, event.helpDoc), (meant) => plainText(messageOf(error, mask)) + meant)
     )
-    yield* Console.error(`lignum: ${faults.join("; ")}\nSee \`lignum ${[...event.commandPath.slice(1), "--help"].join(" ")}\`.`)
+    yield* Console.error(
+      `lignum: ${faults.join("; ")}\nSee \`lignum ${[...event.commandPath.slice(1), "--help"].join(" ")}\`.`
+    )
   })
 })
 
@@ -68,7 +72,10 @@ const report = (mask: Mask) => (cause: Cause.Cause<unknown>) =>
 
 /** Expands `~` where the shell did not: in quotes, after `=`, or in a service's unit. */
 const withHome = (word: string): string =>
-  word.replace(/^(--[\w-]+=)?(~\/.*)$/, (_, flag: string | undefined, path: string) => (flag ?? "") + expandPath(path, "."))
+  word.replace(
+    /^(--[\w-]+=)?(~\/.*)$/,
+    (_, flag: string | undefined, path: string) => (flag ?? "") + expandPath(path, ".")
+  )
 
 /** Turns `help [COMMAND]` and `version` into their flags. */
 const withFlagsForWords = (words: ReadonlyArray<string>): ReadonlyArray<string> =>
@@ -76,13 +83,17 @@ const withFlagsForWords = (words: ReadonlyArray<string>): ReadonlyArray<string> 
 
 /** A checkout asks git for its commit, so that is done only if the version may be shown. */
 const versionFor = (words: ReadonlyArray<string>): string =>
-  words.some((word) => ["version", "--version", "-v"].includes(word)) ? withCommit(packageJson.version) : packageJson.version
+  words.some((word) => ["version", "--version", "-v"].includes(word))
+    ? withCommit(packageJson.version)
+    : packageJson.version
 
 /** Runs a command line and prints failures to standard error. `exitCode` gives the exit code for the result. */
 export const runCommandLine = (words: ReadonlyArray<string>) => {
   const typed = [...words]
   return Effect.promise(() => lignum(words)).pipe(
-    Effect.flatMap((command) => Command.runWith(command, { version: versionFor(words) })(withFlagsForWords(words).map(withHome))),
+    Effect.flatMap((command) =>
+      Command.runWith(command, { version: versionFor(words) })(withFlagsForWords(words).map(withHome))
+    ),
     withPlainLog,
     Effect.tapCause(report(withoutTypedSecrets(typed))),
     withPlainConsole,

@@ -72,22 +72,33 @@ const identifying = nodeFields.filter(({ name }) => ["join", "data", "rollup"].i
 
 /** Whether a flag or a variable says which node is meant, so that no file is needed. */
 export const namesNode = ({ fields }: Configuration): boolean =>
-  identifying.some(({ name, variable }) => Option.isSome(fields[name] ?? Option.none()) || readVariable(variable) !== undefined)
+  identifying.some(({ name, variable }) =>
+    Option.isSome(fields[name] ?? Option.none()) || readVariable(variable) !== undefined
+  )
 
-/** The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a node. */
+/**
+ * The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a
+ * node.
+ */
 export const fileOf = (flags: Configuration): Option.Option<string> =>
   Option.orElse(flags.config, () => !namesNode(flags) && existsSync(usualFile) ? Option.some(usualFile) : Option.none())
 
 /** Whether a value is a URL with more than a host, or stands in the place of a secret's file. */
 const mayBeSecret = (field: Field, text: string): boolean =>
-  lacksSecretFile(field, text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
+  lacksSecretFile(field, text) ||
+  (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
 
-/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are masked. */
+/**
+ * The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are
+ * masked.
+ */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
   ...Option.toArray(fileOf({ config, fields })).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>
     Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
-      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [flagNameOf(field), mayBeSecret(field, text) ? "YOUR_VALUE" : text]
+      isSwitch(field)
+        ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`]
+        : [flagNameOf(field), mayBeSecret(field, text) ? "YOUR_VALUE" : text]
     )
   )
 ]

@@ -18,7 +18,9 @@ const config = Shared.config.pipe(
 
 export const rollupFlags = { config: Flag.optional(config), join: Flag.optional(Shared.join), l1: l1Flag }
 
-export const proposalFile = Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote"))
+export const proposalFile = Argument.String("file").pipe(
+  Argument.withDescription("The file that `lignum propose` wrote")
+)
 
 export const builtKeys = Shared.keys.pipe(
   Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
@@ -29,7 +31,9 @@ export const readProposal = Effect.fnUntraced(function*(file: string): FileStep<
   if (yield* isSafeFile(file)) return yield* readSafeFile(file)
   const document = yield* readDocument(file, "lignum propose")
   if (Predicate.hasProperty(document.json, "decision")) return yield* decodeDocument(Proposal, document)
-  return yield* refuse(`${file} is not a proposal, because it has no field \`decision\`. Pass the file that \`lignum propose\` wrote`)
+  return yield* refuse(
+    `${file} is not a proposal, because it has no field \`decision\`. Pass the file that \`lignum propose\` wrote`
+  )
 })
 
 interface RollupFlags {

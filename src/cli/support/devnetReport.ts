@@ -6,15 +6,21 @@ import { DevnetReport, isSound, type ScenarioReport } from "../../devnet/Report.
 import { printLines } from "./output.ts"
 
 /** An invariant is broken. The report names it. */
-class InvariantBroken extends Schema.TaggedError<InvariantBroken>()("InvariantBroken", { names: Schema.Array(Schema.String) }) {
+class InvariantBroken
+  extends Schema.TaggedError<InvariantBroken>()("InvariantBroken", { names: Schema.Array(Schema.String) })
+{
   override readonly [Runtime.errorExitCode] = 1
   override get message() {
-    return `broken invariants: ${this.names.join(", ")}. This is a defect in lignum: please report it with the data folder.`
+    return `broken invariants: ${
+      this.names.join(", ")
+    }. This is a defect in lignum: please report it with the data folder.`
   }
 }
 
 /** The scenario's outcome was not seen in full. The report lists what was seen. */
-class ScenarioFailed extends Schema.TaggedError<ScenarioFailed>()("ScenarioFailed", { name: Schema.String, missing: Schema.String }) {
+class ScenarioFailed
+  extends Schema.TaggedError<ScenarioFailed>()("ScenarioFailed", { name: Schema.String, missing: Schema.String })
+{
   override readonly [Runtime.errorExitCode] = 1
   override get message() {
     return `${this.name === "tour" ? "the tour" : `scenario ${this.name}`} failed: it did not see ${this.missing}`

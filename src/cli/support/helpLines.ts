@@ -19,7 +19,9 @@ const entryLines = (entries: ReadonlyArray<Entry>, columns: number): Lines => {
       return wrap(" ".repeat(start) + line.trim(), columns, i === 0 ? start : start + 2)
     })
     const head = `  ${green(name)}`
-    return name.length > width ? [...wrap(head, columns, 4), first, ...rest] : [head + first.slice(2 + name.length), ...rest]
+    return name.length > width
+      ? [...wrap(head, columns, 4), first, ...rest]
+      : [head + first.slice(2 + name.length), ...rest]
   })
 }
 
@@ -56,7 +58,16 @@ const groupLines = ({ commands, group }: HelpDoc.SubcommandGroupDoc, columns: nu
 const spaced = (paragraphs: ReadonlyArray<Lines>): Lines => paragraphs.flatMap((lines) => ["", ...lines]).slice(1)
 
 export const helpLines = (help: HelpDoc.HelpDoc, columns: number): Lines => {
-  const { args = [], description, examples = [], flags, globalFlags = [], inheritedFlags = [], subcommands = [], usage } = help
+  const {
+    args = [],
+    description,
+    examples = [],
+    flags,
+    globalFlags = [],
+    inheritedFlags = [],
+    subcommands = [],
+    usage
+  } = help
   const sections: Readonly<Record<string, Lines>> = {
     "DESCRIPTION": description === "" ? [] : wrap(`  ${description}`, columns),
     "USAGE": wrap(`  ${usage}`, columns),
@@ -67,5 +78,7 @@ export const helpLines = (help: HelpDoc.HelpDoc, columns: number): Lines => {
     "INHERITED FLAGS": entryLines(inheritedFlags.map(flagEntry), columns),
     "GLOBAL FLAGS": entryLines(globalFlags.map(flagEntry), columns)
   }
-  return spaced(Object.entries(sections).flatMap(([title, lines]) => lines.length === 0 ? [] : [[bold(title), ...lines]]))
+  return spaced(
+    Object.entries(sections).flatMap(([title, lines]) => lines.length === 0 ? [] : [[bold(title), ...lines]])
+  )
 }

@@ -7,7 +7,9 @@ import { Effect } from "effect"
 import { ownVariables } from "../../platform/config/Variables.ts"
 
 /** The variables that name a server. A shell often exports them for all commands. */
-export const urlVariables: ReadonlyArray<string> = ["L1", "SOURCE", "LEDGER", "NODE", "RPC"].map((name) => `LIGNUM_${name}_URL`)
+export const urlVariables: ReadonlyArray<string> = ["L1", "SOURCE", "LEDGER", "NODE", "RPC"].map((name) =>
+  `LIGNUM_${name}_URL`
+)
 
 /** No program takes these for a setting of its own. */
 const isNoSetting = (name: string): boolean => /^LIGNUM_(ANVIL$|PASSWORD_FD$|TEST_)/.test(name)

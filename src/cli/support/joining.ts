@@ -17,7 +17,8 @@ const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const placePattern = /^(\[[0-9a-fA-F:]+\]|[^:]+):(\d{1,5})$/
 
 const isPlace = Schema.makeFilter((text: string) =>
-  Number(placePattern.exec(text)?.[2] ?? Number.POSITIVE_INFINITY) <= 65_535 || "an address like 0.0.0.0:4600, where port 0 picks a free one"
+  Number(placePattern.exec(text)?.[2] ?? Number.POSITIVE_INFINITY) <= 65_535 ||
+  "an address like 0.0.0.0:4600, where port 0 picks a free one"
 )
 
 /** Flags of a joining host, beside `--database-file` and `--data`. Beside a configuration, each sets its field. */
@@ -26,7 +27,10 @@ export const joining = {
     Flag.withDescription("Role of this host: prover or control; repeatable (default: prover)"),
     Flag.atLeast(0)
   ),
-  name: Flag.String("name").pipe(Flag.withDescription("Unique name of this host (default: the machine's)"), Flag.optional),
+  name: Flag.String("name").pipe(
+    Flag.withDescription("Unique name of this host (default: the machine's)"),
+    Flag.optional
+  ),
   keys: Shared.keys.pipe(
     Flag.withDescription("Folder of proving keys; repeatable (default: the devnet's)"),
     Flag.atLeast(0)
@@ -35,7 +39,11 @@ export const joining = {
     Flag.withDescription("Run a key folder's new command; the refusal names the code"),
     Flag.optional
   ),
-  workers: Flag.Int("workers").pipe(Flag.withSchema(count), Flag.withDescription("Concurrent proofs (default 1)"), Flag.optional),
+  workers: Flag.Int("workers").pipe(
+    Flag.withSchema(count),
+    Flag.withDescription("Concurrent proofs (default 1)"),
+    Flag.optional
+  ),
   niceness: Flag.Int("niceness").pipe(
     Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 19 }))),
     Flag.withDescription("Niceness of the proving threads, 0 to 19 (default 0)"),
@@ -46,7 +54,10 @@ export const joining = {
     Flag.withDescription("Address to listen on for the other hosts (default: 127.0.0.1:0)"),
     Flag.optional
   ),
-  advertise: Flag.String("advertise").pipe(Flag.withDescription("Host name that the other hosts connect to (default: that of --listen)"), Flag.optional),
+  advertise: Flag.String("advertise").pipe(
+    Flag.withDescription("Host name that the other hosts connect to (default: that of --listen)"),
+    Flag.optional
+  ),
   l1Key: Shared.l1KeyFile.pipe(
     Flag.withAlias("l1-key"),
     Flag.withDescription("File with the key of the L1 account; a proving host needs none"),
@@ -95,7 +106,8 @@ export const isJoining = ({ keys, role, ...flags }: Omit<Joining, "data">): bool
 
 /** The fields of a node's configuration that the flags stand for, as texts. */
 export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Record<string, string>> => {
-  const list = (entries: ReadonlyArray<string>) => entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))
+  const list = (entries: ReadonlyArray<string>) =>
+    entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))
   const listen = Option.map(flags.listen, placeOf)
   return Record.getSomes({
     "proving.keys": list(flags.keys),
@@ -136,6 +148,8 @@ export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
     },
     sizes: ["small", "big"],
     drainWithin: Option.getOrElse(given.drainWithin, () => Duration.seconds(30)),
-    l1: Option.getOrUndefined(Option.map(given.l1Key, (keyFile) => ({ keyFile, passwordFile: Option.getOrUndefined(given.l1Password) })))
+    l1: Option.getOrUndefined(
+      Option.map(given.l1Key, (keyFile) => ({ keyFile, passwordFile: Option.getOrUndefined(given.l1Password) }))
+    )
   } satisfies HostSettings
 })

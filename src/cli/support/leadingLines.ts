@@ -22,7 +22,11 @@ const ownLine = ({ own, restsUntil, tooSlow }: Leading, { one }: Unit): string =
   if (own !== null) return `this node has booked the run up to ${one} ${own.lastBlock}`
   if (tooSlow !== undefined) return paceLine(tooSlow, one)
   if (restsUntil === null) return dim("this node has no booking")
-  return yellow(`this node rests after its missed runs, and books again at ${moment(restsUntil)} UTC, or after \`lignum jobs retry --all\``)
+  return yellow(
+    `this node rests after its missed runs, and books again at ${
+      moment(restsUntil)
+    } UTC, or after \`lignum jobs retry --all\``
+  )
 }
 
 function* linesOf(leading: Leading, me: Address, unit: Unit): Generator<string> {

@@ -33,7 +33,11 @@ const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): Lo
     level: logLevel.toUpperCase() as LogLine["level"],
     ...(code === undefined ? {} : { code: String(code) }),
     message: (Array.isArray(message) ? message : [message]).map(String).join(" "),
-    ...(facts.length === 0 ? {} : { facts: Object.fromEntries(facts.map(([name, fact]) => [name, typeof fact === "number" ? fact : String(fact)])) })
+    ...(facts.length === 0
+      ? {}
+      : {
+        facts: Object.fromEntries(facts.map(([name, fact]) => [name, typeof fact === "number" ? fact : String(fact)]))
+      })
   }
 }
 
@@ -54,7 +58,8 @@ export const plainLine = ({ code, facts, level, message, time }: LogLine): strin
 export const terminalLines = (line: LogLine, remedy: string | undefined, columns: number): ReadonlyArray<string> => {
   const { facts: { subject, ...facts } = {}, message, ...head } = line
   const remedyAt = remedy === undefined ? -1 : message.lastIndexOf(remedy)
-  const event = (remedyAt < 0 ? message : message.slice(0, remedyAt).trimEnd()) + (subject === undefined ? "" : `: ${subject}`)
+  const event = (remedyAt < 0 ? message : message.slice(0, remedyAt).trimEnd()) +
+    (subject === undefined ? "" : `: ${subject}`)
   const details = factsText(facts).replace(/\bseconds ([\d.]+)/, "$1 s")
   const first = plainLine({ ...head, message: details === "" ? event : `${event} (${details})` })
   if (remedyAt < 0) return [first]
@@ -76,7 +81,9 @@ const textOf: Writer<string> = (line, remedy) => {
 export const withLog = (usual: LogLevel.LogLevel, write: Writer) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.flatMap(Effect.serviceOption(GlobalFlag.LogLevel), (flag) =>
     effect.pipe(
-      Effect.provide(Logger.layer([Logger.make((options) => write(lineOf(options), options.fiber.getRef(LoggedRemedy)))])),
+      Effect.provide(
+        Logger.layer([Logger.make((options) => write(lineOf(options), options.fiber.getRef(LoggedRemedy)))])
+      ),
       Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
     ))
 
@@ -112,4 +119,5 @@ export const withSentences = withLog("Info", ({ level, message }) => {
 const withJsonLog = withLog("Info", logTo(process.stdout, (line) => escapeControls(JSON.stringify(line))))
 
 /** Runs a program that lasts until it is stopped. Its log is JSON lines on standard output, or text. */
-export const withServerLog = (json: boolean) => <A, E, R>(program: Effect.Effect<A, E, R>) => (json ? withJsonLog : withPlainLog)(lasting(program))
+export const withServerLog = (json: boolean) => <A, E, R>(program: Effect.Effect<A, E, R>) =>
+  (json ? withJsonLog : withPlainLog)(lasting(program))

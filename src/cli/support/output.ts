@@ -15,7 +15,8 @@ export const printLines = (lines: ReadonlyArray<string>) => {
 }
 
 /** Amounts become decimal strings. */
-export const toJson = (result: object): string => JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+export const toJson = (result: object): string =>
+  JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 
 /** Prints a result as JSON, or as lines. */
 export const print = (asJson: boolean, result: object, lines: ReadonlyArray<string>) =>
@@ -24,4 +25,5 @@ export const print = (asJson: boolean, result: object, lines: ReadonlyArray<stri
     : printLines(lines)
 
 /** Formats a time in UTC. */
-export const moment = (milliseconds: number): string => new Date(milliseconds).toISOString().slice(0, 19).replace("T", " ")
+export const moment = (milliseconds: number): string =>
+  new Date(milliseconds).toISOString().slice(0, 19).replace("T", " ")

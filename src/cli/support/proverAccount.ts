@@ -25,7 +25,9 @@ class ProversKeyMissing extends Schema.TaggedError<ProversKeyMissing>()("Provers
 }
 
 /** No L1 provider answers. Nothing was sent. */
-class ProvidersSilent extends Schema.TaggedError<ProvidersSilent>()("ProvidersSilent", { reasons: Schema.Array(Schema.String) }) {
+class ProvidersSilent
+  extends Schema.TaggedError<ProvidersSilent>()("ProvidersSilent", { reasons: Schema.Array(Schema.String) })
+{
   override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
@@ -63,38 +65,66 @@ export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, ur
   return yield* new NodeUnfit({ condition })
 })
 
-/** Reads a node's configuration, the rollup's contracts, the prover's account, and the account that pays for its gas. */
-export const watched = Effect.fnUntraced(function*({ account, ...flags }: Configuration & { readonly account: Option.Option<string> }) {
-  const node = yield* readConfiguration(flags)
-  const payer = Option.isSome(account) ? toAddress(account.value) : yield* accountOf(node.l1)
-  return { node, contracts: yield* contractsIn(node), payer, prover: Option.isSome(account) ? payer : node.l1.prover?.account ?? payer }
-})
+/**
+ * Reads a node's configuration, the rollup's contracts, the prover's account, and the account that pays for its gas.
+ */
+export const watched = Effect.fnUntraced(
+  function*({ account, ...flags }: Configuration & { readonly account: Option.Option<string> }) {
+    const node = yield* readConfiguration(flags)
+    const payer = Option.isSome(account) ? toAddress(account.value) : yield* accountOf(node.l1)
+    return {
+      node,
+      contracts: yield* contractsIn(node),
+      payer,
+      prover: Option.isSome(account) ? payer : node.l1.prover?.account ?? payer
+    }
+  }
+)
 
 interface Given extends Configuration {
   readonly keyFile: Option.Option<string>
   readonly replacePending: boolean
 }
 
-/** The key that signs. The configured password belongs to the node's key, so another key gets only that of `--l1-password-file`. */
+/**
+ * The key that signs. The configured password belongs to the node's key, so another key gets only that of
+ * `--l1-password-file`.
+ */
 const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
   Option.isNone(keyFile) || resolve(keyFile.value) === l1.keyFile
     ? l1
     : { keyFile: keyFile.value, passwordFile: Option.getOrUndefined(fields["l1.passwordFile"]!) }
 
-/** Reads the rollup's contracts with the account that pays for gas, and the prover's account, which may be another one. */
+/**
+ * Reads the rollup's contracts with the account that pays for gas, and the prover's account, which may be another one.
+ */
 export const paying = Effect.fnUntraced(function*(given: Given) {
   const node = yield* readConfiguration(given)
   const { account } = yield* openSigner(keyOf(node, given))
   const { dailyBudget, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter } = node.settling
   // A running node locks its database, so a command counts only its own transactions.
-  const limits = { budget: budgetInMemory(dailyBudget), maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter }
+  const limits = {
+    budget: budgetInMemory(dailyBudget),
+    maxFeePerGas,
+    maxPriorityFeePerGas,
+    minPriorityFeePerGas,
+    replaceAfter
+  }
   const { confirmations } = node.l1
-  const contracts: PaidContracts = { ...yield* contractsIn(node), account, ...limits, confirmations, shared: !given.replacePending }
+  const contracts: PaidContracts = {
+    ...yield* contractsIn(node),
+    account,
+    ...limits,
+    confirmations,
+    shared: !given.replacePending
+  }
   const prover = (Option.isSome(given.keyFile) ? undefined : node.l1.prover?.account) ?? toAddress(account.address)
   return { contracts, prover, earnings: node.l1.earnings ?? prover }
 })
 
-/** Reads the rollup's contracts and the prover's account, for transactions that L1 takes only from the account itself. */
+/**
+ * Reads the rollup's contracts and the prover's account, for transactions that L1 takes only from the account itself.
+ */
 export const contractsOf = Effect.fnUntraced(function*(given: Given) {
   const { contracts, prover } = yield* paying(given)
   return prover === contracts.account.address ? contracts : yield* new ProversKeyMissing({ account: prover })

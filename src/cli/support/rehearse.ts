@@ -58,12 +58,15 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
 }
 
 const settledLine = ({ provers, settling }: Summary): string => {
-  const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
+  const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) =>
+    `${withDevnetNames(address)} ${shortAmount(earnedWei)}`
+  )
   const height = settling.settledHeight ? `, up to block ${settling.settledHeight}` : ""
   return `L1 has settled batch ${settling.settledBlock}${height}. Earned: ${earnings.toSorted().join(", ")}`
 }
 
-const updatesIn = (status: Status | undefined): number => status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
+const updatesIn = (status: Status | undefined): number =>
+  status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
 
 /** Logs what has changed since the last look, and returns the newest status of `watch`. */
 const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
@@ -74,14 +77,17 @@ const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effe
     const statuses = yield* Effect.forEach([watch, post, ...validators], statusOf, { concurrency: "unbounded" })
     newest = Option.getOrUndefined(statuses[0]!) ?? newest
     // All validators read one node, so they have the same alarms.
-    const alarms = new Map(statuses.flatMap(Option.toArray).flatMap(({ alarms }) => alarms.map((it) => [it.code, it] as const)))
+    const alarms = new Map(
+      statuses.flatMap(Option.toArray).flatMap(({ alarms }) => alarms.map((it) => [it.code, it] as const))
+    )
     for (const { code, cure, message } of alarms.values()) {
       if (!warned.has(code)) yield* Effect.logWarning(withDevnetNames(`${code}: ${message}. ${cure}`))
     }
     warned = new Set(alarms.keys())
     if (!newest?.rollup) return newest
     const { checkpointedBlock, settledBlock } = newest.rollup.settling
-    if (checkpointedBlock > (before?.checkpointedBlock ?? 0)) yield* Effect.logInfo(`the validators have signed batch ${checkpointedBlock}`)
+    if (checkpointedBlock > (before?.checkpointedBlock ?? 0))
+      yield* Effect.logInfo(`the validators have signed batch ${checkpointedBlock}`)
     if (settledBlock > (before?.settledBlock ?? 0)) yield* Effect.logInfo(settledLine(newest.rollup))
     return newest
   })
@@ -103,7 +109,12 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
   return Effect.fnUntraced(function*(status: Status | undefined) {
     const { checkpointedBlock = 0, settledBlock = 0, settledHeight: told } = status?.rollup?.settling ?? {}
     settledHeight = told ?? settledHeight
-    const progress = { chain: yield* heights, settledHeight, checkpointedBatch: checkpointedBlock, settledBatch: settledBlock }
+    const progress = {
+      chain: yield* heights,
+      settledHeight,
+      checkpointedBatch: checkpointedBlock,
+      settledBatch: settledBlock
+    }
     const wait = waitOf(progress, rules.finality)
     last = { step: wait.step, looks: wait.step === last.step ? last.looks + 1 : 1 }
     if (last.looks === lastingLooks) yield* Effect.logInfo(waitText(wait))
@@ -121,7 +132,9 @@ const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   // As in `configure`, a new file gets the key folder's gas schedule if the node can count by it.
   const ofKeys = given.keys === undefined || existsSync(file) ? undefined : yield* sourceOfKeys(given.keys, chosen)
   const wanted = ofKeys === undefined ? chosen : { ...chosen, ...ofKeys }
-  const { source: stated } = yield* decodeConfiguration(Schema.Struct({ source: SourceSection }), file)({ source: wanted })
+  const { source: stated } = yield* decodeConfiguration(Schema.Struct({ source: SourceSection }), file)({
+    source: wanted
+  })
   const rules = yield* rulesForRun(given, stated)
   const all = yield* reviewSource({ source: { ...stated, ...rules, witnesses: true } }, given.source, { isNew: true })
   const readsWitnesses = rules.witnesses ?? stated.witnesses ?? true

@@ -27,6 +27,9 @@ interface ServerFlags {
 
 export const serverFlags = (port: number): ServerFlags => ({
   host: Flag.withDefault(hostFlag, "127.0.0.1"),
-  port: portFlag.pipe(Flag.withDescription(`Listen at this port; 0 picks a free one (default: ${port})`), Flag.withDefault(port)),
+  port: portFlag.pipe(
+    Flag.withDescription(`Listen at this port; 0 picks a free one (default: ${port})`),
+    Flag.withDefault(port)
+  ),
   json: Shared.json("Log as JSON lines to standard output")
 })

@@ -30,29 +30,37 @@ export const endAtSecondSignal = (exitCode: number, afterFirst: () => void): Eff
       if (state === "stopping") exitAtOnce(exitCode, "it got a second signal to stop")
       if (state === "ignoring copies") return
       state = "ignoring copies"
-      // A busy process reads its signals late. Node reads those that wait between the timer and the callback of `setImmediate`.
+      // A busy process reads its signals late. Node reads those that wait between the timer and the callback of
+      // `setImmediate`.
       setTimeout(() => setImmediate(awaitSecond), Duration.toMillis(echo)).unref()
     }
     process.on("SIGTERM", heard).on("SIGINT", heard)
   })
 
 /**
- * Runs a program that still has work to do when it is told to stop. An interrupt does not reach the program; instead, the effect that it is
- * given completes.
+ * Runs a program that still has work to do when it is told to stop. An interrupt does not reach the program; instead,
+ * the effect that it is given completes.
  */
-export const stoppable = <A, E, R>(program: (stopped: Effect.Effect<void>) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+export const stoppable = <A, E, R>(
+  program: (stopped: Effect.Effect<void>) => Effect.Effect<A, E, R>
+): Effect.Effect<A, E, R> =>
   Effect.gen(function*() {
     const stopped = yield* Deferred.make<void>()
     const fiber = yield* Effect.forkDetach(program(Deferred.await(stopped)))
-    return yield* Effect.onInterrupt(Fiber.join(fiber), () => Effect.andThen(Deferred.succeed(stopped, undefined), Fiber.join(fiber)))
+    return yield* Effect.onInterrupt(
+      Fiber.join(fiber),
+      () => Effect.andThen(Deferred.succeed(stopped, undefined), Fiber.join(fiber))
+    )
   })
 
 /**
  * Reports the failure of a `stoppable` program that was told to stop, and ends the process. Effect drops the failure of
  * an interrupted fiber, so the command would end with 0. Call it after the clean-up.
  */
-export const exitIfStopped = Effect.fnUntraced(function*(stopped: Effect.Effect<void>, error: unknown): Effect.fn.Return<void> {
-  if (Option.isNone(yield* Effect.timeoutOption(stopped, "1 milli"))) return
-  yield* reportFailure("lignum")(Cause.fail(error))
-  process.exit(codeOf(Exit.fail(error)))
-})
+export const exitIfStopped = Effect.fnUntraced(
+  function*(stopped: Effect.Effect<void>, error: unknown): Effect.fn.Return<void> {
+    if (Option.isNone(yield* Effect.timeoutOption(stopped, "1 milli"))) return
+    yield* reportFailure("lignum")(Cause.fail(error))
+    process.exit(codeOf(Exit.fail(error)))
+  }
+)

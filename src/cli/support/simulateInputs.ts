@@ -7,7 +7,11 @@ import { Scenario } from "../../laboratory/market/ScenarioFile.ts"
 import { type Study, withPathsOf } from "../../laboratory/market/Study.ts"
 import { readRows } from "../../laboratory/market/AnswerText.ts"
 import { complete, objectWith, valueAt } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
+import {
+  ConfigurationUnusable,
+  decodeConfiguration,
+  readConfigurationFile
+} from "../../platform/config/ConfigurationFile.ts"
 import { plainText } from "../../platform/errors/PlainText.ts"
 import { canAsk, mayGoOn } from "./goOn.ts"
 import { table } from "./output.ts"

@@ -20,7 +20,9 @@ import { mockWarning } from "../../domain/MockProofs.ts"
 
 const figureLines = (summary: Summary, chainId: number): ReadonlyArray<string> =>
   table(
-    [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary, chainId)].flatMap(({ address, name, note, value }) => [
+    [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary, chainId)].flatMap((
+      { address, name, note, value }
+    ) => [
       [dim(name), bold(value), note],
       ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
     ]),
@@ -44,7 +46,9 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
     ...alarmLines(alarms)
   ]
   if (rollup === null || readAt === null) return top
-  const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
+  const progress = isStale
+    ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.`
+    : progressText(rollup)
   const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
   return [...top, "", progress, way, "", ...figureLines(rollup, chainId), "", ...proverLines(rollup, chainId, columns)]
 }

@@ -32,7 +32,9 @@ const throughDatabase = (url: Redacted.Redacted<string>): Watched => {
   })
   return {
     state: Effect.flatMap(open, ({ database, relayedState }) => Effect.provideContext(relayedState, database)),
-    states: Stream.unwrap(Effect.map(open, ({ database, relayedStates }) => Stream.provideContext(relayedStates, database)))
+    states: Stream.unwrap(
+      Effect.map(open, ({ database, relayedStates }) => Stream.provideContext(relayedStates, database))
+    )
   }
 }
 

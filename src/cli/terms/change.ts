@@ -64,7 +64,9 @@ export const termsChange = Command.make(
   flags,
   Effect.fn(function*({ config, dryRun, json: asJson, values, yes, ...when }) {
     if (Object.values(values).every((value) => value === undefined)) {
-      return yield* new TermsUnchanged({ reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule" })
+      return yield* new TermsUnchanged({
+        reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule"
+      })
     }
     const survey = yield* surveyTerms(config)
     const { changes, join, path } = survey

@@ -73,7 +73,10 @@ export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly 
   const { minPot, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   const ofMarket = [
     ["  minPot", `the vault fills each batch's pot to ${shortAmount(minPot)}, from your settlement fund`],
-    ["  refund", `for updates of ${countText(updateBlocks, batchUnit)}, or of any size after ${spanText(1_000 * updateInterval)}`],
+    [
+      "  refund",
+      `for updates of ${countText(updateBlocks, batchUnit)}, or of any size after ${spanText(1_000 * updateInterval)}`
+    ],
     ["  signalIdle", `price votes count after ${spanText(1_000 * signalIdle)} without an update`]
   ]
   const rows = [

@@ -46,9 +46,10 @@ export const updatesExplain = Command.make(
     const node = yield* readConfiguration(given)
     const block = BlockNumber.make(number)
     const { many, one } = unitOf(yield* hasSource(node))
-    const header = yield* Effect.flatMap(LedgerSource, (ledger) => askAny(ledger, (server) => headerAt(server, block))).pipe(
-      Effect.provide(RemoteLedger.layer(node.ledger.url))
-    )
+    const header = yield* Effect.flatMap(LedgerSource, (ledger) => askAny(ledger, (server) => headerAt(server, block)))
+      .pipe(
+        Effect.provide(RemoteLedger.layer(node.ledger.url))
+      )
     const found = yield* findUpdate(yield* contractsIn(node), number, header.timestamp)
     if (found === undefined) return yield* new BlockUnproven({ block: number, noun: one })
     const { checkpoint, turn, update } = found
@@ -62,7 +63,10 @@ export const updatesExplain = Command.make(
     const steps = stepsOf(1_000 * Number(header.timestamp), [
       { step: "proving the first block of the update", at: own?.firstProofAt ?? null },
       { step: "proving its other blocks", at: own?.lastProofAt ?? null },
-      { step: "waiting for a checkpoint", at: checkpoint === undefined ? null : 1_000 * Number(checkpoint.at.timestamp) },
+      {
+        step: "waiting for a checkpoint",
+        at: checkpoint === undefined ? null : 1_000 * Number(checkpoint.at.timestamp)
+      },
       { step: turn === undefined ? "waiting in the race" : "waiting for a turn", at: own?.signedAt ?? null },
       { step: own === null ? "proving and getting onto L1" : "getting onto L1", at: included },
       { step: "waiting for confirmations", at: own?.confirmedAt ?? null }
@@ -70,7 +74,15 @@ export const updatesExplain = Command.make(
     const total = steps.reduce((sum, { milliseconds }) => sum + milliseconds, 0)
     const [longest] = longestFirst(steps)
     const { from, submitter, to } = update
-    yield* print(json, { block, from: from.number, to: to.number, transaction: update.at.transaction, submitter, inTurn: turn !== undefined, steps }, [
+    yield* print(json, {
+      block,
+      from: from.number,
+      to: to.number,
+      transaction: update.at.transaction,
+      submitter,
+      inTurn: turn !== undefined,
+      steps
+    }, [
       `${one} ${block} took ${duration(total)}, ${duration(longest!.milliseconds)} of it ${longest!.step}`,
       "",
       ...table(steps.map(({ milliseconds, step }) => [duration(milliseconds), step])),
@@ -82,5 +94,8 @@ export const updatesExplain = Command.make(
   })
 ).pipe(
   Command.withDescription("Say where the time of a block went, until its provers were credited"),
-  Command.withExamples([{ command: "lignum updates explain 120 --config prover.json", description: "Explain the update that proved block 120" }])
+  Command.withExamples([{
+    command: "lignum updates explain 120 --config prover.json",
+    description: "Explain the update that proved block 120"
+  }])
 )

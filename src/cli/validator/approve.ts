@@ -27,8 +27,10 @@ export const approve = Command.make(
   },
   Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
     const { decision, ...terms } = yield* readProposal(file)
-    if (isRoleChange(decision)) return yield* refuse("only a governor hands its role on, and no validator approves that")
-    if (decision.kind === "revert") return yield* refuse("only a governor reverts early, and no validator approves that")
+    if (isRoleChange(decision))
+      return yield* refuse("only a governor hands its role on, and no validator approves that")
+    if (decision.kind === "revert")
+      return yield* refuse("only a governor reverts early, and no validator approves that")
     const proposal = { ...terms, decision }
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1)
@@ -41,7 +43,8 @@ export const approve = Command.make(
 ).pipe(
   Command.withDescription("Show what a proposed decision does, and print this validator's approval"),
   Command.withExamples([{
-    command: "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > approval.json",
+    command:
+      "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > approval.json",
     description: "Use your own join.json and your own L1 provider, not the proposer's"
   }])
 )

@@ -1,5 +1,6 @@
 /**
- * Runs a real EVM chain on this machine: anvil as a child process that ends when this process ends, even if it is killed.
+ * Runs a real EVM chain on this machine: anvil as a child process that ends when this process ends, even if it is
+ * killed.
  */
 import { Effect, Schema, type Scope } from "effect"
 import { existsSync } from "node:fs"
@@ -43,7 +44,9 @@ export interface Anvil {
 /** The folders in which npm puts a program of Foundry. npm 10 leaves no link to it in `.bin`. */
 const installedPrograms = (binary: string): ReadonlyArray<string> => {
   const name = `@foundry-rs/${binary}-${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`
-  return createRequire(import.meta.url).resolve.paths(name)!.flatMap((modules) => [join(modules, ".bin"), join(modules, name, "bin")])
+  return createRequire(import.meta.url).resolve.paths(name)!.flatMap((
+    modules
+  ) => [join(modules, ".bin"), join(modules, name, "bin")])
 }
 
 /** Finds a program: by the environment variable, then among the installed packages, then in PATH. */
@@ -51,7 +54,9 @@ export const findBinary = (binary: string, variable: string): Effect.Effect<stri
   Effect.suspend(() => {
     const named = process.env[variable]
     const candidates = named === undefined
-      ? [...installedPrograms(binary), ...(process.env.PATH ?? "").split(delimiter)].map((folder) => join(folder, binary))
+      ? [...installedPrograms(binary), ...(process.env.PATH ?? "").split(delimiter)].map((folder) =>
+        join(folder, binary)
+      )
       : [named]
     const found = candidates.find((path) => existsSync(path))
     return found === undefined ? Effect.fail(new BinaryMissing({ binary, variable })) : Effect.succeed(found)

@@ -1,8 +1,8 @@
 /**
  * Stores anvil's chain on disk: a snapshot, and a journal of the blocks after it.
  *
- * The time for a snapshot grows with the chain, so snapshots are rare. For each block, the journal has its transactions and its time. From
- * these, anvil makes the same block again, with the same hash.
+ * The time for a snapshot grows with the chain, so snapshots are rare. For each block, the journal has its transactions
+ * and its time. From these, anvil makes the same block again, with the same hash.
  */
 import { Clock, Effect, FileSystem, Option, Schema } from "effect"
 import { open, rename, rm } from "node:fs/promises"
@@ -40,14 +40,24 @@ const clientOf = (url: string) => {
   const transport = http(url)
   const chain = createPublicClient({ transport, cacheTime: 0 })
   const anvil = createTestClient({ mode: "anvil", transport })
-  const request = (method: string, ...params: ReadonlyArray<unknown>) => anvil.request({ method, params } as never) as Promise<unknown>
+  const request = (method: string, ...params: ReadonlyArray<unknown>) =>
+    anvil.request({ method, params } as never) as Promise<unknown>
   return {
     request,
     latest: () => chain.getBlock({ blockTag: "latest" }),
     blockAt: async (number: number): Promise<JournalBlock> => {
-      const { baseFeePerGas, hash, parentHash, timestamp, transactions } = await chain.getBlock({ blockNumber: BigInt(number) })
+      const { baseFeePerGas, hash, parentHash, timestamp, transactions } = await chain.getBlock({
+        blockNumber: BigInt(number)
+      })
       const raw = await Promise.all(transactions.map((each) => request("eth_getRawTransactionByHash", each)))
-      return { number, hash, parentHash, timestamp, baseFee: baseFeePerGas ?? 0n, transactions: raw as ReadonlyArray<`0x${string}`> }
+      return {
+        number,
+        hash,
+        parentHash,
+        timestamp,
+        baseFee: baseFeePerGas ?? 0n,
+        transactions: raw as ReadonlyArray<`0x${string}`>
+      }
     }
   }
 }
@@ -131,7 +141,13 @@ const writeSnapshot = async (url: string, file: string): Promise<number> => {
   })
   const temporary = `${file}.tmp`
   const written = await open(temporary, "w")
-  await pipeline(Readable.fromWeb(answer.body as never), resultBytes(), createGunzip(), withoutTraces(), written.createWriteStream({ flush: true }))
+  await pipeline(
+    Readable.fromWeb(answer.body as never),
+    resultBytes(),
+    createGunzip(),
+    withoutTraces(),
+    written.createWriteStream({ flush: true })
+  )
   await rename(temporary, file)
   // If the process is killed before this, the next start skips journal blocks that are in the snapshot.
   await rm(journalOf(file), { force: true })
@@ -190,11 +206,16 @@ export const makeKeeper = (url: string, file: string): ChainKeeper => {
 /** Makes the journal's blocks again, on a chain that was started from the snapshot. */
 export const replayJournal = Effect.fnUntraced(function*(url: string, file: string) {
   const fs = yield* FileSystem.FileSystem
-  const text = yield* Effect.catch(fs.readFileString(journalOf(file)), (error) => hasCode(error, "ENOENT") ? Effect.succeed("") : Effect.die(error))
+  const text = yield* Effect.catch(
+    fs.readFileString(journalOf(file)),
+    (error) => hasCode(error, "ENOENT") ? Effect.succeed("") : Effect.die(error)
+  )
   const { latest, request } = clientOf(url)
   let head = yield* Effect.promise(latest)
   // The last line may be incomplete if the process was killed while writing it.
-  const blocks = text.split("\n").flatMap((line) => Option.toArray(decodeLine(line))).filter(({ number }) => number > Number(head.number))
+  const blocks = text.split("\n").flatMap((line) => Option.toArray(decodeLine(line))).filter(({ number }) =>
+    number > Number(head.number)
+  )
   if (blocks.length === 0) return
   const make = async ({ baseFee, timestamp, transactions }: JournalBlock) => {
     for (const each of transactions) await request("eth_sendRawTransaction", each)
@@ -217,5 +238,8 @@ export const replayJournal = Effect.fnUntraced(function*(url: string, file: stri
   const now = yield* Clock.currentTimeMillis
   yield* Effect.promise(() => request("anvil_setTime", Math.max(Math.floor(now / 1_000), Number(head.timestamp))))
   const lost = blocks.filter(({ number }) => number > Number(head.number)).length
-  if (lost > 0) yield* Effect.logWarning(`L1 resumes from block ${head.number}, because the ${countOf(lost, "block")} after it could not be restored`)
+  if (lost > 0)
+    yield* Effect.logWarning(
+      `L1 resumes from block ${head.number}, because the ${countOf(lost, "block")} after it could not be restored`
+    )
 })

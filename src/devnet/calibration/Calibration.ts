@@ -1,5 +1,6 @@
 /**
- * Measures what proving takes (FM-1): the circuit's constraints, counted, and the time of its proofs, taken by the real prover.
+ * Measures what proving takes (FM-1): the circuit's constraints, counted, and the time of its proofs, taken by the real
+ * prover.
  */
 import { Clock, Duration, Effect, FileSystem } from "effect"
 import os from "node:os"
@@ -26,8 +27,8 @@ export interface CalibrationOptions {
 const prover = toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
 
 /**
- * The constraints of one slot: what the block circuit of these sizes has more than one of half as many slots. The second one is
- * compiled for that, which takes seconds.
+ * The constraints of one slot: what the block circuit of these sizes has more than one of half as many slots. The
+ * second one is compiled for that, which takes seconds.
  */
 const slotConstraintsOf = Effect.fnUntraced(function*({ manifest }: CircuitKeys) {
   const files = yield* FileSystem.FileSystem
@@ -40,8 +41,8 @@ const slotConstraintsOf = Effect.fnUntraced(function*({ manifest }: CircuitKeys)
 })
 
 /**
- * Measures the block circuit of some keys. Blocks without transfers, with one and with all that fit are proven in turn, one
- * proof at a time, so that a machine that slows down slows all of them; the first proof only warms up.
+ * Measures the block circuit of some keys. Blocks without transfers, with one and with all that fit are proven in turn,
+ * one proof at a time, so that a machine that slows down slows all of them; the first proof only warms up.
  */
 export const calibrate = Effect.fn("calibrate")(function*({ keys, onStep, runs }: CalibrationOptions) {
   const parameters = yield* paymentParametersOf(keys.manifest)
@@ -69,7 +70,11 @@ export const calibrate = Effect.fn("calibrate")(function*({ keys, onStep, runs }
     yield* prove(0)
     for (let run = 0; run < runs; run++) {
       for (const [index, { milliseconds, transfers }] of times.entries()) {
-        yield* onStep(3 + run * counts.length + index, steps, `run ${run + 1} of ${runs}: a block with ${transfers} of ${slots} slots filled`)
+        yield* onStep(
+          3 + run * counts.length + index,
+          steps,
+          `run ${run + 1} of ${runs}: a block with ${transfers} of ${slots} slots filled`
+        )
         const [duration] = yield* Effect.timed(prove(index))
         milliseconds.push(Duration.toMillis(duration))
       }

@@ -30,7 +30,14 @@ export const measureMerging = Effect.fn("measureMerging")(function*({ onStep, ..
   const { chainId, depth, slots } = parameters
   const blocksPerMerge = Math.max(maxAppended, 1)
   const { blocks } = sampleBlocks(
-    new DevnetLedgerConfig({ seed: "calibration", chainId, slots, depth, transfersPerBlock: 0, accounts: Math.min(4 ** depth, Math.max(2, slots)) }),
+    new DevnetLedgerConfig({
+      seed: "calibration",
+      chainId,
+      slots,
+      depth,
+      transfersPerBlock: 0,
+      accounts: Math.min(4 ** depth, Math.max(2, slots))
+    }),
     Array.from({ length: 1 + blocksPerMerge }, () => slots)
   )
   const quiet = () => Effect.void
@@ -45,10 +52,17 @@ export const measureMerging = Effect.fn("measureMerging")(function*({ onStep, ..
     const merge = yield* withProcessorTime(
       system.append === undefined
         ? system.merge(first, second.result, prover, quiet)
-        : system.append.prove(first, blocks.slice(1).map(({ witness }) => ({ witness: witness.sealed, prover })), prover, quiet)
+        : system.append.prove(
+          first,
+          blocks.slice(1).map(({ witness }) => ({ witness: witness.sealed, prover })),
+          prover,
+          quiet
+        )
     )
     yield* onStep(4, 4, "the final proof")
-    const settlement = yield* withProcessorTime(system.proveForL1({ submitter: prover, proof: merge.result, ancestry: undefined }, quiet))
+    const settlement = yield* withProcessorTime(
+      system.proveForL1({ submitter: prover, proof: merge.result, ancestry: undefined }, quiet)
+    )
     return { block: second.cpu, merge: merge.cpu, blocksPerMerge, settlement: settlement.cpu }
   }).pipe(Effect.provide(UltraHonk.layer({ ...options, workers: 1 })))
   return { transfers: slots, blockGates, costs }

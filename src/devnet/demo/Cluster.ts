@@ -48,8 +48,11 @@ export const clusterSentence = (before: ClusterPicture, news: ClusterNews): stri
     if (!news.isKilled) return `${news.host} starts again`
     return `${news.host} is killed${news.host === former ? ", and the settler with it" : ""}`
   }
-  if (news._tag !== "Role" || news.role !== "settler" || news.host === undefined || news.host === former) return undefined
-  return former === undefined ? `${news.host} runs the settler now` : `${news.host} has taken over the settler from ${former}`
+  if (news._tag !== "Role" || news.role !== "settler" || news.host === undefined || news.host === former)
+    return undefined
+  return former === undefined
+    ? `${news.host} runs the settler now`
+    : `${news.host} has taken over the settler from ${former}`
 }
 
 /** @param proving the names of the hosts that make a proof now */
@@ -63,7 +66,9 @@ export const clusterLines = (
   return processes.flatMap(({ name, restarts, state }, index) => {
     const roles = [...holders].filter(([, host]) => host === name).map(([role]) => role).toSorted()
     if (killed.has(name)) {
-      const fate = hasControl ? "; another host takes its roles in a few seconds" : "; no control host is left to take its roles"
+      const fate = hasControl
+        ? "; another host takes its roles in a few seconds"
+        : "; no control host is left to take its roles"
       return [`  ${red("✗")} ${name}  ${red("killed")}${roles.length === 0 ? "" : fate}`]
     }
     const mark = state === "running" ? green("●") : yellow("○")

@@ -43,11 +43,22 @@ export const showLive = Effect.fnUntraced(function*(
   const terminal = yield* Terminal.Terminal
   const { config: { blocksPerUpdate, mockProofTime, parameters }, merges, pages } = devnet
   const since = yield* Clock.currentTimeMillis
-  const constant = { blocksPerUpdate, hasKeys, hasMockProofs: mockProofTime !== undefined, merges, pages, parameters, since, story }
+  const constant = {
+    blocksPerUpdate,
+    hasKeys,
+    hasMockProofs: mockProofTime !== undefined,
+    merges,
+    pages,
+    parameters,
+    since,
+    story
+  }
 
   const draw = Effect.gen(function*() {
     const size = { columns: (yield* terminal.columns) || 80, rows: (yield* terminal.rows) || 24 }
-    logUpdate(renderFrame(yield* SubscriptionRef.get(picture), { ...constant, ...size, now: yield* Clock.currentTimeMillis }))
+    logUpdate(
+      renderFrame(yield* SubscriptionRef.get(picture), { ...constant, ...size, now: yield* Clock.currentTimeMillis })
+    )
   })
   const press = Effect.fnUntraced(function*(key: string) {
     if (key === "t") yield* hear({ _tag: "Sent", transfer: yield* Context.get(devnet.rollup, DevnetLedger).sendSample })

@@ -27,7 +27,9 @@ const newsOf = Effect.fnUntraced(function*(
   event: L1Event
 ): Effect.fn.Return<ReadonlyArray<News>, L1Unavailable, L1> {
   const seen = event._tag === "StateUpdated" ? updates.find((it) => it.event.to.hash === event.to.hash) : undefined
-  return seen === undefined ? [onL1(event)] : [{ _tag: "Update", update: yield* describeUpdate(url, seen) }, onL1(event)]
+  return seen === undefined
+    ? [onL1(event)]
+    : [{ _tag: "Update", update: yield* describeUpdate(url, seen) }, onL1(event)]
 })
 
 /** What L1 says after a block. If a request fails, the next view of L1 repeats it. */
@@ -51,22 +53,33 @@ const l1News = ({ rollup, url }: RunningDevnet, after: number): Stream.Stream<Ne
   return Stream.provideContext(Stream.merge(events, turns), rollup)
 }
 
-const clusterNews = ({ processes }: RunningDevnet, { hosts, shared }: Operator): ReadonlyArray<Stream.Stream<ClusterNews>> =>
+const clusterNews = (
+  { processes }: RunningDevnet,
+  { hosts, shared }: Operator
+): ReadonlyArray<Stream.Stream<ClusterNews>> =>
   shared === undefined ? [] : [
     Stream.map(processes, (all) => ({
       _tag: "Processes",
-      processes: hosts.flatMap(({ name }, index) => all.filter((it) => it.name === name).map((it) => ({ ...it, name: hostName(index) })))
+      processes: hosts.flatMap(({ name }, index) =>
+        all.filter((it) => it.name === name).map((it) => ({ ...it, name: hostName(index) }))
+      )
     })),
     ...[...roleNames, "node"].map((role) => {
       return Stream.map(shared.holder(role), (holder): ClusterNews => ({ _tag: "Role", role, host: holder?.host }))
     }),
     ...hosts.map(({ isStopped }, index) =>
-      Stream.map(Stream.drop(Stream.changes(isStopped), 1), (isKilled): ClusterNews => ({ _tag: "Power", host: hostName(index), isKilled }))
+      Stream.map(Stream.drop(Stream.changes(isStopped), 1), (isKilled): ClusterNews => ({
+        _tag: "Power",
+        host: hostName(index),
+        isKilled
+      }))
     )
   ]
 
 const hostsNews = (devnet: RunningDevnet, operator: Operator): ReadonlyArray<Stream.Stream<News>> =>
-  clusterNews(devnet, operator).map((news) => Stream.map(news, (change): News => ({ _tag: "Hosts", account: operator.account, change })))
+  clusterNews(devnet, operator).map((news) =>
+    Stream.map(news, (change): News => ({ _tag: "Hosts", account: operator.account, change }))
+  )
 
 const operatorNews = (
   { rollup }: RunningDevnet,

@@ -80,11 +80,16 @@ const l1Lines = (picture: Picture, frame: Frame): ReadonlyArray<string> => {
   if (holder !== undefined && endsAt !== undefined) {
     const bounty = shortAmount(bountyAt(frame.parameters, endsAt, BigInt(Math.ceil(now / 1_000))))
     const isPaid = picture.bountyPaidAt > 0n && picture.bountyPaidAt >= endsAt - BigInt(frame.parameters.turnLength)
-    const prize = isPaid ? "It has earned this turn's bounty." : `Its first update in this turn earns a bounty, now ${bounty}.`
+    const prize = isPaid
+      ? "It has earned this turn's bounty."
+      : `Its first update in this turn earns a bounty, now ${bounty}.`
     return [`It is the turn of ${nameOf(holder)} for ${left}.`, prize]
   }
   if (operators.every(({ isStopped }) => isStopped) && endsAt !== undefined) {
-    return [`All provers are stopped. In ${left}, L1 begins to give them turns,`, "and pays a bounty to one that settles in its turn."]
+    return [
+      `All provers are stopped. In ${left}, L1 begins to give them turns,`,
+      "and pays a bounty to one that settles in its turn."
+    ]
   }
   const [block] = abandoned.keys()
   return [
@@ -97,7 +102,9 @@ const l1Lines = (picture: Picture, frame: Frame): ReadonlyArray<string> => {
 const priceLine = ({ blocks, flags }: Picture): string => {
   const header = blocks.at(-1)?.header
   if (header === undefined) return ""
-  const raise = header.signalMultiplier > signalOne ? `, raised by votes to ${multiplierText(header.signalMultiplier)} times` : ""
+  const raise = header.signalMultiplier > signalOne
+    ? `, raised by votes to ${multiplierText(header.signalMultiplier)} times`
+    : ""
   const votes = flags.length === 0 ? "" : `; ${countOf(flags.length, "vote")} for more`
   return `${gwei(header.proverPrice, 3)} per prover gas${raise}${votes}`
 }
@@ -124,7 +131,10 @@ const alarmLines = ({ operators }: Picture): ReadonlyArray<string> =>
 /** How long newer sentences do not push a highlight out of the view, in milliseconds. */
 const highlightLife = 60_000
 
-/** The newest sentences that fit into `room` lines. Highlights may take half of it first, and the newest one always stays. */
+/**
+ * The newest sentences that fit into `room` lines. Highlights may take half of it first, and the newest one always
+ * stays.
+ */
 const storyLines = ({ columns, now, since, story }: Frame, room: number): ReadonlyArray<string> => {
   const linesOf = ({ at, text, weight }: Told): ReadonlyArray<string> =>
     wrap(`${dim(clock(at - since))}  ${weight === "highlight" ? bold(plainText(text)) : plainText(text)}`, columns)
@@ -143,7 +153,9 @@ const storyLines = ({ columns, now, since, story }: Frame, room: number): Readon
 
 const keysLines = ({ operators, operators: { length } }: Picture): ReadonlyArray<string> => [
   ...operators[0]?.cluster === undefined ? [] : [`${bold("k")} kill the settler's host    ${bold("b")} bring it back`],
-  `${bold(length === 1 ? "1" : `1-${length}`)} stop or start a prover    ${bold("t")} send a transfer    ${bold("q")} quit`
+  `${bold(length === 1 ? "1" : `1-${length}`)} stop or start a prover    ${bold("t")} send a transfer    ${
+    bold("q")
+  } quit`
 ]
 
 const titleLine = ({ caption, operators }: Picture, { hasMockProofs, now, pages, since }: Frame): string => {

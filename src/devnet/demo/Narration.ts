@@ -42,9 +42,13 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
         : [highlight(`${nameOf(event.submitter)} gets no bounty, because it is the turn of ${nameOf(event.holder)}`)]
     case "Credited":
       if (event.kind !== "bounty") return []
-      return [highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)]
+      return [
+        highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)
+      ]
     case "RedundancyProven":
-      return [usual(`${nameOf(event.holder)} earned ${shortAmount(event.earned)} for a redundant proof of settled blocks`)]
+      return [
+        usual(`${nameOf(event.holder)} earned ${shortAmount(event.earned)} for a redundant proof of settled blocks`)
+      ]
     case "Flagged":
       return [usual(`${nameOf(event.prover)} voted on L1 for a higher price`)]
     case "MultiplierRaised":
@@ -59,7 +63,9 @@ const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<S
     case "Block": {
       const { header: { number, proverFees }, transfers } = news.block
       const newest = before.blocks.at(-1)?.number ?? 0
-      const made = routine(`block ${number}: ${countOf(transfers.length, "transfer")}, prover fees ${shortAmount(proverFees)}`)
+      const made = routine(
+        `block ${number}: ${countOf(transfers.length, "transfer")}, prover fees ${shortAmount(proverFees)}`
+      )
       if (newest < number) return [made]
       return [highlight(`blocks ${number} to ${newest} are dropped: the ledger resumes from block ${number - 1}`), made]
     }
@@ -72,10 +78,14 @@ const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<S
       return begins ? [highlight("no prover has settled in time, so L1 gives them turns with a bounty")] : []
     }
     case "Node": {
-      const taken = [...before.abandoned].filter(([block, from]) => !after.abandoned.has(block) && from !== news.account)
+      const taken = [...before.abandoned].filter(([block, from]) =>
+        !after.abandoned.has(block) && from !== news.account
+      )
       const proven = [...after.proven].filter(([block]) => !before.proven.has(block))
       return [
-        ...taken.map(([block, from]) => highlight(`${nameOf(news.account)} took over block ${block} from ${nameOf(from)}`)),
+        ...taken.map(([block, from]) =>
+          highlight(`${nameOf(news.account)} took over block ${block} from ${nameOf(from)}`)
+        ),
         ...proven.map(([block, prover]) => usual(`${nameOf(prover)} proved block ${block}`))
       ]
     }

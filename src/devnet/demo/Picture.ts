@@ -130,9 +130,11 @@ const kept = 64
 const only = <A>(map: Iterable<readonly [number, A]>, keep: (block: number) => boolean): ReadonlyMap<number, A> =>
   new Map([...map].filter(([block]) => keep(block)))
 
-const operatorOf = ({ operators }: Picture, account: Address): OperatorPicture | undefined => operators.find((operator) => operator.account === account)
+const operatorOf = ({ operators }: Picture, account: Address): OperatorPicture | undefined =>
+  operators.find((operator) => operator.account === account)
 
-export const clusterOf = (picture: Picture, account: Address): ClusterPicture => operatorOf(picture, account)?.cluster ?? emptyCluster
+export const clusterOf = (picture: Picture, account: Address): ClusterPicture =>
+  operatorOf(picture, account)?.cluster ?? emptyCluster
 
 const withOperator = (picture: Picture, account: Address, change: Partial<OperatorPicture>): Picture => ({
   ...picture,
@@ -165,7 +167,13 @@ const afterEvent = (picture: Picture, event: L1Event): Picture => {
     case "StateUpdated":
     case "Resumed": {
       const isOpen = (block: number): boolean => block > event.to.number
-      return { ...picture, settled: event.to.number, proven: only(proven, isOpen), abandoned: only(abandoned, isOpen), flags: [] }
+      return {
+        ...picture,
+        settled: event.to.number,
+        proven: only(proven, isOpen),
+        abandoned: only(abandoned, isOpen),
+        flags: []
+      }
     }
     case "UpdatedInTurn":
       return event.bounty > 0n ? { ...picture, bountyPaidAt: event.at.timestamp } : picture
@@ -183,7 +191,11 @@ const afterEvent = (picture: Picture, event: L1Event): Picture => {
 
 const afterNode = (before: Picture, account: Address, change: StateChange): Picture => {
   const picture = withOperator(before, account, { state: afterChange(operatorOf(before, account)!.state, change) })
-  const proofs = change.event === "state" ? change.data.forest.proofs : change.event === "forest" ? change.data.proofs : []
+  const proofs = change.event === "state"
+    ? change.data.forest.proofs
+    : change.event === "forest"
+    ? change.data.proofs
+    : []
   const leaves = proofs.flatMap(({ from, provers }) => provers.map((prover, i) => [from + 1 + i, prover] as const))
   const inWork = blocksInWork(operatorOf(picture, account)!)
   const repeated = inWork.filter((block) => block <= picture.settled)
@@ -232,7 +244,9 @@ export const paint = (picture: Picture, news: News): Picture => {
     case "Hosts":
       return afterHosts(picture, news.account, news.change)
     case "Switched":
-      return news.isStopped ? afterStop(picture, news.account) : withOperator(picture, news.account, { isStopped: false })
+      return news.isStopped
+        ? afterStop(picture, news.account)
+        : withOperator(picture, news.account, { isStopped: false })
     case "Sent":
       return { ...picture, transfer: news.transfer }
   }

@@ -35,7 +35,10 @@ export const heaviestIn = ({ heaviest, proofs }: Forest): ReadonlyArray<Range> =
   return heaviest.flatMap((piece) => proofs.find(({ id }) => id === piece) ?? [])
 }
 
-/** Nodes learn of a proof at different moments. The tree of the one that knows most reaches furthest in the fewest pieces. */
+/**
+ * Nodes learn of a proof at different moments. The tree of the one that knows most reaches furthest in the fewest
+ * pieces.
+ */
 export const heaviestAmong = (forests: ReadonlyArray<Forest>, settled: number): ReadonlyArray<Range> => {
   const reach = (tree: ReadonlyArray<Range>): number => tree.at(-1)?.to ?? 0
   const trees = forests.map((forest) => heaviestIn(forest).filter(({ to }) => to > settled))

@@ -7,7 +7,10 @@ import { countOf } from "../../domain/CountText.ts"
 import type { DevnetReport } from "../Report.ts"
 import { updateLine } from "./Narration.ts"
 
-const totalsLine = ({ blocksProven, checkpoints, operators, proofsVerified }: DevnetReport, provers: number): string => {
+const totalsLine = (
+  { blocksProven, checkpoints, operators, proofsVerified }: DevnetReport,
+  provers: number
+): string => {
   // A stopped prover cannot tell what it has proven.
   const whose = operators.length < provers ? " by the provers that still run" : ""
   return `${countOf(checkpoints, "checkpoint")}, ${countOf(blocksProven, "block")} proven${whose}, ` +

@@ -68,7 +68,9 @@ const sizeOf = ({ from, to }: Range): number => to - from
 const partsOf = (whole: Range, proofs: ReadonlyArray<Range>): ReadonlyArray<Range> => {
   const parts: Array<Range> = []
   for (let from = whole.from; from < whole.to; from = parts.at(-1)!.to) {
-    const fitting = proofs.filter((proof) => proof.from === from && proof.to <= whole.to && sizeOf(proof) < sizeOf(whole))
+    const fitting = proofs.filter((proof) =>
+      proof.from === from && proof.to <= whole.to && sizeOf(proof) < sizeOf(whole)
+    )
     parts.push({ from, to: Math.max(from + 1, ...fitting.map(({ to }) => to)) })
   }
   return parts
@@ -98,17 +100,24 @@ const mergeRows = (picture: Picture, { first, last, width }: Window, height: num
       for (let between = part.level + 1; between < level; between++) put(between, part.column, stem!)
     }
     const column = Math.floor((left + right) / 2)
-    put(level, column, digitOf(merges.find(({ from, maker, to }) => from === range.from && to === range.to && maker)?.maker))
+    put(
+      level,
+      column,
+      digitOf(merges.find(({ from, maker, to }) => from === range.from && to === range.to && maker)?.maker)
+    )
     return { column, level }
   }
-  const isRoot = (proof: SeenProof): boolean => !merges.some((other) => contains(other, proof) && sizeOf(other) > sizeOf(proof))
+  const isRoot = (proof: SeenProof): boolean =>
+    !merges.some((other) => contains(other, proof) && sizeOf(other) > sizeOf(proof))
   merges.filter(isRoot).forEach(draw)
   return rows.map((row) => row.join("").trimEnd())
 }
 
 /** A block with a second proof has two digits, as in "1+3". */
 const proverCell = ({ again, proofs }: Picture, block: number, width: number): string => {
-  const makers = [...proofs.values()].filter(({ from, to }) => from === block - 1 && to === block).map(({ maker }) => maker)
+  const makers = [...proofs.values()].filter(({ from, to }) => from === block - 1 && to === block).map(({ maker }) =>
+    maker
+  )
   const provers = [...new Set([...makers, again.get(block)])].filter((prover) => prover !== undefined).slice(0, 3)
   return provers.map(digitOf).join("+") + " ".repeat(width - Math.max(2 * provers.length - 1, 0))
 }
@@ -123,7 +132,9 @@ const heaviestRow = (picture: Picture, { first, last, width }: Window, columns: 
   const reach = heaviestTree(picture).at(-1)?.to
   if (reach === undefined) return dim("no new tree yet")
   const covered = picture.blocks.filter(({ number }) => number > picture.settled && number <= reach)
-  const weight = ` ${covered.reduce((sum, { header }) => sum + header.proverGasUsed, 0n).toLocaleString("en")} prover gas `
+  const weight = ` ${
+    covered.reduce((sum, { header }) => sum + header.proverGasUsed, 0n).toLocaleString("en")
+  } prover gas `
   const start = Math.max(picture.settled + 1 - first, 0) * width
   const length = Math.max((Math.min(reach, last) + 1 - first) * width - 2 - start, 0)
   const bar = (cells: number): string => yellow("━".repeat(cells))
@@ -140,10 +151,14 @@ export const treeLines = (picture: Picture, size: TreeSize, marked?: number): Re
   const row = (cell: typeof blockCell): string => shown.map((block) => cell(picture, block, width)).join("")
   const height = size.merges ? Math.max(Math.ceil(Math.log2(size.blocksPerUpdate)), 1) : 0
   return [
-    ...mergeRows(picture, window, height).flatMap((line, index) => section(index === height - 1 ? "merged by" : "", [line])),
+    ...mergeRows(picture, window, height).flatMap((line, index) =>
+      section(index === height - 1 ? "merged by" : "", [line])
+    ),
     ...section("proved by", [row(proverCell)]),
     ...section("blocks", [row(blockCell) || dim("the next block comes soon")]),
     ...section("heaviest", [heaviestRow(picture, window, size.columns)]),
-    ...marked === undefined ? [] : section("", [shown.includes(marked) ? " ".repeat((marked - first) * width) + bold("↑ you") : ""])
+    ...marked === undefined
+      ? []
+      : section("", [shown.includes(marked) ? " ".repeat((marked - first) * width) + bold("↑ you") : ""])
   ].map((line) => line.trimEnd())
 }

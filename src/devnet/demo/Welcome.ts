@@ -32,11 +32,16 @@ export const writeAccounts = Effect.fnUntraced(function*(
     const { account, privateKey } = l1Account(index)
     return `(${index}) ${account.address}  ${Redacted.value(privateKey)}  ${role}\n`
   })
-  yield* (yield* FileSystem.FileSystem).writeFileString(accountsFile(folder), `mnemonic: ${mnemonic}\n\n${lines.join("")}`)
+  yield* (yield* FileSystem.FileSystem).writeFileString(
+    accountsFile(folder),
+    `mnemonic: ${mnemonic}\n\n${lines.join("")}`
+  )
 })
 
 /** Lines for a new user of the devnet. */
-export const welcomeLines = ({ config: { operators }, folder, ledger, pages, url }: Reachable): ReadonlyArray<string> => [
+export const welcomeLines = (
+  { config: { operators }, folder, ledger, pages, url }: Reachable
+): ReadonlyArray<string> => [
   "",
   ...pages.map((page, index) => `${index === 0 ? "watch it" : "        "}  ${page}  ${operatorName(index)}`),
   `L1        ${url}, chain ${l1ChainId}`,

@@ -1,7 +1,8 @@
 /**
  * A rollup for devnets: users, sequencer and validators in one process, behind the same port as any other ledger.
  *
- * It stands in for consensus, so nothing here is trustless; but blocks, signatures, witnesses and certificates are real.
+ * It stands in for consensus, so nothing here is trustless; but blocks, signatures, witnesses and certificates are
+ * real.
  */
 import { Context, Effect, Layer, Stream } from "effect"
 import type { SqlClient } from "effect/sql"
@@ -32,8 +33,8 @@ export interface DevnetLedgerInputs {
   /** What L1 says about the price of proving. Default: nothing is overdue, and no prover complains. */
   readonly signals?: PriceSignals
   /**
-   * What a consensus that errs makes of a header, for scenarios: certificates vouch for the result, and a circuit may refuse it. State
-   * and state root must stay.
+   * What a consensus that errs makes of a header, for scenarios: certificates vouch for the result, and a circuit may
+   * refuse it. State and state root must stay.
    */
   readonly tamper?: (header: Header) => Header
   /** Whether a block can be proven, as `StoredLedgerOptions` says. Default: none can, so a revert replaces all. */
@@ -87,13 +88,22 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
 
   const ledger: DevnetLedger["Service"] = DevnetLedger.of({
     config,
-    blocks: (from) => Stream.map(blocks(from), ({ data, header }) => new PaymentBlock({ header, transfers: header.number === 0 ? [] : transfersIn(data) })),
+    blocks: (from) =>
+      Stream.map(
+        blocks(from),
+        ({ data, header }) => new PaymentBlock({ header, transfers: header.number === 0 ? [] : transfersIn(data) })
+      ),
     submit: Effect.fn("DevnetLedger.submit")((signed) =>
       update((state, { number }) =>
-        Effect.map(Effect.fromResult(admit(config.rules, state.tree, state.mempool, config.mempoolSize, { signed, since: number })), (mempool) => ({
-          state: { ...state, mempool },
-          store: payments.putMempool(state.mempool, mempool)
-        }))
+        Effect.map(
+          Effect.fromResult(
+            admit(config.rules, state.tree, state.mempool, config.mempoolSize, { signed, since: number })
+          ),
+          (mempool) => ({
+            state: { ...state, mempool },
+            store: payments.putMempool(state.mempool, mempool)
+          })
+        )
       )
     ),
     sendSample: Effect.flatMap(present, ({ state }) => {
@@ -134,14 +144,18 @@ export class DevnetLedger extends Context.Service<DevnetLedger, {
   static readonly layer = (
     config: DevnetLedgerConfig,
     inputs: DevnetLedgerInputs & {
-      /** The ledger's own database file, kept from other processes while open; `:memory:` forgets the chain at the end. */
+      /**
+       * The ledger's own database file, kept from other processes while open; `:memory:` forgets the chain at the end.
+       */
       readonly filename: string
     }
-  ): Layer.Layer<DevnetLedger | LedgerSource, DevnetLedgerError> => Layer.provide(DevnetLedger.layerSql(config, inputs), layerLedgerFile(inputs.filename))
+  ): Layer.Layer<DevnetLedger | LedgerSource, DevnetLedgerError> =>
+    Layer.provide(DevnetLedger.layerSql(config, inputs), layerLedgerFile(inputs.filename))
 
   /** As {@link DevnetLedger.layer}, in the caller's database. No other program may write to it. */
   static readonly layerSql = (
     config: DevnetLedgerConfig,
     inputs: DevnetLedgerInputs
-  ): Layer.Layer<DevnetLedger | LedgerSource, LedgerMismatch | LedgerDamaged, SqlClient.SqlClient> => Layer.effectContext(make(config, inputs))
+  ): Layer.Layer<DevnetLedger | LedgerSource, LedgerMismatch | LedgerDamaged, SqlClient.SqlClient> =>
+    Layer.effectContext(make(config, inputs))
 }

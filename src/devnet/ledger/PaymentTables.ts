@@ -26,7 +26,8 @@ const migrations = Migrator.fromRecord({
   "1_payments": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
     yield* sql`CREATE TABLE config (id INTEGER PRIMARY KEY CHECK (id = 1), config TEXT NOT NULL)`
-    // An account as it is after a block that changed it: the state after block n has, of each account, the last row up to n.
+    // An account as it is after a block that changed it: the state after block n has, of each account, the last row up
+    // to n.
     yield* sql`CREATE TABLE account (
       leaf INTEGER NOT NULL, number INTEGER NOT NULL, account TEXT NOT NULL, PRIMARY KEY (leaf, number)) WITHOUT ROWID`
     yield* sql`CREATE TABLE pending (
@@ -45,9 +46,13 @@ const accountJson = json(Account)
 const transferJson = json(SignedTransfer)
 const configJson = json(DevnetLedgerConfig)
 
-/** The parameters that make a chain what it is. Pace, traffic and the mempool's size may change as the chain goes on. */
+/**
+ * The parameters that make a chain what it is. Pace, traffic and the mempool's size may change as the chain goes on.
+ */
 const identityOf = (config: DevnetLedgerConfig): Record<string, unknown> => {
-  const { blockTime: _pace, mempoolSize: _size, transfersPerBlock: _traffic, ...identity } = JSON.parse(configJson.encode(config))
+  const { blockTime: _pace, mempoolSize: _size, transfersPerBlock: _traffic, ...identity } = JSON.parse(
+    configJson.encode(config)
+  )
   return identity
 }
 
@@ -75,9 +80,14 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
   const sql = yield* SqlClient.SqlClient
 
   const insertAccounts = (number: BlockNumber, accounts: Iterable<readonly [AccountIndex, Account]>) =>
-    Effect.forEach(accounts, ([leaf, account]) => sql`INSERT INTO account ${sql.insert({ leaf, number, account: accountJson.encode(account) })}`, {
-      discard: true
-    })
+    Effect.forEach(
+      accounts,
+      ([leaf, account]) =>
+        sql`INSERT INTO account ${sql.insert({ leaf, number, account: accountJson.encode(account) })}`,
+      {
+        discard: true
+      }
+    )
 
   const putMempool = Effect.fnUntraced(function*(before: Mempool, after: Mempool) {
     const old = new Set(before)
@@ -87,13 +97,20 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
     }
     for (const { signed, since } of after.filter((pending) => !old.has(pending))) {
       const { from: sender, nonce } = signed.transfer
-      yield* sql`INSERT INTO pending ${sql.insert({ sender, nonce: String(nonce), since, transfer: transferJson.encode(signed) })}`
+      yield* sql`INSERT INTO pending ${
+        sql.insert({ sender, nonce: String(nonce), since, transfer: transferJson.encode(signed) })
+      }`
     }
   })
 
-  const readMempool = sql<{ since: number; transfer: string }>`SELECT since, transfer FROM pending ORDER BY position`.pipe(
-    Effect.flatMap((rows) => decoded((): Mempool => rows.map((row) => ({ since: BlockNumber.make(row.since), signed: transferJson.decode(row.transfer) }))))
-  )
+  const readMempool = sql<{ since: number; transfer: string }>`SELECT since, transfer FROM pending ORDER BY position`
+    .pipe(
+      Effect.flatMap((rows) =>
+        decoded((): Mempool =>
+          rows.map((row) => ({ since: BlockNumber.make(row.since), signed: transferJson.decode(row.transfer) }))
+        )
+      )
+    )
 
   yield* Migrator.make({})({ loader: migrations, table: "payment_migrations" }).pipe(Effect.mapError(damaged))
   const kept = yield* sql.withTransaction(Effect.gen(function*() {
@@ -107,10 +124,17 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
     return config
   })).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(damaged(error))))
 
-  const accountsAt = (number: number) => sql<AccountRow>`SELECT leaf, account, max(number) FROM account WHERE number <= ${number} GROUP BY leaf`
+  const accountsAt = (number: number) =>
+    sql<AccountRow>`SELECT leaf, account, max(number) FROM account WHERE number <= ${number} GROUP BY leaf`
 
   const treeOf = (rows: ReadonlyArray<AccountRow>, hashAt?: (level: number, position: number) => bigint | undefined) =>
-    decoded(() => StateTree.of(config.depth, rows.map((row) => [AccountIndex.make(row.leaf), accountJson.decode(row.account)] as const), hashAt))
+    decoded(() =>
+      StateTree.of(
+        config.depth,
+        rows.map((row) => [AccountIndex.make(row.leaf), accountJson.decode(row.account)] as const),
+        hashAt
+      )
+    )
 
   const stored = makeStoredTree(sql, (tree, index) => {
     const account = tree.account(index)
@@ -124,23 +148,29 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
     /** The account tree as it was after a block. */
     treeAt: (number: number) => Effect.flatMap(accountsAt(number), (rows) => treeOf(rows)),
 
-    load: Effect.fnUntraced(function*({ number, stateRoot }: Header): Effect.fn.Return<PaymentState, SqlError.SqlError | LedgerDamaged> {
-      const accounts = yield* accountsAt(number)
-      const hashAt = yield* stored.read(number, accounts)
-      const tree = yield* treeOf(accounts, hashAt)
-      if (tree.root !== stateRoot) {
-        return yield* new LedgerDamaged({ reason: `the accounts stored up to block ${number} are not those of its state root` })
+    load: Effect.fnUntraced(
+      function*({ number, stateRoot }: Header): Effect.fn.Return<PaymentState, SqlError.SqlError | LedgerDamaged> {
+        const accounts = yield* accountsAt(number)
+        const hashAt = yield* stored.read(number, accounts)
+        const tree = yield* treeOf(accounts, hashAt)
+        if (tree.root !== stateRoot) {
+          return yield* new LedgerDamaged({
+            reason: `the accounts stored up to block ${number} are not those of its state root`
+          })
+        }
+        if (hashAt === undefined) yield* sql.withTransaction(stored.write(number, tree, accounts))
+        return { tree, mempool: yield* readMempool }
       }
-      if (hashAt === undefined) yield* sql.withTransaction(stored.write(number, tree, accounts))
-      return { tree, mempool: yield* readMempool }
-    }),
+    ),
 
     /** Writes what a block changes. */
-    append: Effect.fnUntraced(function*({ block: { number }, changes }: BlockExecution, before: PaymentState, after: PaymentState) {
-      yield* insertAccounts(number, changes)
-      yield* stored.follow(number, before.tree, after.tree, [...changes.keys()])
-      yield* putMempool(before.mempool, after.mempool)
-    }),
+    append: Effect.fnUntraced(
+      function*({ block: { number }, changes }: BlockExecution, before: PaymentState, after: PaymentState) {
+        yield* insertAccounts(number, changes)
+        yield* stored.follow(number, before.tree, after.tree, [...changes.keys()])
+        yield* putMempool(before.mempool, after.mempool)
+      }
+    ),
 
     /** Writes what waits. */
     putMempool: (before: Mempool, after: Mempool) => sql.withTransaction(putMempool(before, after)),

@@ -16,8 +16,8 @@ export interface SampleChain {
 }
 
 /**
- * A chain after a devnet's genesis whose blocks have so many transfers, in a ring of different accounts; the same for the same
- * config. No block may have more transfers than the config has accounts or slots.
+ * A chain after a devnet's genesis whose blocks have so many transfers, in a ring of different accounts; the same for
+ * the same config. No block may have more transfers than the config has accounts or slots.
  */
 export const sampleBlocks = (
   config: DevnetLedgerConfig,
@@ -32,7 +32,9 @@ export const sampleBlocks = (
   const blocks: Array<BlockExecution> = []
   let last = { header: genesis.header, tree }
   for (const count of transferCounts) {
-    const ring = random.choose(Math.max(count, Math.min(2, config.accounts)), config.accounts).map((index) => AccountIndex.make(index))
+    const ring = random.choose(Math.max(count, Math.min(2, config.accounts)), config.accounts).map((index) =>
+      AccountIndex.make(index)
+    )
     const transfers = ring.slice(0, count).map((from, slot) => {
       const to = ring[(slot + 1) % ring.length]!
       return signTransfer(
@@ -54,7 +56,11 @@ export const sampleBlocks = (
       timestamp: last.header.timestamp + 6n
     })
     if (made.block.transfers.length < count) {
-      throw new Error(`block ${made.block.number} has fewer than ${count} transfers: ${made.refused.map(({ refusal }) => refusal.message).join("; ")}`)
+      throw new Error(
+        `block ${made.block.number} has fewer than ${count} transfers: ${
+          made.refused.map(({ refusal }) => refusal.message).join("; ")
+        }`
+      )
     }
     blocks.push(made)
     last = { header: made.block.header, tree: made.tree }

@@ -1,8 +1,8 @@
 /**
  * Randomness that can be replayed: SHA-256 over labels and a counter.
  *
- * A draw is named by its labels (seed, purpose, block number), not by its position in one long sequence, so a restart needs
- * no stored position: block 17 draws the same numbers for every caller and in any order of calls.
+ * A draw is named by its labels (seed, purpose, block number), not by its position in one long sequence, so a restart
+ * needs no stored position: block 17 draws the same numbers for every caller and in any order of calls.
  */
 import { createHash } from "node:crypto"
 
@@ -23,7 +23,8 @@ export const seededRandom = (...labels: ReadonlyArray<string | number>): SeededR
   const name = JSON.stringify(labels)
   let counter = 0
   // 256 bits before the reduction: the bias stays below bound / 2^256.
-  const below = (bound: bigint) => BigInt(`0x${createHash("sha256").update(`${name}#${counter++}`).digest("hex")}`) % bound
+  const below = (bound: bigint) =>
+    BigInt(`0x${createHash("sha256").update(`${name}#${counter++}`).digest("hex")}`) % bound
   const integer = (bound: number) => Number(below(BigInt(bound)))
   return {
     below,

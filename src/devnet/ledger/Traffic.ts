@@ -1,8 +1,8 @@
 /**
  * The devnet's users: a seeded trickle of signed transfers.
  *
- * What a block's users do depends on the seed, the block's number, the state and the mempool only, so the same chain comes
- * out however often the ledger was stopped in between.
+ * What a block's users do depends on the seed, the block's number, the state and the mempool only, so the same chain
+ * comes out however often the ledger was stopped in between.
  */
 import { Result } from "effect"
 import { AccountIndex, ownerOf } from "../payments/Account.ts"
@@ -40,8 +40,8 @@ const arrivals = (random: SeededRandom, busy: number): number => {
 }
 
 /**
- * What a user is ready to pay: half of them up to twice the fee at the floor price, half of the rest up to four times, and so
- * on, so that demand falls as the price rises.
+ * What a user is ready to pay: half of them up to twice the fee at the floor price, half of the rest up to four times,
+ * and so on, so that demand falls as the price rises.
  */
 const willingness = (random: SeededRandom, floorFee: bigint): Wei => {
   let doublings = 0n

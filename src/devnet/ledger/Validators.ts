@@ -34,9 +34,16 @@ export const devnetValidatorRegistration = (
 }
 
 /** A digest with the certificate of a random quorum, every fourth time of all validators (CP-2). */
-export const certifyAsQuorum = (config: DevnetLedgerConfig, keys: ReadonlyArray<ValidatorKeyPair>, digest: Bytes32): QuorumCertificate => {
+export const certifyAsQuorum = (
+  config: DevnetLedgerConfig,
+  keys: ReadonlyArray<ValidatorKeyPair>,
+  digest: Bytes32
+): QuorumCertificate => {
   const random = seededRandom(config.seed, "quorum", digest)
   const quorum = quorumOf(keys.length)
   const count = random.chance(1, 4) ? keys.length : quorum + random.integer(keys.length - quorum + 1)
-  return certifyDigest(digest, new Map(random.choose(count, keys.length).map((index) => [index, keys[index]!.secretKey])))
+  return certifyDigest(
+    digest,
+    new Map(random.choose(count, keys.length).map((index) => [index, keys[index]!.secretKey]))
+  )
 }

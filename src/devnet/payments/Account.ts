@@ -6,7 +6,9 @@ import { Wei } from "../../domain/Amount.ts"
 import { FieldElement, Owner, poseidon2, toHex32 } from "../../domain/Hash.ts"
 
 /** Index of an account in the state tree; below 4^depth. */
-export const AccountIndex = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 32 - 1 })).pipe(Schema.brand("AccountIndex"))
+export const AccountIndex = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 32 - 1 })).pipe(
+  Schema.brand("AccountIndex")
+)
 export type AccountIndex = typeof AccountIndex.Type
 
 /** Transfers sent so far; the next transfer must carry exactly this number. Below 2^64. */

@@ -45,7 +45,8 @@ export const spendingKeyFrom = (text: string): SpendingKey => {
   return { secret, publicKey: affine(base.multiply(secret)) }
 }
 
-const challenge = (R8: Affine, publicKey: Affine, message: bigint): bigint => poseidon5([R8[0], R8[1], publicKey[0], publicKey[1], message])
+const challenge = (R8: Affine, publicKey: Affine, message: bigint): bigint =>
+  poseidon5([R8[0], R8[1], publicKey[0], publicKey[1], message])
 
 /** Signs a field element. Deterministic: the commitment is derived from key and message. */
 export const signMessage = (key: SpendingKey, message: bigint): Signature => {
@@ -62,7 +63,9 @@ const curvePoint = ([x, y]: Affine) => {
   return (a * xx + yy - 1n - d * ((xx * yy) % fieldOrder)) % fieldOrder === 0n ? Point.fromAffine({ x, y }) : undefined
 }
 
-/** Whether S·B8 = R8 + 8·H(R8, A, message)·A, for a canonical signature and a public key A that is not of small order. */
+/**
+ * Whether S·B8 = R8 + 8·H(R8, A, message)·A, for a canonical signature and a public key A that is not of small order.
+ */
 export const verifyMessage = (message: bigint, { R8, S }: Signature, publicKey: Affine): boolean => {
   const commitment = curvePoint(R8)
   const key = curvePoint(publicKey)?.clearCofactor()

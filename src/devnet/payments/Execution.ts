@@ -33,8 +33,8 @@ export interface BlockConditions {
 }
 
 /**
- * A transfer cannot be executed in this state. Two reasons pass by themselves: `FeeAboveCap` when the price falls (FM-5), and
- * `NonceAhead` when the transfers before it are executed. The others need another transfer:
+ * A transfer cannot be executed in this state. Two reasons pass by themselves: `FeeAboveCap` when the price falls
+ * (FM-5), and `NonceAhead` when the transfers before it are executed. The others need another transfer:
  *
  * - `IndexOutOfTree`: from or to is no leaf of the tree; use an index below 4^depth
  * - `SenderMissing`: the sending account does not exist; fund it first
@@ -72,7 +72,8 @@ export class TransferRefused extends Schema.TaggedError<TransferRefused>()("Tran
   }
 }
 
-const refuse = (reason: TransferRefused["reason"], detail: string) => Result.fail(new TransferRefused({ reason, detail }))
+const refuse = (reason: TransferRefused["reason"], detail: string) =>
+  Result.fail(new TransferRefused({ reason, detail }))
 
 const balanceLimit = 1n << 96n
 const lastNonce = (1n << 64n) - 1n
@@ -102,13 +103,17 @@ export const checkTransfer = (
   if (nonce > sender.nonce) return refuse("NonceAhead", `nonce ${nonce}, account ${from} is at ${sender.nonce}`)
   if (nonce >= lastNonce) return refuse("NonceExhausted", `account ${from}`)
   if (fee > maxProverFee) return refuse("FeeAboveCap", `the prover fee is ${fee} wei, the cap ${maxProverFee} wei`)
-  if (amount + fee > sender.balance) return refuse("BalanceTooLow", `${amount + fee} wei are needed, not ${sender.balance}`)
+  if (amount + fee > sender.balance)
+    return refuse("BalanceTooLow", `${amount + fee} wei are needed, not ${sender.balance}`)
   const recipient = from === to ? sender : tree.account(to)
   if (recipient !== null) {
-    if (recipient.owner !== toOwner) return refuse("RecipientOwnerDiffers", `account ${to} belongs to ${recipient.owner}`)
-    if (from !== to && recipient.balance + amount >= balanceLimit) return refuse("RecipientOverflow", `${recipient.balance} wei there`)
+    if (recipient.owner !== toOwner)
+      return refuse("RecipientOwnerDiffers", `account ${to} belongs to ${recipient.owner}`)
+    if (from !== to && recipient.balance + amount >= balanceLimit)
+      return refuse("RecipientOverflow", `${recipient.balance} wei there`)
   }
-  if (ownerOf(signed.publicKey) !== sender.owner) return refuse("KeyNotOwner", `account ${from} belongs to ${sender.owner}`)
+  if (ownerOf(signed.publicKey) !== sender.owner)
+    return refuse("KeyNotOwner", `account ${from} belongs to ${sender.owner}`)
   if (!signed.isSigned(rules.chainId)) return refuse("SignatureInvalid", `account ${from}, chain ${rules.chainId}`)
   return Result.void
 }
@@ -120,7 +125,10 @@ export interface AppliedTransfer {
   readonly witness: TransferWitness
 }
 
-/** Executes one transfer at a price: the sender's leaf first, then the recipient's against the tree between (so from = to works). */
+/**
+ * Executes one transfer at a price: the sender's leaf first, then the recipient's against the tree between (so from =
+ * to works).
+ */
 export const applyTransfer = (
   rules: ExecutionRules,
   tree: StateTree,
@@ -199,7 +207,9 @@ export const executeBlock = (
       number: BlockNumber.make(parent.number + 1),
       stateRoot: state.root,
       transactionsRoot: transactionsRoot(transfers.map((signed) => signed.transfer), rules.chainId, rules.slots),
-      proverGasUsed: ProverGas.make(transfers.reduce((gas, signed) => gas + proverGasOf(rules.schedule, signed.transfer), 0n)),
+      proverGasUsed: ProverGas.make(
+        transfers.reduce((gas, signed) => gas + proverGasOf(rules.schedule, signed.transfer), 0n)
+      ),
       proverFees: sumWei(fees),
       inbox: noInbox,
       ...conditions

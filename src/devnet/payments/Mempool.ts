@@ -42,17 +42,22 @@ export const accountAfter = (account: Account, pending: Mempool): Account => {
 
 /** Drops transfers and, with them, what the same senders sent later: it could never be executed after the gap. */
 const without = (mempool: Mempool, dropped: Mempool): Mempool =>
-  mempool.filter((pending) => !dropped.some((other) => fromOf(other) === fromOf(pending) && other.signed.transfer.nonce <= pending.signed.transfer.nonce))
+  mempool.filter((pending) =>
+    !dropped.some((other) =>
+      fromOf(other) === fromOf(pending) && other.signed.transfer.nonce <= pending.signed.transfer.nonce
+    )
+  )
 
 /**
- * Makes room for a transfer in a full mempool: the lowest cap goes, if it is below the newcomer's. Without this those who
- * wait for a low price would keep out those who pay the present one.
+ * Makes room for a transfer in a full mempool: the lowest cap goes, if it is below the newcomer's. Without this those
+ * who wait for a low price would keep out those who pay the present one.
  */
 const makeRoom = (mempool: Mempool, { signed: { transfer } }: PendingTransfer): Result.Result<Mempool, MempoolFull> => {
   const lowest = mempool
     .filter((pending) => fromOf(pending) !== transfer.from)
     .reduce<PendingTransfer | undefined>(
-      (low, pending) => low !== undefined && low.signed.transfer.maxProverFee <= pending.signed.transfer.maxProverFee ? low : pending,
+      (low, pending) =>
+        low !== undefined && low.signed.transfer.maxProverFee <= pending.signed.transfer.maxProverFee ? low : pending,
       undefined
     )
   return lowest !== undefined && lowest.signed.transfer.maxProverFee < transfer.maxProverFee
@@ -61,8 +66,8 @@ const makeRoom = (mempool: Mempool, { signed: { transfer } }: PendingTransfer): 
 }
 
 /**
- * Takes a transfer in. It may wait for the price to fall (FM-5), but must be executable after what its sender has waiting
- * already. One with the nonce of a waiting transfer replaces it if it offers a higher cap.
+ * Takes a transfer in. It may wait for the price to fall (FM-5), but must be executable after what its sender has
+ * waiting already. One with the nonce of a waiting transfer replaces it if it offers a higher cap.
  */
 export const admit = (
   rules: ExecutionRules,
@@ -96,18 +101,27 @@ export const admit = (
     return [...mempool.filter((pending) => pending !== rival), arrival]
   })
 
-/** What still waits after a block: neither executed, nor refused for good, nor too old, nor behind one that was dropped. */
-export const afterBlock = (mempool: Mempool, { block, refused }: Pick<BlockExecution, "block" | "refused">): Mempool => {
+/**
+ * What still waits after a block: neither executed, nor refused for good, nor too old, nor behind one that was dropped.
+ */
+export const afterBlock = (
+  mempool: Mempool,
+  { block, refused }: Pick<BlockExecution, "block" | "refused">
+): Mempool => {
   const name = ({ transfer }: SignedTransfer) => `${transfer.from}/${transfer.nonce}`
   const executed = new Set(block.transfers.map(name))
   const gone = new Set(refused.map(({ transfer }) => name(transfer)))
   const left = mempool.filter(({ signed }) => !executed.has(name(signed)))
-  return without(left, left.filter(({ signed, since }) => gone.has(name(signed)) || block.number - since >= transferLifetime))
+  return without(
+    left,
+    left.filter(({ signed, since }) => gone.has(name(signed)) || block.number - since >= transferLifetime)
+  )
 }
 
 /**
- * What waits after every block above `kept` was dropped (CP-4): the transfers of those blocks first, in the order in which they were
- * executed, then what waited already. It may be more than the mempool takes, because what was once taken in is not turned away.
+ * What waits after every block above `kept` was dropped (CP-4): the transfers of those blocks first, in the order in
+ * which they were executed, then what waited already. It may be more than the mempool takes, because what was once
+ * taken in is not turned away.
  */
 export const afterRebuild = (mempool: Mempool, dropped: ReadonlyArray<SignedTransfer>, kept: BlockNumber): Mempool => [
   ...dropped.map((signed) => ({ signed, since: kept })),

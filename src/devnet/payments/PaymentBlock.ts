@@ -21,10 +21,14 @@ export class PaymentBlock extends Schema.Class<PaymentBlock>("lignum/PaymentBloc
 }
 
 /**
- * Root of the lowest tree with four children a node that has room for the digests of `slots` transfers, a power of two. Every other leaf is 0,
- * and the tree of one slot is that slot.
+ * Root of the lowest tree with four children a node that has room for the digests of `slots` transfers, a power of two.
+ * Every other leaf is 0, and the tree of one slot is that slot.
  */
-export const transactionsRoot = (transfers: ReadonlyArray<Transfer>, chainId: bigint, slots: number): TransactionsRoot => {
+export const transactionsRoot = (
+  transfers: ReadonlyArray<Transfer>,
+  chainId: bigint,
+  slots: number
+): TransactionsRoot => {
   const levels = Math.ceil(Math.log2(slots) / 2)
   let level = Array.from({ length: 4 ** levels }, (_, slot) => transfers[slot]?.digest(chainId) ?? 0n)
   while (level.length > 1) {

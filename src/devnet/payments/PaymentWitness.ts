@@ -14,8 +14,8 @@ export class LeafWitness extends Schema.Class<LeafWitness>("lignum/LeafWitness")
   /** The account before the change; `null` for an empty leaf. */
   account: Schema.NullOr(Account),
   /**
-   * The siblings on each level, from the leaf's up to the root's children. A node's place among its parent's children has two bits: the
-   * siblings are those whose place differs in the lower bit, in the upper one, and in both.
+   * The siblings on each level, from the leaf's up to the root's children. A node's place among its parent's children
+   * has two bits: the siblings are those whose place differs in the lower bit, in the upper one, and in both.
    */
   siblings: Schema.Array(Schema.Tuple([FieldElement, FieldElement, FieldElement]))
 }) {}
@@ -37,7 +37,9 @@ export class PaymentWitness extends Schema.Class<PaymentWitness>("lignum/Payment
     state: Schema.Tuple([FieldElement, FieldElement, FieldElement, FieldElement]),
     /** One per transfer, in order. */
     transfers: Schema.Array(TransferWitness)
-  }).check(Schema.makeFilter(({ block, parent }) => block.header.number === parent.number + 1 || "the block after its parent"))
+  }).check(
+    Schema.makeFilter(({ block, parent }) => block.header.number === parent.number + 1 || "the block after its parent")
+  )
 ) {
   /** The witness as provers pass it on. */
   get sealed(): BlockWitness {

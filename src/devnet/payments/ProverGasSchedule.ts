@@ -13,8 +13,8 @@ export interface ProverGasSchedule {
 }
 
 /**
- * The schedule of the devnet's circuits, and the constant that they enforce. Measured, a transfer in a full block has 10,829
- * constraints; `lignum prover-gas calibrate` measures them again and says how far off this is.
+ * The schedule of the devnet's circuits, and the constant that they enforce. Measured, a transfer in a full block has
+ * 10,829 constraints; `lignum prover-gas calibrate` measures them again and says how far off this is.
  */
 export const devnetSchedule: ProverGasSchedule = { transfer: ProverGas.make(11_000n) }
 

@@ -1,8 +1,10 @@
 /**
- * A prover gas schedule as a table with the measurement that it comes from (FM-1). A rollup publishes it, and others can check it.
+ * A prover gas schedule as a table with the measurement that it comes from (FM-1). A rollup publishes it, and others
+ * can check it.
  *
- * One unit of prover gas is one constraint of the block circuit. A slot has its constraints whether a transfer fills it or not,
- * so a table does not take the extra time of one more transfer for its price: in Groth16 that is close to nothing.
+ * One unit of prover gas is one constraint of the block circuit. A slot has its constraints whether a transfer fills it
+ * or not, so a table does not take the extra time of one more transfer for its price: in Groth16 that is close to
+ * nothing.
  */
 import { Result, Schema } from "effect"
 import { ProverGas } from "../../domain/Amount.ts"
@@ -26,7 +28,9 @@ export const ProverGasMeasurement = Schema.Struct({
   /** How often each block was proven. */
   runs: Count,
   /** Median proving time of a block by its number of transfers, verification included; the empty block first. */
-  medians: Schema.Array(Schema.Struct({ transfers: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)), milliseconds: Milliseconds })).check(
+  medians: Schema.Array(
+    Schema.Struct({ transfers: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)), milliseconds: Milliseconds })
+  ).check(
     Schema.isMinLength(2)
   ),
   /** The same in prover gas, where the fullest block that was measured is worth the circuit's constraints. */
@@ -68,19 +72,27 @@ export const encodeProverGasTable = (table: ProverGasTable): string =>
   `${JSON.stringify(Schema.encodeSync(Schema.toCodecJson(ProverGasTable))(table), undefined, 2)}\n`
 
 /** Reads a table and checks it; `source` names it in the error. */
-export const decodeProverGasTable = (text: string, source: string): Result.Result<ProverGasTable, ProverGasTableUnusable> =>
-  Result.mapError(decode(text), (error) => new ProverGasTableUnusable({ source, reason: error.message.split(/\s*\n\s*/).join(" ") }))
+export const decodeProverGasTable = (
+  text: string,
+  source: string
+): Result.Result<ProverGasTable, ProverGasTableUnusable> =>
+  Result.mapError(
+    decode(text),
+    (error) => new ProverGasTableUnusable({ source, reason: error.message.split(/\s*\n\s*/).join(" ") })
+  )
 
 /**
- * The schedule that a table leads to where only transactions pay: a full block's transfers bear the block's own gas in equal
- * parts, rounded up.
+ * The schedule that a table leads to where only transactions pay: a full block's transfers bear the block's own gas in
+ * equal parts, rounded up.
  */
 export const scheduleOf = ({ block, measured: { circuit }, transfer }: ProverGasTable): ProverGasSchedule => {
   const slots = BigInt(circuit.slots)
   return { transfer: ProverGas.make(transfer + (block + slots - 1n) / slots) }
 }
 
-/** How far an enforced schedule is from the one that a table leads to, in basis points; above 0 where it asks for more. */
+/**
+ * How far an enforced schedule is from the one that a table leads to, in basis points; above 0 where it asks for more.
+ */
 export const deviationOf = (enforced: ProverGasSchedule, table: ProverGasTable): number => {
   const measured = scheduleOf(table).transfer
   return Number(((enforced.transfer - measured) * 10_000n) / measured)
@@ -101,9 +113,15 @@ export interface CalibrationInput extends Pick<ProverGasMeasurement, "at" | "cir
   readonly times: ReadonlyArray<{ readonly transfers: number; readonly milliseconds: ReadonlyArray<number> }>
 }
 
-/** The table of a calibration. Of the times, only the medians count: a busy machine makes single proofs slow, never fast. */
+/**
+ * The table of a calibration. Of the times, only the medians count: a busy machine makes single proofs slow, never
+ * fast.
+ */
 export const tableOf = ({ at, circuit, machine, slotConstraints, times }: CalibrationInput): ProverGasTable => {
-  const medians = times.map(({ milliseconds, transfers }) => ({ transfers, milliseconds: Math.round(median(milliseconds) * 10) / 10 }))
+  const medians = times.map(({ milliseconds, transfers }) => ({
+    transfers,
+    milliseconds: Math.round(median(milliseconds) * 10) / 10
+  }))
   const empty = medians[0]!
   const fullest = medians[medians.length - 1]!
   const gasPerMillisecond = circuit.constraints / fullest.milliseconds

@@ -38,7 +38,10 @@ const hashesOf = ([a, b, c, d]: FourChildren<Node>, level: number): FourChildren
   hashOf(d, level)
 ]
 
-const branch = (children: FourChildren<Node>, level: number): Branch => ({ children, hash: poseidon2Node(hashesOf(children, level - 1)) })
+const branch = (children: FourChildren<Node>, level: number): Branch => ({
+  children,
+  hash: poseidon2Node(hashesOf(children, level - 1))
+})
 
 const leaf = (account: Account): Leaf => ({ hash: account.leaf, account })
 
@@ -52,15 +55,18 @@ export interface TreeNode {
   readonly hash: bigint
 }
 
-/** A node's position on its level, from the index of a leaf below it. Indices have up to 32 bits, more than JavaScript's shifts take. */
+/**
+ * A node's position on its level, from the index of a leaf below it. Indices have up to 32 bits, more than JavaScript's
+ * shifts take.
+ */
 const positionOf = (index: number, level: number): number => Math.floor(index / 4 ** level)
 
 /** Which of its parent's four children a node is. */
 const placeOf = (index: number, level: number): number => positionOf(index, level) % 4
 
 /**
- * An immutable account tree. An update shares all untouched subtrees with the tree it came from, so an earlier tree stays
- * usable at no cost and memory grows with the accounts, never with the updates.
+ * An immutable account tree. An update shares all untouched subtrees with the tree it came from, so an earlier tree
+ * stays usable at no cost and memory grows with the accounts, never with the updates.
  */
 export class StateTree {
   /** Levels between root and leaves; there are 4^depth leaves. */

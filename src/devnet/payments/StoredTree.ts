@@ -1,9 +1,9 @@
 /**
- * The hashes of the newest account tree, beside the accounts in the ledger's file: a start takes them over instead of hashing every
- * account again, which takes most of a millisecond for each.
+ * The hashes of the newest account tree, beside the accounts in the ledger's file: a start takes them over instead of
+ * hashing every account again, which takes most of a millisecond for each.
  *
- * A checksum of all accounts and hashes tells whether they belong together: the sum of a fast hash of each, so that a block changes it by
- * what the block changes. Where it does not fit, the tree is hashed anew.
+ * A checksum of all accounts and hashes tells whether they belong together: the sum of a fast hash of each, so that a
+ * block changes it by what the block changes. Where it does not fit, the tree is hashed anew.
  */
 import { Effect } from "effect"
 import type { SqlClient } from "effect/sql"
@@ -42,14 +42,24 @@ const nodesAbove = (tree: StateTree, accounts: ReadonlyArray<AccountIndex>): Rea
   return [...nodes.values()]
 }
 
-export const makeStoredTree = (sql: SqlClient.SqlClient, textOf: (tree: StateTree, index: AccountIndex) => string | undefined) => {
+export const makeStoredTree = (
+  sql: SqlClient.SqlClient,
+  textOf: (tree: StateTree, index: AccountIndex) => string | undefined
+) => {
   const put = (nodes: ReadonlyArray<TreeNode>) => {
-    const rows = jsonRows(sql, { level: "int4", position: "int8", hash: "text" }, nodes.map((node) => ({ ...node, hash: toHex32(node.hash) })))
+    const rows = jsonRows(
+      sql,
+      { level: "int4", position: "int8", hash: "text" },
+      nodes.map((node) => ({ ...node, hash: toHex32(node.hash) }))
+    )
     return sql`INSERT INTO node (level, position, hash) SELECT level, position, hash FROM ${rows} WHERE true
       ON CONFLICT (level, position) DO UPDATE SET hash = excluded.hash`
   }
 
-  const putSum = (number: number, total: bigint) => sql`INSERT INTO tree_sum (id, number, total) VALUES (1, ${number}, ${toHex32(total)})
+  const putSum = (
+    number: number,
+    total: bigint
+  ) => sql`INSERT INTO tree_sum (id, number, total) VALUES (1, ${number}, ${toHex32(total)})
       ON CONFLICT (id) DO UPDATE SET number = excluded.number, total = excluded.total`
 
   const rowsOf = (tree: StateTree, changed: ReadonlyArray<AccountIndex>) =>
@@ -64,7 +74,10 @@ export const makeStoredTree = (sql: SqlClient.SqlClient, textOf: (tree: StateTre
       const [known] = yield* sql<{ total: string }>`SELECT total FROM tree_sum WHERE number = ${number}`
       if (known === undefined) return undefined
       const rows = yield* sql<{ level: number; position: number; hash: string }>`SELECT level, position, hash FROM node`
-      const total = sum([...accounts.map(digestOfRow), ...rows.map((row) => digest("node", row.level, row.position, row.hash))])
+      const total = sum([
+        ...accounts.map(digestOfRow),
+        ...rows.map((row) => digest("node", row.level, row.position, row.hash))
+      ])
       if (toHex32(total) !== known.total) return undefined
       const hashes = new Map(rows.map(({ hash, ...place }) => [keyOf(place), BigInt(hash)]))
       return (level: number, position: number) => hashes.get(keyOf({ level, position }))
@@ -79,15 +92,17 @@ export const makeStoredTree = (sql: SqlClient.SqlClient, textOf: (tree: StateTre
     }),
 
     /** Takes in what a block changes. Where the hashes are not those of the block before it, nothing happens. */
-    follow: Effect.fnUntraced(function*(number: number, before: StateTree, after: StateTree, changed: ReadonlyArray<AccountIndex>) {
-      const [known] = yield* sql<{ total: string }>`SELECT total FROM tree_sum WHERE number = ${number - 1}`
-      if (known === undefined) return
-      const old = nodesAbove(before, changed)
-      const made = nodesAbove(after, changed)
-      yield* put(made)
-      const gone = sum([...rowsOf(before, changed).map(digestOfRow), ...old.map(digestOfNode)])
-      const come = sum([...rowsOf(after, changed).map(digestOfRow), ...made.map(digestOfNode)])
-      yield* putSum(number, sum([BigInt(known.total), come, -gone]))
-    })
+    follow: Effect.fnUntraced(
+      function*(number: number, before: StateTree, after: StateTree, changed: ReadonlyArray<AccountIndex>) {
+        const [known] = yield* sql<{ total: string }>`SELECT total FROM tree_sum WHERE number = ${number - 1}`
+        if (known === undefined) return
+        const old = nodesAbove(before, changed)
+        const made = nodesAbove(after, changed)
+        yield* put(made)
+        const gone = sum([...rowsOf(before, changed).map(digestOfRow), ...old.map(digestOfNode)])
+        const come = sum([...rowsOf(after, changed).map(digestOfRow), ...made.map(digestOfNode)])
+        yield* putSum(number, sum([BigInt(known.total), come, -gone]))
+      }
+    )
   }
 }

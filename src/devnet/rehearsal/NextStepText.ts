@@ -27,7 +27,8 @@ export const waitOf = (progress: Progress, finality: SourceRules["finality"] = "
   const final = typeof finality === "number" ? "final" : `"${finality}"`
   return {
     step: `${block} to become final`,
-    detail: `The chain has block ${chain.newest}, and its ${final} one is ${chain.final}. --finality latest does not wait`
+    detail:
+      `The chain has block ${chain.newest}, and its ${final} one is ${chain.final}. --finality latest does not wait`
   }
 }
 

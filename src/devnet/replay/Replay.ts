@@ -8,7 +8,13 @@ import { type Event, observe, start, type State, step } from "../../domain/contr
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import {
+  checkpointRegistryAbi,
+  feeSignalAbi,
+  proverRegistryAbi,
+  rewardVaultAbi,
+  stateUpdateAbi
+} from "../../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { emitted, written } from "./EventText.ts"
@@ -48,7 +54,10 @@ const readHistory = async (client: PublicClient, deployment: Deployment, last: b
   const created = new Map<Address, Created>()
   const calls: Array<Executed> = []
   for (let blockNumber = BigInt(deployment.block); blockNumber <= last; blockNumber++) {
-    const { baseFeePerGas, timestamp: at, transactions } = await client.getBlock({ blockNumber, includeTransactions: true })
+    const { baseFeePerGas, timestamp: at, transactions } = await client.getBlock({
+      blockNumber,
+      includeTransactions: true
+    })
     for (const { from, hash, input: data, to, value } of transactions) {
       const { contractAddress, logs, status } = await client.getTransactionReceipt({ hash })
       if (to === null) created.set(toAddress(contractAddress!), { at, logs })
@@ -95,7 +104,9 @@ const replayOne = (state: State, { event, isReverted, logs }: Executed): Result.
   const inModel = stepped.success.effects.map(emitted)
   for (let index = 0; index < Math.max(onL1.length, inModel.length); index++) {
     if (onL1[index] === inModel[index]) continue
-    return Result.fail(`event ${index} is ${onL1[index] ?? "missing"} on L1, and ${inModel[index] ?? "missing"} in the model`)
+    return Result.fail(
+      `event ${index} is ${onL1[index] ?? "missing"} on L1, and ${inModel[index] ?? "missing"} in the model`
+    )
   }
   return Result.succeed(stepped.success.state)
 }
@@ -117,7 +128,8 @@ const readBalances = async (
     ["the vault's ether", await client.getBalance({ address: deployment.vault, blockNumber }), observed.balance],
     ["the bonds", await client.getBalance({ address: deployment.provers, blockNumber }), bonds]
   ]
-  for (const name of vaultBalances) balances.push([name, await client.readContract({ ...vault, functionName: name }), observed[name]])
+  for (const name of vaultBalances)
+    balances.push([name, await client.readContract({ ...vault, functionName: name }), observed[name]])
   for (const { account, credit } of observed.accounts) {
     const onL1 = await client.readContract({ ...vault, functionName: "creditOf", args: [account] })
     balances.push([`the credit of ${account}`, onL1, credit])

@@ -24,7 +24,9 @@ import type { ScenarioReport, SeenStep } from "../Report.ts"
 import type { ScenarioName } from "./summaries.ts"
 
 /** The devnet did something that the scenario rules out. */
-export class OutcomeContradicted extends Schema.TaggedError<OutcomeContradicted>()("OutcomeContradicted", { reason: Schema.String }) {
+export class OutcomeContradicted
+  extends Schema.TaggedError<OutcomeContradicted>()("OutcomeContradicted", { reason: Schema.String })
+{
   override get message() {
     return this.reason
   }
@@ -81,13 +83,18 @@ export const seenStep = (step: string, evidence: Evidence, sentence?: string): S
   const forPeople = facts.map(([name, value]) => `${name} ${typeof value === "object" ? ether(value.wei) : value}`)
   return {
     step,
-    evidence: Object.fromEntries(facts.map(([name, value]) => [name, String(typeof value === "object" ? value.wei : value)])),
+    evidence: Object.fromEntries(
+      facts.map(([name, value]) => [name, String(typeof value === "object" ? value.wei : value)])
+    ),
     text: sentence ?? `seen: ${step} (${forPeople.join(", ")})`
   }
 }
 
 /** Waits until `find` finds something in a stream of views. */
-export const eventually = <A, B, E>(changes: Stream.Stream<A, E>, find: (view: A) => B | undefined): Effect.Effect<B, E> =>
+export const eventually = <A, B, E>(
+  changes: Stream.Stream<A, E>,
+  find: (view: A) => B | undefined
+): Effect.Effect<B, E> =>
   changes.pipe(
     Stream.map(find),
     Stream.filter((found) => found !== undefined),
@@ -97,10 +104,12 @@ export const eventually = <A, B, E>(changes: Stream.Stream<A, E>, find: (view: A
   )
 
 /**
- * Parameters for a devnet that runs for some minutes. By default, no block gets old enough for a turn, a bonus or a revert, even on a busy
- * machine. Turns are long enough to build an update.
+ * Parameters for a devnet that runs for some minutes. By default, no block gets old enough for a turn, a bonus or a
+ * revert, even on a busy machine. Turns are long enough to build an update.
  */
-export const scenarioParameters = (changes: Partial<ConstructorParameters<typeof ProtocolParameters>[0]>): ProtocolParameters =>
+export const scenarioParameters = (
+  changes: Partial<ConstructorParameters<typeof ProtocolParameters>[0]>
+): ProtocolParameters =>
   new ProtocolParameters({
     ...scaleTime(defaultParameters, 600),
     idleFallback: 300,
@@ -112,23 +121,36 @@ export const scenarioParameters = (changes: Partial<ConstructorParameters<typeof
   })
 
 /** Changes the ledger's block time, sets a checkpoint at every second block, and optionally replaces the price rule. */
-export const paced = ({ ledger }: DevnetConfig, blockTime: Duration.Duration, price: PriceRule = ledger.price): DevnetLedgerConfig =>
-  new DevnetLedgerConfig({ ...ledger, blockTime, checkpointInterval: 2, price })
+export const paced = (
+  { ledger }: DevnetConfig,
+  blockTime: Duration.Duration,
+  price: PriceRule = ledger.price
+): DevnetLedgerConfig => new DevnetLedgerConfig({ ...ledger, blockTime, checkpointInterval: 2, price })
 
 /** Makes a type guard for one kind of event. */
-export const isA = <Tag extends L1Event["_tag"]>(tag: Tag) => (event: L1Event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag
+export const isA =
+  <Tag extends L1Event["_tag"]>(tag: Tag) => (event: L1Event): event is Extract<L1Event, { readonly _tag: Tag }> =>
+    event._tag === tag
 
 /** The amount that a transaction credited to an account for one kind of work, in wei. */
-export const creditedIn = (events: ReadonlyArray<L1Event>, transaction: TransactionHash) => (account: Address, kind: Credited["kind"]): bigint =>
-  events.filter(isA("Credited"))
-    .filter((credit) => credit.at.transaction === transaction && credit.account === account && credit.kind === kind)
-    .reduce((sum, { amount }) => sum + amount, 0n)
+export const creditedIn =
+  (events: ReadonlyArray<L1Event>, transaction: TransactionHash) =>
+  (account: Address, kind: Credited["kind"]): bigint =>
+    events.filter(isA("Credited"))
+      .filter((credit) => credit.at.transaction === transaction && credit.account === account && credit.kind === kind)
+      .reduce((sum, { amount }) => sum + amount, 0n)
 
 /** How the vault divides the pot of an update's block without a bonus (RW-2, RW-10). */
-export const splitOf = ({ shares, submissionGas }: ProtocolParameters, { baseFee }: StateUpdated, { proverFees }: Header) =>
-  splitPot(proverFees, shares, false, Wei.make(0n), submissionCover(submissionGas, baseFee, proverFees))
+export const splitOf = (
+  { shares, submissionGas }: ProtocolParameters,
+  { baseFee }: StateUpdated,
+  { proverFees }: Header
+) => splitPot(proverFees, shares, false, Wei.make(0n), submissionCover(submissionGas, baseFee, proverFees))
 
-/** Plays a scenario on a devnet that was configured for it. Never fails: the report says which step was not seen, and why. */
+/**
+ * Plays a scenario on a devnet that was configured for it. Never fails: the report says which step was not seen, and
+ * why.
+ */
 export const playScenario = Effect.fnUntraced(function*(
   scenario: Scenario,
   devnet: RunningDevnet,
@@ -161,7 +183,8 @@ export const playScenario = Effect.fnUntraced(function*(
     events: SubscriptionRef.changes(history),
     onL1: (find) => eventually(SubscriptionRef.changes(history), find),
     nameOf: (account) => devnet.operators.find((operator) => operator.account === account)?.name ?? account,
-    block: (number) => eventually(ledger.blocks(number as BlockNumber), (block) => (block.number === number ? block : undefined))
+    block: (number) =>
+      eventually(ledger.blocks(number as BlockNumber), (block) => (block.number === number ? block : undefined))
   }
   const exit = yield* Effect.exit(Effect.timeoutOption(Effect.scoped(scenario.play(stage)), scenario.within))
   const missing = Exit.isFailure(exit)

@@ -14,8 +14,9 @@ import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { eventually, inWei, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 /**
- * A block is overdue, and starts to earn a bonus, after a minute. A busy machine makes its first update in less. The bonus grows slowly
- * enough for the price to react first. The full bonus makes even a full block at the lowest price profitable.
+ * A block is overdue, and starts to earn a bonus, after a minute. A busy machine makes its first update in less. The
+ * bonus grows slowly enough for the price to react first. The full bonus makes even a full block at the lowest price
+ * profitable.
  */
 const parameters = scenarioParameters({
   targetLag: 60,
@@ -26,7 +27,10 @@ const parameters = scenarioParameters({
   minUpdates: 1
 })
 
-/** A price rule that reacts within minutes. A backlog raises the price by a fifth per idle block and faster in others, up to e^4 times. */
+/**
+ * A price rule that reacts within minutes. A backlog raises the price by a fifth per idle block and faster in others,
+ * up to e^4 times.
+ */
 const price = new PriceRule({
   ...devnetPriceRule,
   fraction: ProverGas.make(40_000n),
@@ -57,8 +61,12 @@ export const costShock: Scenario = {
       "every prover has a reputation before",
       Effect.map(
         onL1((events) => {
-          const earned = new Set(events.filter(isA("Credited")).filter(({ kind }) => kind === "leaf").map(({ account }) => account))
-          return operators.every(({ account }) => earned.has(account)) ? events.filter(isA("StateUpdated")).at(-1)! : undefined
+          const earned = new Set(
+            events.filter(isA("Credited")).filter(({ kind }) => kind === "leaf").map(({ account }) => account)
+          )
+          return operators.every(({ account }) => earned.has(account))
+            ? events.filter(isA("StateUpdated")).at(-1)!
+            : undefined
         }),
         (update) => [undefined, { tip: update.to.number, transaction: update.at.transaction }] as const
       )
@@ -67,8 +75,17 @@ export const costShock: Scenario = {
     const calm = yield* see(
       "the price is near its floor before",
       Effect.map(
-        eventually(blocks(tip.number), (header) => header.proverPrice <= 2n * price.floor && header.signalMultiplier === signalOne ? header : undefined),
-        (header) => [header.proverPrice, { block: header.number, price: inWei(header.proverPrice), floor: inWei(price.floor) }] as const
+        eventually(
+          blocks(tip.number),
+          (header) =>
+            header.proverPrice <= 2n * price.floor && header.signalMultiplier === signalOne ? header : undefined
+        ),
+        (header) =>
+          [header.proverPrice, {
+            block: header.number,
+            price: inWei(header.proverPrice),
+            floor: inWei(price.floor)
+          }] as const
       )
     )
 
@@ -83,14 +100,21 @@ export const costShock: Scenario = {
       Effect.map(
         Effect.forEach(operators, ({ name, node }) =>
           Effect.map(
-            eventually(Context.get(node, TreePlanner).changes(), ({ passedOver }) => passedOver.find(({ number }) => number > lastBefore.number)),
+            eventually(
+              Context.get(node, TreePlanner).changes(),
+              ({ passedOver }) => passedOver.find(({ number }) => number > lastBefore.number)
+            ),
             (block) => ({ name, block })
           ), { concurrency: "unbounded" }),
         (found) =>
           [found.map(({ block }) => block), {
             before: inWei(before),
             after: inWei(after),
-            ...Object.fromEntries(found.map(({ block, name }) => [name, `block ${block.number} brings ${ether(block.pays)} of ${ether(block.asked)}`]))
+            ...Object.fromEntries(
+              found.map((
+                { block, name }
+              ) => [name, `block ${block.number} brings ${ether(block.pays)} of ${ether(block.asked)}`])
+            )
           }] as const
       )
     )
@@ -110,7 +134,11 @@ export const costShock: Scenario = {
             epoch: raised.epoch,
             ...Object.fromEntries(flags.map(({ at, prover }) => [nameOf(prover), at.transaction]))
           }] as const
-      ).pipe(Effect.tap(([flags]) => mustHold(new Set(flags.map(({ prover }) => prover)).size >= 2, "one prover's vote was enough")))
+      ).pipe(
+        Effect.tap(([flags]) =>
+          mustHold(new Set(flags.map(({ prover }) => prover)).size >= 2, "one prover's vote was enough")
+        )
+      )
     )
 
     // The leaf prover's part of the price must cover the reservation price again.
@@ -139,7 +167,9 @@ export const costShock: Scenario = {
       Effect.map(
         onL1((events) => {
           const update = events.filter(isA("StateUpdated")).find(({ to }) => to.number >= cheap)
-          const bonuses = events.filter(isA("Credited")).filter(({ block, kind }) => kind === "bonus" && block === cheap)
+          const bonuses = events.filter(isA("Credited")).filter(({ block, kind }) =>
+            kind === "bonus" && block === cheap
+          )
           return update === undefined ? undefined : { update, bonuses }
         }),
         (found) =>
@@ -160,7 +190,12 @@ export const costShock: Scenario = {
           const update = events.filter(isA("StateUpdated")).find(({ to }) => to.number >= dear.number)
           return update === undefined ? undefined : { update, events }
         }),
-        (found) => [found, { transaction: found.update.at.transaction, to: found.update.to.number, submitter: nameOf(found.update.submitter) }] as const
+        (found) =>
+          [found, {
+            transaction: found.update.at.transaction,
+            to: found.update.to.number,
+            submitter: nameOf(found.update.submitter)
+          }] as const
       )
     )
     yield* see(

@@ -28,7 +28,8 @@ export const fallback: Scenario = {
           const registered = events.filter(isA("ProverRegistered"))
           return registered.length === 3 ? registered : undefined
         }),
-        (registered) => [undefined, Object.fromEntries(registered.map(({ at, prover }) => [nameOf(prover), at.transaction]))] as const
+        (registered) =>
+          [undefined, Object.fromEntries(registered.map(({ at, prover }) => [nameOf(prover), at.transaction]))] as const
       )
     )
 
@@ -37,13 +38,24 @@ export const fallback: Scenario = {
       onL1((events) => {
         const update = events.find(isA("StateUpdated"))
         if (update === undefined) return undefined
-        return { update, turn: events.find((event) => event._tag === "UpdatedInTurn" && event.at.transaction === update.at.transaction), events }
+        return {
+          update,
+          turn: events.find((event) =>
+            event._tag === "UpdatedInTurn" && event.at.transaction === update.at.transaction
+          ),
+          events
+        }
       }).pipe(
         Effect.tap(({ turn }) => mustHold(turn !== undefined, "the first update came in the race")),
         Effect.map(({ events, update }) =>
           [
             { update, events, turn: events.filter(isA("UpdatedInTurn"))[0]! },
-            { transaction: update.at.transaction, from: update.from.number, to: update.to.number, l1Block: update.at.block }
+            {
+              transaction: update.at.transaction,
+              from: update.from.number,
+              to: update.to.number,
+              l1Block: update.at.block
+            }
           ] as const
         )
       )
@@ -53,7 +65,10 @@ export const fallback: Scenario = {
     yield* see(
       "it is the holder's who brings it",
       Effect.as(
-        mustHold(turn.holder === update.submitter, `${nameOf(update.submitter)} brought it in the turn of ${nameOf(turn.holder)}`),
+        mustHold(
+          turn.holder === update.submitter,
+          `${nameOf(update.submitter)} brought it in the turn of ${nameOf(turn.holder)}`
+        ),
         [undefined, { turn: turn.turn, holder: nameOf(turn.holder) }] as const
       )
     )
@@ -68,15 +83,26 @@ export const fallback: Scenario = {
         }
         const got = credited(turn.holder, "submission")
         yield* mustHold(got === due && due > 0n, `it was credited ${got} wei of submission shares, not ${due}`)
-        return [undefined, { amount: inWei(got), holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
+        return [undefined, {
+          amount: inWei(got),
+          holder: nameOf(turn.holder),
+          transaction: update.at.transaction
+        }] as const
       })
     )
     yield* see(
       "the holder is credited the bounty",
       Effect.gen(function*() {
         const got = credited(turn.holder, "bounty")
-        yield* mustHold(got === turn.bounty && got > 0n && got <= parameters.fallbackBounty, `it was credited a bounty of ${got} wei, not ${turn.bounty}`)
-        return [undefined, { amount: inWei(got), holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
+        yield* mustHold(
+          got === turn.bounty && got > 0n && got <= parameters.fallbackBounty,
+          `it was credited a bounty of ${got} wei, not ${turn.bounty}`
+        )
+        return [undefined, {
+          amount: inWei(got),
+          holder: nameOf(turn.holder),
+          transaction: update.at.transaction
+        }] as const
       })
     )
   })

@@ -20,7 +20,10 @@ export const hostChaos: Scenario = {
   play: Effect.fnUntraced(function*(stage) {
     const { devnet, onL1, see } = stage
     const { postgres } = devnet
-    if (postgres === undefined) return yield* new OutcomeContradicted({ reason: "this scenario must crash the database, so it cannot use --postgres" })
+    if (postgres === undefined)
+      return yield* new OutcomeContradicted({
+        reason: "this scenario must crash the database, so it cannot use --postgres"
+      })
     const random = seededRandom("host-chaos", devnet.config.ledger.seed)
     const hosts = yield* followHosts(stage)
     const names = yield* seeFirstUpdate(stage, hosts)
@@ -79,7 +82,9 @@ export const hostChaos: Scenario = {
         Effect.gen(function*() {
           const whom = yield* happen
           yield* hosts.alive(names)
-          const update = yield* onL1((events) => events.filter(isA("StateUpdated")).find(({ at }) => at.block > l1Block))
+          const update = yield* onL1((events) =>
+            events.filter(isA("StateUpdated")).find(({ at }) => at.block > l1Block)
+          )
           return [undefined, { whom, update: update.at.transaction }] as const
         })
       )

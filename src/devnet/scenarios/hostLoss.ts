@@ -26,13 +26,22 @@ export const hostLoss: Scenario = {
         Effect.gen(function*() {
           const settler = yield* eventually(hosts.holder("settler"), (found) => found)
           const { job, victim } = yield* eventually(hosts.jobs.changes, ({ hosts }) => {
-            const busy = hosts.flatMap(({ name, running }) => running.filter(({ fraction }) => fraction < stillEarly).map(({ job }) => ({ job, victim: name })))
+            const busy = hosts.flatMap(({ name, running }) =>
+              running.filter(({ fraction }) => fraction < stillEarly).map(({ job }) => ({ job, victim: name }))
+            )
             return busy[random.integer(Math.max(busy.length, 1))]
           })
           const victims = [...new Set([victim, settler.host])]
-          yield* Effect.forEach(victims, (name) => Effect.flatMap(hosts.host(name), ({ takeDown }) => takeDown("SIGKILL")), { concurrency: "unbounded" })
+          yield* Effect.forEach(
+            victims,
+            (name) => Effect.flatMap(hosts.host(name), ({ takeDown }) => takeDown("SIGKILL")),
+            { concurrency: "unbounded" }
+          )
           const { number: l1Block } = yield* Context.get(devnet.rollup, L1).latest
-          return [{ job, victim, victims, epoch: settler.epoch, l1Block }, { prover: victim, job, settler: settler.host, epoch: settler.epoch }] as const
+          return [
+            { job, victim, victims, epoch: settler.epoch, l1Block },
+            { prover: victim, job, settler: settler.host, epoch: settler.epoch }
+          ] as const
         })
       )
 
@@ -55,12 +64,20 @@ export const hostLoss: Scenario = {
       return killed
     }))
 
-    yield* see("the hosts that were killed take work again", Effect.map(hosts.alive(names), (alive) => [undefined, { hosts: alive.join(" ") }] as const))
+    yield* see(
+      "the hosts that were killed take work again",
+      Effect.map(hosts.alive(names), (alive) => [undefined, { hosts: alive.join(" ") }] as const)
+    )
     yield* see(
       "the settler is another than the one that was killed, and brings an update",
       Effect.gen(function*() {
-        const { epoch, host } = yield* eventually(hosts.holder("settler"), (found) => (found !== undefined && found.epoch > killed.epoch ? found : undefined))
-        const update = yield* onL1((events) => events.filter(isA("StateUpdated")).find(({ at }) => at.block > killed.l1Block))
+        const { epoch, host } = yield* eventually(
+          hosts.holder("settler"),
+          (found) => (found !== undefined && found.epoch > killed.epoch ? found : undefined)
+        )
+        const update = yield* onL1((events) =>
+          events.filter(isA("StateUpdated")).find(({ at }) => at.block > killed.l1Block)
+        )
         return [undefined, { host, epoch, update: update.at.transaction }] as const
       })
     )

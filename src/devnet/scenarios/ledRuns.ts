@@ -60,7 +60,12 @@ const seeTakeover = Effect.fnUntraced(function*(stage: Stage, { first, last, unt
   yield* mustHold(secondsAfterLead >= 0, "L1 took the update during the lead")
   yield* mustHold(to.number <= last, `the update went beyond the run, to block ${to.number}`)
   yield* mustHold(leaves > 0n || (yield* stage.block(first)).proverFees === 0n, "L1 paid nothing for its proofs")
-  return [undefined, { transaction, submitter: stage.nameOf(submitter), secondsAfterLead, leaves: inWei(leaves) }] as const
+  return [undefined, {
+    transaction,
+    submitter: stage.nameOf(submitter),
+    secondsAfterLead,
+    leaves: inWei(leaves)
+  }] as const
 })
 
 const seeOwnRun = Effect.fnUntraced(function*(stage: Stage, first: number) {

@@ -33,7 +33,9 @@ const sizing = {
   highestBaseFee: 10n * baseFee
 }
 
-/** The fund fills all pots to this. The shares of one update do not pay a redundant proof's gas, and those of two do. */
+/**
+ * The fund fills all pots to this. The shares of one update do not pay a redundant proof's gas, and those of two do.
+ */
 const minPot = 15n * 10n ** 15n
 
 const market: MarketRules = { ...rulesFor(sizing, callGasOf("groth16"), blocksPerUpdate), minPot, updateInterval: 0 }
@@ -42,7 +44,9 @@ const parameters = scenarioParameters({ ...times, submissionGas: 0, market })
 /** A block's redundancy share before the rollover. */
 const ownShare = splitPot(Wei.make(minPot), parameters.shares, false, Wei.make(0n), 0n).redundancy
 
-/** anvil lowers the base fee after each block that is not full. So it makes blocks only here, until the scope closes. */
+/**
+ * anvil lowers the base fee after each block that is not full. So it makes blocks only here, until the scope closes.
+ */
 const holdBaseFee = Effect.fnUntraced(function*(chain: Chain) {
   const step = "holding L1's base fee"
   const mine = onL1Step(step, async () => {
@@ -75,7 +79,14 @@ const seeRefund = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: Ch
   const due = refundDue(market, blocks, baseFee)
   yield* mustHold(refund === due, `the refund is ${refund} wei, not ${due}`)
   const gasCost = yield* costOf(chain, transaction)
-  return [undefined, { transaction, submitter: nameOf(submitter), blocks, baseFee: inWei(baseFee), refund: inWei(refund), gasCost: inWei(gasCost) }] as const
+  return [undefined, {
+    transaction,
+    submitter: nameOf(submitter),
+    blocks,
+    baseFee: inWei(baseFee),
+    refund: inWei(refund),
+    gasCost: inWei(gasCost)
+  }] as const
 })
 
 /** Lets turns expire until one has more than its own shares. */
@@ -86,18 +97,31 @@ const seeRollover = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: 
     yield* onL1Step("moving L1's clock", () => chain.increaseTime({ seconds: 2 * times.redundancyWindow }))
     turn = yield* onL1((events) => events.filter(isA("RedundancyOpened")).find(({ at }) => at.timestamp > closesAt))
   }
-  const evidence = { transaction: turn.at.transaction, holder: nameOf(turn.holder), ownShare: inWei(ownShare), share: inWei(turn.shares[0]!) }
+  const evidence = {
+    transaction: turn.at.transaction,
+    holder: nameOf(turn.holder),
+    ownShare: inWei(ownShare),
+    share: inWei(turn.shares[0]!)
+  }
   return [turn, evidence] as const
 })
 
 const seeRedundantProof = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: Chain, turn: RedundancyOpened) {
-  const { at: { transaction }, earned, holder } = yield* onL1((events) => events.filter(isA("RedundancyProven")).find(({ to }) => to === turn.to))
+  const { at: { transaction }, earned, holder } = yield* onL1((events) =>
+    events.filter(isA("RedundancyProven")).find(({ to }) => to === turn.to)
+  )
   const due = turn.shares.reduce((sum, share) => sum + share, 0n)
   const gasCost = yield* costOf(chain, transaction)
   yield* mustHold(earned === due, `it earned ${earned} wei, not ${due}`)
   yield* mustHold(earned > gasCost, `it earned ${earned} wei, and its gas cost ${gasCost}`)
   const withoutRollover = ownShare * BigInt(turn.shares.length)
-  return [undefined, { transaction, holder: nameOf(holder), earned: inWei(earned), withoutRollover: inWei(withoutRollover), gasCost: inWei(gasCost) }] as const
+  return [undefined, {
+    transaction,
+    holder: nameOf(holder),
+    earned: inWei(earned),
+    withoutRollover: inWei(withoutRollover),
+    gasCost: inWei(gasCost)
+  }] as const
 })
 
 const seeReplay = Effect.fnUntraced(function*({ devnet }: Stage) {

@@ -33,7 +33,9 @@ const doomedAt = (events: ReadonlyArray<L1Event>, latest: number): Doomed | unde
   const update = events.filter(isA("StateUpdated")).find(({ at }) => at.block > fork)
   const checkpoint = events.filter(isA("CheckpointRegistered")).find(({ at }) => at.block > fork)
   // Registrations of provers and validators must stay, because no one would repeat them.
-  const stays = events.every((event) => event.at.block <= fork || (event._tag !== "ProverRegistered" && event._tag !== "ValidatorSetChanged"))
+  const stays = events.every((event) =>
+    event.at.block <= fork || (event._tag !== "ProverRegistered" && event._tag !== "ValidatorSetChanged")
+  )
   return update === undefined || checkpoint === undefined || !stays ? undefined : { latest, fork, update, checkpoint }
 }
 
@@ -48,7 +50,11 @@ const findDoomed = ({ devnet }: Stage) =>
     const updates = events.filter(isA("StateUpdated")).length
     yield* Effect.forEach(
       devnet.operators,
-      ({ node }) => eventually(Context.get(node, CheckpointWatcher).changes(), (view) => (view.updates >= updates ? view : undefined))
+      ({ node }) =>
+        eventually(
+          Context.get(node, CheckpointWatcher).changes(),
+          (view) => (view.updates >= updates ? view : undefined)
+        )
     )
     // The nodes took some time, and L1 may have moved on.
     return (yield* l1.latest).number === number ? found : undefined
@@ -63,14 +69,20 @@ const takeBack = (stage: Stage) =>
     )
     yield* onL1Step(
       "taking L1 blocks back",
-      () => createTestClient({ mode: "anvil", transport: http(stage.devnet.url) }).request({ method: "anvil_reorg" as never, params: [depth, []] as never })
+      () =>
+        createTestClient({ mode: "anvil", transport: http(stage.devnet.url) }).request({
+          method: "anvil_reorg" as never,
+          params: [depth, []] as never
+        })
     )
     return doomed!
   })
 
 /** Checks that the updates form one chain and that no credit was given twice. */
 const paidOnce = (events: ReadonlyArray<L1Event>) => {
-  const credits = events.filter(isA("Credited")).map(({ account, block, kind }) => `${kind} of block ${block} to ${account}`)
+  const credits = events.filter(isA("Credited")).map(({ account, block, kind }) =>
+    `${kind} of block ${block} to ${account}`
+  )
   const updates = events.filter(isA("StateUpdated"))
   return {
     twice: credits.filter((credit, i) => credits.indexOf(credit) !== i),
@@ -150,7 +162,10 @@ export const reorg: Scenario = {
       Effect.gen(function*() {
         const { to } = again.covers
         const header = yield* stage.block(to.number)
-        yield* mustHold(header.hash === to.hash, `block ${to.number} is ${to.hash} on L1 and ${header.hash} in the ledger`)
+        yield* mustHold(
+          header.hash === to.hash,
+          `block ${to.number} is ${to.hash} on L1 and ${header.hash} in the ledger`
+        )
         yield* mustHold(
           to.number !== doomed.update.to.number || to.hash === doomed.update.to.hash,
           `block ${to.number} was ${doomed.update.to.hash} before and is ${to.hash}`

@@ -20,7 +20,10 @@ export const rollingRestart: Scenario = {
       yield* Effect.scoped(see(
         `${name} is stopped while it proves, and ends well within ${Duration.format(bound)}`,
         Effect.gen(function*() {
-          const job = yield* eventually(hosts.jobs.changes, ({ hosts }) => hosts.find((host) => host.name === name)?.running[0]?.job)
+          const job = yield* eventually(
+            hosts.jobs.changes,
+            ({ hosts }) => hosts.find((host) => host.name === name)?.running[0]?.job
+          )
           const since = yield* Clock.currentTimeMillis
           const how = yield* Effect.flatMap(hosts.host(name), ({ takeDown }) => takeDown("SIGTERM"))
           const took = (yield* Clock.currentTimeMillis) - since
@@ -29,7 +32,10 @@ export const rollingRestart: Scenario = {
           return [undefined, { job, milliseconds: took }] as const
         })
       ))
-      yield* see(`${name} takes work again`, Effect.map(hosts.alive(names), (alive) => [undefined, { hosts: alive.join(" ") }] as const))
+      yield* see(
+        `${name} takes work again`,
+        Effect.map(hosts.alive(names), (alive) => [undefined, { hosts: alive.join(" ") }] as const)
+      )
     }
     yield* seeNothingLostOrTwice(stage, hosts, new Set())
   })

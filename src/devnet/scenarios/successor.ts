@@ -47,7 +47,10 @@ export const successor: Scenario = {
       Effect.map(
         Effect.forEach(operators, ({ name, node }) =>
           Effect.map(
-            eventually(Context.get(node, NodeService).changes(), ({ alarms }) => alarms.find(({ cause }) => cause._tag === code)),
+            eventually(
+              Context.get(node, NodeService).changes(),
+              ({ alarms }) => alarms.find(({ cause }) => cause._tag === code)
+            ),
             ({ message }) => [name, message] as const
           ), { concurrency: "unbounded" }),
         (said) => [undefined, Object.fromEntries(said)] as const
@@ -70,7 +73,11 @@ export const successor: Scenario = {
         const refusal = yield* onL1Step(
           "trying to announce a revert",
           () =>
-            client.simulateContract({ address: deployment.stateUpdate, abi: [...stateUpdateAbi, ...settlementErrorsAbi], functionName: "announceRevert" })
+            client.simulateContract({
+              address: deployment.stateUpdate,
+              abi: [...stateUpdateAbi, ...settlementErrorsAbi],
+              functionName: "announceRevert"
+            })
               .then(() => undefined, revertOf)
         )
         yield* mustHold(refusal === "ST11_NoVerifier()", `L1 answered ${refusal ?? "that it can be announced"}`)
@@ -105,7 +112,12 @@ export const successor: Scenario = {
         installSuccessor({ account: l1Accounts.treasury, deployment, url }, contract),
         Effect.map(
           onL1((events) => events.find(isA("SuccessorInstalled"))),
-          (event) => [event, { transaction: event.at.transaction, predecessor: event.predecessor, l1Block: event.at.block }] as const
+          (event) =>
+            [event, {
+              transaction: event.at.transaction,
+              predecessor: event.predecessor,
+              l1Block: event.at.block
+            }] as const
         )
       )
     )
@@ -117,11 +129,22 @@ export const successor: Scenario = {
           const update = updates.find(({ at }) => at.block > installed.at.block)
           return update && { update, before: updates[updates.indexOf(update) - 1] }
         })
-        yield* mustHold(update.from.hash === before?.to.hash, `it begins at block ${update.from.number}, and the last one ended at ${before?.to.number}`)
+        yield* mustHold(
+          update.from.hash === before?.to.hash,
+          `it begins at block ${update.from.number}, and the last one ended at ${before?.to.number}`
+        )
         const { client } = yield* commandClient({ deployment, url })
-        const { to } = yield* onL1Step("reading the update", () => client.getTransaction({ hash: update.at.transaction }))
+        const { to } = yield* onL1Step(
+          "reading the update",
+          () => client.getTransaction({ hash: update.at.transaction })
+        )
         yield* mustHold(to?.toLowerCase() === contract.toLowerCase(), `it was sent to ${to}`)
-        return [undefined, { transaction: update.at.transaction, from: update.from.number, to: update.to.number, submitter: nameOf(update.submitter) }] as const
+        return [undefined, {
+          transaction: update.at.transaction,
+          from: update.from.number,
+          to: update.to.number,
+          submitter: nameOf(update.submitter)
+        }] as const
       })
     )
   })

@@ -40,7 +40,12 @@ export const takeover: Scenario = {
           before?.system === groth16!.id && update.from.hash === before.to.hash,
           `it begins at block ${update.from.number}, and the last one ended at ${before?.to.number}`
         )
-        return [undefined, { transaction: update.at.transaction, from: update.from.number, to: update.to.number, submitter: nameOf(update.submitter) }] as const
+        return [undefined, {
+          transaction: update.at.transaction,
+          from: update.from.number,
+          to: update.to.number,
+          submitter: nameOf(update.submitter)
+        }] as const
       })
     )
   })

@@ -14,12 +14,15 @@ import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { eventually, inWei, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 /**
- * The deadline leaves enough time for the valid blocks on a busy machine. Once the invalid block exists, L1's clock is moved forward, so
- * the scenario is short and few blocks must be made again.
+ * The deadline leaves enough time for the valid blocks on a busy machine. Once the invalid block exists, L1's clock is
+ * moved forward, so the scenario is short and few blocks must be made again.
  */
 const parameters = scenarioParameters({ proofDeadline: 400 })
 
-/** In this block's header, the prover fees are one wei higher than what its transfers pay. The circuit refuses that (FM-6). */
+/**
+ * In this block's header, the prover fees are one wei higher than what its transfers pay. The circuit refuses that
+ * (FM-6).
+ */
 const unprovableBlock = 3
 
 const configure = (config: DevnetConfig): DevnetConfig => {
@@ -74,7 +77,8 @@ export const unprovable: Scenario = {
       "consensus makes the block",
       Effect.map(
         inLedger(({ blocks }) => blocks.get(unprovableBlock)),
-        (block) => [block, { block: block.number, hash: block.header.hash, proverFees: inWei(block.header.proverFees) }] as const
+        (block) =>
+          [block, { block: block.number, hash: block.header.hash, proverFees: inWei(block.header.proverFees) }] as const
       )
     )
     yield* see(
@@ -95,10 +99,15 @@ export const unprovable: Scenario = {
       "it is checkpointed, and everything before it is settled",
       Effect.map(
         onL1((events) => {
-          const checkpoint = events.filter(isA("CheckpointRegistered")).find(({ checkpoint }) => checkpoint.number >= unprovableBlock)
-          return events.some((event) => event._tag === "StateUpdated" && event.to.number === unprovableBlock - 1) ? checkpoint : undefined
+          const checkpoint = events.filter(isA("CheckpointRegistered")).find(({ checkpoint }) =>
+            checkpoint.number >= unprovableBlock
+          )
+          return events.some((event) => event._tag === "StateUpdated" && event.to.number === unprovableBlock - 1)
+            ? checkpoint
+            : undefined
         }),
-        ({ at, checkpoint }) => [checkpoint, { checkpoint: checkpoint.number, registration: at.transaction, l1Block: at.block }] as const
+        ({ at, checkpoint }) =>
+          [checkpoint, { checkpoint: checkpoint.number, registration: at.transaction, l1Block: at.block }] as const
       )
     )
     yield* see(
@@ -126,10 +135,19 @@ export const unprovable: Scenario = {
       Effect.map(
         onL1((events) => events.find(isA("CheckpointsReverted"))),
         (event) =>
-          [event, { transaction: event.at.transaction, generation: event.generation, head: event.headNumber, tip: event.tip, l1Block: event.at.block }] as const
+          [event, {
+            transaction: event.at.transaction,
+            generation: event.generation,
+            head: event.headNumber,
+            tip: event.tip,
+            l1Block: event.at.block
+          }] as const
       )
     )
-    yield* mustHold(revert.headNumber < certified.number && revert.tip < unprovableBlock, `block ${revert.tip} was settled already`)
+    yield* mustHold(
+      revert.headNumber < certified.number && revert.tip < unprovableBlock,
+      `block ${revert.tip} was settled already`
+    )
 
     const dropped = yield* see(
       "consensus finds that the block cannot be proven, and replaces it",
@@ -164,7 +182,13 @@ export const unprovable: Scenario = {
       Effect.map(
         onL1((events) => events.filter(isA("StateUpdated")).find(({ to }) => to.number > highest)),
         ({ at, from, submitter, to }) =>
-          [undefined, { transaction: at.transaction, from: from.number, to: to.number, hash: to.hash, submitter: nameOf(submitter) }] as const
+          [undefined, {
+            transaction: at.transaction,
+            from: from.number,
+            to: to.number,
+            hash: to.hash,
+            submitter: nameOf(submitter)
+          }] as const
       )
     )
   })

@@ -90,10 +90,18 @@ const redundancy: Act = {
     }
     // The last act's turn must end, or its holder would not wait for the vote.
     const { turnLength } = devnet.config.parameters
-    yield* say(`L1 has chosen ${nameOf(opened.holder)}. The tour moves L1's clock by ${spanText(1_000 * turnLength)}, and starts the stopped provers.`)
+    yield* say(
+      `L1 has chosen ${nameOf(opened.holder)}. The tour moves L1's clock by ${
+        spanText(1_000 * turnLength)
+      }, and starts the stopped provers.`
+    )
     yield* skip(Duration.seconds(turnLength))
-    yield* Effect.forEach(provers, (prover) => start(prover, { redundancy: prover === opened.holder }), { concurrency: "unbounded" })
-    const events = yield* onL1((events) => events.filter(isA("RedundancyProven")).some(({ to }) => to === opened.to) ? events : undefined)
+    yield* Effect.forEach(provers, (prover) => start(prover, { redundancy: prover === opened.holder }), {
+      concurrency: "unbounded"
+    })
+    const events = yield* onL1((events) =>
+      events.filter(isA("RedundancyProven")).some(({ to }) => to === opened.to) ? events : undefined
+    )
     yield* showTree
     return redundancyOutcome(events, update)
   })
@@ -103,7 +111,8 @@ const redundancy: Act = {
 const earnVotes = Effect.fnUntraced(function*({ devnet, growTree, onL1, provers, say, settled, sign }: Conductor) {
   const fewestUpdates = onL1((events) => {
     const leaves = events.filter(isA("Credited")).filter(({ kind }) => kind === "leaf")
-    const updatesOf = (prover: string): number => new Set(leaves.filter(({ account }) => account === prover).map(({ at }) => at.timestamp)).size
+    const updatesOf = (prover: string): number =>
+      new Set(leaves.filter(({ account }) => account === prover).map(({ at }) => at.timestamp)).size
     return Math.min(...provers.map(updatesOf))
   })
   while ((yield* fewestUpdates) < devnet.config.parameters.minUpdates) {
@@ -125,14 +134,22 @@ const vote: Act = {
     yield* Effect.forEach(operators, ({ reprice }) => reprice(highCost))
     const cheap = yield* growTree
     for (const { node } of operators) {
-      yield* eventually(Context.get(node, FeeController).changes(), ({ flagging }) => flagging?._tag === "BlocksOnTime" || undefined)
+      yield* eventually(
+        Context.get(node, FeeController).changes(),
+        ({ flagging }) => flagging?._tag === "BlocksOnTime" || undefined
+      )
     }
     yield* sign(cheap)
     const { signalIdle } = rulesOf(config.parameters)
-    yield* say(`The provers hold their update back. Votes count once it is ${spanText(1_000 * signalIdle)} late, so the tour moves L1's clock by that.`)
+    yield* say(
+      `The provers hold their update back. Votes count once it is ${
+        spanText(1_000 * signalIdle)
+      } late, so the tour moves L1's clock by that.`
+    )
     yield* Effect.delay(skip(Duration.seconds(signalIdle)), "2 seconds")
     const before = yield* settled(cheap)
-    if (!before.events.some(isA("MultiplierRaised"))) return Result.fail("the provers settled, although L1 had not raised the price")
+    if (!before.events.some(isA("MultiplierRaised")))
+      return Result.fail("the provers settled, although L1 had not raised the price")
     yield* say("The vote has passed. The provers settle, and new blocks pay more.")
     // The sequencer reads L1 by itself.
     yield* eventually(Context.get(rollup, RollupView).changes, ({ raise }) => raise ?? undefined)

@@ -1,6 +1,6 @@
 /**
- * What the tour does to its devnet: it lets blocks and checkpoints pass, stops and starts provers, and moves L1's clock.
- * Each action returns when its effect can be seen.
+ * What the tour does to its devnet: it lets blocks and checkpoints pass, stops and starts provers, and moves L1's
+ * clock. Each action returns when its effect can be seen.
  */
 import { Context, type Duration, Effect, Latch, SubscriptionRef } from "effect"
 import type { L1Event, StateUpdated } from "../../chains/l1/logs/Events.ts"
@@ -42,7 +42,8 @@ export interface Conductor extends Stage {
   readonly skip: (time: Duration.Duration) => Effect.Effect<void, ScenarioError>
 }
 
-const running = ({ operators }: Picture): ReadonlyArray<OperatorPicture> => operators.filter(({ isStopped }) => !isStopped)
+const running = ({ operators }: Picture): ReadonlyArray<OperatorPicture> =>
+  operators.filter(({ isStopped }) => !isStopped)
 
 const areConnected = (picture: Picture): boolean =>
   running(picture).map(liveState).every((state) => {

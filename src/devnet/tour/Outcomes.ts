@@ -47,11 +47,16 @@ const found = ({ at }: L1Event, sentence: string): Finding => Result.succeed({ s
 
 export const treeOutcome = (events: Events, update: StateUpdated): Finding => {
   const credits = proofCredits(events, update)
-  const byProver = [...Map.groupBy(credits, ({ account }) => nameOf(account))].toSorted(([one], [other]) => one.localeCompare(other))
+  const byProver = [...Map.groupBy(credits, ({ account }) => nameOf(account))].toSorted(([one], [other]) =>
+    one.localeCompare(other)
+  )
   if (!credits.some(({ kind }) => kind === "merge")) return Result.fail(`L1 paid for no merge of ${blocksOf(update)}`)
   if (byProver.length < 2) return Result.fail(`L1 paid only one prover for ${blocksOf(update)}`)
   const payments = byProver.map(([name, own]) => `${shortAmount(sumOf(own))} to ${name}`)
-  return found(update, `L1 verified one proof of ${blocksOf(update)}, and paid each prover for its part of the tree: ${list(payments)}.`)
+  return found(
+    update,
+    `L1 verified one proof of ${blocksOf(update)}, and paid each prover for its part of the tree: ${list(payments)}.`
+  )
 }
 
 /** @param absent the prover that was stopped before the race */
@@ -63,7 +68,12 @@ export const raceOutcome = (events: Events, update: StateUpdated, absent: Addres
   if (share === 0n) return Result.fail(`L1 paid ${nameOf(submitter)} nothing for its update`)
   const kept = sumOf(proofCredits(events, update).filter(({ account }) => account === absent))
   const rest = kept === 0n ? "" : `, and still paid the stopped ${nameOf(absent)} ${shortAmount(kept)} for its proofs`
-  return found(update, `L1 took the update of ${blocksOf(update)} from ${nameOf(submitter)}, paid it ${shortAmount(share)} for winning the race${rest}.`)
+  return found(
+    update,
+    `L1 took the update of ${blocksOf(update)} from ${nameOf(submitter)}, paid it ${
+      shortAmount(share)
+    } for winning the race${rest}.`
+  )
 }
 
 export const turnOutcome = (events: Events, update: StateUpdated): Finding => {
@@ -71,12 +81,15 @@ export const turnOutcome = (events: Events, update: StateUpdated): Finding => {
   const holder = turnOf(events, update)?.holder
   const bounty = creditedIn(events, at.transaction)(submitter, "bounty")
   const waiting = events.filter(isA("CheckpointRegistered")).find(({ checkpoint }) => checkpoint.id === continuedBy)
-  if (holder === undefined || waiting === undefined) return Result.fail(`${blocksOf(update)} settled in the race, and not in a turn`)
+  if (holder === undefined || waiting === undefined)
+    return Result.fail(`${blocksOf(update)} settled in the race, and not in a turn`)
   if (holder !== submitter) return Result.fail(`${nameOf(submitter)} settled in the turn of ${nameOf(holder)}`)
   if (bounty === 0n) return Result.fail(`L1 paid ${nameOf(holder)} no bounty`)
   return found(
     update,
-    `After ${blocksOf(update)} had waited ${spanBetween(waiting, update)}, L1 took the update from ${nameOf(holder)} in its turn, ` +
+    `After ${blocksOf(update)} had waited ${spanBetween(waiting, update)}, L1 took the update from ${
+      nameOf(holder)
+    } in its turn, ` +
       `and paid it a bounty of ${shortAmount(bounty)}.`
   )
 }
@@ -97,14 +110,20 @@ export const redundancyOutcome = (events: Events, update: StateUpdated): Finding
 export const voteOutcome = (events: Events, before: StateUpdated, after: StateUpdated): Finding => {
   const raised = events.find(isA("MultiplierRaised"))
   if (raised === undefined) return Result.fail("L1 has not raised the price")
-  const flags = events.slice(0, events.indexOf(raised)).filter(isA("Flagged")).filter(({ epoch }) => epoch === raised.epoch)
+  const flags = events.slice(0, events.indexOf(raised)).filter(isA("Flagged")).filter(({ epoch }) =>
+    epoch === raised.epoch
+  )
   const low = sumOf(proofCredits(events, before))
   const high = sumOf(proofCredits(events, after))
   if (high <= low) return Result.fail(`L1 paid no more for ${blocksOf(after)} than for ${blocksOf(before)}`)
   const percent = 100n * (raised.multiplier - signalOne) / signalOne
   return found(
     after,
-    `L1 counted the votes of ${list(flags.map(({ prover }) => nameOf(prover)).toSorted())}, raised the price by ${percent} %, ` +
-      `and paid the provers ${shortAmount(high, low)} for ${blocksOf(after)}, up from ${shortAmount(low, high)} for ${blocksOf(before)}.`
+    `L1 counted the votes of ${
+      list(flags.map(({ prover }) => nameOf(prover)).toSorted())
+    }, raised the price by ${percent} %, ` +
+      `and paid the provers ${shortAmount(high, low)} for ${blocksOf(after)}, up from ${shortAmount(low, high)} for ${
+        blocksOf(before)
+      }.`
   )
 }

@@ -23,7 +23,11 @@ export const makeTour = (): Scenario => {
       const show = yield* stage.show
       const conductor = makeConductor(stage, show, gates)
       const showTree = Effect.gen(function*() {
-        const lines = treeLines(yield* SubscriptionRef.get(show.picture), { columns: 80, blocksPerUpdate: treeBlocks, merges: true })
+        const lines = treeLines(yield* SubscriptionRef.get(show.picture), {
+          columns: 80,
+          blocksPerUpdate: treeBlocks,
+          merges: true
+        })
         for (const text of [...lines, ""]) yield* show.tell({ weight: "routine", text })
       })
       for (const [index, { play, text, title }] of acts.entries()) {

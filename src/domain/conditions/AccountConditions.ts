@@ -66,7 +66,8 @@ export const sendingConditions = {
     expires: "2 minutes",
     meaning: "A transaction that the node did not send is on its way from the node's account. The node waits for it.",
     facts: { ...alarmingHolds.ForeignTransaction, ...sender },
-    message: ({ account, ...facts }) => [explainHold({ _tag: "ForeignTransaction", ...facts }), account].join(" ").trim(),
+    message: ({ account, ...facts }) =>
+      [explainHold({ _tag: "ForeignTransaction", ...facts }), account].join(" ").trim(),
     cure: () =>
       "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes. " +
       "If neither you nor a program of yours sent it, follow \"After a theft\" in docs/prover/keys.md."
@@ -75,10 +76,12 @@ export const sendingConditions = {
     severity: "blocking",
     after: "1 minute",
     expires: "2 minutes",
-    meaning: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own transaction may still be valid.",
+    meaning:
+      "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own transaction may still be valid.",
     facts: alarmingHolds.NonceUnexplained,
     message: (facts) => explainHold({ _tag: "NonceUnexplained", ...facts }),
-    cure: () => "Check the account's nonce at another L1 provider. Name at least two providers in l1.url, so that the node compares them."
+    cure: () =>
+      "Check the account's nonce at another L1 provider. Name at least two providers in l1.url, so that the node compares them."
   }),
   TransactionRefused: kind({
     severity: "blocking",
@@ -106,23 +109,29 @@ export const sendingConditions = {
     meaning: "The remote signer gives no signature. The node keeps proving, and sends nothing new.",
     facts: alarmingHolds.SignatureMissing,
     message: (facts) => explainHold({ _tag: "SignatureMissing", ...facts }),
-    cure: () => "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
+    cure: () =>
+      "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
   }),
   StoredTransactionUnreadable: kind({
     severity: "blocking",
     expires: "2 minutes",
-    meaning: "The database has a transaction that cannot be read. L1 may still include it, so the node signs nothing else until L1 has used its nonce.",
+    meaning:
+      "The database has a transaction that cannot be read. L1 may still include it, so the node signs nothing else until L1 has used its nonce.",
     facts: alarmingHolds.StoredTransactionUnreadable,
     message: (facts) => explainHold({ _tag: "StoredTransactionUnreadable", ...facts }),
-    cure: () => "Restore the row from a copy of the database. Or use up the nonce: send an empty transaction with it from the node's account, with any wallet."
+    cure: () =>
+      "Restore the row from a copy of the database. Or use up the nonce: send an empty transaction with it from the node's account, with any wallet."
   }),
   AccountEmpty: kind({
     severity: "blocking",
     expires: "2 minutes",
-    meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
+    meaning:
+      "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
     facts: { ...alarmingHolds.AccountEmpty, ...sender, ...unclaimed },
-    message: (facts) => withCredit(`the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`, facts.credit),
-    cure: ({ account, credit }) => fundAccount(account ?? "the node's account, which `lignum balance` shows") + claimHint(credit)
+    message: (facts) =>
+      withCredit(`the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`, facts.credit),
+    cure: ({ account, credit }) =>
+      fundAccount(account ?? "the node's account, which `lignum balance` shows") + claimHint(credit)
   }),
   AccountLow: kind({
     severity: "warning",
@@ -130,7 +139,10 @@ export const sendingConditions = {
     /** The balance is in wei. */
     facts: { account: Address, balance: Schema.BigIntFromString, updates: Schema.Int, ...unclaimed },
     message: ({ account, balance, credit, updates }) =>
-      withCredit(`the account ${account} has ${ether(balance)} left, enough for the gas of about ${countOf(updates, "update")}`, credit),
+      withCredit(
+        `the account ${account} has ${ether(balance)} left, enough for the gas of about ${countOf(updates, "update")}`,
+        credit
+      ),
     cure: ({ account, credit }) => `Send ether to ${account}.${claimHint(credit)}`
   }),
   StoredTransactionForeign: kind({
@@ -138,7 +150,8 @@ export const sendingConditions = {
     meaning: "The database has a transaction that this node did not sign. The node does not send it.",
     facts: { hash: TransactionHash, reason: Schema.String },
     about: "hash",
-    message: ({ hash, reason }) => `the database has a transaction that this node did not sign (${hash}): ${reason}; it is not sent`,
+    message: ({ hash, reason }) =>
+      `the database has a transaction that this node did not sign (${hash}): ${reason}; it is not sent`,
     cure: () =>
       "If you have given the node another key, the transaction is of the former one, and nothing is wrong. Otherwise find out " +
       "who can write to the node's database, and change its password. Restart the node to end this alarm."

@@ -11,10 +11,12 @@ import { forkGas } from "../fees/ForkGas.ts"
 import { accessCure } from "./Access.ts"
 import { kind } from "./Kind.ts"
 
-export const prepareUpgrade = "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
+export const prepareUpgrade =
+  "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
   "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
 
-const askForKeys = "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
+const askForKeys =
+  "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
   "and restart the node. Until then, this node settles nothing."
 
 const debtsAtOneGwei = ether(64n * forkGas.Amsterdam.debt * 10n ** 9n)
@@ -38,7 +40,8 @@ export const chainConditions = {
   }),
   L1Unreadable: kind({
     severity: "blocking",
-    meaning: "L1 does not show the contracts' events, shows events that this version does not know, or shows events that " +
+    meaning:
+      "L1 does not show the contracts' events, shows events that this version does not know, or shows events that " +
       "the contracts' state refutes. The program keeps its last view of L1.",
     facts: { failure: Schema.String, byProvider: Schema.optionalKey(Schema.Boolean) },
     message: ({ failure }) => `the contracts' events on L1 cannot be read: ${failure}`,
@@ -46,7 +49,8 @@ export const chainConditions = {
       byProvider
         ? "Add or configure another L1 provider. The program keeps reading, and goes on when a provider's logs are right."
         : "Check that the contracts' addresses are right and that this version of lignum is made for them.",
-    usualCure: "If the alarm blames the logs, add or configure another L1 provider. Otherwise check that the contracts' " +
+    usualCure:
+      "If the alarm blames the logs, add or configure another L1 provider. Otherwise check that the contracts' " +
       "addresses are right and that this version of lignum is made for them."
   }),
   CertificateInvalid: kind({
@@ -54,46 +58,58 @@ export const chainConditions = {
     meaning: "The rollup's contract on L1 has accepted checkpoints, but this node finds their signatures invalid.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
-    cure: (_, { self }) => `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
+    cure: (_, { self }) =>
+      `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
   }),
   ClockOff: kind({
     severity: "warning",
-    meaning: "This machine's clock differs from the timestamps of L1's blocks and from the clocks of other provers. Those ignore what the node announces.",
+    meaning:
+      "This machine's clock differs from the timestamps of L1's blocks and from the clocks of other provers. Those ignore what the node announces.",
     /** In seconds, and negative where the clock is ahead. */
     facts: { behind: Schema.Int },
-    message: ({ behind }) => `this machine's clock is about ${Math.abs(behind)} s ${behind > 0 ? "behind" : "ahead of"} L1's and those of other provers`,
-    cure: () => "Set the clock, and keep it set: `timedatectl set-ntp true` on most systems. If it is right, check that the L1 provider is in sync."
+    message: ({ behind }) =>
+      `this machine's clock is about ${Math.abs(behind)} s ${
+        behind > 0 ? "behind" : "ahead of"
+      } L1's and those of other provers`,
+    cure: () =>
+      "Set the clock, and keep it set: `timedatectl set-ntp true` on most systems. If it is right, check that the L1 provider is in sync."
   }),
   MoneyDiffers: kind({
     severity: "blocking",
     meaning: "Balances or credits on L1 are not what events and rules say.",
     facts: { differences: Schema.Array(Difference) },
     message: ({ differences }) => differences.map(explainDifference).join("; "),
-    cure: () => "Stop the node, and send its log to lignum's maintainers: the contracts, L1's answers or this node are wrong about money."
+    cure: () =>
+      "Stop the node, and send its log to lignum's maintainers: the contracts, L1's answers or this node are wrong about money."
   }),
   SettlementFundLow: kind({
     severity: "warning",
-    meaning: "The settlement fund cannot pay for a full update at the present base fee. Updates may then not be worth their gas.",
+    meaning:
+      "The settlement fund cannot pay for a full update at the present base fee. Updates may then not be worth their gas.",
     /** In wei. */
     facts: { holds: Schema.BigIntFromString, needed: Schema.BigIntFromString },
     message: ({ holds, needed }) =>
       `the rollup's settlement fund holds ${ether(holds, needed)}, ` +
       `and a full update takes ${ether(needed, holds)} at the present base fee`,
-    cure: () => "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
+    cure: () =>
+      "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
   }),
   VaultShort: kind({
     severity: "warning",
     after: "5 minutes",
-    meaning: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas.",
+    meaning:
+      "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas.",
     facts: { lacks: Schema.BigIntFromString },
-    message: ({ lacks }, { many }) => `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
+    message: ({ lacks }, { many }) =>
+      `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
     cure: () =>
       "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. " +
       `To settle anyway, raise \`settling.maxLoss\`. Under Amsterdam, 64 debts cost ${debtsAtOneGwei} for each gwei of the gas price.`
   }),
   RevisionUnknown: kind({
     severity: "warning",
-    meaning: "The rollup's contracts are newer than this version of lignum, which cannot check the rewards that they pay.",
+    meaning:
+      "The rollup's contracts are newer than this version of lignum, which cannot check the rewards that they pay.",
     facts: { revision: Schema.Int, isActive: Schema.Boolean },
     message: ({ isActive, revision }) =>
       `the ${isActive ? "active" : "next"} contract StateUpdate has revision ${revision}, and this version of lignum ` +
@@ -102,17 +118,21 @@ export const chainConditions = {
   }),
   SuccessorNamed: kind({
     severity: "warning",
-    meaning: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys.",
+    meaning:
+      "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys.",
     /** `dueAt` is an L1 time in seconds. */
     facts: { contract: Address, dueAt: Schema.BigIntFromString, takesProofs: Schema.Boolean },
     message: ({ contract, dueAt, takesProofs }) =>
-      `an upgrade replaces the contract that verifies proofs by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
+      `an upgrade replaces the contract that verifies proofs by ${contract}, from ${
+        new Date(1_000 * Number(dueAt)).toISOString()
+      } on; it ` +
       (takesProofs ? "takes this node's proofs" : "does not take this node's proofs"),
     cure: ({ takesProofs }) =>
       takesProofs
         ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, another decision can withdraw it."
         : prepareUpgrade,
-    usualCure: `Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: ${prepareUpgrade}`
+    usualCure:
+      `Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: ${prepareUpgrade}`
   }),
   HostLacksKeys: kind({
     severity: "warning",
@@ -129,7 +149,9 @@ export const chainConditions = {
     facts: { system: Schema.String, isSwitchedOff: Schema.optionalKey(Schema.Boolean) },
     message: ({ isSwitchedOff, system }) =>
       `L1 does not take this node's ${system} proofs: ` +
-      (isSwitchedOff ? "a decision of the rollup has switched the verifier off" : "the verifier is switched off, or it has other keys"),
+      (isSwitchedOff
+        ? "a decision of the rollup has switched the verifier off"
+        : "the verifier is switched off, or it has other keys"),
     cure: ({ isSwitchedOff }) =>
       isSwitchedOff
         ? "Nothing is wrong with this node. Keep it running, and ask the rollup's team when an upgrade comes, and whether that " +
@@ -139,9 +161,11 @@ export const chainConditions = {
   }),
   ProofRefused: kind({
     severity: "blocking",
-    meaning: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks.",
+    meaning:
+      "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks.",
     facts: { system: Schema.String, subject: Schema.String },
-    message: ({ subject, system }, { one }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each ${one}`,
+    message: ({ subject, system }, { one }) =>
+      `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each ${one}`,
     cure: () =>
       "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system " +
       "with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. " +
@@ -177,14 +201,18 @@ export const chainConditions = {
     meaning: "The private relay fails, or gets no transaction included. The node sends through the public providers.",
     facts: { relay: Schema.String, reason: Schema.String },
     message: ({ reason, relay }) => `the relay ${relay} fails: ${reason}`,
-    cure: (_, { self }) => `Check the relay, or name another one in l1.sendUrl. Meanwhile the ${self}'s transactions are public.`
+    cure: (_, { self }) =>
+      `Check the relay, or name another one in l1.sendUrl. Meanwhile the ${self}'s transactions are public.`
   }),
   ProvidersDisagree: kind({
     severity: "blocking",
-    meaning: "L1 providers answer a question about money differently, as of the same block. The node signs nothing until they agree.",
+    meaning:
+      "L1 providers answer a question about money differently, as of the same block. The node signs nothing until they agree.",
     facts: { providers: Schema.Array(Schema.String), question: Schema.String },
     about: "question",
-    message: ({ providers, question }) => `the L1 providers ${providers.join(" and ")} answer ${question} differently; nothing is signed until they agree`,
-    cure: (_, { l1Setting }) => `Find out which provider is wrong, for instance with a block explorer, and take it out of ${l1Setting}.`
+    message: ({ providers, question }) =>
+      `the L1 providers ${providers.join(" and ")} answer ${question} differently; nothing is signed until they agree`,
+    cure: (_, { l1Setting }) =>
+      `Find out which provider is wrong, for instance with a block explorer, and take it out of ${l1Setting}.`
   })
 } as const

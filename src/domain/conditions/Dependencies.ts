@@ -9,7 +9,14 @@ import type { Condition } from "../Condition.ts"
 
 type Code = Condition["_tag"]
 
-export const Dependency = Schema.Literals(["L1", "the ledger", "its peers", "the signer", "its disk", "the proving service"])
+export const Dependency = Schema.Literals([
+  "L1",
+  "the ledger",
+  "its peers",
+  "the signer",
+  "its disk",
+  "the proving service"
+])
 export type Dependency = typeof Dependency.Type
 
 const outages: Readonly<Partial<Record<Code, Dependency>>> = {

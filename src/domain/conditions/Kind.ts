@@ -39,7 +39,9 @@ export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields>
   readonly usualCure?: string
 }
 
-export const kind = <const Facts extends Schema.Struct.Fields>(row: Kind<Facts> & { readonly about?: keyof Facts }): Kind<Facts> => row
+export const kind = <const Facts extends Schema.Struct.Fields>(
+  row: Kind<Facts> & { readonly about?: keyof Facts }
+): Kind<Facts> => row
 
 /** The flags that name the node's configuration, for the command in a cure. */
 export const Flags = Schema.Array(Schema.String)

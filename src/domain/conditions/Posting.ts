@@ -12,7 +12,8 @@ export const postingConditions = {
     meaning: "The prover fees of the last 24 hours exceed the rollup's `price.dailyLimit`. They are still paid.",
     /** In wei. */
     facts: { fees: Schema.BigIntFromString, limit: Schema.BigIntFromString },
-    message: ({ fees, limit }) => `the prover fees of the last 24 hours are ${ether(fees, limit)}, above the limit of ${ether(limit, fees)}`,
+    message: ({ fees, limit }) =>
+      `the prover fees of the last 24 hours are ${ether(fees, limit)}, above the limit of ${ether(limit, fees)}`,
     cure: () =>
       "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit` in rollup.json, and restart the poster. " +
       "If not, cap what the poster pays with `l1.dailyPayments` in the same way, while you look for the cause."
@@ -24,7 +25,9 @@ export const postingConditions = {
     facts: { purpose: Schema.String, limit: Schema.BigIntFromString, unpaid: Schema.BigIntFromString },
     about: "purpose",
     message: ({ limit, purpose, unpaid }) =>
-      `the limit of ${ether(limit, unpaid)} for 24 hours is reached, so ${ether(unpaid, limit)} of ${purpose} are not paid yet`,
+      `the limit of ${ether(limit, unpaid)} for 24 hours is reached, so ${
+        ether(unpaid, limit)
+      } of ${purpose} are not paid yet`,
     cure: () =>
       "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, " +
       "and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
@@ -33,7 +36,8 @@ export const postingConditions = {
     severity: "warning",
     meaning: "In the last 24 hours, a sequencer has set aside inputs that alone exceed `blockGas`. Its blocks go on.",
     facts: { count: Schema.Int, blockGas: Schema.BigIntFromString },
-    message: ({ blockGas, count }) => `the sequencer has set aside ${countOf(count, "input")} with more prover gas than \`blockGas\`, ${blockGas}`,
+    message: ({ blockGas, count }) =>
+      `the sequencer has set aside ${countOf(count, "input")} with more prover gas than \`blockGas\`, ${blockGas}`,
     cure: () =>
       "The table `set_aside` of ledger.db keeps them, and no block executes them. " +
       "Let your program refuse such inputs before it calls `submit`."

@@ -32,7 +32,8 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/watch.md#troubleshooting": ["SettlementLate", "SettlementOverdue"]
 }
 
-export const runbookOf = (code: Code): string | undefined => Object.keys(runbooks).find((link) => runbooks[link]!.includes(code))
+export const runbookOf = (code: Code): string | undefined =>
+  Object.keys(runbooks).find((link) => runbooks[link]!.includes(code))
 
 /** Adds the link to a cure, unless the cure already leads to that page. */
 export const withRunbook = (code: Code, cure: string): string => {

@@ -9,7 +9,8 @@ import { countOf } from "../CountText.ts"
 
 const facts = { reason: Schema.String }
 
-const unreadable = "If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+const unreadable =
+  "If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
 
 /** The first batch that L1 lacks, at which a ledger would restart. */
 const next = Schema.optionalKey(Schema.Int)
@@ -49,14 +50,16 @@ const surchargeCure = (batch: number | string = "BATCH"): string =>
   "If a trace times out, raise geth's `HTTPTimeouts.WriteTimeout`. " +
   `If too few validators can count that block, the team ends the gas schedule with ${endSchedule(batch)}.`
 
-const leftOutCure = "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. " +
+const leftOutCure =
+  "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. " +
   "If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
 
 const dissentCure = (batch: number): string =>
   "The gas schedule is a possible cause, because clients trace some transactions differently. Have its operator run " +
   `\`lignum check source\`. If checkpoints stop before batch ${batch}, \`QuorumMissing\` prints the command that ends it.`
 
-const quorumCure = "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back."
+const quorumCure =
+  "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back."
 
 const splitCure = (batch: number | string = "BATCH"): string =>
   "If their nodes have the same blocks, the gas schedule is the likely cause: clients trace some transactions differently. " +
@@ -75,7 +78,8 @@ export const validatingConditions = {
   SourceDown: kind({
     severity: "blocking",
     after: "5 seconds",
-    meaning: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
+    meaning:
+      "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
     facts,
     message: ({ reason }) => `the chain's node is down: ${reason}`,
     cure: ({ reason }) => {
@@ -102,11 +106,13 @@ export const validatingConditions = {
     meaning: "A validator's batches or witnesses are over two minutes behind its node's final block.",
     facts: { lag: Schema.Finite },
     message: ({ lag }) => `this validator's batches or witnesses are ${spanText(lag)} behind the chain`,
-    cure: () => "Wait if the lag shrinks. Otherwise give the validator a nearer or faster node, and check its CPU and disk."
+    cure: () =>
+      "Wait if the lag shrinks. Otherwise give the validator a nearer or faster node, and check its CPU and disk."
   }),
   ValidatorBehind: kind({
     severity: "warning",
-    meaning: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`. Or its node's final block stands, " +
+    meaning:
+      "A validator tells `watch` or `post` that it has the alarm `BatchesLate`. Or its node's final block stands, " +
       "while those of other validators go on.",
     facts: {
       validator: Schema.String,
@@ -117,7 +123,9 @@ export const validatingConditions = {
     about: "validator",
     message: ({ heights, lag, validator }) =>
       `the validator at ${validator} is ${spanText(lag)} behind the chain` +
-      (heights === undefined ? "" : `: its node's final block stays at ${heights.own}, and another validator's is ${heights.others}`),
+      (heights === undefined
+        ? ""
+        : `: its node's final block stays at ${heights.own}, and another validator's is ${heights.others}`),
     cure: () => "Tell its operator. If a third of the validators are behind, checkpoints are, too."
   }),
   SourceIdle: kind({
@@ -126,7 +134,9 @@ export const validatingConditions = {
     meaning: "A validator's node has no new final block, and its head does not grow either.",
     facts: { height: Schema.Int, head: Schema.optionalKey(Schema.Int) },
     message: ({ head, height }) =>
-      `the chain's node has had no final block after ${height} for 15 minutes${head === undefined ? "" : `, and its head stays at ${head}`}`,
+      `the chain's node has had no final block after ${height} for 15 minutes${
+        head === undefined ? "" : `, and its head stays at ${head}`
+      }`,
     cure: () =>
       "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users. " +
       "If `lignum post` waits for a further block, send a transaction on the chain."
@@ -134,7 +144,8 @@ export const validatingConditions = {
   SourcePruned: kind({
     severity: "blocking",
     after: "5 seconds",
-    meaning: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
+    meaning:
+      "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
     facts,
     message: ({ reason }) => `the chain's node is pruned: ${reason}`,
     cure: () =>
@@ -155,7 +166,8 @@ export const validatingConditions = {
   }),
   SourceForeign: kind({
     severity: "blocking",
-    meaning: "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing.",
+    meaning:
+      "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing.",
     facts: { ...facts, next },
     message: ({ next, reason }) => withNext(`--source leads to another chain: ${reason}`, next),
     cure: () =>
@@ -172,9 +184,11 @@ export const validatingConditions = {
   }),
   RevertNotFinal: kind({
     severity: "warning",
-    meaning: "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final.",
+    meaning:
+      "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final.",
     facts: { batch: Schema.Int },
-    message: ({ batch }) => `this validator cuts the batches from ${batch} on anew as soon as L1 has finalized its revert`,
+    message: ({ batch }) =>
+      `this validator cuts the batches from ${batch} on anew as soon as L1 has finalized its revert`,
     cure: () => "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
   }),
   L1FinalityStalled: kind({
@@ -184,8 +198,12 @@ export const validatingConditions = {
     meaning: "L1 has finalized nothing for 20 to 30 minutes by default, as a validator's provider tells it. " +
       "A batch's price needs a finalized block, so the validator makes no batch.",
     facts: { age: Schema.Finite },
-    message: ({ age }) => `L1's newest finalized block is ${spanText(age)} old, as the provider tells it, and the next batch needs a later one`,
-    cure: () => "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes."
+    message: ({ age }) =>
+      `L1's newest finalized block is ${
+        spanText(age)
+      } old, as the provider tells it, and the next batch needs a later one`,
+    cure: () =>
+      "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes."
   }),
   SourceRestarted: kind({
     severity: "blocking",
@@ -219,7 +237,8 @@ export const validatingConditions = {
   }),
   TotalsTooLow: kind({
     severity: "blocking",
-    meaning: "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. " +
+    meaning:
+      "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. " +
       "The validator signs nothing.",
     facts: { ...facts, next: Schema.Int },
     message: ({ next, reason }) => withNext(`no further batch can settle: at the settled batch, ${reason}`, next),
@@ -228,7 +247,8 @@ export const validatingConditions = {
   }),
   SigningRecordIncomplete: kind({
     severity: "blocking",
-    meaning: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing.",
+    meaning:
+      "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing.",
     facts: { ...facts, code: Schema.String },
     message: ({ reason }) => `the signing record signed.db is lost or old, or the key has signed elsewhere: ${reason}`,
     cure: ({ code }) => recordCure(code),
@@ -254,11 +274,15 @@ export const validatingConditions = {
   WitnessMissing: kind({
     severity: "warning",
     after: "10 seconds",
-    meaning: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. " +
+    meaning:
+      "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. " +
       "The alarm is blocking if the rollup has no other validator, and settlement waits for that batch.",
     facts: { ...facts, stops: Schema.optionalKey(Schema.Boolean) },
     blocks: ({ stops = false }) => stops,
-    message: ({ reason, stops }) => `this validator has no witness of ${reason}${stops ? "; the rollup has no other validator, so settlement stops here" : ""}`,
+    message: ({ reason, stops }) =>
+      `this validator has no witness of ${reason}${
+        stops ? "; the rollup has no other validator, so settlement stops here" : ""
+      }`,
     cure: () =>
       "Run `lignum check source`, which says what the node lacks. " +
       "Keep 1 GB and twice the largest witness free on the disk of `--data`. " +
@@ -266,7 +290,8 @@ export const validatingConditions = {
   }),
   ValidatorFailing: kind({
     severity: "warning",
-    meaning: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly.",
+    meaning:
+      "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly.",
     facts: { validator: Schema.String, reason: Schema.String, disputedFrom },
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
@@ -287,7 +312,8 @@ export const validatingConditions = {
   TermsUnusable: kind({
     severity: "warning",
     after: "5 seconds",
-    meaning: "`terms.json`, the team's list of changes to the price and the size of batches, cannot be read. Or it lacks a " +
+    meaning:
+      "`terms.json`, the team's list of changes to the price and the size of batches, cannot be read. Or it lacks a " +
       "change that an earlier version of the file had. " +
       "The program keeps the terms that it had.",
     facts,
@@ -299,18 +325,21 @@ export const validatingConditions = {
   PostingStalled: kind({
     severity: "blocking",
     after: "3 minutes",
-    meaning: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for.",
+    meaning:
+      "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for.",
     facts: { waitsFor: Schema.String, needsBlock: Schema.optional(Schema.Boolean) },
     message: ({ waitsFor }) => `a checkpoint is overdue: the poster waits for ${waitsFor}`,
     cure: ({ needsBlock }) =>
       needsBlock
         ? "Send a transaction on the chain, and another one if this alarm stays. A later batch then gets the checkpoint."
         : "Check the party that the message names. The poster goes on by itself.",
-    usualCure: "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain."
+    usualCure:
+      "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain."
   }),
   ChainIdle: kind({
     severity: "warning",
-    meaning: "The poster has had nothing to register for five times the usual time between checkpoints, and for at least 15 minutes.",
+    meaning:
+      "The poster has had nothing to register for five times the usual time between checkpoints, and for at least 15 minutes.",
     facts: { waitsFor: Schema.String },
     message: ({ waitsFor }) => `the chain is idle: the poster waits for ${waitsFor}`,
     cure: () => "Check that the chain makes final blocks. A chain without empty blocks may just have no users."
@@ -319,8 +348,10 @@ export const validatingConditions = {
     severity: "blocking",
     meaning: "Too few validators sign, so `lignum post` registers no checkpoint.",
     facts: { needed: Schema.Int, failing: Schema.Array(Schema.String), disputedFrom },
-    message: ({ failing, needed }) => `a checkpoint needs ${countOf(needed, "signature")}, and these validators give none: ${failing.join(", ")}`,
-    cure: ({ disputedFrom }) => disputedFrom === undefined ? quorumCure : `Validators have different batches. ${splitCure(disputedFrom)}`,
+    message: ({ failing, needed }) =>
+      `a checkpoint needs ${countOf(needed, "signature")}, and these validators give none: ${failing.join(", ")}`,
+    cure: ({ disputedFrom }) =>
+      disputedFrom === undefined ? quorumCure : `Validators have different batches. ${splitCure(disputedFrom)}`,
     usualCure: `${quorumCure} Validators may also have different batches. ${splitCure()}`
   })
 } as const

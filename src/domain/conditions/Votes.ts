@@ -44,7 +44,9 @@ const endVote = (vote: Partial<Vote>): string => {
 }
 
 const cure = (vote: Partial<Vote>): string => {
-  return `The team must check what proving costs now. If that has not risen, ${endVote(vote)}. If it has, ${raisePrice}. ` +
+  return `The team must check what proving costs now. If that has not risen, ${
+    endVote(vote)
+  }. If it has, ${raisePrice}. ` +
     "The vote also multiplies the new floor, so keep the ceiling at that floor until this alarm has ended."
 }
 

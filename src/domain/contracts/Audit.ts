@@ -22,9 +22,20 @@ export const Books = Schema.Struct({
 })
 export type Books = typeof Books.Type
 
-export const emptyBooks: Books = { funded: 0n, credited: 0n, claimed: 0n, debts: 0n, redundancyReserve: 0n, protocolReserve: 0n }
+export const emptyBooks: Books = {
+  funded: 0n,
+  credited: 0n,
+  claimed: 0n,
+  debts: 0n,
+  redundancyReserve: 0n,
+  protocolReserve: 0n
+}
 
-const reserveFields = { redundancy: "redundancyReserve", protocol: "protocolReserve", settlement: "settlementFund" } as const
+const reserveFields = {
+  redundancy: "redundancyReserve",
+  protocol: "protocolReserve",
+  settlement: "settlementFund"
+} as const
 
 /** Moves an amount into a reserve; a negative one out of it. */
 export const reserve = (books: Books, which: Reserve, amount: bigint): Books => {
@@ -33,14 +44,16 @@ export const reserve = (books: Books, which: Reserve, amount: bigint): Books => 
 }
 
 /** Moves redundancy shares that expired to the protocol reserve (RW-4). */
-export const lapse = (books: Books, amount: bigint): Books => reserve(reserve(books, "redundancy", -amount), "protocol", amount)
+export const lapse = (books: Books, amount: bigint): Books =>
+  reserve(reserve(books, "redundancy", -amount), "protocol", amount)
 
 /** Owed to all accounts now. */
 export const owed = ({ claimed, credited }: Books): bigint => credited - claimed
 
 /** Paid in and not in any pot yet. Below zero when more was paid out than came in. */
-export const unallocated = ({ credited, funded, protocolReserve, redundancyReserve, settlementFund = 0n }: Books): bigint =>
-  funded - credited - redundancyReserve - protocolReserve - settlementFund
+export const unallocated = (
+  { credited, funded, protocolReserve, redundancyReserve, settlementFund = 0n }: Books
+): bigint => funded - credited - redundancyReserve - protocolReserve - settlementFund
 
 /** The money for new pots: the unallocated money, without that for debts (RW-9). */
 export const available = (books: Books): bigint => {

@@ -1,6 +1,6 @@
 /**
- * What the contracts say: their events as values, by the names and arguments of `contracts/src/interfaces`. Amounts are in wei,
- * times are L1 times in seconds.
+ * What the contracts say: their events as values, by the names and arguments of `contracts/src/interfaces`. Amounts are
+ * in wei, times are L1 times in seconds.
  */
 import type { BlockNumber } from "../Amount.ts"
 import type { Address, BlockHash, CheckpointId, HexBytes, StateRoot } from "../Hash.ts"
@@ -21,7 +21,11 @@ interface EmissionArguments {
     readonly signature: HexBytes
   }
   /** CP-3. */
-  readonly ValidatorSetChanged: { readonly epoch: bigint; readonly validators: number; readonly keys: ReadonlyArray<ValidatorKey> }
+  readonly ValidatorSetChanged: {
+    readonly epoch: bigint
+    readonly validators: number
+    readonly keys: ReadonlyArray<ValidatorKey>
+  }
   /** CP-4. */
   readonly RevertAnnounced: { readonly tipNumber: BlockNumber; readonly dueAt: bigint }
   readonly CheckpointsReverted: {
@@ -46,7 +50,11 @@ interface EmissionArguments {
     readonly baseFee: bigint
   }
   /** ST-1. */
-  readonly AlreadyProven: { readonly submitter: Address; readonly toNumber: BlockNumber; readonly tipNumber: BlockNumber }
+  readonly AlreadyProven: {
+    readonly submitter: Address
+    readonly toNumber: BlockNumber
+    readonly tipNumber: BlockNumber
+  }
   /** ST-6. */
   readonly UpdatedInTurn: {
     readonly toNumber: BlockNumber
@@ -78,7 +86,12 @@ interface EmissionArguments {
     readonly provers: ReadonlyArray<Address>
     readonly shares: ReadonlyArray<bigint>
   }
-  readonly RedundancyProven: { readonly toHash: BlockHash; readonly holder: Address; readonly system: number; readonly earned: bigint }
+  readonly RedundancyProven: {
+    readonly toHash: BlockHash
+    readonly holder: Address
+    readonly system: number
+    readonly earned: bigint
+  }
   readonly Lapsed: { readonly amount: bigint }
   /** RW-11 to RW-13. */
   readonly RefundShort: { readonly number: BlockNumber; readonly due: bigint; readonly paid: bigint }
@@ -87,9 +100,24 @@ interface EmissionArguments {
   readonly Substituted: { readonly number: BlockNumber; readonly assignee: Address; readonly prover: Address }
   /** RW-1 to RW-7. */
   readonly Funded: { readonly by: Address; readonly amount: bigint }
-  readonly Credited: { readonly number: BlockNumber; readonly account: Address; readonly kind: CreditKind; readonly amount: bigint }
-  readonly Reserved: { readonly reserve: Reserve; readonly firstNumber: BlockNumber; readonly lastNumber: BlockNumber; readonly amount: bigint }
-  readonly Released: { readonly reserve: Reserve; readonly firstNumber: BlockNumber; readonly lastNumber: BlockNumber; readonly amount: bigint }
+  readonly Credited: {
+    readonly number: BlockNumber
+    readonly account: Address
+    readonly kind: CreditKind
+    readonly amount: bigint
+  }
+  readonly Reserved: {
+    readonly reserve: Reserve
+    readonly firstNumber: BlockNumber
+    readonly lastNumber: BlockNumber
+    readonly amount: bigint
+  }
+  readonly Released: {
+    readonly reserve: Reserve
+    readonly firstNumber: BlockNumber
+    readonly lastNumber: BlockNumber
+    readonly amount: bigint
+  }
   readonly PotShort: { readonly number: BlockNumber; readonly proverFees: bigint; readonly pot: bigint }
   /** RW-9. */
   readonly DebtPaid: { readonly number: BlockNumber; readonly prover: Address; readonly amount: bigint }
@@ -116,7 +144,9 @@ interface EmissionArguments {
 }
 
 /** One event of the contracts. */
-export type Emission = { readonly [Name in keyof EmissionArguments]: { readonly _tag: Name } & EmissionArguments[Name] }[keyof EmissionArguments]
+export type Emission = {
+  readonly [Name in keyof EmissionArguments]: { readonly _tag: Name } & EmissionArguments[Name]
+}[keyof EmissionArguments]
 
 /** A part of the state after a call, and what was said on the way, in order. */
 export interface Outcome<State> {

@@ -16,7 +16,10 @@ export const isCaller = (account: Address | undefined, sender: Address = zeroAdd
   return sender === account && account !== zeroAddress
 }
 
-export const requireGovernor = ({ governor = zeroAddress }: Governed, sender?: Address): Result.Result<void, Refusal> => {
+export const requireGovernor = (
+  { governor = zeroAddress }: Governed,
+  sender?: Address
+): Result.Result<void, Refusal> => {
   return isCaller(governor, sender) ? Result.void : refuse("CP5_OnlyGovernor", governor)
 }
 

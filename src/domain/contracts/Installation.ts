@@ -14,7 +14,9 @@ interface Naming {
   readonly now: number
 }
 
-export const explainNaming = ({ delay, dueAt, named, now }: Naming): { readonly problem: string; readonly cure: string } => {
+export const explainNaming = (
+  { delay, dueAt, named, now }: Naming
+): { readonly problem: string; readonly cure: string } => {
   const expiry = timeOf(dueAt + delay)
   if (now > dueAt + delay) {
     return {
@@ -25,6 +27,8 @@ export const explainNaming = ({ delay, dueAt, named, now }: Naming): { readonly 
   const state = now < dueAt ? `becomes due at ${timeOf(dueAt)}` : "is due, but not installed"
   return {
     problem: `the successor ${named} ${state}. Its decision expires at ${expiry}`,
-    cure: `If it is planned, the team installs it ${now < dueAt ? "when it is due" : "now"} with ${installCommand(named)}.`
+    cure: `If it is planned, the team installs it ${now < dueAt ? "when it is due" : "now"} with ${
+      installCommand(named)
+    }.`
   }
 }

@@ -82,7 +82,11 @@ export const requireLead = (
   const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
   // Any other turn shows in the age of the checkpoint.
   const inFallback = runningAt(tip, now) !== undefined
-  const lead = leadAt(parameters, { ...rotaIn(chain), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback }, now)
+  const lead = leadAt(
+    parameters,
+    { ...rotaIn(chain), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback },
+    now
+  )
   const line = office.bookings ?? []
   const ahead = beyondTip(line, toNumber)
   const passed = { state: ahead.length === line.length ? office : { ...office, bookings: ahead }, effects: [] }

@@ -1,5 +1,6 @@
 /**
- * Compares the cost of merging with that of block proofs, and finds the shares of the pots that pay equally for both (RW-2, RW-3).
+ * Compares the cost of merging with that of block proofs, and finds the shares of the pots that pay equally for both
+ * (RW-2, RW-3).
  */
 import { RewardShares } from "./Rewards.ts"
 
@@ -20,7 +21,10 @@ export const workOf = ({ block, blocksPerMerge, merge, settlement }: ProofCosts,
   settlement: settlement / blocks
 })
 
-/** The shares at which all proofs of an update of so many blocks earn the same for their work. Redundancy and reserve keep theirs. */
+/**
+ * The shares at which all proofs of an update of so many blocks earn the same for their work. Redundancy and reserve
+ * keep theirs.
+ */
 export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: number): RewardShares => {
   const { block, merging, settlement } = workOf(costs, blocks)
   const paid = shares.leaf + shares.merge + shares.submission
@@ -31,8 +35,9 @@ export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: numb
 }
 
 /**
- * Gates of a block circuit from which merged proofs take no more CPU time than a Groth16 proof of each block: those of 4 transfers, computed from
- * measurements with 2 and 16 transfers. With fewer, merging costs provers more than it saves, and no choice of shares changes that.
+ * Gates of a block circuit from which merged proofs take no more CPU time than a Groth16 proof of each block: those of
+ * 4 transfers, computed from measurements with 2 and 16 transfers. With fewer, merging costs provers more than it
+ * saves, and no choice of shares changes that.
  */
 const leastGatesToMerge = 28_000
 

@@ -78,15 +78,20 @@ export class ProtocolParameters extends Schema.Class<ProtocolParameters>("lignum
     market: Schema.optionalKey(MarketRules)
   }).check(
     Schema.makeFilter(({ leaveDelay, turnLength }) =>
-      leaveDelay >= turnLength || "a leave delay of at least one turn: else one bond serves several names within one turn"
+      leaveDelay >= turnLength ||
+      "a leave delay of at least one turn: else one bond serves several names within one turn"
     ),
     Schema.makeFilter(({ idleFallback, proofDeadline, turnLength }) =>
-      proofDeadline > idleFallback + turnLength || "a proof deadline beyond the first turn: else no turn comes before the revert"
+      proofDeadline > idleFallback + turnLength ||
+      "a proof deadline beyond the first turn: else no turn comes before the revert"
     ),
     Schema.makeFilter(({ bonusRamp, proofDeadline, targetLag }) =>
-      targetLag + bonusRamp <= proofDeadline || "a bonus that reaches its cap before the proof deadline: else it never does"
+      targetLag + bonusRamp <= proofDeadline ||
+      "a bonus that reaches its cap before the proof deadline: else it never does"
     ),
-    Schema.makeFilter(({ signalMax, signalStep }) => signalMax >= signalStep || "a highest multiplier of at least one step"),
+    Schema.makeFilter(({ signalMax, signalStep }) =>
+      signalMax >= signalStep || "a highest multiplier of at least one step"
+    ),
     Schema.makeFilter(({ signalDecay, signalMax }) =>
       decayedMultiplier(BigInt(signalMax), longestDecay, signalDecay) === signalOne ||
       `a decay that leads from the highest multiplier to 1 within ${longestDecay} voting periods: else it is expensive to read on L1`
@@ -126,8 +131,9 @@ export const defaultParameters = new ProtocolParameters({
 })
 
 /**
- * The same protocol on a faster clock: every duration divided by one factor, rounded up to a whole second. The proof deadline
- * gets the seconds on top that it needs to stay behind the first turn and the full bonus when all of them are rounded.
+ * The same protocol on a faster clock: every duration divided by one factor, rounded up to a whole second. The proof
+ * deadline gets the seconds on top that it needs to stay behind the first turn and the full bonus when all of them are
+ * rounded.
  */
 export const scaleTime = (parameters: ProtocolParameters, timeScale: number): ProtocolParameters => {
   const scaled = (duration: number) => Math.ceil(duration / timeScale)

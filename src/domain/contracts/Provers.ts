@@ -33,7 +33,13 @@ const placeOf = ({ order }: Provers, prover: Address): number => order.findIndex
 export const isRegistered = (provers: Provers, prover: Address): boolean => placeOf(provers, prover) >= 0
 
 /** Joins the order at its end, for exactly the bond. */
-export const register = (provers: Provers, bond: bigint, prover: Address, value: bigint, now: bigint): Result.Result<Outcome<Provers>, Refusal> => {
+export const register = (
+  provers: Provers,
+  bond: bigint,
+  prover: Address,
+  value: bigint,
+  now: bigint
+): Result.Result<Outcome<Provers>, Refusal> => {
   if (value !== bond) return refuse("ST6_BondMismatch", value, bond)
   if (isRegistered(provers, prover)) return refuse("ST6_AlreadyRegistered", prover)
   const unlocksAt = provers.leaving.get(prover)
@@ -86,9 +92,11 @@ export const withdraw = (
 export const noPlace: Place = { prover: zeroAddress, since: 0n }
 
 /**
- * Whose turn it is at a place in the order, which goes round, and since when that is so; the zero address if no prover is registered.
+ * Whose turn it is at a place in the order, which goes round, and since when that is so; the zero address if no prover
+ * is registered.
  *
- * @param among how many of the first places go round; those of them that have become empty go round once more among the rest
+ * @param among how many of the first places go round; those of them that have become empty go round once more among the
+ *   rest
  */
 export const proverAt = ({ countSince, order }: Provers, position: bigint, among: number): Place => {
   if (order.length === 0 || among === 0) return noPlace

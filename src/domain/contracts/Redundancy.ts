@@ -23,14 +23,19 @@ export interface Redundancy {
 }
 
 /**
- * Finds the prover that may prove an update again. The first checkpoint that continues the update draws one of the provers of that time.
- * If it draws the account that was paid for the submission, the next prover in order takes the turn. Returns the zero address if there is no other
- * prover.
+ * Finds the prover that may prove an update again. The first checkpoint that continues the update draws one of the
+ * provers of that time. If it draws the account that was paid for the submission, the next prover in order takes the
+ * turn. Returns the zero address if there is no other prover.
  *
  * @param parent of that checkpoint
  * @param payee the account that was paid for the submission; the zero address if none was
  */
-export const redundancyHolder = (registry: Registry, provers: Provers, parent: CheckpointId, payee: Address): Address => {
+export const redundancyHolder = (
+  registry: Registry,
+  provers: Provers,
+  parent: CheckpointId,
+  payee: Address
+): Address => {
   const { continuedAmong, depth } = registry.records.get(parent)!
   const at = (position: number) => proverAt(provers, BigInt(position), continuedAmong).prover
   const first = at(depth + 1)

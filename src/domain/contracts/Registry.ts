@@ -52,7 +52,9 @@ export const startRegistry = (genesis: Checkpoint, validators: number, now: bigi
 /** The number of reverts so far. */
 export const generationOf = ({ revertedTo }: Registry): number => revertedTo.length
 
-/** Whether a checkpoint is registered and no revert took it back: the first one after its registration decides (CP-4). */
+/**
+ * Whether a checkpoint is registered and no revert took it back: the first one after its registration decides (CP-4).
+ */
 export const isLive = (registry: Registry, id: CheckpointId): boolean => {
   const record = registry.records.get(id)
   if (record === undefined) return false
@@ -72,7 +74,10 @@ export interface Signed {
 }
 
 /** CP-2: more than two thirds signed. */
-export const requireCertificate = ({ validators }: Registry, { certificate: { signers }, signatureHolds }: Signed): Result.Result<void, Refusal> => {
+export const requireCertificate = (
+  { validators }: Registry,
+  { certificate: { signers }, signatureHolds }: Signed
+): Result.Result<void, Refusal> => {
   if (signers >> BigInt(validators) !== 0n) return refuse("CP2_UnknownSigner", signers, BigInt(validators))
   const given = signerIndices(signers).length
   const needed = quorumOf(validators)
@@ -97,7 +102,8 @@ export const register = (
   const head = records.get(headId)!
   const highest = Math.max(head.number, floor)
   if (checkpoint.number <= highest) return refuse("CP1_NumberNotAboveHead", BigInt(checkpoint.number), BigInt(highest))
-  if (checkpoint.number - highest > mostSpan) return refuse("CP1_TooFar", BigInt(checkpoint.number), BigInt(highest + mostSpan))
+  if (checkpoint.number - highest > mostSpan)
+    return refuse("CP1_TooFar", BigInt(checkpoint.number), BigInt(highest + mostSpan))
   const { id } = checkpoint
   if (records.has(id)) return refuse("CP4_Reverted", id)
   return Result.map(requireCertificate(registry, signed), () => ({
@@ -170,7 +176,12 @@ export const handOver = (
     const epoch = registry.epoch + 1n
     return {
       state: { ...registry, epoch, validators: validators.length },
-      effects: [{ _tag: "ValidatorSetChanged", epoch, validators: validators.length, keys: validators.map(({ key }) => key) }]
+      effects: [{
+        _tag: "ValidatorSetChanged",
+        epoch,
+        validators: validators.length,
+        keys: validators.map(({ key }) => key)
+      }]
     }
   })
 
@@ -186,6 +197,12 @@ export const revertTo = (registry: Registry, id: CheckpointId, tipNumber: BlockN
       revertedTo,
       floor: tipNumber
     },
-    effects: [{ _tag: "CheckpointsReverted", generation: revertedTo.length, headId: id, headNumber: head.number, tipNumber }]
+    effects: [{
+      _tag: "CheckpointsReverted",
+      generation: revertedTo.length,
+      headId: id,
+      headNumber: head.number,
+      tipNumber
+    }]
   }
 }

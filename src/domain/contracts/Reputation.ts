@@ -29,15 +29,22 @@ const highestTotal = (1n << 96n) - 1n
 const longestMemory = 96n
 
 /**
- * Unit of exponents and of their powers. An update every 12 seconds moves the exponent of a half-life of a week by 14 millionths:
- * the unit must be far below.
+ * Unit of exponents and of their powers. An update every 12 seconds moves the exponent of a half-life of a week by 14
+ * millionths: the unit must be far below.
  */
 const one = 10n ** 12n
 /** ln 2 in that unit. */
 const ln2 = 693_147_180_559n
 
-/** What is left of an amount of prover gas as a fraction: whole half-lives double what it is divided by, the rest is e^x. */
-const decay = (amount: bigint, elapsed: bigint, halfLife: bigint): readonly [numerator: bigint, denominator: bigint] => {
+/**
+ * What is left of an amount of prover gas as a fraction: whole half-lives double what it is divided by, the rest is
+ * e^x.
+ */
+const decay = (
+  amount: bigint,
+  elapsed: bigint,
+  halfLife: bigint
+): readonly [numerator: bigint, denominator: bigint] => {
   const halves = elapsed / halfLife
   if (halves >= longestMemory) return [0n, 1n]
   const exponent = ((elapsed % halfLife) * ln2) / halfLife
@@ -56,7 +63,8 @@ export const decayed = (amount: bigint, elapsed: bigint, halfLife: bigint): bigi
 }
 
 /** A prover's reputation at a time. */
-export const reputationAt = (reputation: Reputation, now: bigint, halfLife: bigint): bigint => decayed(reputation.amount, now - reputation.workedAt, halfLife)
+export const reputationAt = (reputation: Reputation, now: bigint, halfLife: bigint): bigint =>
+  decayed(reputation.amount, now - reputation.workedAt, halfLife)
 
 /** The total at a time, rounded up. */
 export const totalAt = (total: TotalReputation, now: bigint, halfLife: bigint): bigint => {
@@ -78,10 +86,16 @@ export const addWork = (total: TotalReputation, gas: bigint, now: bigint, halfLi
 })
 
 /** A prover's loss by a missed turn: half of its present reputation (ST-6). */
-export const forfeited = (reputation: Reputation, now: bigint, halfLife: bigint): bigint => reputationAt(reputation, now, halfLife) / 2n
+export const forfeited = (reputation: Reputation, now: bigint, halfLife: bigint): bigint =>
+  reputationAt(reputation, now, halfLife) / 2n
 
-/** A prover's reputation after a missed turn (ST-6). Halved in place: when it last worked, and how often, is as before. */
-export const forfeit = (reputation: Reputation): Reputation => ({ ...reputation, amount: reputation.amount - reputation.amount / 2n })
+/**
+ * A prover's reputation after a missed turn (ST-6). Halved in place: when it last worked, and how often, is as before.
+ */
+export const forfeit = (reputation: Reputation): Reputation => ({
+  ...reputation,
+  amount: reputation.amount - reputation.amount / 2n
+})
 
 /** The total after a prover lost a part of its reputation. */
 export const takeLoss = (total: TotalReputation, lost: bigint, now: bigint, halfLife: bigint): TotalReputation => {

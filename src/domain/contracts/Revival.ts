@@ -25,14 +25,18 @@ export const revivalCure = (revivals: ReadonlyArray<Revival>): string => {
     shellCommand("lignum", "propose", "switch-off", name, "--in-successor", "--out", `${name}-in-successor.json`)
   )
   return "If those keys accept false proofs, withdraw the successor with `lignum propose upgrade --withdraw`, " +
-    `or switch its verifier off with ${commands.join(" and ")}. Do that before it is due, because any account can install it.`
+    `or switch its verifier off with ${
+      commands.join(" and ")
+    }. Do that before it is due, because any account can install it.`
 }
 
 /** The team's word that the keys are sound. It names the successor, so that a forgotten flag confirms no later one. */
 export const consentTo = (system: string, successor: Address): string => `${system}@${successor}`
 
 export const Consent = Schema.String.check(
-  Schema.isPattern(/^[^@\s]+@0x[0-9a-fA-F]{40}$/, { expected: "a proof system's name, then @ and the successor's address, as `lignum decide` prints them" })
+  Schema.isPattern(/^[^@\s]+@0x[0-9a-fA-F]{40}$/, {
+    expected: "a proof system's name, then @ and the successor's address, as `lignum decide` prints them"
+  })
 )
 
 export const switchOnFlags = (revivals: ReadonlyArray<Revival>, successor: Address): string => {

@@ -14,14 +14,22 @@ export class RewardShares extends Schema.Class<RewardShares>("lignum/RewardShare
     submission: BasisPoints,
     redundancy: BasisPoints,
     reserve: BasisPoints
-  }).check(Schema.makeFilter((shares) =>
-    shares.leaf + shares.merge + shares.submission + shares.redundancy + shares.reserve === 10_000 ||
-    "shares that sum to 10,000 basis points"
-  ))
+  }).check(
+    Schema.makeFilter((shares) =>
+      shares.leaf + shares.merge + shares.submission + shares.redundancy + shares.reserve === 10_000 ||
+      "shares that sum to 10,000 basis points"
+    )
+  )
 ) {}
 
 /** The protocol's default split. */
-export const defaultShares = new RewardShares({ leaf: 6000, merge: 1500, submission: 1000, redundancy: 1000, reserve: 500 })
+export const defaultShares = new RewardShares({
+  leaf: 6000,
+  merge: 1500,
+  submission: 1000,
+  redundancy: 1000,
+  reserve: 500
+})
 
 /** The kinds of credit, in the order of the vault's `Kind` (RW-7). */
 export const creditKinds = ["leaf", "merge", "submission", "redundancy", "bonus", "bounty", "refund"] as const
@@ -56,7 +64,13 @@ export const submissionCover = (submissionGas: number, baseFee: bigint, pot: big
  * @param bonus what the protocol reserve adds (RW-6); all shares are of the sum, and the leaf's is told apart
  * @param cover what the submission gets before the pot is divided (RW-10)
  */
-export const splitPot = (fees: Wei, shares: RewardShares, mergeWork: boolean, bonus: Wei = WeiSchema.make(0n), cover = 0n): PotSplit => {
+export const splitPot = (
+  fees: Wei,
+  shares: RewardShares,
+  mergeWork: boolean,
+  bonus: Wei = WeiSchema.make(0n),
+  cover = 0n
+): PotSplit => {
   const pot = fees + bonus - cover
   const part = (basisPoints: number, of: bigint = pot) => (of * BigInt(basisPoints)) / 10_000n
   const work = mergeWork ? shares.leaf : shares.leaf + shares.merge
@@ -82,7 +96,10 @@ export interface BonusRule {
   readonly bonusCap: Wei
 }
 
-/** The bonus, in wei, of a block whose first checkpoint was registered so many seconds ago; the reserve may hold less (RW-6). */
+/**
+ * The bonus, in wei, of a block whose first checkpoint was registered so many seconds ago; the reserve may hold less
+ * (RW-6).
+ */
 export const ageBonus = (rule: BonusRule, age: bigint): bigint => {
   const late = age - BigInt(rule.targetLag)
   const ramp = BigInt(rule.bonusRamp)

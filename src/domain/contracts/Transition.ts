@@ -25,7 +25,10 @@ export class Transition extends Schema.Class<Transition>("lignum/Transition")({
 }) {
   /** The last block. */
   get to(): BlockRef {
-    return new BlockRef({ number: BlockNumber.make(this.from.number + this.leaves.length), hash: this.leaves[this.leaves.length - 1]!.blockHash })
+    return new BlockRef({
+      number: BlockNumber.make(this.from.number + this.leaves.length),
+      hash: this.leaves[this.leaves.length - 1]!.blockHash
+    })
   }
 }
 
@@ -55,14 +58,18 @@ const word = (value: bigint | number | `0x${string}`): string => BigInt(value).t
 
 /** `abi.encode(transition)`. A general encoder takes a quarter of a market simulation's time. */
 const abiEncoded = ({ from, holder, leaves, settledAt, shares, system }: StatedTransition): `0x${string}` => {
-  const leafWords = [leaves.length, ...leaves.flatMap((leaf) => [leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas])]
+  const leafWords = [
+    leaves.length,
+    ...leaves.flatMap((leaf) => [leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas])
+  ]
   // The seven fields come first, with the offsets of the two arrays in their places.
   const fields = [from.hash, from.number, system, 32 * 7, 32 * (7 + leafWords.length), holder, settledAt]
   return `0x${[32, ...fields, ...leafWords, shares.length, ...shares].map(word).join("")}`
 }
 
 /** The lower 184 bits of keccak256(abi.encode(transition)): what L1 keeps of it, until a redundant proof is paid. */
-export const transitionClaim = (transition: StatedTransition): bigint => BigInt(keccak256(abiEncoded(transition))) & ((1n << 184n) - 1n)
+export const transitionClaim = (transition: StatedTransition): bigint =>
+  BigInt(keccak256(abiEncoded(transition))) & ((1n << 184n) - 1n)
 
 /** The reward of a redundant proof. */
 export interface RedundantEarnings {
@@ -76,7 +83,12 @@ export interface RedundantEarnings {
  *
  * @param provers one for each block of the transition
  */
-export const redundantEarnings = ({ holder, leaves, shares }: StatedTransition, provers: ReadonlyArray<Address>): RedundantEarnings => {
-  const earned: ReadonlyArray<bigint> = leaves.map(({ prover }, i) => provers[i] === holder && prover !== holder ? shares[i] ?? 0n : 0n)
+export const redundantEarnings = (
+  { holder, leaves, shares }: StatedTransition,
+  provers: ReadonlyArray<Address>
+): RedundantEarnings => {
+  const earned: ReadonlyArray<bigint> = leaves.map(({ prover }, i) =>
+    provers[i] === holder && prover !== holder ? shares[i] ?? 0n : 0n
+  )
   return { shares: earned, total: earned.reduce((sum, share) => sum + share, 0n) }
 }

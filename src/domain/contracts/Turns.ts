@@ -46,11 +46,16 @@ export interface IdleClock {
   readonly among: number
 }
 
-/** The clock runs from the last update, or from when a child of the head of then came. Without a verifier, nothing is provable (ST-11). */
+/**
+ * The clock runs from the last update, or from when a child of the head of then came. Without a verifier, nothing is
+ * provable (ST-11).
+ */
 export const idleClock = ({ registry, systems, tip }: Pick<TurnSources, "registry" | "systems" | "tip">): IdleClock => {
   if (systems.size === 0) return { since: 0n, among: 0 }
   const { continuedAmong, continuedAt, number } = registry.records.get(tip.headThen)!
-  return number > tip.number ? { since: tip.updatedAt, among: tip.proversThen } : { since: continuedAt, among: continuedAmong }
+  return number > tip.number
+    ? { since: tip.updatedAt, among: tip.proversThen }
+    : { since: continuedAt, among: continuedAmong }
 }
 
 /** Race or turn at a time (ST-5, ST-6). */
@@ -80,14 +85,22 @@ export interface TurnSources {
   readonly systems: ReadonlyMap<number, unknown>
 }
 
-/** The holder of the turn with an index, and since when it has that position. The head's hash selects the first holder (ST-6). */
+/**
+ * The holder of the turn with an index, and since when it has that position. The head's hash selects the first holder
+ * (ST-6).
+ */
 const holderOf = (sources: TurnSources, index: number): Place =>
   sources.parameters.designation === "open"
     ? noPlace
-    : proverAt(sources.provers, BigInt.asUintN(128, BigInt(sources.tip.headThen)) + BigInt(index), idleClock(sources).among)
+    : proverAt(
+      sources.provers,
+      BigInt.asUintN(128, BigInt(sources.tip.headThen)) + BigInt(index),
+      idleClock(sources).among
+    )
 
 /** The turn that goes on although an update came in it. */
-export const runningAt = ({ running }: Tip, now: bigint): RunningTurn | undefined => running !== undefined && now < running.endsAt ? running : undefined
+export const runningAt = ({ running }: Tip, now: bigint): RunningTurn | undefined =>
+  running !== undefined && now < running.endsAt ? running : undefined
 
 /** Race or turn at a time (ST-5, ST-6). */
 export const turnAt = (sources: TurnSources, now: bigint): Turn => {
@@ -101,12 +114,23 @@ export const turnAt = (sources: TurnSources, now: bigint): Turn => {
   if (now < begin) return { inFallback: false, index: 0, holder: zeroAddress, endsAt: begin }
   const length = BigInt(parameters.turnLength)
   const index = (now - begin) / length
-  return { inFallback: true, index: Number(index), holder: holderOf(sources, Number(index)).prover, endsAt: begin + (index + 1n) * length }
+  return {
+    inFallback: true,
+    index: Number(index),
+    holder: holderOf(sources, Number(index)).prover,
+    endsAt: begin + (index + 1n) * length
+  }
 }
 
-/** The bounty for an update in its submitter's own turn. It falls to zero until the turn's end, so that waiting does not pay (ST-6). */
-export const bountyAt = ({ fallbackBounty, turnLength }: Pick<ProtocolParameters, "fallbackBounty" | "turnLength">, endsAt: bigint, now: bigint): bigint =>
-  now >= endsAt ? 0n : fallbackBounty * (endsAt - now) / BigInt(turnLength)
+/**
+ * The bounty for an update in its submitter's own turn. It falls to zero until the turn's end, so that waiting does not
+ * pay (ST-6).
+ */
+export const bountyAt = (
+  { fallbackBounty, turnLength }: Pick<ProtocolParameters, "fallbackBounty" | "turnLength">,
+  endsAt: bigint,
+  now: bigint
+): bigint => now >= endsAt ? 0n : fallbackBounty * (endsAt - now) / BigInt(turnLength)
 
 /** The most turns that an update or a revert punishes. Its work on L1 must be bounded after any idle time. */
 export const mostMissed = 8
@@ -115,7 +139,10 @@ export const mostMissed = 8
  * The turns that have passed without an update at a time, oldest first, and who held them (ST-6). If a place
  * changed hands after its turn began, neither prover is blamed: the old one left, and the new one had no whole turn.
  */
-export const missedAt = (sources: TurnSources, now: bigint): ReadonlyArray<{ readonly turn: number; readonly holder: Address }> => {
+export const missedAt = (
+  sources: TurnSources,
+  now: bigint
+): ReadonlyArray<{ readonly turn: number; readonly holder: Address }> => {
   const { endsAt, inFallback, index } = turnAt(sources, now)
   // The first update in the turn settled those before it.
   if (!inFallback || runningAt(sources.tip, now) !== undefined) return []
@@ -127,11 +154,15 @@ export const missedAt = (sources: TurnSources, now: bigint): ReadonlyArray<{ rea
   })
 }
 
-/** L1 time after which the announced revert can be carried out; 0 if none is announced, or an update came since (CP-4). */
+/**
+ * L1 time after which the announced revert can be carried out; 0 if none is announced, or an update came since (CP-4).
+ */
 export const revertDueAt = ({ revertAnnouncedAt, updatedAt }: Tip, { turnLength }: ProtocolParameters): bigint =>
   revertAnnouncedAt > updatedAt ? revertAnnouncedAt + BigInt(turnLength) : 0n
 
 /** Whether a revert was announced before the proof deadline, which only a governor can do (CP-7). */
-export const isRevertEarly = (times: Record<"idleSince" | "proofDeadline" | "revertDueAt" | "turnLength", bigint>): boolean => {
+export const isRevertEarly = (
+  times: Record<"idleSince" | "proofDeadline" | "revertDueAt" | "turnLength", bigint>
+): boolean => {
   return times.revertDueAt !== 0n && times.revertDueAt - times.turnLength <= times.idleSince + times.proofDeadline
 }

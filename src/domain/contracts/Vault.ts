@@ -1,6 +1,6 @@
 /**
- * Models `RewardVault` as pure functions: credits, debts and reserves (RW-1 to RW-12), and each account's reputation (FM-3).
- * Amounts are in wei, prover gas in its own unit.
+ * Models `RewardVault` as pure functions: credits, debts and reserves (RW-1 to RW-12), and each account's reputation
+ * (FM-3). Amounts are in wei, prover gas in its own unit.
  */
 import { Result } from "effect"
 import { min } from "effect/BigInt"
@@ -8,7 +8,14 @@ import { BlockNumber } from "../Amount.ts"
 import { type Address, zeroAddress } from "../Hash.ts"
 import { hasFund, rulesOf } from "./MarketRules.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
-import { forfeit as halve, forfeited, noReputation, type Reputation, takeLoss, type TotalReputation } from "./Reputation.ts"
+import {
+  forfeit as halve,
+  forfeited,
+  noReputation,
+  type Reputation,
+  takeLoss,
+  type TotalReputation
+} from "./Reputation.ts"
 import type { Emission, Outcome } from "./Emission.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import type { TopUpAllowance } from "./TopUps.ts"
@@ -87,7 +94,9 @@ export const redundancyReserve = ({ old, rolled, young }: Vault): bigint => youn
 const capacity = (1n << 80n) - 1n
 
 const takeIn = (vault: Vault, amount: bigint): Result.Result<Vault, Refusal> =>
-  amount > capacity - vault.unallocated - vault.debts.backed - vault.protocolReserve - redundancyReserve(vault) - vault.settlementFund
+  amount >
+    capacity - vault.unallocated - vault.debts.backed - vault.protocolReserve - redundancyReserve(vault) -
+      vault.settlementFund
     ? refuse("RW5_FundTooLarge", amount)
     : Result.succeed({ ...vault, balance: vault.balance + amount })
 
@@ -95,11 +104,20 @@ const takeIn = (vault: Vault, amount: bigint): Result.Result<Vault, Refusal> =>
 const debtsPerFund = 16
 
 /** Money for future pots, and for debts before them (RW-9). */
-export const fund = (vault: Vault, parameters: ProtocolParameters, by: Address, amount: bigint): Result.Result<Outcome<Vault>, Refusal> =>
+export const fund = (
+  vault: Vault,
+  parameters: ProtocolParameters,
+  by: Address,
+  amount: bigint
+): Result.Result<Outcome<Vault>, Refusal> =>
   Result.map(takeIn(vault, amount), (paid) => {
     const { debts } = vault
     const backing = min(amount, debts.owed - debts.backed)
-    const { effects, state } = payDebts({ ...paid, debts: { ...debts, backed: debts.backed + backing } }, parameters, debtsPerFund)
+    const { effects, state } = payDebts(
+      { ...paid, debts: { ...debts, backed: debts.backed + backing } },
+      parameters,
+      debtsPerFund
+    )
     return {
       state: { ...state, unallocated: vault.unallocated + amount - backing },
       effects: [{ _tag: "Funded", by, amount }, ...effects]
@@ -107,8 +125,8 @@ export const fund = (vault: Vault, parameters: ProtocolParameters, by: Address, 
   })
 
 /**
- * Pays debts from the money set aside for them, the oldest first (RW-9). The prover gets its share of the pot, and the protocol reserve
- * the rest.
+ * Pays debts from the money set aside for them, the oldest first (RW-9). The prover gets its share of the pot, and the
+ * protocol reserve the rest.
  *
  * @param blocks the number of blocks to look at
  */
@@ -137,9 +155,23 @@ export const payDebts = (vault: Vault, { shares }: ProtocolParameters, blocks: n
     effects.push({ _tag: "Credited", number, account: debt.prover, kind: "leaf", amount: earned })
   }
   if (reserved > 0n) {
-    effects.push({ _tag: "Reserved", reserve: "protocol", firstNumber: BlockNumber.make(first), lastNumber: BlockNumber.make(oldest), amount: reserved })
+    effects.push({
+      _tag: "Reserved",
+      reserve: "protocol",
+      firstNumber: BlockNumber.make(first),
+      lastNumber: BlockNumber.make(oldest),
+      amount: reserved
+    })
   }
-  return { state: { ...vault, accounts, debts: { of, owed, backed, oldest }, protocolReserve: vault.protocolReserve + reserved }, effects }
+  return {
+    state: {
+      ...vault,
+      accounts,
+      debts: { of, owed, backed, oldest },
+      protocolReserve: vault.protocolReserve + reserved
+    },
+    effects
+  }
 }
 
 const genesisNumber = BlockNumber.make(0)
@@ -181,7 +213,12 @@ export const payeeOf = (vault: Vault, account: Address): Address => {
 }
 
 /** Lets the present payee of an account name the next one; the zero address stands for the account itself (RW-5). */
-export const payOutTo = (vault: Vault, by: Address, account: Address, receiver: Address): Result.Result<Outcome<Vault>, Refusal> => {
+export const payOutTo = (
+  vault: Vault,
+  by: Address,
+  account: Address,
+  receiver: Address
+): Result.Result<Outcome<Vault>, Refusal> => {
   const payee = payeeOf(vault, account)
   return by === payee
     ? Result.succeed({
@@ -198,7 +235,11 @@ export const claim = (vault: Vault, account: Address, refused: boolean): Result.
   if (amount === 0n) return refuse("RW5_NothingToClaim", account)
   if (refused) return refuse("RW5_PaymentRefused", payeeOf(vault, account))
   return Result.succeed({
-    state: { ...vault, accounts: new Map(vault.accounts).set(account, { ...known, credit: 0n }), balance: vault.balance - amount },
+    state: {
+      ...vault,
+      accounts: new Map(vault.accounts).set(account, { ...known, credit: 0n }),
+      balance: vault.balance - amount
+    },
     effects: [{ _tag: "Claimed", account, amount }]
   })
 }

@@ -23,11 +23,14 @@ export interface SettlementView {
 }
 
 /**
- * The last block that is overdue at `now`; the tip when none is. A block waits since the first checkpoint at or beyond it was
- * registered, and is overdue when that is longer ago than `targetLag`. All times in seconds.
+ * The last block that is overdue at `now`; the tip when none is. A block waits since the first checkpoint at or beyond
+ * it was registered, and is overdue when that is longer ago than `targetLag`. All times in seconds.
  */
 export const overdueUpTo = ({ checkpoints, tip }: SettlementView, now: bigint, targetLag: bigint): BlockNumber =>
-  checkpoints.reduce((last, { number, registeredAt }) => now - registeredAt > targetLag && number > last ? number : last, tip)
+  checkpoints.reduce(
+    (last, { number, registeredAt }) => now - registeredAt > targetLag && number > last ? number : last,
+    tip
+  )
 
 /** Prover gas of the overdue blocks at `now`, in seconds since 1970. */
 export const overdueGas = (gas: GasTotals, view: SettlementView, now: bigint, targetLag: bigint): ProverGas =>
@@ -38,7 +41,10 @@ export class GasTotals {
   #first = 0
   readonly #upTo: Array<bigint> = []
 
-  /** Records a block's gas. A block that is known replaces that one and all after it. One that does not follow the last one starts anew. */
+  /**
+   * Records a block's gas. A block that is known replaces that one and all after it. One that does not follow the last
+   * one starts anew.
+   */
   record(number: BlockNumber, gas: ProverGas): void {
     if (number < this.#first || number > this.#first + this.#upTo.length) {
       this.#first = number

@@ -56,7 +56,9 @@ export const depositGrant = (rules: MarketRules, advance: bigint): GrantRule & {
   return { once, perUnit, mostSaved: once + perUnit * rememberedBlocks }
 }
 
-/** What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it. */
+/**
+ * What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it.
+ */
 export const checkpointGas = 600_000n
 
 /** An account that runs low stops its deposits while it can still pay for so many checkpoints. */

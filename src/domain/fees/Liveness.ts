@@ -52,9 +52,13 @@ export interface LiveLimit {
 }
 
 /** L1's prices. By default, the tip is a tenth of the base fee. */
-export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n): GasMarket => ({ baseFee, priorityFee })
+export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n): GasMarket => ({
+  baseFee,
+  priorityFee
+})
 
-const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint => gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
+const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint =>
+  gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
 
 /** Where the suggested tip would make a loss, a node offers about the default one (ND-3). */
 const atLowestTip = (terms: LivenessTerms): LivenessTerms => terms.needsTip ? terms : { ...terms, tip: undefined }
@@ -90,10 +94,12 @@ const turnsPay = (terms: LivenessTerms, provers: number, baseFee: bigint): boole
  * How many provers send an update that comes too late. In the worst case, all but one do. With a settlement fund,
  * their head starts are longer than a block of L1.
  */
-const losersOf = ({ parameters, seesPending }: LivenessTerms, provers: number): bigint => seesPending || hasFund(parameters) ? 0n : BigInt(provers - 1)
+const losersOf = ({ parameters, seesPending }: LivenessTerms, provers: number): bigint =>
+  seesPending || hasFund(parameters) ? 0n : BigInt(provers - 1)
 
 /** The most that a transaction can cost. A node's first offer leaves room for the base fee to double. */
-const worstCostOf = (terms: LivenessTerms, gas: bigint, baseFee: bigint): bigint => costOf(terms, gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
+const worstCostOf = (terms: LivenessTerms, gas: bigint, baseFee: bigint): bigint =>
+  costOf(terms, gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
 
 /** What the usual update earns its submitter, if that has proven one of so many parts of its blocks. */
 const earningsOf = (terms: LivenessTerms, baseFee: bigint, parts: number): bigint => {
@@ -117,7 +123,11 @@ const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, with
   const blocks = usualBlocks(terms)
   const gas = usualUpdate(terms)
   const daily = (each: bigint) => each * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
-  const lost = countedCost("done", costOf(terms, lateUpdateGas(blocks, terms.fork), baseFee), worstCostOf(terms, gas, baseFee))
+  const lost = countedCost(
+    "done",
+    costOf(terms, lateUpdateGas(blocks, terms.fork), baseFee),
+    worstCostOf(terms, gas, baseFee)
+  )
   const spent = daily(
     costOf(terms, gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
   )
@@ -150,7 +160,8 @@ export const budgetsOf = ({ settling }: LivenessTerms): Budgets => ({
 
 const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Budgets): LiveLimit => {
   const budget = budgetsOf(terms)[limitedBy]
-  const within = (withTurns: boolean) => highestFee((fee) => budgetsFor(terms, provers, fee, withTurns)[limitedBy] <= budget)
+  const within = (withTurns: boolean) =>
+    highestFee((fee) => budgetsFor(terms, provers, fee, withTurns)[limitedBy] <= budget)
   // Redundant proofs take from the same budget, as long as they pay.
   return { baseFee: within(turnsPay(terms, provers, within(true))), limitedBy }
 }
@@ -182,7 +193,11 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
   highestFee((baseFee) => {
     const earned = earningsOf(terms, baseFee, 1) - provingCost * BigInt(usualBlocks(terms))
     return earned >=
-      costOf(atLowestTip(terms), usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork), baseFee)
+      costOf(
+        atLowestTip(terms),
+        usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork),
+        baseFee
+      )
   })
 
 /** Both limits for people, for three provers and for one. */

@@ -1,5 +1,6 @@
 /**
- * Computes the fields of the next header that do not depend on its transfers: the price of proving, and the place in the chain (FM-2, FM-4).
+ * Computes the fields of the next header that do not depend on its transfers: the price of proving, and the place in
+ * the chain (FM-2, FM-4).
  */
 import { BlockNumber, type ProverGas } from "../Amount.ts"
 import type { Header } from "../Block.ts"
@@ -21,14 +22,23 @@ export interface HeaderRules {
 }
 
 /** The fields of a header that do not depend on the block's transactions. */
-export type NextHeader = Pick<Header, "number" | "parentHash" | "proverPrice" | "signalMultiplier" | "timestamp" | "hashing">
+export type NextHeader = Pick<
+  Header,
+  "number" | "parentHash" | "proverPrice" | "signalMultiplier" | "timestamp" | "hashing"
+>
 
 /**
- * Returns these fields for the block after `parent`. The multiplier changes only in the first block after each checkpoint.
+ * Returns these fields for the block after `parent`. The multiplier changes only in the first block after each
+ * checkpoint.
  *
  * @param now the present time, in seconds since 1970
  */
-export const nextHeader = ({ checkpointInterval, price }: HeaderRules, parent: Header, signals: PriceSignals, now: bigint): NextHeader => {
+export const nextHeader = (
+  { checkpointInterval, price }: HeaderRules,
+  parent: Header,
+  signals: PriceSignals,
+  now: bigint
+): NextHeader => {
   // A clock that was set back must not make a block older than its parent.
   const timestamp = now > parent.timestamp ? now : parent.timestamp
   const read = parent.number % checkpointInterval === 0 ? signals.multiplier(timestamp) : undefined

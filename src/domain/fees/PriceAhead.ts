@@ -4,7 +4,8 @@
  * A raise reaches an existing chain's headers only after `source.signalDelay`, so L1's multiplier counts at once. The
  * newest header counts too: provers learn of a new floor or ceiling in no other way.
  *
- * Example: the newest header pays 16 at a multiplier of 1.6, and L1 has 6.5. With a ceiling of 40, the price ahead is 40.
+ * Example: the newest header pays 16 at a multiplier of 1.6, and L1 has 6.5. With a ceiling of 40, the price ahead is
+ * 40.
  *
  * Known limit: headers lag a change of the ceiling in `terms.json`. During that time, a node accepts losses in vain
  * under a lowered ceiling, and waits needlessly under a raised one.

@@ -1,8 +1,8 @@
 /**
  * The price rule (FM-2): price = floor · e^(excess / fraction), in integers from end to end.
  *
- * Excess moves by two forces. Demand is that of EIP-4844: prover gas used above the target. The backlog is what demand alone
- * never shows: prover gas that L1 waits for beyond the target lag shows that proving is paid too little.
+ * Excess moves by two forces. Demand is that of EIP-4844: prover gas used above the target. The backlog is what demand
+ * alone never shows: prover gas that L1 waits for beyond the target lag shows that proving is paid too little.
  */
 import { Schema } from "effect"
 import { ProverGas, ProverPrice, Wei } from "../Amount.ts"
@@ -21,36 +21,43 @@ export class PriceRule extends Schema.Class<PriceRule>("lignum/PriceRule")({
   floor: ProverPrice,
   /** Prover gas per block at which the excess stands still; above 0, or no price would ever fall. */
   target: ProverGas.check(Schema.isGreaterThanBigInt(0n)),
-  /** How much excess, in prover gas, multiplies the price by e; above 0, and below 2^56 so that a contract can follow in 256 bits. */
+  /**
+   * How much excess, in prover gas, multiplies the price by e; above 0, and below 2^56 so that a contract can follow in
+   * 256 bits.
+   */
   fraction: ProverGas.check(Schema.isBetweenBigInt({ minimum: 1n, maximum: (1n << 56n) - 1n })),
   /**
    * Weight k of overdue prover gas: so much of it joins the excess in every block.
    *
-   * Choose block time / target lag. The backlog that one more target lag of blocks at the target leaves then moves the price as
-   * fast as a full block does, so that the price answers within some target lags: slower than provers can react to a price, yet
-   * long before the proof deadline (48 target lags). At k = 1 the ten blocks that a devnet makes in one target lag would raise the
-   * price a hundred thousandfold in a single block.
+   * Choose block time / target lag. The backlog that one more target lag of blocks at the target leaves then moves the
+   * price as fast as a full block does, so that the price answers within some target lags: slower than provers can
+   * react to a price, yet long before the proof deadline (48 target lags). At k = 1 the ten blocks that a devnet makes
+   * in one target lag would raise the price a hundred thousandfold in a single block.
    */
   backlogWeight: Ratio,
   /**
-   * The most prover gas that the backlog adds to the excess in one block. Choose the target: a large backlog then replaces missing
-   * demand and no more. So the price rises while users pay it and stands when none do, and it never moves faster than after a full
-   * block of twice the target.
+   * The most prover gas that the backlog adds to the excess in one block. Choose the target: a large backlog then
+   * replaces missing demand and no more. So the price rises while users pay it and stands when none do, and it never
+   * moves faster than after a full block of twice the target.
    */
   backlogStep: ProverGas,
   /**
-   * Excess, in prover gas, up to which the backlog can lift it; demand alone may lift it further. It bounds how long a backlog is
-   * felt: once it is gone, an excess that it made falls to 0 within ceiling / target blocks without demand.
+   * Excess, in prover gas, up to which the backlog can lift it; demand alone may lift it further. It bounds how long a
+   * backlog is felt: once it is gone, an excess that it made falls to 0 within ceiling / target blocks without demand.
    */
   backlogCeiling: ProverGas,
-  /** False if demand does not move the price. Users who never see the price do not answer it, so it would rise without end. */
+  /**
+   * False if demand does not move the price. Users who never see the price do not answer it, so it would rise without
+   * end.
+   */
   demand: Schema.optionalKey(Schema.Boolean),
   /** The highest price of a header, with the provers' multiplier. */
   ceiling: Schema.optionalKey(ProverPrice)
 }) {}
 
 /**
- * The usual rule for blocks of some size: half a block of prover gas holds the price, and each full block raises it by an eighth.
+ * The usual rule for blocks of some size: half a block of prover gas holds the price, and each full block raises it by
+ * an eighth.
  *
  * @param blockGas prover gas of a full block
  * @param pace `blockTime` and `targetLag` in the same unit
@@ -85,12 +92,12 @@ export const usualRule = (
  *       i := i + 1
  *     answer ⌊sum / denominator⌋
  *
- * Every division rounds down, so the result is never above the exact value. A unit lost in one term is worth at most e^x units
- * of the sum (x = numerator / denominator), so over n terms the result is less than 1 + n · e^x / denominator below the exact
- * value. It is monotone in `factor` and in `numerator`, because every step of the loop is.
+ * Every division rounds down, so the result is never above the exact value. A unit lost in one term is worth at most
+ * e^x units of the sum (x = numerator / denominator), so over n terms the result is less than 1 + n · e^x / denominator
+ * below the exact value. It is monotone in `factor` and in `numerator`, because every step of the loop is.
  *
- * With factor < 2^64, denominator < 2^56 and x ≤ 45, no intermediate value reaches 2^250: Solidity computes the same, bit for
- * bit, in `uint256`. `test/support/vectors/exponential.json` holds results to compare with.
+ * With factor < 2^64, denominator < 2^56 and x ≤ 45, no intermediate value reaches 2^250: Solidity computes the same,
+ * bit for bit, in `uint256`. `test/support/vectors/exponential.json` holds results to compare with.
  */
 export const integerExponential = (factor: bigint, numerator: bigint, denominator: bigint): bigint => {
   let sum = 0n
@@ -128,8 +135,14 @@ export const snapshotPrice = (rule: PriceRule, excess: bigint, signalMultiplier:
   return rule.ceiling !== undefined && price > rule.ceiling ? rule.ceiling : price
 }
 
-/** The excess that led to a header's price: the largest one that leads to no higher price. Headers do not carry the excess itself. */
-export const excessBehind = (rule: PriceRule, { proverPrice, signalMultiplier }: Pick<Header, "proverPrice" | "signalMultiplier">): bigint => {
+/**
+ * The excess that led to a header's price: the largest one that leads to no higher price. Headers do not carry the
+ * excess itself.
+ */
+export const excessBehind = (
+  rule: PriceRule,
+  { proverPrice, signalMultiplier }: Pick<Header, "proverPrice" | "signalMultiplier">
+): bigint => {
   let low = 0n
   let high = largestExcess(rule)
   while (low < high) {
@@ -141,8 +154,11 @@ export const excessBehind = (rule: PriceRule, { proverPrice, signalMultiplier }:
 }
 
 /** For a model that carries the excess from block to block: a header at the ceiling forgets the excess beyond it. */
-export const excessKept = (rule: PriceRule, excess: bigint, header: Pick<Header, "proverPrice" | "signalMultiplier">): bigint =>
-  header.proverPrice === rule.ceiling ? excessBehind(rule, header) : excess
+export const excessKept = (
+  rule: PriceRule,
+  excess: bigint,
+  header: Pick<Header, "proverPrice" | "signalMultiplier">
+): bigint => header.proverPrice === rule.ceiling ? excessBehind(rule, header) : excess
 
 /**
  * The excess after a block that used `used` prover gas while `overdue` waited beyond the target lag:

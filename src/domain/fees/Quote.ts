@@ -10,7 +10,15 @@ import type { ProofSystemId } from "../Proof.ts"
 import { type MarketRules, refundFigures } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { paidCheckpointGas } from "./ForkGas.ts"
-import { excessBehind, highestPrice, nextExcess, priceAt, type PriceRule, proverFee, snapshotPrice } from "./ProverPrice.ts"
+import {
+  excessBehind,
+  highestPrice,
+  nextExcess,
+  priceAt,
+  type PriceRule,
+  proverFee,
+  snapshotPrice
+} from "./ProverPrice.ts"
 import { callGasOf } from "./CallGas.ts"
 import { averaged } from "./RefundSizing.ts"
 import { settlementCost } from "./SettlementCost.ts"
@@ -28,10 +36,13 @@ export interface SettlementGas {
 }
 
 /**
- * L1 gas of settling until L1 shows its own figures (`MeasuredGas.ts`). Measured under Osaka with four validators. Proof systems that were
- * not measured count like Groth16.
+ * L1 gas of settling until L1 shows its own figures (`MeasuredGas.ts`). Measured under Osaka with four validators.
+ * Proof systems that were not measured count like Groth16.
  */
-export const settlementGasOf = (system: ProofSystemId, pace: Pick<SettlementGas, "blocksPerUpdate" | "blocksPerCheckpoint">): SettlementGas => ({
+export const settlementGasOf = (
+  system: ProofSystemId,
+  pace: Pick<SettlementGas, "blocksPerUpdate" | "blocksPerCheckpoint">
+): SettlementGas => ({
   update: callGasOf(system).update,
   block: callGasOf(system).block,
   checkpoint: paidCheckpointGas("Osaka"),
@@ -42,7 +53,8 @@ const roundedUp = (numerator: bigint, denominator: bigint) => (numerator + denom
 
 /** L1 gas that one block's settlement takes, with its share of the update and of the checkpoint. */
 export const settlementGasPerBlock = (gas: SettlementGas): bigint =>
-  gas.block + roundedUp(gas.update, BigInt(gas.blocksPerUpdate)) + roundedUp(gas.checkpoint, BigInt(gas.blocksPerCheckpoint))
+  gas.block + roundedUp(gas.update, BigInt(gas.blocksPerUpdate)) +
+  roundedUp(gas.checkpoint, BigInt(gas.blocksPerCheckpoint))
 
 /** A transaction's part in what settling its block costs on L1. */
 export class SettlementShare extends Schema.Class<SettlementShare>("lignum/SettlementShare")({
@@ -90,7 +102,10 @@ export class Quote extends Schema.Class<Quote>("lignum/Quote")({
   fee: Wei,
   /** Wei: execution, proving and settlement together, as far as they are known now. */
   total: Schema.BigIntFromString,
-  /** Wei per prover gas that the price cannot exceed within the asked number of blocks, however full they are and however late proofs. */
+  /**
+   * Wei per prover gas that the price cannot exceed within the asked number of blocks, however full they are and
+   * however late proofs.
+   */
   priceBound: ProverPrice,
   /** Wei: the `maxProverFee` to sign; less is charged when the price is lower, never more. */
   maxProverFee: Wei,
@@ -119,8 +134,9 @@ export interface SignalCourse extends Pick<ProtocolParameters, "signalEpoch" | "
 }
 
 /**
- * The highest multiplier that headers can carry within so many blocks, in millionths: a quorum in every epoch that begins or ends
- * between the newest block's reading and the last block (FM-3). Blocks that come later than they should may see more.
+ * The highest multiplier that headers can carry within so many blocks, in millionths: a quorum in every epoch that
+ * begins or ends between the newest block's reading and the last block (FM-3). Blocks that come later than they should
+ * may see more.
  */
 export const highestSignalWithin = (
   multiplier: bigint,
@@ -140,12 +156,17 @@ type PricedHeader = Pick<Header, "number" | "proverPrice" | "signalMultiplier">
 const anyBacklog = ProverGas.make((1n << 64n) - 1n)
 
 /**
- * The highest price that a block may have among the next `blocks` after a header: the rule followed through blocks that are all
- * full, with the largest backlog all the time (FM-2 is monotone in both). Exact but for the excess, which the header's price
- * gives to within one step of its rounding.
+ * The highest price that a block may have among the next `blocks` after a header: the rule followed through blocks that
+ * are all full, with the largest backlog all the time (FM-2 is monotone in both). Exact but for the excess, which the
+ * header's price gives to within one step of its rounding.
  */
-export const priceBound = (header: PricedHeader, { blockGas, blocks, highestSignal, overdue, rule }: BoundOptions): ProverPrice => {
-  const signal = highestSignal !== undefined && highestSignal > header.signalMultiplier ? highestSignal : header.signalMultiplier
+export const priceBound = (
+  header: PricedHeader,
+  { blockGas, blocks, highestSignal, overdue, rule }: BoundOptions
+): ProverPrice => {
+  const signal = highestSignal !== undefined && highestSignal > header.signalMultiplier
+    ? highestSignal
+    : header.signalMultiplier
   const used = blockGas > rule.target ? blockGas : rule.target
   let excess = excessBehind(rule, header)
   for (let block = 0; block < blocks; block++) excess = nextExcess(rule, excess, used, overdue ?? anyBacklog)
@@ -166,7 +187,12 @@ interface SettlementFacts {
 }
 
 /** With a settlement fund, the rollup pays the fund's rules for a block, and not the gas that provers use. */
-const settlementShare = (facts: SettlementFacts, proverGas: ProverGas, target: bigint, price: bigint): SettlementShare => {
+const settlementShare = (
+  facts: SettlementFacts,
+  proverGas: ProverGas,
+  target: bigint,
+  price: bigint
+): SettlementShare => {
   const { gas, l1GasPrice, market } = facts
   const shareOf = (cost: bigint): bigint => roundedUp(cost * proverGas, target)
   if (market === undefined || market.refundMaxBaseFee === 0n) {
@@ -181,7 +207,12 @@ const settlementShare = (facts: SettlementFacts, proverGas: ProverGas, target: b
 }
 
 /** The quote for a transaction of `proverGas`, below 2^32 (so that at the highest price its fee is still an amount). */
-export const quote = (header: PricedHeader, proverGas: ProverGas, options: BoundOptions, { execution, settlement }: OtherParts = {}): Quote => {
+export const quote = (
+  header: PricedHeader,
+  proverGas: ProverGas,
+  options: BoundOptions,
+  { execution, settlement }: OtherParts = {}
+): Quote => {
   const bound = priceBound(header, options)
   const fee = proverFee(proverGas, header.proverPrice)
   const executionFee = execution === undefined ? 0n : execution.gas * execution.price
@@ -196,7 +227,9 @@ export const quote = (header: PricedHeader, proverGas: ProverGas, options: Bound
     maxProverFee: proverFee(proverGas, bound),
     parts: new QuoteParts({
       execution: execution === undefined ? null : new ExecutionPart({ ...execution, fee: executionFee }),
-      rulePrice: header.proverPrice === highestPrice ? highestPrice : priceAt(options.rule, excessBehind(options.rule, header)),
+      rulePrice: header.proverPrice === highestPrice
+        ? highestPrice
+        : priceAt(options.rule, excessBehind(options.rule, header)),
       signalMultiplier: header.signalMultiplier,
       proverFee: fee,
       settlement: settling ?? null

@@ -1,8 +1,8 @@
 /**
  * Decides whether a deployed refund still covers an update (RW-11).
  *
- * A submitter can waste gas to get the refund raised. So receipts only start a simulation, and the simulation decides. A new fork
- * starts one, too, because provers may stop sending updates that the fund does not cover.
+ * A submitter can waste gas to get the refund raised. So receipts only start a simulation, and the simulation decides.
+ * A new fork starts one, too, because provers may stop sending updates that the fund does not cover.
  */
 import { Effect } from "effect"
 import type { SystemLimits } from "../BuiltInSystems.ts"
@@ -48,10 +48,12 @@ export type GasSimulation = (facts: RefundFacts, verifier: Verifier) => Effect.E
 export const isShort = ({ gas, refund }: Cover): boolean => refund < gas
 
 /** For any other verifier, simulation and table give only the gas of lignum's contracts. */
-export const isKnown = ({ system, verifierGas }: Verifier): boolean => isMeasured(system.id) || verifierGas !== undefined
+export const isKnown = ({ system, verifierGas }: Verifier): boolean =>
+  isMeasured(system.id) || verifierGas !== undefined
 
 /** One update may have paid for a new prover's storage. So all recent ones must fall short. */
-export const areReceiptsShort = ({ receipts }: RefundFacts): boolean => receipts.length >= samplesWanted && receipts.every(isShort)
+export const areReceiptsShort = ({ receipts }: RefundFacts): boolean =>
+  receipts.length >= samplesWanted && receipts.every(isShort)
 
 /** The costliest full update, by a simulation's gas or else by the fork's table. */
 export const fullUpdate = (facts: RefundFacts, { id, system, verifierGas }: Verifier, measured?: UpdateGas): Gap => {
@@ -71,8 +73,8 @@ export interface FoundGap extends Gap {
 }
 
 /**
- * @param before the gap that the last check of the same contracts found. Only evidence ends it: a simulation may time out,
- * and receipts run out when provers stop
+ * @param before the gap that the last check of the same contracts found. Only evidence ends it: a simulation may time
+ * out, and receipts run out when provers stop
  */
 export const findGap = Effect.fnUntraced(function*(
   facts: RefundFacts,
@@ -83,7 +85,9 @@ export const findGap = Effect.fnUntraced(function*(
     const open = before?.verifier.id === stated.id ? before : undefined
     // `rollup.json` may be unreadable while the team edits it.
     const verifier = open === undefined || isKnown(stated) ? stated : open.verifier
-    const receipt = areReceiptsShort(facts) ? facts.receipts.findLast((each) => each.verifier === verifier.id) : undefined
+    const receipt = areReceiptsShort(facts)
+      ? facts.receipts.findLast((each) => each.verifier === verifier.id)
+      : undefined
     if (open === undefined && receipt === undefined && !isShort(fullUpdate(facts, verifier))) continue
     const measured = yield* simulation(facts, verifier)
     if (measured === undefined && open?.evidence === "trial") return open

@@ -1,5 +1,6 @@
 /**
- * Brings the gas in a rollup's `join.json` up to L1's fork. The file keeps the figures of the last deployment or upgrade.
+ * Brings the gas in a rollup's `join.json` up to L1's fork. The file keeps the figures of the last deployment or
+ * upgrade.
  */
 import { max } from "effect/BigInt"
 import { builtInSystems } from "../BuiltInSystems.ts"
@@ -15,7 +16,10 @@ interface Joined {
 }
 
 /** For a rollup's own verifier, the result is a lower bound, because the file does not tell that one's part. */
-export const repricedGas = ({ proofSystems, rollup: { parameters, settlementGas } }: Joined, fork: L1Fork): SettlementGas => {
+export const repricedGas = (
+  { proofSystems, rollup: { parameters, settlementGas } }: Joined,
+  fork: L1Fork
+): SettlementGas => {
   // No file has the figures of an earlier fork.
   if (fork === "Osaka") return settlementGas
   const builtIn = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)

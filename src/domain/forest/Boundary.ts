@@ -40,7 +40,9 @@ export class Boundary<P extends Piece> {
   isStale = false
   /** Whether the best tiling up to where `last` starts has become another since this boundary was solved. */
   isRerouted = false
-  /** The first boundary at or beyond a question's target that the best tiling to here passes; none before the target. */
+  /**
+   * The first boundary at or beyond a question's target that the best tiling to here passes; none before the target.
+   */
   gate: Boundary<P> | undefined = undefined
 
   constructor(number: number, proverGas: bigint) {

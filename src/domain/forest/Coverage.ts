@@ -1,9 +1,9 @@
 /**
  * Which blocks are covered by any of many overlapping ranges: a segment tree over block numbers.
  *
- * A node counts the ranges that cover all of its blocks and not all of its parent's. Ranges are removed as they were added, so that
- * counts never have to be handed down. Everything takes O(log n) of the blocks between the floor and the furthest range; room for
- * more blocks, and giving back what lies behind the floor, take O(1) per block over time.
+ * A node counts the ranges that cover all of its blocks and not all of its parent's. Ranges are removed as they were
+ * added, so that counts never have to be handed down. Everything takes O(log n) of the blocks between the floor and the
+ * furthest range; room for more blocks, and giving back what lies behind the floor, take O(1) per block over time.
  */
 export class Coverage {
   /** Number of the block before the first leaf. */
@@ -104,7 +104,10 @@ export class Coverage {
     for (let node = leaf >> 1; node > 0; node >>= 1) this.#refresh(node)
   }
 
-  /** The first leaf from `start` on that is not covered, among the `width` leaves from `left` on under a node; -1 if there is none. */
+  /**
+   * The first leaf from `start` on that is not covered, among the `width` leaves from `left` on under a node; -1 if
+   * there is none.
+   */
   #find(node: number, left: number, width: number, start: number): number {
     if (left + width <= start || this.#full[node] === 1) return -1
     if (width === 1) return left

@@ -1,10 +1,11 @@
 /**
  * The best tiling from the tip to any boundary: fewest pieces, then lower ids, the first that differ deciding (OC-2).
  *
- * The best tiling to a boundary is the best one to where its last piece starts, and that piece. So boundaries are solved in order, but
- * only as far as a question needs: as soon as the best tilings to all places from which the tree may go on begin with the same pieces,
- * those pieces are certain (as in a Viterbi decoder). Solved boundaries are kept. An added piece invalidates only the boundaries
- * whose best tiling it may change, and the next question solves them again.
+ * The best tiling to a boundary is the best one to where its last piece starts, and that piece. So boundaries are
+ * solved in order, but only as far as a question needs: as soon as the best tilings to all places from which the tree
+ * may go on begin with the same pieces, those pieces are certain (as in a Viterbi decoder). Solved boundaries are kept.
+ * An added piece invalidates only the boundaries whose best tiling it may change, and the next question solves them
+ * again.
  */
 import TinyQueue from "tinyqueue"
 import type { Boundary, Link, Piece } from "./Boundary.ts"
@@ -138,7 +139,10 @@ export class FewestPieces<P extends Piece> {
     }
   }
 
-  /** Finds the best last piece of a boundary when everything before it is solved. Says whether its best tiling became another. */
+  /**
+   * Finds the best last piece of a boundary when everything before it is solved. Says whether its best tiling became
+   * another.
+   */
   #solveAt(boundary: Boundary<P>): boolean {
     let best: Link<P> | undefined
     for (const link of boundary.ending) {

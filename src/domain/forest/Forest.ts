@@ -1,16 +1,17 @@
 /**
  * All verified proofs over one ledger's blocks, and the heaviest tree among them (OC-2).
  *
- * Idle blocks use no prover gas and still have to be settled: of trees with equal gas, the one that reaches further counts. On one chain
- * the heaviest tree is therefore the one that reaches furthest from the tip, piece by piece without a gap; then the one of fewest pieces;
- * then the one with lower ids, where the first that differ from the tip on decide. That is a total order, so all nodes with the same proofs
- * see the same tree, in any order of arrival.
+ * Idle blocks use no prover gas and still have to be settled: of trees with equal gas, the one that reaches further
+ * counts. On one chain the heaviest tree is therefore the one that reaches furthest from the tip, piece by piece
+ * without a gap; then the one of fewest pieces; then the one with lower ids, where the first that differ from the tip
+ * on decide. That is a total order, so all nodes with the same proofs see the same tree, in any order of arrival.
  *
- * Costs, over n blocks and with a window w (see {@link FewestPieces}): a piece costs O(log n) for coverage, and whether boundaries are
- * reached is passed on, O(1) for each piece that comes into reach or falls out of it. A tip that moves along the tree puts each piece
- * through that once. The first pieces of the tree cost O(w) after the tip has moved, and then what an added piece changes within w. The
- * window ends where all good ways to go on share their beginning: some tens of pieces for proofs of like length. Only ranges chosen
- * against it stretch it to the whole chain, where a question after a change costs O(n + pieces) at worst.
+ * Costs, over n blocks and with a window w (see {@link FewestPieces}): a piece costs O(log n) for coverage, and whether
+ * boundaries are reached is passed on, O(1) for each piece that comes into reach or falls out of it. A tip that moves
+ * along the tree puts each piece through that once. The first pieces of the tree cost O(w) after the tip has moved, and
+ * then what an added piece changes within w. The window ends where all good ways to go on share their beginning: some
+ * tens of pieces for proofs of like length. Only ranges chosen against it stretch it to the whole chain, where a
+ * question after a change costs O(n + pieces) at worst.
  *
  * Known limit: a prover can win ties by grinding. If all else is equal, nodes choose between two proofs of a block by
  * their hashes (OC-2). Anyone can randomise a Groth16 proof again, which changes its hash but not whom it pays.
@@ -88,10 +89,12 @@ export class Forest<P extends Piece> {
    * Drops the blocks above a number, which the ledger replaced (CP-4), and every piece that covers any of them.
    *
    * @returns the pieces that went
-   * @throws RangeError below the tip: what is proven is not replaced. After a reorganisation of L1, move the tip back first.
+   * @throws RangeError below the tip: what is proven is not replaced. After a reorganisation of L1, move the tip back
+   *   first.
    */
   truncate(number: number): ReadonlyArray<P> {
-    if (number < this.#tip) throw new RangeError(`block ${number} is behind the settled block ${this.#tip}: proven blocks are not replaced`)
+    if (number < this.#tip)
+      throw new RangeError(`block ${number} is behind the settled block ${this.#tip}: proven blocks are not replaced`)
     if (number >= this.head) return []
     const gone: Array<Link<P>> = []
     for (const { ending } of this.#boundaries.splice(number + 1 - this.#base)) gone.push(...ending)
@@ -109,14 +112,15 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * Adds a verified proof. Says whether it was new and can still be of use: one that ends at or behind the tip, or starts behind what
-   * was forgotten, is not kept.
+   * Adds a verified proof. Says whether it was new and can still be of use: one that ends at or behind the tip, or
+   * starts behind what was forgotten, is not kept.
    *
    * @throws RangeError if the range is empty or ends beyond the head
    */
   add(piece: P): boolean {
     const { from, id, to } = piece
-    if (from >= to || to > this.head) throw new RangeError(`a piece from ${from} to ${to} is no range of blocks up to ${this.head}`)
+    if (from >= to || to > this.head)
+      throw new RangeError(`a piece from ${from} to ${to} is no range of blocks up to ${this.head}`)
     if (to <= this.#tip || from < this.#floor || this.#links.has(id)) return false
     const link: Link<P> = { piece, from: this.#at(from), to: this.#at(to) }
     this.#links.set(id, link)
@@ -134,19 +138,25 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * Moves the proven tip: forwards when an update settles, backwards when L1 took one back. Pieces behind it are kept until they are
-   * forgotten. A tip beyond the head stands for blocks that the ledger has not shown yet: the next one to append is the one after it.
+   * Moves the proven tip: forwards when an update settles, backwards when L1 took one back. Pieces behind it are kept
+   * until they are forgotten. A tip beyond the head stands for blocks that the ledger has not shown yet: the next one
+   * to append is the one after it.
    *
    * @throws RangeError behind what was forgotten: build a new forest from there
    */
   moveTip(number: number): void {
-    if (number < this.#floor) throw new RangeError(`the settled block cannot go back to ${number}: what lies before block ${this.#floor} was forgotten`)
+    if (number < this.#floor)
+      throw new RangeError(
+        `the settled block cannot go back to ${number}: what lies before block ${this.#floor} was forgotten`
+      )
     if (number === this.#tip) return
     while (this.head < number) this.append(0n)
     const before = this.#tip
     this.#tip = number
-    for (let start = before; start < number; start++) for (const { piece } of this.#at(start).starting) this.#coverage.remove(piece.from, piece.to)
-    for (let start = number; start < before; start++) for (const { piece } of this.#at(start).starting) this.#coverage.add(piece.from, piece.to)
+    for (let start = before; start < number; start++)
+      for (const { piece } of this.#at(start).starting) this.#coverage.remove(piece.from, piece.to)
+    for (let start = number; start < before; start++)
+      for (const { piece } of this.#at(start).starting) this.#coverage.add(piece.from, piece.to)
     this.#best.reset(number)
     // In this order what both tips reach never falls out of reach.
     this.#support(this.#at(number))
@@ -155,12 +165,14 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * Forgets what no tree can use once the tip never goes back behind a block (a final update): every piece that starts before it.
+   * Forgets what no tree can use once the tip never goes back behind a block (a final update): every piece that starts
+   * before it.
    *
    * @throws RangeError beyond the tip
    */
   forget(below: number): void {
-    if (below > this.#tip) throw new RangeError(`block ${below} is beyond the settled block ${this.#tip}: its proofs are still needed`)
+    if (below > this.#tip)
+      throw new RangeError(`block ${below} is beyond the settled block ${this.#tip}: its proofs are still needed`)
     const ends = new Set<Boundary<P>>()
     for (let number = this.#floor; number < below; number++) {
       for (const { piece, to } of this.#at(number).starting) {
@@ -187,7 +199,8 @@ export class Forest<P extends Piece> {
   /**
    * The first block beyond `after` that no piece covers; `undefined` if there is none up to the head.
    *
-   * A block that pieces cover may still be out of reach, where they do not join: what the tree lacks first is the block after `reach`.
+   * A block that pieces cover may still be out of reach, where they do not join: what the tree lacks first is the block
+   * after `reach`.
    */
   uncovered(after: number): number | undefined {
     const gap = this.#coverage.firstGap(Math.max(after, this.#tip))
@@ -214,7 +227,10 @@ export class Forest<P extends Piece> {
     return this.#boundaries[number - this.#base]!
   }
 
-  /** One more piece leads to a boundary from where the tree reaches; with the first one, all that starts there comes into reach. */
+  /**
+   * One more piece leads to a boundary from where the tree reaches; with the first one, all that starts there comes
+   * into reach.
+   */
   #support(boundary: Boundary<P>): void {
     const supported = [boundary]
     for (let next = supported.pop(); next !== undefined; next = supported.pop()) {
@@ -225,7 +241,10 @@ export class Forest<P extends Piece> {
     }
   }
 
-  /** One piece less leads there. Pieces lead forwards only, so that a boundary without support is out of reach, and what starts there with it. */
+  /**
+   * One piece less leads there. Pieces lead forwards only, so that a boundary without support is out of reach, and what
+   * starts there with it.
+   */
   #unsupport(boundary: Boundary<P>): void {
     const unsupported = [boundary]
     for (let next = unsupported.pop(); next !== undefined; next = unsupported.pop()) {

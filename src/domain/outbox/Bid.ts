@@ -78,7 +78,9 @@ export const marketWithin = (limits: SenderLimits, market: GasMarket): GasMarket
   return withTipLimit(market, maxPriorityFeePerGas, minPriorityFeePerGas)
 }
 
-/** The tip of an update that would lose money at the suggested one. The fund refunds an eighth of the base fee (RW-11). */
+/**
+ * The tip of an update that would lose money at the suggested one. The fund refunds an eighth of the base fee (RW-11).
+ */
 export const lowTipAt = (limits: SenderLimits, baseFee: bigint): bigint => {
   return marketWithin(limits, { baseFee, priorityFee: baseFee / 8n }).priorityFee
 }

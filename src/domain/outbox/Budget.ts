@@ -1,8 +1,9 @@
 /**
- * How much L1 may take from the account in a day, and when a kind of transaction rests because L1 reverts it (ND-3). Pure.
+ * How much L1 may take from the account in a day, and when a kind of transaction rests because L1 reverts it (ND-3).
+ * Pure.
  *
- * One transaction is on its way at a time, and its worst price is checked before it is signed. So what was spent, and the worst price
- * of the next one, are all that the account can lose.
+ * One transaction is on its way at a time, and its worst price is checked before it is signed. So what was spent, and
+ * the worst price of the next one, are all that the account can lose.
  */
 import { Schema } from "effect"
 import type { Hold } from "./OutboxActivity.ts"
@@ -40,10 +41,12 @@ export const day = 24 * 60 * 60 * 1_000
 export type Cost = Pick<Spending, "cost" | "at">
 
 /**
- * The cost that counts: what a receipt says, but at least a quarter of the worst cost of anything signed with the nonce. So a provider that
- * invents receipts cannot make the budget more than four times as large. A fair price is seldom less than that.
+ * The cost that counts: what a receipt says, but at least a quarter of the worst cost of anything signed with the
+ * nonce. So a provider that invents receipts cannot make the budget more than four times as large. A fair price is
+ * seldom less than that.
  *
- * If the provider says that the call was never executed, half counts, because no event of the contracts can confirm that.
+ * If the provider says that the call was never executed, half counts, because no event of the contracts can confirm
+ * that.
  */
 export const countedCost = (outcome: Outcome, paid: bigint, worst: bigint): bigint => {
   const least = outcome === "done" || outcome === "reverted" ? worst / 4n : worst / 2n
@@ -60,7 +63,12 @@ type BudgetSpent = Extract<Hold, { readonly _tag: "BudgetSpent" }>
  * @param spendings those of the last day at least
  * @param needed the most that the transaction can cost
  */
-export const overBudget = (budget: bigint, spendings: ReadonlyArray<Cost>, needed: bigint, now: number): BudgetSpent | undefined => {
+export const overBudget = (
+  budget: bigint,
+  spendings: ReadonlyArray<Cost>,
+  needed: bigint,
+  now: number
+): BudgetSpent | undefined => {
   // An entry more than a day ahead was written while the machine's clock was wrong.
   const counting = spendings.filter(({ at }) => Math.abs(now - at) < day).toSorted((a, b) => a.at - b.at)
   const spent = sum(counting)
@@ -77,8 +85,15 @@ export const overBudget = (budget: bigint, spendings: ReadonlyArray<Cost>, neede
  * @param spendings with all reverts since the last success, also those that are older than a day
  * @param retriedAt when the operator last ended the pauses
  */
-export const restOf = (kind: OutgoingKind, spendings: ReadonlyArray<Spending>, now: number, retriedAt: number = -1): Hold | undefined => {
-  const own = spendings.filter((spending) => spending.kind === kind && (spending.outcome === "done" || spending.outcome === "reverted"))
+export const restOf = (
+  kind: OutgoingKind,
+  spendings: ReadonlyArray<Spending>,
+  now: number,
+  retriedAt: number = -1
+): Hold | undefined => {
+  const own = spendings.filter((spending) =>
+    spending.kind === kind && (spending.outcome === "done" || spending.outcome === "reverted")
+  )
     .toSorted((a, b) => b.nonce - a.nonce)
   const done = own.findIndex(({ outcome }) => outcome === "done")
   const reverts = done < 0 ? own.length : done
@@ -99,6 +114,8 @@ export const updatesAt = ({ baseFee, priorityFee }: GasMarket, balance: bigint, 
 
 /** For how many updates a balance lasts, by what the latest ones cost; `undefined` before the first. */
 export const updatesLeft = (balance: bigint, spendings: ReadonlyArray<Spending>): number | undefined => {
-  const recent = spendings.filter(({ kind, outcome }) => kind === "update" && outcome === "done").toSorted((a, b) => b.at - a.at).slice(0, 10)
+  const recent = spendings.filter(({ kind, outcome }) => kind === "update" && outcome === "done").toSorted((a, b) =>
+    b.at - a.at
+  ).slice(0, 10)
   return recent.length === 0 ? undefined : Number((balance * BigInt(recent.length)) / (sum(recent) || 1n))
 }

@@ -30,7 +30,8 @@ const longestPeriod = 100
 const mostBlocks = 86_400
 
 /** The newest block that two providers call finalized. One liar cannot raise it. */
-export const agreedFinalized = (stated: ReadonlyArray<number>): number | undefined => stated.toSorted((a, b) => b - a)[1]
+export const agreedFinalized = (stated: ReadonlyArray<number>): number | undefined =>
+  stated.toSorted((a, b) => b - a)[1]
 
 /** What two providers state alike of a period. If there are two such pairs, one has pruned its logs. */
 export const agreedEarning = (stated: ReadonlyArray<Earning>): Earning | undefined =>

@@ -1,5 +1,6 @@
 /**
- * Describes the state of this node's transactions, and why one is not signed: data with its wording in one place (ND-5).
+ * Describes the state of this node's transactions, and why one is not signed: data with its wording in one place
+ * (ND-5).
  */
 import { Schema } from "effect"
 import { ether } from "../Ether.ts"
@@ -26,8 +27,8 @@ const lastRevert = { transaction: Schema.optionalKey(Schema.String), outOfGas: S
 /** Those holds that the operator must know of, if they last. Amounts are in wei. */
 export const alarmingHolds = {
   /**
-   * The next transaction could cost more than is left of the operator's budget for 24 hours. `resumesAt` is `null` where it costs more
-   * than the whole budget.
+   * The next transaction could cost more than is left of the operator's budget for 24 hours. `resumesAt` is `null`
+   * where it costs more than the whole budget.
    */
   BudgetSpent: {
     budget: amount,
@@ -46,7 +47,10 @@ export const alarmingHolds = {
   RepeatedReverts: { kind: OutgoingKind, reverts: Schema.Int, resumesAt: moment, ...lastRevert },
   /** The operator, or another program, has sent a transaction from the same account, and L1 has not included it. */
   ForeignTransaction: { nonce: Schema.Int },
-  /** L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid. */
+  /**
+   * L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still
+   * be valid.
+   */
   NonceUnexplained: { nonce: Schema.Int, resumesAt: moment },
   /** L1 does not take a transaction, in its own words. */
   TransactionRefused: { reason: Schema.String },
@@ -81,7 +85,8 @@ export const isAlarming = (hold: Hold): hold is Extract<Hold, { readonly _tag: k
   return hold._tag === "TransactionTooLarge" ? hold.kind === "update" : hold._tag in alarmingHolds
 }
 
-const at = (milliseconds: number): string => `${new Date(milliseconds).toISOString().slice(0, 16).replace("T", " ")} UTC`
+const at = (milliseconds: number): string =>
+  `${new Date(milliseconds).toISOString().slice(0, 16).replace("T", " ")} UTC`
 
 const explainBudget = (hold: Extract<Hold, { readonly _tag: "BudgetSpent" }>): string => {
   const { budget, isGross, needed, offset = 0n, resumesAt, spent, unconfirmed } = hold
@@ -105,7 +110,9 @@ export const explainHold = (hold: Hold): string => {
     case "ForeignTransaction":
       return `a transaction with nonce ${hold.nonce} that this node did not send is on its way from its account`
     case "NonceUnexplained":
-      return `L1 says that nonce ${hold.nonce} is used, and shows no transaction that used it; the node continues at ${at(hold.resumesAt)} at the latest`
+      return `L1 says that nonce ${hold.nonce} is used, and shows no transaction that used it; the node continues at ${
+        at(hold.resumesAt)
+      } at the latest`
     case "TransactionRefused":
       return `L1 does not take the transaction: ${hold.reason}`
     case "TransactionTooLarge":
@@ -114,7 +121,9 @@ export const explainHold = (hold: Hold): string => {
       return `the remote signer gives no signature: ${hold.reason}`
     case "StoredTransactionUnreadable":
       return `the row ${hold.id} of the database's table outgoing, a transaction with nonce ${hold.nonce}, cannot be read: ${hold.reason}; ` +
-        `nothing else is signed until L1 has used the nonce, or until ${at(hold.resumesAt)} if L1 shows nothing of the transaction`
+        `nothing else is signed until L1 has used the nonce, or until ${
+          at(hold.resumesAt)
+        } if L1 shows nothing of the transaction`
     case "AnotherFirst":
       return `${hold.subject} is on its way`
     case "Done":
@@ -122,7 +131,9 @@ export const explainHold = (hold: Hold): string => {
     case "GasTooDear":
       return `gas at ${explainPrice(hold)}`
     case "AccountEmpty":
-      return `its gas may cost ${ether(hold.needed, hold.balance)}, and the account has ${ether(hold.balance, hold.needed)}`
+      return `its gas may cost ${ether(hold.needed, hold.balance)}, and the account has ${
+        ether(hold.balance, hold.needed)
+      }`
     case "NonceMissing":
       return `a reorganisation of L1 removed the transaction with nonce ${hold.nonce}, which must come first`
   }
@@ -143,7 +154,10 @@ const isPrice = ({ _tag }: Hold): boolean => _tag === "GasTooDear" || _tag === "
 
 /** The state of the pending transaction. */
 export const OutboxActivity = Schema.TaggedUnion({
-  /** L1 has not included it. `undone` tells that an empty transaction with its nonce takes its place; `held` what keeps it back. */
+  /**
+   * L1 has not included it. `undone` tells that an empty transaction with its nonce takes its place; `held` what keeps
+   * it back.
+   */
   Waiting: { subject: Schema.String, undone: Schema.Boolean, held: Schema.NullOr(Hold) },
   /** L1 has included it, so many blocks deep. */
   Confirming: { subject: Schema.String, depth: Schema.Int, confirmations: Schema.Int }
@@ -153,8 +167,12 @@ export type OutboxActivity = typeof OutboxActivity.Type
 export const explainOutbox = (activity: OutboxActivity): string => {
   switch (activity._tag) {
     case "Waiting":
-      return (activity.undone ? `cancelling ${activity.subject}: it is no longer needed` : `waiting for the receipt of ${activity.subject}`) +
-        (activity.held === null ? "" : `; ${isPrice(activity.held) ? "a replacement at a higher fee waits: " : ""}${explainHold(activity.held)}`)
+      return (activity.undone
+        ? `cancelling ${activity.subject}: it is no longer needed`
+        : `waiting for the receipt of ${activity.subject}`) +
+        (activity.held === null
+          ? ""
+          : `; ${isPrice(activity.held) ? "a replacement at a higher fee waits: " : ""}${explainHold(activity.held)}`)
     case "Confirming":
       return `${activity.subject} is ${activity.depth} of ${activity.confirmations} L1 blocks deep`
   }
@@ -163,6 +181,8 @@ export const explainOutbox = (activity: OutboxActivity): string => {
 /** The outbox does not sign a transaction now. Offer it again later, if it is still wanted. */
 export class OutboxBusy extends Schema.TaggedError<OutboxBusy>()("OutboxBusy", { subject: Schema.String, hold: Hold }) {
   override get message() {
-    return this.hold._tag === "Done" ? `${this.subject} is done already` : `${this.subject} waits: ${explainHold(this.hold)}`
+    return this.hold._tag === "Done"
+      ? `${this.subject} is done already`
+      : `${this.subject} waits: ${explainHold(this.hold)}`
   }
 }

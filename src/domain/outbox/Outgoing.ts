@@ -22,12 +22,15 @@ export const OutgoingKind = Schema.Literals(["update", "redundant", "announce", 
 export type OutgoingKind = typeof OutgoingKind.Type
 
 /**
- * Something that this node does on L1, as one signed transaction or several. Each is stored before it is sent, and all have the
- * same nonce: L1 executes at most one of them, however often any is sent (ND-3).
+ * Something that this node does on L1, as one signed transaction or several. Each is stored before it is sent, and all
+ * have the same nonce: L1 executes at most one of them, however often any is sent (ND-3).
  */
 export class Outgoing extends Schema.Class<Outgoing>("lignum/Outgoing")({
   kind: OutgoingKind,
-  /** Identifies the action among those of its kind. Only an abandoned transaction can be followed by another one with the same key. */
+  /**
+   * Identifies the action among those of its kind. Only an abandoned transaction can be followed by another one with
+   * the same key.
+   */
   key: Schema.String,
   /** The same for people, as in "the update to block 6". */
   subject: Schema.String,

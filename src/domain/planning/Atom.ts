@@ -25,7 +25,12 @@ export type Atom<P extends Piece = Piece> = BlockAtom | MergeAtom<P>
 
 export const blockAtom = (number: number): BlockAtom => ({ kind: "block", from: number - 1, to: number })
 
-export const mergeAtom = <P extends Piece>(...parts: MergeParts<P>): MergeAtom<P> => ({ kind: "merge", from: parts[0].from, to: parts.at(-1)!.to, parts })
+export const mergeAtom = <P extends Piece>(...parts: MergeParts<P>): MergeAtom<P> => ({
+  kind: "merge",
+  from: parts[0].from,
+  to: parts.at(-1)!.to,
+  parts
+})
 
 /** More blocks than one proof ever covers. */
 const longest = 2 ** 16

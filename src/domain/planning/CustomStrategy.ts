@@ -23,7 +23,9 @@ export interface OpenJob {
   readonly to: number
   /** The prover gas of those blocks. */
   readonly proverGas: bigint
-  /** The wei that L1 would pay for the proof if the blocks settled now, before it deducts the submitter's gas refund. */
+  /**
+   * The wei that L1 would pay for the proof if the blocks settled now, before it deducts the submitter's gas refund.
+   */
   readonly pay: bigint
   /** The peers that say they are working on the job, the earliest first. */
   readonly claimedBy: ReadonlyArray<Address>
@@ -43,7 +45,12 @@ export interface CustomChoice {
   readonly termsOf: (atom: Atom) => Pick<OpenJob, "proverGas" | "pay">
 }
 
-const jobOf = (termsOf: CustomChoice["termsOf"], atom: Atom, claims: ReadonlyArray<Claim>, isRecommended: boolean): OpenJob => ({
+const jobOf = (
+  termsOf: CustomChoice["termsOf"],
+  atom: Atom,
+  claims: ReadonlyArray<Claim>,
+  isRecommended: boolean
+): OpenJob => ({
   kind: atom.kind,
   from: atom.from,
   to: atom.to,
@@ -65,7 +72,9 @@ function* decide<P extends Piece>(
   const decisions = [...configured.choose(situation)]
   // A strategy may skip an atom, and take it later. Its last decision counts.
   const lastOf = new Map(decisions.map((decision) => [atomKey(decision.atom), decision]))
-  const open = decisions.filter((one) => lastOf.get(atomKey(one.atom)) === one && situation.obstacle(one.atom) === undefined)
+  const open = decisions.filter((one) =>
+    lastOf.get(atomKey(one.atom)) === one && situation.obstacle(one.atom) === undefined
+  )
   const jobs = open.map(({ atom, take }) => jobOf(termsOf, atom, situation.claims(atom), take))
   const chosen = new Set((jobs.length === 0 ? [] : choose(jobs)).map((job) => lastOf.get(atomKey(job))!))
 

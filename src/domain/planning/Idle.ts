@@ -15,7 +15,10 @@ export const Idle = Schema.TaggedUnion({
   SlowHosts: {},
   /** Every block has a proof or is being proven here. */
   NothingWaits: {},
-  /** The planner skips all open atoms. `reason` is that of the first one, which covers the blocks after `from` up to `to`. */
+  /**
+   * The planner skips all open atoms. `reason` is that of the first one, which covers the blocks after `from` up to
+   * `to`.
+   */
   PassedOver: { from: BlockNumber, to: BlockNumber, reason: Reason, others: Schema.Int }
 })
 export type Idle = typeof Idle.Type
@@ -24,7 +27,13 @@ export type Idle = typeof Idle.Type
 export const idleBeside = ([first, ...others]: ReadonlyArray<Decision>): Idle =>
   first === undefined
     ? { _tag: "NothingWaits" }
-    : { _tag: "PassedOver", from: BlockNumber.make(first.atom.from), to: BlockNumber.make(first.atom.to), reason: first.reason, others: others.length }
+    : {
+      _tag: "PassedOver",
+      from: BlockNumber.make(first.atom.from),
+      to: BlockNumber.make(first.atom.to),
+      reason: first.reason,
+      others: others.length
+    }
 
 /** @param waiting the jobs that no host has begun */
 export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): string => {

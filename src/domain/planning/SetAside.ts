@@ -28,7 +28,9 @@ export class SetAside {
   }
 
   get blocks(): ReadonlyArray<Range> {
-    return Array.from(this.#known.values(), ({ work }) => work).filter((work) => work.to - work.from === 1 && this.of(work))
+    return Array.from(this.#known.values(), ({ work }) => work).filter((work) =>
+      work.to - work.from === 1 && this.of(work)
+    )
   }
 
   add(work: Range): number {

@@ -59,7 +59,9 @@ export const explainActivity = (activity: Activity, unit: Unit = blockUnit): str
     case "Starting":
       return "starting"
     case "RevertAhead":
-      return `${explainNoUpdate(activity.because, unit)}; checkpoint ${activity.checkpoint} is reverted unless it is proven soon`
+      return `${
+        explainNoUpdate(activity.because, unit)
+      }; checkpoint ${activity.checkpoint} is reverted unless it is proven soon`
     case "RacingDisabled":
       return "racing is disabled: waiting for this node's turn"
     case "VerifierOff":

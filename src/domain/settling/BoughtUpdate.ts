@@ -6,14 +6,23 @@ import { besideAssembly, leastAssembly, type Prices } from "../planning/pay/Buyi
 import { blocksIn, cutPlan } from "./UpdateChoice.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
-/** What a plan may spend. A short update must not take the last money from the rest of it that is still being proven. */
-export const fundsFor = (plan: UpdatePlan, prices: Prices, running: ReadonlyArray<Range>, policy: UpdatePolicy): Prices => {
+/**
+ * What a plan may spend. A short update must not take the last money from the rest of it that is still being proven.
+ */
+export const fundsFor = (
+  plan: UpdatePlan,
+  prices: Prices,
+  running: ReadonlyArray<Range>,
+  policy: UpdatePolicy
+): Prices => {
   const fullAt = plan.end.number - blocksIn(plan) + policy.blocksPerUpdate
   const rest = running.filter(({ to }) => to > plan.end.number && to <= fullAt)
   return rest.length === 0 ? prices : besideAssembly(prices, Math.max(...rest.map(({ to }) => to)) - plan.end.number)
 }
 
-/** Whether the budget turns some proofs into one for L1. A host refuses a merge that leaves too little for that proof. */
+/**
+ * Whether the budget turns some proofs into one for L1. A host refuses a merge that leaves too little for that proof.
+ */
 export const coversAssembly = (prices: Prices, pieces: number): boolean => {
   const whole = leastAssembly(prices, pieces)
   const merges = whole - leastAssembly(prices, 1)

@@ -60,7 +60,9 @@ export const explainClaiming = (state: Claiming): string => {
     case "ReadingL1":
       return "reading L1"
     case "TooLittle":
-      return `${ether(state.claimable, state.claimAtLeast)} to claim; the node claims from ${ether(state.claimAtLeast, state.claimable)} on`
+      return `${ether(state.claimable, state.claimAtLeast)} to claim; the node claims from ${
+        ether(state.claimAtLeast, state.claimable)
+      } on`
     case "Drawing":
       return `claiming ${ether(state.claimable)}`
     default:

@@ -10,7 +10,9 @@ import { TooSlow } from "../planning/sharing/LeaderPace.ts"
 import { type BookingFacts, Miss, restsUntil, unrepairedMiss } from "./Booking.ts"
 
 /** Times are L1's, in milliseconds since 1970. */
-export const MissedRun = Schema.Struct({ ...Struct.omit(Miss.fields, ["waitingSince"]), at: Schema.Finite }).annotate({ identifier: "MissedRun" })
+export const MissedRun = Schema.Struct({ ...Struct.omit(Miss.fields, ["waitingSince"]), at: Schema.Finite }).annotate({
+  identifier: "MissedRun"
+})
 export type MissedRun = typeof MissedRun.Type
 
 export const Leading = Schema.Struct({
@@ -31,7 +33,12 @@ export type Leading = typeof Leading.Type
 
 const milliseconds = (seconds: bigint): number => 1_000 * Number(seconds)
 
-export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun => ({ prover, runs, lastBlock, at: milliseconds(at) })
+export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun => ({
+  prover,
+  runs,
+  lastBlock,
+  at: milliseconds(at)
+})
 
 /** The first unsettled run that has a leader. Provers that have left do not count. */
 export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | null => {

@@ -45,4 +45,5 @@ export const nextHold = (
 }
 
 /** The time in which a hold brings the next raise, if enough provers flag. */
-export const raiseTime = (parameters: ProtocolParameters): number => rulesOf(parameters).signalIdle + 3 * parameters.signalEpoch
+export const raiseTime = (parameters: ProtocolParameters): number =>
+  rulesOf(parameters).signalIdle + 3 * parameters.signalEpoch

@@ -1,6 +1,6 @@
 /**
- * The decisions about a redundancy turn (RW-4): whether a second proof of an update's blocks earns anything, and of what it can be made.
- * Pure; `prover/roles/settler/RedundancyTurns.ts` acts on it.
+ * The decisions about a redundancy turn (RW-4): whether a second proof of an update's blocks earns anything, and of
+ * what it can be made. Pure; `prover/roles/settler/RedundancyTurns.ts` acts on it.
  *
  * Known limit: a busy fleet makes fewer redundant proofs. A node begins one only on a worker for which no new block or
  * merge waits.
@@ -21,7 +21,9 @@ const { fields } = TurnBlocks
 const Over = Schema.TaggedUnion({
   /** The window has closed. */
   WindowClosed: fields,
-  /** L1 takes no redundant proof of these blocks: it has one, or the update was of other blocks than this ledger has. */
+  /**
+   * L1 takes no redundant proof of these blocks: it has one, or the update was of other blocks than this ledger has.
+   */
   NotClaimable: fields,
   /** Every block that pays was proven by this node already. */
   AllOwn: fields,
@@ -59,17 +61,25 @@ export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): str
     case "WindowClosed":
       return `${redundantSubject(activity, unit)} is not needed: its time is over`
     case "NotClaimable":
-      return `${redundantSubject(activity, unit)} is not needed: L1 takes none, or the update was of other ${unit.many} than this ledger has`
+      return `${
+        redundantSubject(activity, unit)
+      } is not needed: L1 takes none, or the update was of other ${unit.many} than this ledger has`
     case "AllOwn":
       return `${redundantSubject(activity, unit)} would earn nothing: this node proved every ${unit.one} that pays`
     case "OtherSystemNeeded":
-      return `${redundantSubject(activity, unit)} must use another proof system than ${activity.system}, and this node has no other`
+      return `${
+        redundantSubject(activity, unit)
+      } must use another proof system than ${activity.system}, and this node has no other`
     case "Gathering":
       return `gathering proofs for ${redundantSubject(activity, unit)}`
     case "ProofMissing":
-      return `${redundantSubject(activity, unit)} waits: there is no proof of ${unit.one} ${activity.block}, and this node cannot make the missing ones in time`
+      return `${
+        redundantSubject(activity, unit)
+      } waits: there is no proof of ${unit.one} ${activity.block}, and this node cannot make the missing ones in time`
     case "OnlyCopies":
-      return `${redundantSubject(activity, unit)} waits: copied leaves earn nothing, and this node can make no proof of its own in time and at a profit`
+      return `${
+        redundantSubject(activity, unit)
+      } waits: copied leaves earn nothing, and this node can make no proof of its own in time and at a profit`
     case "TurnUsed":
       return `${redundantSubject(activity, unit)} is ${activity.confirmed ? "done" : "on its way"}`
   }
@@ -80,7 +90,11 @@ export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): str
  *
  * @param claim what L1 holds a redundant proof against; zero where it takes none
  */
-export const mostOf = (blocks: TurnBlocks, transition: Transition, claim: bigint): Result.Result<bigint, TurnActivity> => {
+export const mostOf = (
+  blocks: TurnBlocks,
+  transition: Transition,
+  claim: bigint
+): Result.Result<bigint, TurnActivity> => {
   if (claim !== transitionClaim(transition)) return Result.fail({ _tag: "NotClaimable", ...blocks })
   const { total } = redundantEarnings(transition, transition.leaves.map(() => transition.holder))
   return total === 0n ? Result.fail({ _tag: "AllOwn", ...blocks }) : Result.succeed(total)
@@ -93,8 +107,12 @@ export const piecesOf = (
   gathered: ReadonlyArray<Option.Option<Proof>>
 ): Result.Result<ReadonlyArray<Proof>, TurnActivity> => {
   const missing = gathered.findIndex(Option.isNone)
-  if (missing >= 0) return Result.fail({ _tag: "ProofMissing", ...blocks, block: BlockNumber.make(blocks.first + missing) })
+  if (missing >= 0)
+    return Result.fail({ _tag: "ProofMissing", ...blocks, block: BlockNumber.make(blocks.first + missing) })
   const pieces = gathered.flatMap(Option.toArray)
-  const { total } = redundantEarnings(transition, pieces.flatMap(({ statement }) => statement.leaves.map(({ prover }) => prover)))
+  const { total } = redundantEarnings(
+    transition,
+    pieces.flatMap(({ statement }) => statement.leaves.map(({ prover }) => prover))
+  )
   return total === 0n ? Result.fail({ _tag: "OnlyCopies", ...blocks }) : Result.succeed(pieces)
 }

@@ -45,7 +45,8 @@ export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: num
   if (interrupted !== undefined) steps.set(last!, { ...interrupted, spent: interrupted.spent + elapsed })
   const awayFor = memory.awayFor + elapsed
   const isProgress = advances && !isAside && !firstSteps.includes(step)
-  const isInLoop = !isProgress && memory.stalledAt !== undefined && memory.stalledAt.step !== step && awayFor <= longestLoop
+  const isInLoop = !isProgress && memory.stalledAt !== undefined && memory.stalledAt.step !== step &&
+    awayFor <= longestLoop
   if (isInLoop) return { steps, last, stalledAt: memory.stalledAt, awayFor }
   return { steps, last, stalledAt: record.spent > allowed ? awaited : undefined, awayFor: 0 }
 }

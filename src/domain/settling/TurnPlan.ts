@@ -2,9 +2,9 @@
  * Decides which blocks the holder of a redundancy turn proves again (RW-4). The node, `price` and `simulate` share it.
  * Amounts are in wei, and times in milliseconds.
  *
- * An update has the size of the whole fleet, and a turn falls to one prover. The redundant proof must cover every block,
- * so its gas is that of the whole update. But L1 pays only for the holder's own leaves, and the rest are copies. So the
- * holder compares the gas with the pay for the blocks that fit into the window.
+ * An update has the size of the whole fleet, and a turn falls to one prover. The redundant proof must cover every
+ * block, so its gas is that of the whole update. But L1 pays only for the holder's own leaves, and the rest are copies.
+ * So the holder compares the gas with the pay for the blocks that fit into the window.
  *
  * Example: an update has 64 blocks, whose shares are 0.0001 ETH each. Two workers need 10 minutes for a block, so they
  * prove 10 within the hour. The turn is worth 0.001 ETH, and the holder starts nothing while gas costs more.
@@ -46,7 +46,8 @@ export const hasTimeForTurn = ({ idle, isLeading, turnProofs, workers }: HolderL
 }
 
 /** The time for the proofs of blocks, when so much of the window is left. */
-export const timeForBlocks = ({ assembly }: ProvingSpeed, left: number): number => Math.max(provingShare * left - assembly, 0)
+export const timeForBlocks = ({ assembly }: ProvingSpeed, left: number): number =>
+  Math.max(provingShare * left - assembly, 0)
 
 /** How many blocks a holder can prove when so much of the window is left. Its fastest workers get them. */
 export const blocksThatFit = (speed: ProvingSpeed, left: number): number => {

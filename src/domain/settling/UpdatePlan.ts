@@ -9,13 +9,21 @@ import type { BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { Unit } from "../BatchWords.ts"
 
-/** How large updates should be. Every update has a fixed cost on L1, so that small ones waste gas and large ones wait. */
+/**
+ * How large updates should be. Every update has a fixed cost on L1, so that small ones waste gas and large ones wait.
+ */
 export interface UpdatePolicy {
-  /** An update covers a multiple of this many blocks, so that its gas per block is known beforehand. Merged proofs may also end elsewhere. */
+  /**
+   * An update covers a multiple of this many blocks, so that its gas per block is known beforehand. Merged proofs may
+   * also end elsewhere.
+   */
   readonly blocksPerUpdate: number
   /** Blocks of one update at most. */
   readonly maxBlocks: number
-  /** The most blocks from an update's last block to its checkpoint, by what its proof can show (ST-2). Undefined: any number. */
+  /**
+   * The most blocks from an update's last block to its checkpoint, by what its proof can show (ST-2). Undefined: any
+   * number.
+   */
   readonly maxHeaders?: number | undefined
 }
 
@@ -83,8 +91,8 @@ export const startOf = ({ pieces }: UpdatePlan): BlockHash => pieces[0]!.stateme
  * @param checkpoints registered checkpoints beyond the tip, oldest first
  * @param heaviest the heaviest tree's pieces, from the tip on
  * @param overdue whether the oldest provable block has waited so long that any size will do
- * @param completeTo the last block up to which the provers have nothing left to merge. Merging the rest here would take as long, and twice the
- *   work.
+ * @param completeTo the last block up to which the provers have nothing left to merge. Merging the rest here would take
+ *   as long, and twice the work.
  * @param countedFrom the block from which multiples of `blocksPerUpdate` are counted
  */
 export const planUpdate = (
@@ -112,18 +120,29 @@ export const planUpdate = (
   const near = fitting.filter(({ statement: { to } }) => checkpoints[indexAfter(to)]!.number - to.number <= maxHeaders)
   if (near.length === 0) {
     const { to } = fitting.at(-1)!.statement
-    return Result.fail({ _tag: "CheckpointTooFar", block: to.number, checkpoint: checkpoints[indexAfter(to)]!.number, most: maxHeaders })
+    return Result.fail({
+      _tag: "CheckpointTooFar",
+      block: to.number,
+      checkpoint: checkpoints[indexAfter(to)]!.number,
+      most: maxHeaders
+    })
   }
   const even = near.filter(({ statement }) => (statement.to.number - countedFrom) % policy.blocksPerUpdate === 0)
   const isComplete = (piece: Proof | undefined) => piece !== undefined && piece.statement.to.number <= completeTo
-  // Merged proofs may end at no multiple: a rival's update can end anywhere, and the largest range of merges is a power of two.
-  const isLargeEnough = ({ statement }: Proof) => count(statement.to) >= policy.blocksPerUpdate || isComplete(continued[fitting.length])
+  // Merged proofs may end at no multiple: a rival's update can end anywhere, and the largest range of merges is a power
+  // of two.
+  const isLargeEnough = ({ statement }: Proof) =>
+    count(statement.to) >= policy.blocksPerUpdate || isComplete(continued[fitting.length])
   const last = even.findLast(isComplete) ?? near.findLast((piece) => isComplete(piece) && isLargeEnough(piece)) ??
     // If an overdue update needs merges, the smallest one needs the fewest.
     (overdue ? even[0] ?? near[near.length - 1] : undefined)
   if (last === undefined) {
     if (even[0] !== undefined) return Result.fail({ _tag: "NotMerged", block: even[0].statement.to.number })
-    return Result.fail({ _tag: "TooFewBlocks", ready: count(near[near.length - 1]!.statement.to), wanted: policy.blocksPerUpdate })
+    return Result.fail({
+      _tag: "TooFewBlocks",
+      ready: count(near[near.length - 1]!.statement.to),
+      wanted: policy.blocksPerUpdate
+    })
   }
 
   const end = last.statement.to

@@ -13,7 +13,9 @@ export interface TimedStep {
   readonly milliseconds: number
 }
 
-/** Splits the time since `start` among steps, in their order. A step that ended before the one before it took no time. */
+/**
+ * Splits the time since `start` among steps, in their order. A step that ended before the one before it took no time.
+ */
 export const stepsOf = (start: number, milestones: ReadonlyArray<Milestone>): ReadonlyArray<TimedStep> => {
   let reached = start
   return milestones.flatMap(({ at, step }) => {

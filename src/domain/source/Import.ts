@@ -2,11 +2,11 @@
  * Decides which batches of an untrusted file L1 vouches for. Pure.
  *
  * After a theft, a checkpoint alone proves nothing: the thief can sign a batch with true blocks and invented fees, and
- * put it into the file. A validator that took it would confirm it to the poster, which would pay. So a batch counts only
- * if the vault has already received its fees.
+ * put it into the file. A validator that took it would confirm it to the poster, which would pay. So a batch counts
+ * only if the vault has already received its fees.
  *
- * Only a header is covered by its hash. So the totals come from L1, and the other fields are dropped. The height stays as
- * a hint, which the caller checks with its node.
+ * Only a header is covered by its hash. So the totals come from L1, and the other fields are dropped. The height stays
+ * as a hint, which the caller checks with its node.
  */
 import { addBlocks, noTotals } from "../Checkpoint.ts"
 import type { Anchor, Batch } from "./Batch.ts"
@@ -36,7 +36,10 @@ export const vouchedBatches = (file: ReadonlyArray<Batch>, { anchors, paid }: Im
   if (first === undefined || !byHash.has(first.hash)) return []
   const last = anchors.findLast((anchor) => chainTo(byHash, anchor).some(({ header }) => header.hash === first.hash))
   const chain = chainTo(byHash, last ?? first)
-  const upToFirst = addBlocks(noTotals, chain.map(({ header }) => header).filter(({ number }) => number <= first.number))
+  const upToFirst = addBlocks(
+    noTotals,
+    chain.map(({ header }) => header).filter(({ number }) => number <= first.number)
+  )
   let totals = { fees: first.totals.fees - upToFirst.fees, gas: first.totals.gas - upToFirst.gas }
   return chain.flatMap(({ header, height }) => {
     totals = addBlocks(totals, [header])

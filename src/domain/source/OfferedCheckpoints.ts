@@ -89,7 +89,11 @@ const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
  *
  * @param overdue batches that need not wait for a multiple
  */
-export const offeredNumbers = (pace: Pace, head: number, overdue: ReadonlyArray<number> = []): ReadonlyArray<number> => {
+export const offeredNumbers = (
+  pace: Pace,
+  head: number,
+  overdue: ReadonlyArray<number> = []
+): ReadonlyArray<number> => {
   const { checkpointInterval: interval } = pace
   const length = most.steps * spanOf(pace) / interval
   const multiples = Array.makeBy(length, (i) => interval * (Math.floor(head / interval) + 1 + i))
@@ -98,7 +102,11 @@ export const offeredNumbers = (pace: Pace, head: number, overdue: ReadonlyArray<
 }
 
 /** @param batches those of {@link offeredNumbers}, as far as they exist */
-export const offeredCheckpoints = (pace: Pace, head: Checkpoint, batches: ReadonlyArray<Batch>): ReadonlyArray<Checkpoint> => {
+export const offeredCheckpoints = (
+  pace: Pace,
+  head: Checkpoint,
+  batches: ReadonlyArray<Batch>
+): ReadonlyArray<Checkpoint> => {
   const offered: Array<Checkpoint> = []
   let parent = head
   for (const { header, totals } of batches) {

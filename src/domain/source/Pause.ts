@@ -54,7 +54,9 @@ export interface Progress {
   readonly newestElsewhere: number
 }
 
-/** The lowest number of a cut that can still stand. Closed batches are stored, so no restart revives a cut before them. */
+/**
+ * The lowest number of a cut that can still stand. Closed batches are stored, so no restart revives a cut before them.
+ */
 export const lowestCut = ({ closed, newestElsewhere, openFor }: Progress): number => {
   const isSuperseded = openFor !== undefined && (openFor >= cutStandsFor || newestElsewhere > closed)
   return isSuperseded ? closed + 1 : closed

@@ -40,11 +40,14 @@ const offerText = ({ checkpoints = [], newest }: LastAnswer): string => {
   const [first] = checkpoints
   if (first === undefined) return `offering nothing${newest === undefined ? "" : `, at batch ${newest}`}`
   const numbers = checkpoints.slice(0, shownNumbers).map(({ number }) => number).join(", ")
-  const batches = `batch${checkpoints.length > 1 ? "es" : ""} ${numbers}${checkpoints.length > shownNumbers ? ", …" : ""}`
+  const batches = `batch${checkpoints.length > 1 ? "es" : ""} ${numbers}${
+    checkpoints.length > shownNumbers ? ", …" : ""
+  }`
   return `offering ${batches} (the first is ${first.id.slice(0, 10)}, of block ${first.blockHash.slice(0, 10)})`
 }
 
-const answerText = (answer: LastAnswer): string => [answer.checkpoints && offerText(answer), answer.fault].filter(Boolean).join(", and ") || "no answer yet"
+const answerText = (answer: LastAnswer): string =>
+  [answer.checkpoints && offerText(answer), answer.fault].filter(Boolean).join(", and ") || "no answer yet"
 
 const list = new Intl.ListFormat("en-GB")
 
@@ -63,7 +66,9 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
     `Validator${alike.length > 1 ? "s" : ""} ${list.format(alike.map(({ name }) => name))}: ${text}`
   )
   const firsts = new Set(answers.flatMap(({ checkpoints }) => checkpoints?.[0]?.id ?? []))
-  const hint = firsts.size > 1 ? ["The offers differ: compare the validators' join.json, terms.json, versions and nodes"] : []
+  const hint = firsts.size > 1
+    ? ["The offers differ: compare the validators' join.json, terms.json, versions and nodes"]
+    : []
   const unfinal = sound.find((answer) => answer.unfinal !== undefined)?.unfinal
   if ((isIdle || needsBlock) && unfinal !== undefined) {
     const goal = `the chain to finalize its blocks ${unfinal.final + 1} to ${unfinal.head}`

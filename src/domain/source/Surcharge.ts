@@ -14,7 +14,10 @@ const most = { counters: 64, rate: 1_000_000 }
 const isName = (name: string): boolean => /^[a-z]\w{0,39}$/i.test(name)
 
 /** The prover gas that each unit of a counter adds, by the counter's name. */
-export const GasSchedule = Schema.Record(Schema.String, Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: most.rate })))
+export const GasSchedule = Schema.Record(
+  Schema.String,
+  Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: most.rate }))
+)
   .check(
     Schema.makeFilter((schedule) => {
       const names = Object.keys(schedule)

@@ -1,5 +1,6 @@
 /**
- * How long the costliest known blocks take one worker, and whether a node's time limits bear them. Times are in milliseconds.
+ * How long the costliest known blocks take one worker, and whether a node's time limits bear them. Times are in
+ * milliseconds.
  *
  * A batch has at least one block, so only the L2's gas limit bounds the work of a block. A schedule makes most costly
  * work count as prover gas, which ends a batch early, and lengthens its time limit. But it never covers all work.
@@ -54,7 +55,10 @@ const workInProverGas = ({ costliest, measuredRates = {} }: ProofSpeed, schedule
   return Math.min(Math.max(costliest.proverGas, ...counted), costliest.gas)
 }
 
-export const worstCase = (speed: ProofSpeed, { blockGas, firstBlockGas, gasLimit, schedule }: WorstTerms): WorstCase => {
+export const worstCase = (
+  speed: ProofSpeed,
+  { blockGas, firstBlockGas, gasLimit, schedule }: WorstTerms
+): WorstCase => {
   const { costliest, worstCaseLimit, timeLimit = worstCaseLimit } = speed
   const ofGas = costliest?.gas ?? assumedCostliestGas
   const ofProverGas = workInProverGas(speed, schedule)

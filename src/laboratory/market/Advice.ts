@@ -69,7 +69,8 @@ const rounded = (value: bigint): bigint => {
 export const hourlyFees = ({ baseFee, seconds }: Market) => {
   return Array.makeBy(Math.ceil(seconds / 3_600), (hour) => baseFee(3_600 * hour))
 }
-export const meanOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((sum, fee) => sum + fee, 0n) / BigInt(fees.length)
+export const meanOf = (fees: ReadonlyArray<bigint>): bigint =>
+  fees.reduce((sum, fee) => sum + fee, 0n) / BigInt(fees.length)
 const highestOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((most, fee) => fee > most ? fee : most, 0n)
 
 /** The mean base fee of the run's most expensive 24 hours. */
@@ -119,7 +120,11 @@ const oneCheckpointAnUpdate: Remedy = ({ terms }, market, { perBlock }) => {
   const blocks = usualSize(market)
   const matters = terms.market !== undefined && 10n * perBlock.checkpoints > usersPay(perBlock)
   if (!matters || !wastesCheckpoints(terms.checkpointInterval, blocks)) return undefined
-  return { changes: [inRollup("checkpointInterval", blocks, "more checkpoints than updates cost gas, and settle nothing sooner")] }
+  return {
+    changes: [
+      inRollup("checkpointInterval", blocks, "more checkpoints than updates cost gas, and settle nothing sooner")
+    ]
+  }
 }
 
 const moreWorkers: Remedy = (_, { busyWorkers, groups }) => {

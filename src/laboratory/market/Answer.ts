@@ -113,14 +113,29 @@ export const proversOf = ({ groups }: Market): Provers => {
   return { count, costPerGas: flagPolicy(0)?.costPerGas ?? reservationPrice(0) }
 }
 
-const forecastFor = Effect.fnUntraced(function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
-  const { terms, workload } = market
-  const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
-  const account = yield* limitsIn(draft)
-  const assumed = { gasPrice, gas: market.gas, fork: market.gas.fork, isForkAssumed: true, provers: proversOf(market) }
-  const forecast = forecastRollup({ ...assumed, terms, account, hasSource: workload !== undefined, workload, mindsGas: true })
-  return Struct.omit(forecast, ["sizing"])
-})
+const forecastFor = Effect.fnUntraced(
+  function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
+    const { terms, workload } = market
+    const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
+    const account = yield* limitsIn(draft)
+    const assumed = {
+      gasPrice,
+      gas: market.gas,
+      fork: market.gas.fork,
+      isForkAssumed: true,
+      provers: proversOf(market)
+    }
+    const forecast = forecastRollup({
+      ...assumed,
+      terms,
+      account,
+      hasSource: workload !== undefined,
+      workload,
+      mindsGas: true
+    })
+    return Struct.omit(forecast, ["sizing"])
+  }
+)
 
 const runCase = Effect.fnUntraced(function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
   const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {

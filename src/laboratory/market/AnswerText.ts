@@ -116,7 +116,10 @@ export const serviceRows = (answer: Answer): Rows => {
   const aDay = (count: number): string => threeDigits(count * 86_400 / answer.seconds)
   return rowsFor(answer, [
     ["the rollup is", stateOf],
-    [`${answer.sizing ? "batches" : "blocks"} settled`, ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`],
+    [
+      `${answer.sizing ? "batches" : "blocks"} settled`,
+      ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`
+    ],
     ["settlement latency, median", ({ medianWait }) => timeOf(medianWait)],
     ["settlement latency, longest", ({ longestWait }) => timeOf(longestWait)],
     ["a revert was possible", ({ revertPossibleAt: at }) => at === null ? "no" : `after ${timeOf(at)}`],
@@ -164,7 +167,9 @@ const gasSources = (fork: L1Fork): Readonly<Record<GasSource, string>> => ({
 const tipText = ({ tips }: Answer): string =>
   tips === undefined
     ? "the priority fee is a tenth of the base fee"
-    : `providers suggest a priority fee of ${gwei(tips.suggested)}, and builders ${tips.wanted > 0n ? "want it" : "take any"}`
+    : `providers suggest a priority fee of ${gwei(tips.suggested)}, and builders ${
+      tips.wanted > 0n ? "want it" : "take any"
+    }`
 
 export const assumedRows = (answer: Answer): Rows => {
   const { cases, etherPrice, gasSource, provingCost, provingTime, seconds, seed, seesPending, system } = answer
@@ -177,7 +182,12 @@ export const assumedRows = (answer: Answer): Rows => {
   return [
     ["simulated", `${timeOf(seconds)}, seed ${seed}`],
     ["provers", `${provers}, each with two L1 providers; they ${sending}`],
-    ["proving", `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
+    [
+      "proving",
+      `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${
+        moneyOf(answer, provingCost)
+      }`
+    ],
     ["gas of updates", gasSources(answer.fork)[gasSource]],
     ["gas of checkpoints", `${checkpoint} with four validators, and ${payment} to pay the prover fees`],
     ["L1", `${tipText(answer)}; the rollup's data is not counted`],

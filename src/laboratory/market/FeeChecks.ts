@@ -103,7 +103,9 @@ const otherChains: Check = ({ chain, chains }) => {
 
 const outlined: Check = ({ all, rows }) => {
   if (rows.length === all.length) return undefined
-  return `has ${counted(all.length, "row")}. The simulation uses all, and the figures about the file come from a sample.`
+  return `has ${
+    counted(all.length, "row")
+  }. The simulation uses all, and the figures about the file come from a sample.`
 }
 
 const coarseSteps: Check = ({ series }) => {

@@ -46,12 +46,18 @@ const element = (tag: string, attributes = "") => (text: string): string => {
 const paragraph = element("p")
 
 /** On a phone, a `stacked` table shows a row's cells below each other, each with the name of its column. */
-const tableOf = (kind: "figures" | "words", rows: Summary.Rows, layout: "stacked" | "scrolling" = "stacked"): string => {
+const tableOf = (
+  kind: "figures" | "words",
+  rows: Summary.Rows,
+  layout: "stacked" | "scrolling" = "stacked"
+): string => {
   const [head = [], ...body] = rows
   const cell = (text: string, i: number): string => {
     return element("td", layout === "stacked" && i > 0 ? ` data-column="${escaped(head[i] ?? "")}"` : "")(text)
   }
-  const lines = [head.map(element("th")), ...body.map((row) => row.map(cell))].map((cells) => `<tr>${cells.join("")}</tr>`)
+  const lines = [head.map(element("th")), ...body.map((row) => row.map(cell))].map((cells) =>
+    `<tr>${cells.join("")}</tr>`
+  )
   return `<div class="table ${kind} ${layout}" tabindex="0"><table>${lines.join("\n")}</table></div>`
 }
 

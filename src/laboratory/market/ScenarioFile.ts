@@ -62,7 +62,9 @@ const TimesFormat = Schema.Struct({
 export type TimesFormat = typeof TimesFormat.Type
 
 const Tip = AmountWithUnit.check(
-  Schema.makeFilter((wei: bigint) => 2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first priority fee")
+  Schema.makeFilter((wei: bigint) =>
+    2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first priority fee"
+  )
 )
 
 const L1 = Schema.Struct({
@@ -81,7 +83,10 @@ const L1 = Schema.Struct({
   ),
   fork: field("The fork of Ethereum whose gas costs apply", defaulting(L1Fork, newestFork)),
   tip: field("The priority fee that providers suggest. Default: a tenth of the base fee", Schema.optionalKey(Tip)),
-  needsTip: field("Whether builders refuse less than `tip`. Default: they take any", Schema.optionalKey(Schema.Boolean)),
+  needsTip: field(
+    "Whether builders refuse less than `tip`. Default: they take any",
+    Schema.optionalKey(Schema.Boolean)
+  ),
   seesPending: field(
     "Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late",
     defaulting(Schema.Boolean, false)
@@ -91,7 +96,9 @@ const L1 = Schema.Struct({
     defaulting(Schema.Boolean, false)
   )
 }).check(
-  Schema.makeFilter(({ needsTip, tip }) => !needsTip || tip !== undefined || { path: ["needsTip"], issue: "Expected `tip` beside it" })
+  Schema.makeFilter(({ needsTip, tip }) =>
+    !needsTip || tip !== undefined || { path: ["needsTip"], issue: "Expected `tip` beside it" }
+  )
 )
 
 const Demand = Schema.Struct({
@@ -172,8 +179,14 @@ export const ProverGroup = Schema.Struct({
     "The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself",
     Schema.optionalKey(Schema.Boolean)
   ),
-  startsAt: field("Their nodes are off before this time. Only the player `visits` is not registered then", Schema.optionalKey(Moment)),
-  stopsAt: field("Their nodes are off from this time on. Only the player `visits` leaves the registry", Schema.optionalKey(Moment)),
+  startsAt: field(
+    "Their nodes are off before this time. Only the player `visits` is not registered then",
+    Schema.optionalKey(Moment)
+  ),
+  stopsAt: field(
+    "Their nodes are off from this time on. Only the player `visits` leaves the registry",
+    Schema.optionalKey(Moment)
+  ),
   settling: defaulting(Settling, Settling.make({}))
 }).check(
   Schema.makeFilter(({ startsAt = Duration.zero, stopsAt = Duration.infinity }) =>

@@ -5,7 +5,13 @@
 import { Duration } from "effect"
 import { type ProofTimes, withBlockTime } from "../../domain/ProofTimes.ts"
 import type { ProofSpeed } from "../../domain/source/Sizing.ts"
-import { type BatchSize, predictBatches, type PredictedBatch, timesTraffic, type Traffic } from "../../domain/source/Traffic.ts"
+import {
+  type BatchSize,
+  predictBatches,
+  type PredictedBatch,
+  timesTraffic,
+  type Traffic
+} from "../../domain/source/Traffic.ts"
 import type { Setting } from "./Market.ts"
 import { type Scenario, usualProving } from "./ScenarioFile.ts"
 

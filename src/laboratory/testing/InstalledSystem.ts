@@ -56,7 +56,9 @@ export const install = Effect.fnUntraced(function*<E>(
     return yield* new ConfigurationUnusable({ path: "the option `provingTime`", reason })
   }
   if (!hasRollupSystem && proofSystem !== undefined) {
-    yield* Effect.logWarning("L1 may trust this prover's own verifier: give `TestRollup.layer` the rollup's `proofSystem`")
+    yield* Effect.logWarning(
+      "L1 may trust this prover's own verifier: give `TestRollup.layer` the rollup's `proofSystem`"
+    )
   }
   const blockTime = yield* blockTimeOf(provingTime ?? "10 seconds")
   const own = proofSystem && (yield* buildSystem(proofSystem))
@@ -69,11 +71,13 @@ export const install = Effect.fnUntraced(function*<E>(
     // The model's circuits would need terabytes for a chain's batch.
     return Effect.map(model, (system) => ({ ...system, memoryFor: () => 0 }))
   }
-  const systemOf = Effect.fnUntraced(function*({ keys, proofSystem, verifierOf }: Release, preferred: System | undefined) {
-    const program = preferred ?? (proofSystem && (yield* buildSystem(proofSystem))) ?? own
-    const system = program === undefined ? yield* modelled(keys) : judgedBy(verifierOf(program), keys, program)
-    return { ...system, verifyingKeys: modelVerifyingKeys(testSystem, keys) }
-  })
+  const systemOf = Effect.fnUntraced(
+    function*({ keys, proofSystem, verifierOf }: Release, preferred: System | undefined) {
+      const program = preferred ?? (proofSystem && (yield* buildSystem(proofSystem))) ?? own
+      const system = program === undefined ? yield* modelled(keys) : judgedBy(verifierOf(program), keys, program)
+      return { ...system, verifyingKeys: modelVerifyingKeys(testSystem, keys) }
+    }
+  )
 
   const system: System = yield* systemOf(yield* releases.newest, own)
   const upgrade = Effect.gen(function*() {

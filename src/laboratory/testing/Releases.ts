@@ -49,13 +49,15 @@ export const makeReleases = Effect.fnUntraced(function*<E>(
   first: Layer.Layer<ProofSystem, E> | undefined
 ): Effect.fn.Return<Releases, E, Scope.Scope> {
   const scope = yield* Effect.scope
-  const publish = Effect.fnUntraced(function*<E2>(before: Release, proofSystem: Layer.Layer<ProofSystem, E2> | undefined) {
-    if (proofSystem === undefined) return before
-    const verifier = yield* Effect.provideService(buildSystem(proofSystem), Scope.Scope, scope)
-    // A layer that could be built for L1 can be built for a prover, too.
-    const release: Release = { ...before, proofSystem: Layer.orDie(proofSystem), verifierOf: () => verifier }
-    return release
-  })
+  const publish = Effect.fnUntraced(
+    function*<E2>(before: Release, proofSystem: Layer.Layer<ProofSystem, E2> | undefined) {
+      if (proofSystem === undefined) return before
+      const verifier = yield* Effect.provideService(buildSystem(proofSystem), Scope.Scope, scope)
+      // A layer that could be built for L1 can be built for a prover, too.
+      const release: Release = { ...before, proofSystem: Layer.orDie(proofSystem), verifierOf: () => verifier }
+      return release
+    }
+  )
   let newest = yield* publish({ keys: "", proofSystem: undefined, verifierOf: firstComers() }, first)
   let upgrades = 0
   return {

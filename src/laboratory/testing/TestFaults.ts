@@ -43,7 +43,9 @@ export interface TestFaults {
    * Installs contracts with new verifying keys at once, and with another proof system if one is given. L1 then refuses
    * the proofs of each prover until its own `upgrade`. A prover that starts later has the new keys.
    */
-  readonly upgrade: <E = never>(options?: { readonly proofSystem?: Layer.Layer<ProofSystem, E> }) => Effect.Effect<void, E>
+  readonly upgrade: <E = never>(
+    options?: { readonly proofSystem?: Layer.Layer<ProofSystem, E> }
+  ) => Effect.Effect<void, E>
 }
 
 const UpgradeOptions = Schema.Struct({ proofSystem: SystemOption })
@@ -59,9 +61,13 @@ export const faultsOf = (
   names: ReadonlyMap<Address, string>
 ): TestFaults => {
   const { connect } = Context.get(models, MemoryNetwork)
-  const isGroup = (group: unknown): boolean => Array.isArray(group) && group.every((prover) => names.has(prover?.account))
+  const isGroup = (group: unknown): boolean =>
+    Array.isArray(group) && group.every((prover) => names.has(prover?.account))
   const partition: TestFaults["partition"] = Effect.fnUntraced(function*(...groups: ReadonlyArray<Group>) {
-    yield* expecting(groups.every(isGroup), "`partition` takes lists of this rollup's provers, such as `[alice], [bob]`")
+    yield* expecting(
+      groups.every(isGroup),
+      "`partition` takes lists of this rollup's provers, such as `[alice], [bob]`"
+    )
     const members = groups.flatMap((group, side) => group.map(({ account }) => [names.get(account), side] as const))
     const sides = new Map(members)
     yield* expecting(sides.size === members.length, "`partition` names a prover twice: put each into one group")

@@ -1,7 +1,22 @@
 /**
- * A prover of a test's rollup: a node's real roles and store, which are watched through the same service as a real node.
+ * A prover of a test's rollup: a node's real roles and store, which are watched through the same service as a real
+ * node.
  */
-import { Context, type Duration, Effect, Exit, Layer, Option, Redacted, Ref, Schema, Scope, Stream, Struct, SubscriptionRef } from "effect"
+import {
+  Context,
+  type Duration,
+  Effect,
+  Exit,
+  Layer,
+  Option,
+  Redacted,
+  Ref,
+  Schema,
+  Scope,
+  Stream,
+  Struct,
+  SubscriptionRef
+} from "effect"
 import { keccak256, stringToHex } from "viem/utils"
 import { defaulting } from "../../domain/Defaulting.ts"
 import type { CustomStrategy } from "../../domain/planning/CustomStrategy.ts"
@@ -50,9 +65,15 @@ export interface TestProver extends ProverService<never> {
   readonly crash: (role: RoleName) => Effect.Effect<void>
   /** Stops the node, installs the rollup's newest keys and proof system, and starts the node again. */
   readonly upgrade: Effect.Effect<void>
-  /** How long its workers have spent on proofs that have ended, cancelled ones included. Needs the modelled proof system. */
+  /**
+   * How long its workers have spent on proofs that have ended, cancelled ones included. Needs the modelled proof
+   * system.
+   */
   readonly busyTime: Effect.Effect<Duration.Duration>
-  /** Its roles, as `connectToNode` provides them. Their calls fail with `NodeLost` once it has been stopped for a minute. */
+  /**
+   * Its roles, as `connectToNode` provides them. Their calls fail with `NodeLost` once it has been stopped for a
+   * minute.
+   */
   readonly roles: Layer.Layer<NodeRoles | Settlements, NodeLost>
 }
 
@@ -66,7 +87,8 @@ export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" 
   readonly workers?: number
   /**
    * A proof system in the place of the rollup's, such as a faster or a dishonest one. L1 still verifies with the
-   * rollup's. If the rollup was given none, L1 verifies with the first system that had the same `id` and `verifyingKeys`.
+   * rollup's. If the rollup was given none, L1 verifies with the first system that had the same `id` and
+   * `verifyingKeys`.
    */
   readonly proofSystem?: Layer.Layer<ProofSystem, E>
   /** Chooses which proofs the node starts. */
@@ -103,7 +125,10 @@ const settingsOf = ({ config, models }: TestWorld, decisions: typeof Decisions.T
   }
 }
 
-/** Starts and stops a node together with its connection to the other provers, and with what `serve` runs. Tells the states of its roles. */
+/**
+ * Starts and stops a node together with its connection to the other provers, and with what `serve` runs. Tells the
+ * states of its roles.
+ */
 const makeSwitch = Effect.fnUntraced(function*(operator: Operator, signer: HintSigner) {
   const { join } = yield* MemoryNetwork
   const scope = yield* Effect.scope

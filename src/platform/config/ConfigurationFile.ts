@@ -11,9 +11,10 @@ import { isObject, rewriteJson } from "./TypedJson.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message names each wrong field. */
-export class ConfigurationUnusable
-  extends Schema.TaggedError<ConfigurationUnusable>()("ConfigurationUnusable", { path: Schema.String, reason: Schema.String })
-{
+export class ConfigurationUnusable extends Schema.TaggedError<ConfigurationUnusable>()("ConfigurationUnusable", {
+  path: Schema.String,
+  reason: Schema.String
+}) {
   override get message() {
     return `cannot use ${this.path}: ${this.reason}`
   }
@@ -28,7 +29,12 @@ export interface Document extends ParsedJson {
 }
 
 /** JSON that is not from a file. */
-export const documentOf = (name: string, json: unknown): Document => ({ name, json, lines: new Map(), folder: process.cwd() })
+export const documentOf = (name: string, json: unknown): Document => ({
+  name,
+  json,
+  lines: new Map(),
+  folder: process.cwd()
+})
 
 /** `$schema` is for editors. Dropping it here keeps it out of everything that lignum derives from a file. */
 const withoutSchema = (json: unknown): unknown => {
@@ -53,7 +59,10 @@ export const readDocument = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Document, ConfigurationUnusable, FileSystem.FileSystem> {
   const unusable = (reason: string) => new ConfigurationUnusable({ path, reason })
   const absent = `the file does not exist${writer === undefined ? "" : `. \`${writer}\` writes it`}`
-  const bytes = yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason.endsWith("does not exist") ? absent : reason))
+  const bytes = yield* Effect.mapError(
+    readSmallFile(path),
+    (reason) => unusable(reason.endsWith("does not exist") ? absent : reason)
+  )
   return yield* parseDocument(path, bytes)
 })
 
@@ -71,22 +80,29 @@ export const decodeDocument = Effect.fnUntraced(function*<S extends Schema.Codec
   unknownFields: "error" | "ignore" = "error"
 ): Effect.fn.Return<S["Type"], ConfigurationUnusable> {
   const typed = rewriteJson(schema.ast, json, folder, isObject(json) ? "" : name)
-  const decoded = yield* Effect.result(Schema.decodeUnknownEffect(schema, { onExcessProperty: unknownFields, errors: "all" })(typed.json))
+  const decoded = yield* Effect.result(
+    Schema.decodeUnknownEffect(schema, { onExcessProperty: unknownFields, errors: "all" })(typed.json)
+  )
   if (Result.isSuccess(decoded) && typed.faults.length === 0) return decoded.success
   const faults = [...typed.faults, ...(Result.isFailure(decoded) ? faultsOf(decoded.failure.issue) : [])]
   return yield* new ConfigurationUnusable({ path: name, reason: describeFaults(schema.ast, faults, lines) })
 })
 
 /** Decodes settings that are not from a file. */
-export const decodeConfiguration = <S extends Schema.Codec<unknown, unknown>>(schema: S, name: string) => (json: unknown) =>
-  decodeDocument(schema, documentOf(name, json))
+export const decodeConfiguration =
+  <S extends Schema.Codec<unknown, unknown>>(schema: S, name: string) => (json: unknown) =>
+    decodeDocument(schema, documentOf(name, json))
 
 /** Reads and decodes a file that people write. Each mistake is named with its field and its line. */
-export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(schema: S, path: string, writer?: string) =>
-  Effect.flatMap(readDocument(path, writer), (document) => decodeDocument(schema, document))
+export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(
+  schema: S,
+  path: string,
+  writer?: string
+) => Effect.flatMap(readDocument(path, writer), (document) => decodeDocument(schema, document))
 
 /**
- * Writes a JSON file for people. It survives a crash of the machine, and is never incomplete. Creates its folder if necessary.
+ * Writes a JSON file for people. It survives a crash of the machine, and is never incomplete. Creates its folder if
+ * necessary.
  *
  * @param mode the file's permissions, by default those that the user gives to all new files
  */

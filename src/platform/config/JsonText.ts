@@ -98,7 +98,8 @@ export const parseJson = (text: string): Result.Result<ParsedJson, string> => {
   }
 
   if (text.trim() === "") return Result.fail("it is empty")
-  if (text.includes("\0")) return Result.fail("it is neither UTF-8, nor UTF-16 with a byte order mark: save it as UTF-8")
+  if (text.includes("\0"))
+    return Result.fail("it is neither UTF-8, nor UTF-16 with a byte order mark: save it as UTF-8")
   try {
     visit(
       text,

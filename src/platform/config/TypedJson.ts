@@ -72,7 +72,10 @@ const rewriteEntries = <K extends PropertyKey>(
 ) => {
   const rewritten = [...entries].map(([key, value]) => {
     const schema = schemaWithin(ast, key)
-    return { key, ...(schema === undefined ? unchanged(value) : rewriteJson(schema, value, folder, `${name}.${String(key)}`)) }
+    return {
+      key,
+      ...(schema === undefined ? unchanged(value) : rewriteJson(schema, value, folder, `${name}.${String(key)}`))
+    }
   })
   return {
     entries: rewritten.map(({ json, key }) => [key, json] as const),

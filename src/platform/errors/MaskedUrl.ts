@@ -17,7 +17,9 @@ export const maskUrl = (text: string): string => {
   const url = parse(text)
   if (url === undefined) return hidden
   const { hash, host, password, pathname, protocol, search, username } = url
-  return `${protocol}//${username + password === "" ? "" : "…@"}${host}${(pathname + search + hash).length > 1 ? "/…" : ""}`
+  return `${protocol}//${username + password === "" ? "" : "…@"}${host}${
+    (pathname + search + hash).length > 1 ? "/…" : ""
+  }`
 }
 
 /** Keeps the user, the host and the name of a database. The query may hold a password, too. */

@@ -5,7 +5,8 @@ import { excerpt } from "./Excerpt.ts"
 import { withoutKeysOf } from "./MaskedUrl.ts"
 
 /** A web page says in its title what has failed. */
-const gistOf = (body: string): string => /^\s*</.test(body) ? /<(?:title|h1)[^<>]*>([^<]*)/i.exec(body)?.[1] ?? body.replace(/<[^<>]*>/g, " ") : body
+const gistOf = (body: string): string =>
+  /^\s*</.test(body) ? /<(?:title|h1)[^<>]*>([^<]*)/i.exec(body)?.[1] ?? body.replace(/<[^<>]*>/g, " ") : body
 
 /**
  * Returns a summary, followed by the server's own words if it has sent any.

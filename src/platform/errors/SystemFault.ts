@@ -37,11 +37,17 @@ export function* causesOf(error: unknown): Generator<object> {
 }
 
 /** Explains an operating system error, with the affected file where it is known. Returns undefined for other errors. */
-export const systemFault = (error: unknown): { readonly path: string | undefined; readonly reason: string } | undefined => {
+export const systemFault = (
+  error: unknown
+): { readonly path: string | undefined; readonly reason: string } | undefined => {
   const links = [...causesOf(error)] as ReadonlyArray<Link>
-  const code = links.map((link) => link.code).find((each) => typeof each === "string" && each in explanations) as string | undefined
+  const code = links.map((link) => link.code).find((each) => typeof each === "string" && each in explanations) as
+    | string
+    | undefined
   if (code === undefined) return undefined
-  const path = links.flatMap((link) => [link.pathOrDescriptor, link.path]).find((each) => typeof each === "string" && each !== "")
+  const path = links.flatMap((link) => [link.pathOrDescriptor, link.path]).find((each) =>
+    typeof each === "string" && each !== ""
+  )
   return { path: path as string | undefined, reason: explanations[code]! }
 }
 
@@ -49,4 +55,5 @@ export const systemFault = (error: unknown): { readonly path: string | undefined
 export const reasonOf = (error: unknown): string => systemFault(error)?.reason ?? innermostReason(error)
 
 /** Whether an error has this code of the operating system, such as `ENOENT`. */
-export const hasCode = (error: unknown, code: string): boolean => [...causesOf(error)].some((link: Link) => link.code === code)
+export const hasCode = (error: unknown, code: string): boolean =>
+  [...causesOf(error)].some((link: Link) => link.code === code)

@@ -6,7 +6,9 @@ import { createReadStream, statSync } from "node:fs"
 /** A year has 2,628,000 of L1's blocks. */
 export const mostLines = 3_000_000
 
-export const tooManyLines = `it has over ${mostLines.toLocaleString("en")} lines: keep the days that you need, or one row a minute`
+export const tooManyLines = `it has over ${
+  mostLines.toLocaleString("en")
+} lines: keep the days that you need, or one row a minute`
 
 /** Counting is a hundred times as fast as parsing. A pipe can be read only once, so it counts as short. */
 export const hasTooManyLines = async (path: string): Promise<boolean> => {

@@ -19,7 +19,8 @@ const withPoint = /^\+?(\d+|[1-9]\d{0,2}(,\d{2,3})*,\d{3}|(?=\.))(\.\d+)?(e[+-]?
 
 const swapMarks = (text: string): string => text.replace(/[.,]/g, (mark) => mark === "." ? "," : ".")
 
-const readWithPoint = (text: string): number | undefined => withPoint.test(text) ? Number(text.replaceAll(",", "")) : undefined
+const readWithPoint = (text: string): number | undefined =>
+  withPoint.test(text) ? Number(text.replaceAll(",", "")) : undefined
 
 /** A number's value with a decimal point, and with a decimal comma. */
 const readingsOf = (text: string) => {

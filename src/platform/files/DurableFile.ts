@@ -31,7 +31,9 @@ export const writeDurably = Effect.fnUntraced(function*(
   // A file that a crash has left behind would keep its own permissions.
   yield* fs.remove(temporary, { force: true })
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content
-  yield* Effect.scoped(Effect.flatMap(fs.open(temporary, { flag: "wx", mode }), (file) => Effect.andThen(file.writeAll(bytes), file.sync)))
+  yield* Effect.scoped(
+    Effect.flatMap(fs.open(temporary, { flag: "wx", mode }), (file) => Effect.andThen(file.writeAll(bytes), file.sync))
+  )
   yield* fs.rename(temporary, path)
   yield* Effect.promise(() => flushFolder(dirname(path)))
 })

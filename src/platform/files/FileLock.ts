@@ -11,7 +11,10 @@ export interface FileLock {
 
 const sqliteBusy = 5
 
-/** Makes the file unless it exists. SQLite would not say why it cannot. Closing a file that exists would drop this process's lock on it. */
+/**
+ * Makes the file unless it exists. SQLite would not say why it cannot. Closing a file that exists would drop this
+ * process's lock on it.
+ */
 const create = (file: string): void => {
   try {
     writeFileSync(file, "", { flag: "wx" })

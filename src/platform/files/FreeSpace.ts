@@ -14,5 +14,7 @@ export const leastFree = 2e8
 export const expectFree = (path: string, bytes: number): Effect.Effect<void, WriteFailed> =>
   Effect.flatMap(writing(path, () => statfs(path)), ({ bavail, bsize }) => {
     if (bavail * bsize > bytes) return Effect.void
-    return Effect.fail(new WriteFailed({ path, reason: `${diskFull}, with less than ${Math.round(bytes / 1e6)} MB free` }))
+    return Effect.fail(
+      new WriteFailed({ path, reason: `${diskFull}, with less than ${Math.round(bytes / 1e6)} MB free` })
+    )
   })

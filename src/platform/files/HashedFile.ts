@@ -18,10 +18,12 @@ export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed"
 }
 
 /** Explains the error of an operation that writes to a path. */
-export const writeFailed = (path: string) => (error: unknown): WriteFailed => new WriteFailed({ path, reason: reasonOf(error) })
+export const writeFailed = (path: string) => (error: unknown): WriteFailed =>
+  new WriteFailed({ path, reason: reasonOf(error) })
 
 /** Runs an operation that writes to a path, and explains its failure. */
-export const writing = <A>(path: string, write: () => Promise<A>): Effect.Effect<A, WriteFailed> => Effect.tryPromise({ try: write, catch: writeFailed(path) })
+export const writing = <A>(path: string, write: () => Promise<A>): Effect.Effect<A, WriteFailed> =>
+  Effect.tryPromise({ try: write, catch: writeFailed(path) })
 
 export interface Written {
   readonly size: number

@@ -57,11 +57,17 @@ export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed
 /** A shell script that deletes a folder when its input closes. A dying program may still write there. */
 const deleteAtEnd = `read -r _; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`
 
-/** A scratch folder that also goes at once if this process is killed. If the watcher fails, the next start deletes it. */
+/**
+ * A scratch folder that also goes at once if this process is killed. If the watcher fails, the next start deletes it.
+ */
 const watchedFolder = Effect.fnUntraced(function*(parent: string) {
   const folder = yield* scratchFolder(parent)
-  const watch = () => spawn("sh", ["-c", deleteAtEnd, "sh", folder], { detached: true, stdio: ["pipe", "ignore", "ignore"] })
-  yield* Effect.acquireRelease(Effect.sync(() => watch().on("error", () => {})), (watcher) => Effect.sync(() => watcher.kill()))
+  const watch = () =>
+    spawn("sh", ["-c", deleteAtEnd, "sh", folder], { detached: true, stdio: ["pipe", "ignore", "ignore"] })
+  yield* Effect.acquireRelease(
+    Effect.sync(() => watch().on("error", () => {})),
+    (watcher) => Effect.sync(() => watcher.kill())
+  )
   return folder
 })
 
@@ -82,7 +88,10 @@ export const scratchFolders = Effect.fnUntraced(function*(
     yield* writing(folder, () => mkdir(folder, { recursive: true, mode: 0o700 }))
     return folder
   })
-  return Effect.acquireRelease(oneAtATime.withPermit(make), (folder) => Effect.ignore(writing(folder, () => remove(folder))))
+  return Effect.acquireRelease(
+    oneAtATime.withPermit(make),
+    (folder) => Effect.ignore(writing(folder, () => remove(folder)))
+  )
 })
 
 /** Deletes the folders in `parent` whose processes have ended. */

@@ -26,5 +26,8 @@ export const answerManual = Effect.gen(function*() {
   const path = `${part}/${page}`
   if (!/^[a-z]+\/[a-z-]+\.md$/.test(path)) return missing
   const reading = (yield* FileSystem.FileSystem).readFileString(join(packageRoot, "docs", path))
-  return yield* Effect.match(reading, { onSuccess: (text) => HttpServerResponse.html(asHtml(text)), onFailure: () => missing })
+  return yield* Effect.match(reading, {
+    onSuccess: (text) => HttpServerResponse.html(asHtml(text)),
+    onFailure: () => missing
+  })
 })

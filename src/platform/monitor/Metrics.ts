@@ -13,12 +13,23 @@ export type Labels = Readonly<Record<string, string>>
 export interface Family<State> {
   readonly type: "gauge" | "counter"
   readonly help: string
-  /** Returns a value, or one for each set of labels. Returns nothing while the state does not tell it. `now` is in milliseconds. */
+  /**
+   * Returns a value, or one for each set of labels. Returns nothing while the state does not tell it. `now` is in
+   * milliseconds.
+   */
   readonly read: (state: State, now: number) => Value | ReadonlyArray<readonly [Labels, Value]> | null | undefined
 }
 
-export const gauge = <State>(help: string, read: Family<State>["read"]): Family<State> => ({ type: "gauge", help, read })
-export const counter = <State>(help: string, read: Family<State>["read"]): Family<State> => ({ type: "counter", help, read })
+export const gauge = <State>(help: string, read: Family<State>["read"]): Family<State> => ({
+  type: "gauge",
+  help,
+  read
+})
+export const counter = <State>(help: string, read: Family<State>["read"]): Family<State> => ({
+  type: "counter",
+  help,
+  read
+})
 
 /** By the metric's name. */
 export type Families<State> = Readonly<Record<string, Family<State>>>
@@ -31,7 +42,10 @@ export const conditionFamily = <State>(alarmsOf: (state: State) => ReadonlyArray
   })
 
 export const processFamilies: Families<unknown> = {
-  process_start_time_seconds: gauge("Start of this process, in seconds since 1970.", () => performance.timeOrigin / 1_000),
+  process_start_time_seconds: gauge(
+    "Start of this process, in seconds since 1970.",
+    () => performance.timeOrigin / 1_000
+  ),
   process_cpu_seconds_total: counter("CPU time of this process.", () => {
     const { system, user } = process.cpuUsage()
     return (system + user) / 1e6

@@ -21,7 +21,12 @@ const partOf = ({ folder }: Page, name: "browser" | "built"): string => fileURLT
 /** What all pages use. */
 const common: Page = {
   folder: new URL(".", import.meta.url),
-  shared: ["platform/monitor/Health.ts", "platform/errors/PlainText.ts", "domain/AmountText.ts", "domain/DevnetNames.ts"]
+  shared: [
+    "platform/monitor/Health.ts",
+    "platform/errors/PlainText.ts",
+    "domain/AmountText.ts",
+    "domain/DevnetNames.ts"
+  ]
 }
 
 /** The page cannot be built. Fix the source that the message names. If a package is missing, run `npm ci`. */
@@ -56,7 +61,10 @@ export const bundlePage = async (page: Page, folder: string): Promise<void> => {
   })
 }
 
-/** Returns the folder with the page's files. Builds them only if a source has changed since the last build, which takes a second. */
+/**
+ * Returns the folder with the page's files. Builds them only if a source has changed since the last build, which takes
+ * a second.
+ */
 export const pageFolder = (page: Page): Effect.Effect<string, PageNotBuilt> => Effect.tryPromise({
   try: async () => {
     const packaged = partOf(page, "built")

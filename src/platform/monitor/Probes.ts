@@ -23,7 +23,10 @@ const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
   const status = reasons.length === 0 ? 200 : 503
   return accept.includes("json")
     ? HttpServerResponse.jsonUnsafe({ ready: status === 200, reasons }, { status })
-    : HttpServerResponse.text(status === 200 ? "ready\n" : reasons.map(({ message }) => `${plainText(message)}\n`).join(""), { status })
+    : HttpServerResponse.text(
+      status === 200 ? "ready\n" : reasons.map(({ message }) => `${plainText(message)}\n`).join(""),
+      { status }
+    )
 })
 
 /** The routes of both probes. */

@@ -1,11 +1,13 @@
 /**
- * Refuses requests that a web page of another site makes through the operator's browser. They reach even a port that only this machine can.
+ * Refuses requests that a web page of another site makes through the operator's browser. They reach even a port that
+ * only this machine can.
  */
 import { isIP } from "node:net"
 
 /** Headers that tell browsers to load nothing from elsewhere. */
 export const securityHeaders = {
-  "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
+  "content-security-policy":
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
     "form-action 'none'; frame-ancestors 'none'",
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer"
@@ -16,7 +18,8 @@ export interface Refusal {
   readonly cure: string
 }
 
-const hostnameOf = (authority: string): string => URL.canParse(`http://${authority}`) ? new URL(`http://${authority}`).hostname : ""
+const hostnameOf = (authority: string): string =>
+  URL.canParse(`http://${authority}`) ? new URL(`http://${authority}`).hostname : ""
 
 const isAddress = (hostname: string): boolean => isIP(hostname.replace(/^\[|\]$/g, "")) !== 0
 

@@ -14,7 +14,8 @@ export const red = (text: string) => styleText("red", text)
 export const label = (text: string) => dim(text.padEnd(9))
 
 /** Labels the first of some lines. */
-export const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
+export const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> =>
+  lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
 
 /** An amount with its unit, code, and a bare command. */
 const unbreakable = /\d (?:ETH|g?wei|%)|`[^`]*`|(?<=^| {2}|: )(?:lignum|npm|npx|cd) [^`]* --.*/g

@@ -14,7 +14,10 @@ export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> =
   await once(server.close(), "close")
 }
 
-/** Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such a port in use. */
+/**
+ * Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such
+ * a port in use.
+ */
 const unassignedPort = Random.nextIntBetween(12_000, 32_767)
 
 /**

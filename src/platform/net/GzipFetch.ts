@@ -30,7 +30,8 @@ const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
 }
 
 /** Other redirects would turn a request with a body into one without. */
-const isFollowed = (status: number, method: string): boolean => [307, 308].includes(status) || (method === "GET" && [301, 302, 303].includes(status))
+const isFollowed = (status: number, method: string): boolean =>
+  [307, 308].includes(status) || (method === "GET" && [301, 302, 303].includes(status))
 
 const bytesOf = async (body: RequestInit["body"]): Promise<string | Buffer | undefined> =>
   typeof body === "string" || body == null ? body ?? undefined : Buffer.from(await new Response(body).arrayBuffer())
@@ -40,7 +41,12 @@ export const gzipFetch = async (address: URL | string, init: RequestInit = {}, i
   const { method = "GET", signal } = init
   const body = await bytesOf(init.body)
   const given = Object.fromEntries(new Headers(init.headers))
-  const headers: Record<string, string> = { "accept": "*/*", "accept-encoding": "gzip", "user-agent": "lignum", ...given }
+  const headers: Record<string, string> = {
+    "accept": "*/*",
+    "accept-encoding": "gzip",
+    "user-agent": "lignum",
+    ...given
+  }
   let url = new URL(address)
   for (let redirects = 0;; redirects++) {
     const isSecure = url.protocol === "https:"

@@ -17,25 +17,42 @@ export interface ListenerLimits {
   readonly connections: number
   /** Whether a further connection takes the place of another one instead. */
   readonly evicts?: boolean
-  /** How long a connection may transfer nothing, in milliseconds. This drops clients that have stopped reading. Default: no limit. */
+  /**
+   * How long a connection may transfer nothing, in milliseconds. This drops clients that have stopped reading. Default:
+   * no limit.
+   */
   readonly silence?: number
 }
 
 /**
- * A request must arrive completely within ten seconds. Each connection serves one request: HTTP/1.1 lets a client send any number of them
- * without waiting for an answer, and each would start a stream. Nor may a client upgrade its connection, because that would end all limits.
+ * A request must arrive completely within ten seconds. Each connection serves one request: HTTP/1.1 lets a client send
+ * any number of them without waiting for an answer, and each would start a stream. Nor may a client upgrade its
+ * connection, because that would end all limits.
  */
 const limitedServer = ({ connections, evicts = false, silence = 0 }: ListenerLimits) =>
-  Object.assign(createServer({ headersTimeout: 5_000, requestTimeout: 10_000, connectionsCheckingInterval: 1_000, shouldUpgradeCallback: () => false }), {
-    maxConnections: evicts ? Infinity : connections,
-    maxRequestsPerSocket: 1,
-    timeout: silence
-  }).on("dropRequest", (_, socket) => socket.destroy()).on("connection", admitFairly(evicts ? connections : Infinity))
+  Object.assign(
+    createServer({
+      headersTimeout: 5_000,
+      requestTimeout: 10_000,
+      connectionsCheckingInterval: 1_000,
+      shouldUpgradeCallback: () => false
+    }),
+    {
+      maxConnections: evicts ? Infinity : connections,
+      maxRequestsPerSocket: 1,
+      timeout: silence
+    }
+  ).on("dropRequest", (_, socket) => socket.destroy()).on("connection", admitFairly(evicts ? connections : Infinity))
     // The system may fail to accept a connection, as when it lacks memory. The server listens on.
     .on("error", () => {})
 
 /** What routes may use. */
-export type RouteServices = HttpRouter.HttpRouter | HttpPlatform.HttpPlatform | Etag.Generator | FileSystem.FileSystem | Path.Path
+export type RouteServices =
+  | HttpRouter.HttpRouter
+  | HttpPlatform.HttpPlatform
+  | Etag.Generator
+  | FileSystem.FileSystem
+  | Path.Path
 
 /** Serves the routes until the scope closes. Returns the URL. Port 0 picks a free one. */
 export const listenHttp = Effect.fnUntraced(function*(
@@ -44,7 +61,10 @@ export const listenHttp = Effect.fnUntraced(function*(
   limits: ListenerLimits
 ): Effect.fn.Return<string, ListenFailed, Scope.Scope> {
   // Streams may never end by themselves, so closing must not wait for their readers.
-  const server = NodeHttpServer.layerServer(() => limitedServer(limits), { ...at, gracefulShutdownTimeout: Duration.millis(200) })
+  const server = NodeHttpServer.layerServer(() => limitedServer(limits), {
+    ...at,
+    gracefulShutdownTimeout: Duration.millis(200)
+  })
   const built = yield* Layer.build(
     HttpRouter.serve(routes, { disableLogger: true, disableListenLog: true }).pipe(
       Layer.provide(Layer.succeed(HttpIncomingMessage.MaxBodySize, maxRequest)),

@@ -21,7 +21,9 @@ const answerLimit = 2 ** 27
 const isEventStream = (init: RequestInit | undefined, { status }: Response): boolean =>
   status === 200 && new Headers(init?.headers).get("accept") === "text/event-stream"
 
-/** Like `fetch`, but the answer's size is limited, and a request over plain HTTP to this machine never goes to a proxy. */
+/**
+ * Like `fetch`, but the answer's size is limited, and a request over plain HTTP to this machine never goes to a proxy.
+ */
 export const fetchNearby = async (url: URL, init?: RequestInit): Promise<Response> => {
   const isDirect = proxyEnv !== undefined && isOwn(url.hostname)
   const response = await gzipFetch(url, init, isDirect)

@@ -16,7 +16,8 @@ export const passwordInHeader = (address: URL, init?: RequestInit): [URL, Reques
   return [Object.assign(new URL(address), { username: "", password: "" }), { ...init, headers }]
 }
 
-const fetchWithPassword: typeof fetch = (address, init) => fetchNearby(...passwordInHeader(new URL(address instanceof Request ? address.url : address), init))
+const fetchWithPassword: typeof fetch = (address, init) =>
+  fetchNearby(...passwordInHeader(new URL(address instanceof Request ? address.url : address), init))
 
 const layerOf = (send: typeof fetch): Layer.Layer<HttpClient.HttpClient> => {
   return Layer.provide(FetchHttpClient.layer, Layer.succeed(FetchHttpClient.Fetch, send))

@@ -14,8 +14,14 @@ const roundsPerPage = 16
 const queueOf = (rounds: number): Effect.Effect<void> => {
   const head = Semaphore.makeUnsafe(1)
   let queued = 0
-  const pause = Effect.suspend(() => Effect.replicateEffect(Effect.yieldNow, queued > 1 ? rounds : 1, { discard: true }))
-  return Effect.acquireUseRelease(Effect.sync(() => queued++), () => head.withPermit(pause), () => Effect.sync(() => queued--))
+  const pause = Effect.suspend(() =>
+    Effect.replicateEffect(Effect.yieldNow, queued > 1 ? rounds : 1, { discard: true })
+  )
+  return Effect.acquireUseRelease(
+    Effect.sync(() => queued++),
+    () => head.withPermit(pause),
+    () => Effect.sync(() => queued--)
+  )
 }
 
 /** For each page that a stream sends to a reader that is behind. */
@@ -27,8 +33,11 @@ export const fileTurn: Effect.Effect<void> = queueOf(1)
 const byRoute = new Map<string, Effect.Effect<void>>()
 
 /** For the start of each answer. Only requests of the same route wait for each other. */
-export const requestTurn: Effect.Effect<void> = Effect.flatMap(Effect.serviceOption(HttpRouter.RouteContext), (context) => {
-  const path = Option.isSome(context) ? context.value.route.path : ""
-  if (!byRoute.has(path)) byRoute.set(path, queueOf(roundsPerPage))
-  return byRoute.get(path)!
-})
+export const requestTurn: Effect.Effect<void> = Effect.flatMap(
+  Effect.serviceOption(HttpRouter.RouteContext),
+  (context) => {
+    const path = Option.isSome(context) ? context.value.route.path : ""
+    if (!byRoute.has(path)) byRoute.set(path, queueOf(roundsPerPage))
+    return byRoute.get(path)!
+  }
+)

@@ -9,7 +9,10 @@ import { fileURLToPath } from "node:url"
 /** The folder with the sources of contracts and circuits, and the devnet's keys. */
 export const packageRoot = fileURLToPath(new URL("../../..", import.meta.url))
 
-/** Whether another project has installed this package. Its folder may then be read-only, and the next installation replaces it. */
+/**
+ * Whether another project has installed this package. Its folder may then be read-only, and the next installation
+ * replaces it.
+ */
 export const isInstalled = packageRoot.includes(`${sep}node_modules${sep}`)
 
 /** The user's home folder. Node throws if neither `HOME` nor `/etc/passwd` names one. Docker then takes the root. */
@@ -46,7 +49,10 @@ const sharedFolder = (): string => {
 /** A temporary path that all of a user's processes share. It has the user's id, because a user may have no name. */
 export const usersTemporary = (name: string): string => join(sharedFolder(), `lignum-${process.geteuid!()}-${name}`)
 
-/** The folder for compiled code, circuits and keys that are built when they are first needed. It can be deleted at any time. */
+/**
+ * The folder for compiled code, circuits and keys that are built when they are first needed. It can be deleted at any
+ * time.
+ */
 export const buildFolder = isInstalled
   ? join(process.env["XDG_CACHE_HOME"] ?? join(homeFolder(), ".cache"), "lignum")
   : join(packageRoot, "build")

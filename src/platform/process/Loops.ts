@@ -12,7 +12,11 @@ export const supervision: SupervisorOptions = { backoff: "250 millis", maxBackof
 /** Raises an alarm for as long as a child is unhealthy. */
 export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = supervision): SupervisorOptions => ({
   ...options,
-  onUnhealthy: (role, failure) => alarms.observe(`the supervisor of the ${role}`, failure === null ? undefined : { _tag: "RoleFailing", role, failure })
+  onUnhealthy: (role, failure) =>
+    alarms.observe(
+      `the supervisor of the ${role}`,
+      failure === null ? undefined : { _tag: "RoleFailing", role, failure }
+    )
 })
 
 const logged: SupervisorOptions = {
@@ -25,7 +29,10 @@ const logged: SupervisorOptions = {
 
 const childOf = <R>(name: string, loop: Effect.Effect<unknown, unknown, R>): Child<R> => ({
   name,
-  start: Effect.map(Effect.context<R>(), (context) => Effect.andThen(Effect.provideContext(loop, context), Effect.fail("it ended unexpectedly")))
+  start: Effect.map(
+    Effect.context<R>(),
+    (context) => Effect.andThen(Effect.provideContext(loop, context), Effect.fail("it ended unexpectedly"))
+  )
 })
 
 /**

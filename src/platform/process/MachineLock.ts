@@ -1,6 +1,6 @@
 /**
- * A lock that all processes of a machine share. Several prover operators on one machine use it, so that large proofs do not run at the same
- * time and use up the memory. It is a file in the temporary folder.
+ * A lock that all processes of a machine share. Several prover operators on one machine use it, so that large proofs do
+ * not run at the same time and use up the memory. It is a file in the temporary folder.
  */
 import { Effect, Scope } from "effect"
 import { existsSync, mkdirSync } from "node:fs"
@@ -27,22 +27,35 @@ const tryLock = (name: string): TryLock =>
 const untilScopeCloses = (lock: TryLock): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
   Effect.uninterruptible(Effect.flatMap(
     lock,
-    (held) => held === undefined ? Effect.succeed(false) : Effect.as(Effect.addFinalizer(() => Effect.sync(() => held.close())), true)
+    (held) =>
+      held === undefined
+        ? Effect.succeed(false)
+        : Effect.as(Effect.addFinalizer(() => Effect.sync(() => held.close())), true)
   ))
 
 /** Waits for a lock, and keeps it until the scope closes. The wait can be interrupted. */
-export const awaitLock = Effect.fnUntraced(function*(lock: TryLock, onBusy: Effect.Effect<void>): Effect.fn.Return<void, never, Scope.Scope> {
-  while (!(yield* retryForever(untilScopeCloses(lock), { what: "take a lock in the temporary folder", pause: "1 second", reportAfter: 0 }))) {
-    yield* Effect.andThen(onBusy, Effect.sleep("200 millis"))
+export const awaitLock = Effect.fnUntraced(
+  function*(lock: TryLock, onBusy: Effect.Effect<void>): Effect.fn.Return<void, never, Scope.Scope> {
+    while (
+      !(yield* retryForever(untilScopeCloses(lock), {
+        what: "take a lock in the temporary folder",
+        pause: "1 second",
+        reportAfter: 0
+      }))
+    ) {
+      yield* Effect.andThen(onBusy, Effect.sleep("200 millis"))
+    }
   }
-})
+)
 
 /** Runs an effect while a lock is held. */
-const holding = (lock: TryLock, onBusy: Effect.Effect<void>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.scopedWith((scope) => Effect.andThen(Scope.provide(awaitLock(lock, onBusy), scope), work))
+const holding =
+  (lock: TryLock, onBusy: Effect.Effect<void>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+    Effect.scopedWith((scope) => Effect.andThen(Scope.provide(awaitLock(lock, onBusy), scope), work))
 
 /** Takes this machine's lock until the scope closes. Returns false if another holder has it. */
-export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> => untilScopeCloses(tryLock(name))
+export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
+  untilScopeCloses(tryLock(name))
 
 /**
  * Runs an effect while this machine's lock is held. While the temporary folder cannot be used, it says so and waits.
@@ -51,7 +64,8 @@ export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFaile
  * @param onBusy runs each time that another holder has the lock
  */
 export const withMachineLock =
-  (name: string, urgent = false, onBusy: Effect.Effect<void> = Effect.void) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
+  (name: string, urgent = false, onBusy: Effect.Effect<void> = Effect.void) =>
+  <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
     const urgentLock = tryLock(`${name}-urgent`)
     if (urgent) return holding(urgentLock, onBusy)(holding(tryLock(name), onBusy)(work))
     const unlessUrgent = Effect.flatMap(urgentLock, (nothingUrgent) => {
@@ -62,7 +76,11 @@ export const withMachineLock =
   }
 
 /** Makes a file or folder unless it exists. If several processes need it, one makes it, and the others wait. */
-export const onceOnMachine = <E, R>(file: string, lock: string, make: Effect.Effect<unknown, E, R>): Effect.Effect<void, E, R> => {
+export const onceOnMachine = <E, R>(
+  file: string,
+  lock: string,
+  make: Effect.Effect<unknown, E, R>
+): Effect.Effect<void, E, R> => {
   const makeMissing = Effect.suspend(() => existsSync(file) ? Effect.void : Effect.asVoid(make))
   return Effect.suspend(() => existsSync(file) ? Effect.void : withMachineLock(lock, true)(makeMissing))
 }

@@ -22,7 +22,8 @@ export interface MemoryNeed {
 }
 
 /** A container may have less than its machine. */
-export const machineMebibytes = (): number => Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20)
+export const machineMebibytes = (): number =>
+  Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20)
 
 /** Deletes the file of work that has ended. */
 const isHeld = (file: string): boolean => {

@@ -9,7 +9,8 @@ import { runInNewContext } from "node:vm"
 /** The bytes from which the space for new objects stops growing. Node would let that space take 128 MiB. */
 const enoughNewSpace = 24 * 2 ** 20
 
-export const newSpaceBytes = (): number => getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space")?.space_size ?? 0
+export const newSpaceBytes = (): number =>
+  getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space")?.space_size ?? 0
 
 /**
  * A running program cannot set the space's limit, but only whether the space may grow. To forbid growth for good fails:

@@ -6,4 +6,5 @@ import { extname } from "node:path"
  *
  * @param base the caller's `import.meta.url`
  */
-export const moduleUrl = (source: `${string}.ts`, base: string): URL => new URL(source.replace(/\.ts$/, extname(new URL(base).pathname)), base)
+export const moduleUrl = (source: `${string}.ts`, base: string): URL =>
+  new URL(source.replace(/\.ts$/, extname(new URL(base).pathname)), base)

@@ -17,7 +17,8 @@ const firstPatched: ReadonlyArray<Version> = [[22, 23, 4], [24, 22, 1], [26, 12,
 
 const parse = (version: string): Version => version.split(".").map((part) => parseInt(part)) as [number, number, number]
 
-const isAtLeast = (version: Version, least: Version): boolean => (version[0] - least[0] || version[1] - least[1] || version[2] - least[2]) >= 0
+const isAtLeast = (version: Version, least: Version): boolean =>
+  (version[0] - least[0] || version[1] - least[1] || version[2] - least[2]) >= 0
 
 /** Whether lignum runs on a version of Node, like `22.19.0`. */
 export const isRecentNode = (version: string): boolean => isAtLeast(parse(version), [22, 19, 0])

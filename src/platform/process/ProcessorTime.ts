@@ -14,7 +14,9 @@ const processorSeconds = (): number => {
 }
 
 /** Runs some work, and measures its CPU time in seconds. */
-export const withProcessorTime = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<{ readonly result: A; readonly cpu: number }, E, R> =>
+export const withProcessorTime = <A, E, R>(
+  work: Effect.Effect<A, E, R>
+): Effect.Effect<{ readonly result: A; readonly cpu: number }, E, R> =>
   Effect.suspend(() => {
     const before = processorSeconds()
     return Effect.map(work, (result) => ({ result, cpu: processorSeconds() - before }))

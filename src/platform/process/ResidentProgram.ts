@@ -4,7 +4,17 @@
  */
 import { Deferred, Effect, type Scope } from "effect"
 import type { Readable } from "node:stream"
-import { closeAfterExit, explainEnd, hearLog, killProgram, lateOutput, longestOutput, ProgramFailed, type ProgramOptions, spawnGuarded } from "./RunProgram.ts"
+import {
+  closeAfterExit,
+  explainEnd,
+  hearLog,
+  killProgram,
+  lateOutput,
+  longestOutput,
+  ProgramFailed,
+  type ProgramOptions,
+  spawnGuarded
+} from "./RunProgram.ts"
 
 export interface ResidentOptions extends Omit<ProgramOptions, "input"> {
   /** Receives the lines of standard output that are not blank. */

@@ -1,8 +1,9 @@
 /**
  * Makes Node resolve each import once for the whole process.
  *
- * Node remembers a result only for the module that asked. So it looks `effect` up again for each of hundreds of modules,
- * and parses the package's long list of exports each time. That is half of the time that a prover needs to load.
+ * Node remembers a result only for the module that asked. So it looks `effect` up again for each of hundreds of
+ * modules, and parses the package's long list of exports each time. That is half of the time that a prover needs to
+ * load.
  */
 import module, { type ResolveFnOutput, type ResolveHookContext, type ResolveHookSync } from "node:module"
 

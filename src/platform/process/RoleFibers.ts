@@ -40,4 +40,6 @@ export class RoleFibers extends Context.Service<RoleFibers, {
 export const runLoops = <Loops extends Readonly<Record<string, Loop | false | undefined>>>(
   loops: Loops
 ): Effect.Effect<void, never, RoleFibers | Effect.Services<Extract<Loops[keyof Loops], Loop>>> =>
-  RoleFibers.use(({ fork }) => Effect.forEach(Object.entries(loops), ([name, loop]) => loop ? fork(name, loop) : Effect.void, { discard: true }))
+  RoleFibers.use(({ fork }) =>
+    Effect.forEach(Object.entries(loops), ([name, loop]) => loop ? fork(name, loop) : Effect.void, { discard: true })
+  )

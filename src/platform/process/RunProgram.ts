@@ -1,5 +1,6 @@
 /**
- * Runs a program to its end. The program and all processes that it started end with the effect, and also if this process is killed.
+ * Runs a program to its end. The program and all processes that it started end with the effect, and also if this
+ * process is killed.
  */
 import { Effect, type Fiber, Schema } from "effect"
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
@@ -14,19 +15,23 @@ import type { Readable } from "node:stream"
  * @param command a path, or a name on PATH
  * @param folder the folder that a relative path starts from
  */
-export const findProgram = Effect.fnUntraced(function*(command: string, folder = "."): Effect.fn.Return<string | undefined> {
-  const candidates = command.includes(path.sep)
-    ? [path.resolve(folder, command)]
-    : (process.env["PATH"] ?? "").split(path.delimiter).filter((each) => each !== "").map((each) => path.join(each, command))
-  const isProgram = async (file: string) => {
-    await fs.access(file, fs.constants.X_OK)
-    return (await fs.stat(file)).isFile()
+export const findProgram = Effect.fnUntraced(
+  function*(command: string, folder = "."): Effect.fn.Return<string | undefined> {
+    const candidates = command.includes(path.sep)
+      ? [path.resolve(folder, command)]
+      : (process.env["PATH"] ?? "").split(path.delimiter).filter((each) => each !== "").map((each) =>
+        path.join(each, command)
+      )
+    const isProgram = async (file: string) => {
+      await fs.access(file, fs.constants.X_OK)
+      return (await fs.stat(file)).isFile()
+    }
+    for (const file of candidates) {
+      if (yield* Effect.promise(() => isProgram(file).catch(() => false))) return file
+    }
+    return undefined
   }
-  for (const file of candidates) {
-    if (yield* Effect.promise(() => isProgram(file).catch(() => false))) return file
-  }
-  return undefined
-})
+)
 
 /** A program gave no result: it does not exist, wrote too much, or took too long. */
 export class ProgramFailed extends Schema.TaggedError<ProgramFailed>()("ProgramFailed", {
@@ -76,15 +81,19 @@ export interface ProgramOptions {
 /** The longest standard output, in characters. */
 export const longestOutput = 2 ** 20
 
-/** How long output is read after the program's end. A process that left the program's process group may keep it open for ever. */
+/**
+ * How long output is read after the program's end. A process that left the program's process group may keep it open for
+ * ever.
+ */
 export const lateOutput = "1 second"
 
 /** Limits for standard error: a longer line is cut, and later lines are dropped. */
 const limits = { line: 400, lines: 1_000, lastWords: 2_000 }
 
 /**
- * A shell script that runs a program and kills its process group when the pipe at descriptor 3 closes, which also happens when this process
- * is killed. The shell closes its own input and output, so that this process notices when the program closes them.
+ * A shell script that runs a program and kills its process group when the pipe at descriptor 3 closes, which also
+ * happens when this process is killed. The shell closes its own input and output, so that this process notices when the
+ * program closes them.
  */
 const guarded = [
   `exec 4<&0`,
@@ -125,10 +134,15 @@ export const killProgram = (child: ChildProcess): Effect.Effect<void> =>
   })
 
 /** When a program ends, kills the processes that it left behind. They would keep its output open. */
-export const closeAfterExit = (child: ChildProcessWithoutNullStreams, run: (effect: Effect.Effect<void>) => Fiber.Fiber<void>): void => {
+export const closeAfterExit = (
+  child: ChildProcessWithoutNullStreams,
+  run: (effect: Effect.Effect<void>) => Fiber.Fiber<void>
+): void => {
   child.once("exit", () => {
     killGroup(child)
-    const closing = run(Effect.delay(Effect.sync(() => [child.stdout, child.stderr].forEach((stream) => stream.destroy())), lateOutput))
+    const closing = run(
+      Effect.delay(Effect.sync(() => [child.stdout, child.stderr].forEach((stream) => stream.destroy())), lateOutput)
+    )
     child.once("close", () => closing.interruptUnsafe())
   })
 }
@@ -159,7 +173,9 @@ export const hearLog = (stream: Readable, hear: (line: string) => void): Program
   return { lastWords: () => lastWords.trim(), allowMore: () => void (count = 0) }
 }
 
-/** Runs a program to its end. Any exit code is a result. Interrupting it kills the program, and waits until it is gone. */
+/**
+ * Runs a program to its end. Any exit code is a result. Interrupting it kills the program, and waits until it is gone.
+ */
 export const runProgram = Effect.fnUntraced(function*(
   command: readonly [string, ...ReadonlyArray<string>],
   { input = "", longest = longestOutput, onLine, ...options }: ProgramOptions = {}
@@ -172,7 +188,11 @@ export const runProgram = Effect.fnUntraced(function*(
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       output += text
       if (output.length <= longest) return
-      resume(Effect.fail(new ProgramFailed({ reason: `it wrote more than ${longest} characters to standard output`, overflowed: true })))
+      resume(
+        Effect.fail(
+          new ProgramFailed({ reason: `it wrote more than ${longest} characters to standard output`, overflowed: true })
+        )
+      )
       child.stdout.destroy()
       killGroup(child)
     })

@@ -28,8 +28,8 @@ const writeCompletely = (stream: Writable & { readonly fd: number }): void => {
 }
 
 /**
- * Lets the process go on when a write fails. Later writes are tried again. If the program's result was lost, the process
- * says so at its end, and exits with 2. A reader that has left, as `head` does, has all that it wants.
+ * Lets the process go on when a write fails. Later writes are tried again. If the program's result was lost, the
+ * process says so at its end, and exits with 2. A reader that has left, as `head` does, has all that it wants.
  */
 export const guardStandardStreams = (program: string): void => {
   if (isGuarded) return
@@ -39,7 +39,8 @@ export const guardStandardStreams = (program: string): void => {
     if (!((stream as Writable) instanceof Socket)) writeCompletely(stream)
   }
   process.stdout.once("error", (error) => {
-    const tell = (ending: string) => process.stderr.write(`${program}: cannot write to standard output${ending}: ${reasonOf(error)}\n`)
+    const tell = (ending: string) =>
+      process.stderr.write(`${program}: cannot write to standard output${ending}: ${reasonOf(error)}\n`)
     if (!printsResult) return void tell(", and goes on without it")
     if (hasCode(error, "EPIPE")) return
     process.once("exit", (code) => {

@@ -6,8 +6,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
 import type { Writable } from "node:stream"
 
 /**
- * A shell script that stops the child when the pipe from this process closes, which also happens when this process is killed. The script
- * exits when the child does, and with its code. A frozen child acts on the signal only once it is continued.
+ * A shell script that stops the child when the pipe from this process closes, which also happens when this process is
+ * killed. The script exits when the child does, and with its code. A frozen child acts on the signal only once it is
+ * continued.
  */
 const watchdog = (signal: string) =>
   [
@@ -35,7 +36,10 @@ export interface WatchedOptions {
 /** The watchdog uses 3. */
 export const secretDescriptor = 4
 
-/** Runs a program until the scope closes, then stops it and waits for its exit. It is detached, so Ctrl-C in a terminal does not reach it. */
+/**
+ * Runs a program until the scope closes, then stops it and waits for its exit. It is detached, so Ctrl-C in a terminal
+ * does not reach it.
+ */
 export const runWatched = (
   [program, ...args]: readonly [string, ...Array<string>],
   { env, secret, signal = "TERM", user }: WatchedOptions = {}

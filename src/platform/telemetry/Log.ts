@@ -3,7 +3,9 @@
  */
 import { Effect } from "effect"
 
-/** What happened. A code stays the same while the wording may change. Alarms have codes of their own: `domain/Alarm.ts`. */
+/**
+ * What happened. A code stays the same while the wording may change. Alarms have codes of their own: `domain/Alarm.ts`.
+ */
 export type EventCode =
   | "NodeRunning"
   | "PeersFound"
@@ -22,5 +24,8 @@ export type EventCode =
  *
  * @param message always the same for a code, but for names of the node's own
  */
-export const logEvent = (code: EventCode, message: string, facts: Readonly<Record<string, string | number>> = {}): Effect.Effect<void> =>
-  Effect.annotateLogs(Effect.logInfo(message), { code, ...facts })
+export const logEvent = (
+  code: EventCode,
+  message: string,
+  facts: Readonly<Record<string, string | number>> = {}
+): Effect.Effect<void> => Effect.annotateLogs(Effect.logInfo(message), { code, ...facts })

@@ -1,11 +1,16 @@
 /**
- * Measures what no role's state tells: counts and durations, in the process where they happen. `prover/api/Metrics.ts` publishes them.
+ * Measures what no role's state tells: counts and durations, in the process where they happen. `prover/api/Metrics.ts`
+ * publishes them.
  */
 import { Clock, Effect, Exit, Metric } from "effect"
 
-const exponential = (from: number, factor: number, count: number) => Array.from({ length: count }, (_, i) => Number((from * factor ** i).toPrecision(3)))
+const exponential = (from: number, factor: number, count: number) =>
+  Array.from({ length: count }, (_, i) => Number((from * factor ** i).toPrecision(3)))
 
-/** How a proof ended: made, failed, or stopped before it was finished because it was not needed any more or the host stopped. */
+/**
+ * How a proof ended: made, failed, or stopped before it was finished because it was not needed any more or the host
+ * stopped.
+ */
 export type ProofOutcome = "made" | "failed" | "stopped"
 
 /** All that is measured here. */
@@ -23,15 +28,28 @@ export const measures = {
     bigint: true,
     incremental: true
   }),
-  transactions: Metric.counter("lignum_transactions_total", { description: "Concluded transactions, by `kind` and `outcome`.", incremental: true }),
+  transactions: Metric.counter("lignum_transactions_total", {
+    description: "Concluded transactions, by `kind` and `outcome`.",
+    incremental: true
+  }),
   messages: Metric.counter("lignum_gossip_messages_total", {
     description: "Messages of other provers, by `kind` (hint or proof) and by this node's `verdict`.",
     incremental: true
   }),
-  l1Requests: Metric.histogram("lignum_l1_request_seconds", { description: "Time until L1 answered a request.", boundaries: exponential(0.01, 3, 7) }),
-  l1Failures: Metric.counter("lignum_l1_request_failures_total", { description: "Requests that L1 did not answer, by `request`.", incremental: true }),
-  l1Delay: Metric.gauge("lignum_l1_block_delay_seconds", { description: "Age of the newest L1 block when this process read it." }),
-  ledgerDelay: Metric.gauge("lignum_ledger_block_delay_seconds", { description: "Age of the rollup's newest block when this process read it." }),
+  l1Requests: Metric.histogram("lignum_l1_request_seconds", {
+    description: "Time until L1 answered a request.",
+    boundaries: exponential(0.01, 3, 7)
+  }),
+  l1Failures: Metric.counter("lignum_l1_request_failures_total", {
+    description: "Requests that L1 did not answer, by `request`.",
+    incremental: true
+  }),
+  l1Delay: Metric.gauge("lignum_l1_block_delay_seconds", {
+    description: "Age of the newest L1 block when this process read it."
+  }),
+  ledgerDelay: Metric.gauge("lignum_ledger_block_delay_seconds", {
+    description: "Age of the rollup's newest block when this process read it."
+  }),
   databaseRequests: Metric.histogram("lignum_database_request_seconds", {
     description: "Time that a request to the database took, with all retries.",
     boundaries: exponential(0.001, 4, 7)
@@ -51,34 +69,43 @@ const secondsSince = (nanos: bigint) => Effect.map(Clock.monotonicTimeNanos, (no
 
 /** Counts a proof with its time and outcome. */
 export const measureProof = (kind: string) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.flatMap(Clock.monotonicTimeNanos, (since) =>
-    Effect.onExit(work, (exit) =>
-      Effect.flatMap(secondsSince(since), (seconds) => {
-        const outcome: ProofOutcome = Exit.isSuccess(exit) ? "made" : Exit.hasInterrupts(exit) ? "stopped" : "failed"
-        const labels = { kind, outcome }
-        return Effect.andThen(
-          Metric.update(Metric.withAttributes(measures.proofs, labels), 1),
-          Metric.update(Metric.withAttributes(measures.proving, labels), seconds)
-        )
-      })))
+  Effect.flatMap(
+    Clock.monotonicTimeNanos,
+    (since) =>
+      Effect.onExit(work, (exit) =>
+        Effect.flatMap(secondsSince(since), (seconds) => {
+          const outcome: ProofOutcome = Exit.isSuccess(exit) ? "made" : Exit.hasInterrupts(exit) ? "stopped" : "failed"
+          const labels = { kind, outcome }
+          return Effect.andThen(
+            Metric.update(Metric.withAttributes(measures.proofs, labels), 1),
+            Metric.update(Metric.withAttributes(measures.proving, labels), seconds)
+          )
+        }))
+  )
 
 /** Counts a concluded transaction with the wei that it cost. */
 export const countTransaction = (kind: string, outcome: string, cost: bigint): Effect.Effect<void> =>
-  Effect.andThen(Metric.update(Metric.withAttributes(measures.transactions, { kind, outcome }), 1), Metric.update(measures.gasCost, cost))
+  Effect.andThen(
+    Metric.update(Metric.withAttributes(measures.transactions, { kind, outcome }), 1),
+    Metric.update(measures.gasCost, cost)
+  )
 
 /** Counts a message of another prover. */
 export const countMessage = (kind: string, verdict: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(measures.messages, { kind, verdict }), 1)
 
-const measure = (histogram: Metric.Histogram<number>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.flatMap(
-    Clock.monotonicTimeNanos,
-    (since) => Effect.ensuring(work, Effect.flatMap(secondsSince(since), (seconds) => Metric.update(histogram, seconds)))
-  )
+const measure =
+  (histogram: Metric.Histogram<number>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+    Effect.flatMap(
+      Clock.monotonicTimeNanos,
+      (since) =>
+        Effect.ensuring(work, Effect.flatMap(secondsSince(since), (seconds) => Metric.update(histogram, seconds)))
+    )
 
 /** Measures how long L1 takes to answer a request. */
 export const measureL1 = measure(measures.l1Requests)
-export const countL1Failure = (request: string): Effect.Effect<void> => Metric.update(Metric.withAttributes(measures.l1Failures, { request }), 1)
+export const countL1Failure = (request: string): Effect.Effect<void> =>
+  Metric.update(Metric.withAttributes(measures.l1Failures, { request }), 1)
 /** Measures how long the database takes for a request. */
 export const measureDatabase = measure(measures.databaseRequests)
 

@@ -39,10 +39,15 @@ export const pauseAfter = (pause: Pause, failures: number): number =>
     ? Math.min(millis(pause.first) * 2 ** Math.min(failures - 1, 40), millis(pause.longest))
     : millis(pause)
 
-/** Hears of each failed attempt, once the failure has lasted as long as its alarm needs. A caller may then stop waiting. */
-export const OnLastingFailure = Context.Reference<(condition: Condition) => Effect.Effect<void>>("lignum/OnLastingFailure", {
-  defaultValue: () => () => Effect.void
-})
+/**
+ * Hears of each failed attempt, once the failure has lasted as long as its alarm needs. A caller may then stop waiting.
+ */
+export const OnLastingFailure = Context.Reference<(condition: Condition) => Effect.Effect<void>>(
+  "lignum/OnLastingFailure",
+  {
+    defaultValue: () => () => Effect.void
+  }
+)
 
 const logAgainAfter = millis("10 minutes")
 
@@ -109,7 +114,8 @@ export const retry: {
   <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOptions<NoInfer<E>>): Effect.Effect<A, E, R>
 } = Function.dual(
   2,
-  <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOptions<E>) => Effect.catch(attempt, (error) => attemptAgain(attempt, options, error))
+  <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOptions<E>) =>
+    Effect.catch(attempt, (error) => attemptAgain(attempt, options, error))
 )
 
 /** Repeats an attempt until it succeeds, so no error remains. */
@@ -134,11 +140,15 @@ export const retryStream = <A, E, R>(
     const attempts = new Attempts(options)
     const schedule = Schedule.forever.pipe(
       Schedule.setInputType<E>(),
-      Schedule.while(({ attempt, input }) => attempt <= times && mayPass(input) ? Effect.as(attempts.failed(input), true) : Effect.succeed(false)),
+      Schedule.while(({ attempt, input }) =>
+        attempt <= times && mayPass(input) ? Effect.as(attempts.failed(input), true) : Effect.succeed(false)
+      ),
       Schedule.modifyDelay(({ attempt }) => Effect.succeed(pauseAfter(pause, attempt)))
     )
     const watchedRun = Effect.suspend(() =>
-      attempts.areFailing ? Effect.as(Effect.forkScoped(Effect.delay(attempts.ended, steadyAfter)), stream) : Effect.succeed(stream)
+      attempts.areFailing
+        ? Effect.as(Effect.forkScoped(Effect.delay(attempts.ended, steadyAfter)), stream)
+        : Effect.succeed(stream)
     )
     return Stream.unwrap(watchedRun).pipe(
       Stream.mapArrayEffect((elements) => Effect.as(attempts.ended, elements)),

@@ -1,8 +1,9 @@
 /**
  * Exports the traces of blocks by OTLP over HTTP.
  *
- * An operator's hosts share the parent of their spans: the span of the stage "seen", whose id follows from the block and the operator. Spans wait
- * in memory for a few seconds at most. If the receiver does not take them, they are lost, and no role waits.
+ * An operator's hosts share the parent of their spans: the span of the stage "seen", whose id follows from the block
+ * and the operator. Spans wait in memory for a few seconds at most. If the receiver does not take them, they are lost,
+ * and no role waits.
  */
 import { Config, Context, Effect, Layer, Option, Schema } from "effect"
 import { HttpClient } from "effect/http"
@@ -16,7 +17,8 @@ import { type Span, SpanSink } from "./Traces.ts"
 /** OTLP's number for a span within a process. */
 const internalKind = 1
 
-const idOf = (...parts: ReadonlyArray<string | number>): string => createHash("sha256").update(parts.join(" ")).digest("hex").slice(0, 16)
+const idOf = (...parts: ReadonlyArray<string | number>): string =>
+  createHash("sha256").update(parts.join(" ")).digest("hex").slice(0, 16)
 
 const nanos = (milliseconds: number): string => `${BigInt(Math.round(milliseconds * 1_000)) * 1_000n}`
 
@@ -65,12 +67,20 @@ const patientClient = Layer.effect(
   HttpClient.HttpClient,
   Effect.map(
     HttpClient.HttpClient,
-    HttpClient.transformResponse(Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.die("the receiver of traces does not answer") }))
+    HttpClient.transformResponse(
+      Effect.timeoutOrElse({
+        duration: "10 seconds",
+        orElse: () => Effect.die("the receiver of traces does not answer")
+      })
+    )
   )
 )
 
 export interface TraceOptions {
-  /** Where to send traces: the receiver's address, without `/v1/traces`. Default: as OpenTelemetry's variables say, or nowhere. */
+  /**
+   * Where to send traces: the receiver's address, without `/v1/traces`. Default: as OpenTelemetry's variables say, or
+   * nowhere.
+   */
   readonly url: string | undefined
   /** The operator's account. */
   readonly operator: Address
@@ -84,9 +94,14 @@ export const exportTraces = Effect.fnUntraced(
       environment,
       ({ message }) => new ConfigurationUnusable({ path: "of OpenTelemetry's variables", reason: message })
     )
-    const configured = url === undefined ? Option.orElse(traces, () => Option.map(base, tracesBelow)) : Option.some(tracesBelow(url))
+    const configured = url === undefined
+      ? Option.orElse(traces, () => Option.map(base, tracesBelow))
+      : Option.some(tracesBelow(url))
     if (disabled || exportsNone || Option.isNone(configured)) return Context.make(SpanSink, undefined)
-    const resource = yield* OtlpResource.fromConfig({ serviceName, attributes: { "host.name": host, "lignum.operator": operator } })
+    const resource = yield* OtlpResource.fromConfig({
+      serviceName,
+      attributes: { "host.name": host, "lignum.operator": operator }
+    })
     const { traces: bodyOf } = yield* OtlpSerialization.OtlpSerialization
     const { push } = yield* OtlpExporter.make({
       label: "lignum",
@@ -95,7 +110,10 @@ export const exportTraces = Effect.fnUntraced(
       exportInterval: "5 seconds",
       maxBatchSize: 1_000,
       shutdownTimeout: "3 seconds",
-      body: (spans) => [bodyOf({ resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "lignum" }, spans }] }] }), Effect.void]
+      body: (spans) => [
+        bodyOf({ resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "lignum" }, spans }] }] }),
+        Effect.void
+      ]
     })
     const encoded = encode(operator, host)
     return Context.make(SpanSink, (span: Span) => push(encoded(span)))

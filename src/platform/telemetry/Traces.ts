@@ -1,8 +1,9 @@
 /**
  * The way of a block as a trace: from the ledger through proof and settlement to the claim of its reward.
  *
- * The trace's id is the second half of the block's hash. So hosts and provers that have never heard of each other add to the same trace, and
- * an operator finds a block's trace by its hash. OpenTelemetry asks for ids that are unique and evenly distributed, and hashes are both.
+ * The trace's id is the second half of the block's hash. So hosts and provers that have never heard of each other add
+ * to the same trace, and an operator finds a block's trace by its hash. OpenTelemetry asks for ids that are unique and
+ * evenly distributed, and hashes are both.
  */
 import { Clock, Context, Effect } from "effect"
 import type { BlockHash } from "../../domain/Hash.ts"
@@ -41,14 +42,21 @@ export interface Span {
 }
 
 /** Takes spans to export, without waiting. By default there is none, and blocks are not traced. */
-export const SpanSink = Context.Reference<((span: Span) => void) | undefined>("lignum/SpanSink", { defaultValue: () => undefined })
+export const SpanSink = Context.Reference<((span: Span) => void) | undefined>("lignum/SpanSink", {
+  defaultValue: () => undefined
+})
 
 /**
  * Adds a span to the trace of each of these blocks, which have just reached a stage.
  *
  * @param since when the work on it began, in milliseconds since 1970. By default it took no time.
  */
-export const reached = (stage: Stage, blocks: ReadonlyArray<BlockHash>, since?: number, facts: Span["facts"] = {}): Effect.Effect<void> =>
+export const reached = (
+  stage: Stage,
+  blocks: ReadonlyArray<BlockHash>,
+  since?: number,
+  facts: Span["facts"] = {}
+): Effect.Effect<void> =>
   Effect.flatMap(SpanSink, (add) =>
     add === undefined ? Effect.void : Effect.map(Clock.currentTimeMillis, (end) => {
       // L1's clock and the ledger's may be ahead of this machine's.

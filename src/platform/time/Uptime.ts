@@ -1,8 +1,9 @@
 /**
- * Measures lengths of time. The wall clock cannot: NTP, an operator or a virtual machine's host may set it by hours, in either
- * direction. A deadline on the wall clock then passes at once, or not for hours.
+ * Measures lengths of time. The wall clock cannot: NTP, an operator or a virtual machine's host may set it by hours, in
+ * either direction. A deadline on the wall clock then passes at once, or not for hours.
  *
- * The wall clock (`Clock.currentTimeMillis`) is only for times that are shown, stored, or compared with another machine's.
+ * The wall clock (`Clock.currentTimeMillis`) is only for times that are shown, stored, or compared with another
+ * machine's.
  */
 import { Clock, Effect } from "effect"
 

@@ -57,7 +57,10 @@ export interface CompileOptions {
   readonly directory: string
   /** Whether to write the table of signal names too. */
   readonly sym?: boolean
-  /** Skips the removal of linear constraints, which takes most of the time. The circuit accepts the same inputs, but does not fit any keys. */
+  /**
+   * Skips the removal of linear constraints, which takes most of the time. The circuit accepts the same inputs, but
+   * does not fit any keys.
+   */
   readonly unoptimised?: boolean
   /** Hears what circom prints, line by line. */
   readonly onLine?: (line: string) => void
@@ -77,7 +80,10 @@ const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
   Effect.callback<boolean>((resume) => {
     const worker = new Worker(moduleUrl("./CircuitCompilerWorker.ts", import.meta.url), { workerData: task })
     const end = (succeeded: boolean) => resume(Effect.succeed(succeeded))
-    worker.on("message", (message: CompilerMessage) => "line" in message ? onLine(message.line) : end(message.succeeded))
+    worker.on(
+      "message",
+      (message: CompilerMessage) => "line" in message ? onLine(message.line) : end(message.succeeded)
+    )
     worker.on("error", (error) => {
       onLine(String(error))
       end(false)
@@ -87,20 +93,27 @@ const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
   })
 
 /**
- * Compiles one circuit, by default with all simplifications on. Takes seconds, on a thread of its own; interrupting it stops the thread.
+ * Compiles one circuit, by default with all simplifications on. Takes seconds, on a thread of its own; interrupting it
+ * stops the thread.
  *
- * The program sees three directories and no more: the circuits, circomlib, and the one of the main program. Its names for
- * them are the same on every machine, and links are resolved beforehand because circom's sandbox does not follow them.
+ * The program sees three directories and no more: the circuits, circomlib, and the one of the main program. Its names
+ * for them are the same on every machine, and links are resolved beforehand because circom's sandbox does not follow
+ * them.
  */
 export const compileCircuit = Effect.fn("compileCircuit")(function*(
   options: CompileOptions
 ): Effect.fn.Return<CompiledCircuit, CircuitCompileFailed, Scope.Scope> {
   const { directory, name, program } = options
   const output: Array<string> = []
-  const failed = (cause?: unknown) => new CircuitCompileFailed({ program, output: [...output, ...(cause === undefined ? [] : [String(cause)])].join("\n") })
+  const failed = (cause?: unknown) =>
+    new CircuitCompileFailed({
+      program,
+      output: [...output, ...(cause === undefined ? [] : [String(cause)])].join("\n")
+    })
   const attempt = <A>(task: () => Promise<A>) => Effect.tryPromise({ try: task, catch: failed })
 
-  // circom writes into a temporary folder. Finished files are moved into place, so that two compilations never mix their files.
+  // circom writes into a temporary folder. Finished files are moved into place, so that two compilations never mix
+  // their files.
   yield* attempt(() => fs.mkdir(directory, { recursive: true }))
   const scratch = yield* Effect.acquireRelease(
     attempt(() => fs.mkdtemp(path.join(directory, ".compiling-"))),
@@ -152,12 +165,22 @@ export const compileCircuit = Effect.fn("compileCircuit")(function*(
     const wasm = await place(`${stem}_js/${stem}.wasm`, "wasm")
     const r1cs = await place(`${stem}.r1cs`, "r1cs")
     const sym = options.sym === true ? await place(`${stem}.sym`, "sym") : undefined
-    return { name, r1cs, wasm, sym, ...await measureCircuit(r1cs), r1csSha256: await hashFile(r1cs), wasmSha256: await hashFile(wasm) }
+    return {
+      name,
+      r1cs,
+      wasm,
+      sym,
+      ...await measureCircuit(r1cs),
+      r1csSha256: await hashFile(r1cs),
+      wasmSha256: await hashFile(wasm)
+    }
   })
 }, Effect.scoped)
 
 /** The program for a circuit of the given sizes. Tests put tiny circuits here, whose setup takes seconds. */
-export const MainProgram = Context.Reference<typeof mainProgram>("lignum/MainProgram", { defaultValue: () => mainProgram })
+export const MainProgram = Context.Reference<typeof mainProgram>("lignum/MainProgram", {
+  defaultValue: () => mainProgram
+})
 
 /** A compiled circuit in the build folder: its files' hashes, and a hash of everything that it was compiled from. */
 const Kept = Schema.fromJsonString(Schema.Struct({
@@ -170,7 +193,10 @@ const Kept = Schema.fromJsonString(Schema.Struct({
   wasmSha256: Schema.String
 }))
 
-/** SHA-256 over everything that a compiled circuit depends on: the program, the circuits, and the versions of circomlib and circom. */
+/**
+ * SHA-256 over everything that a compiled circuit depends on: the program, the circuits, and the versions of circomlib
+ * and circom.
+ */
 const hashSources = async (program: string): Promise<string> => {
   const require = createRequire(import.meta.url)
   const circuits = (await fs.readdir(circuitsDirectory)).filter((file) => file.endsWith(".circom")).sort()
@@ -188,8 +214,11 @@ const keptIn = async (directory: string, name: string, sources: string): Promise
   const wasm = path.join(directory, `${name}.wasm`)
   const sym = path.join(directory, `${name}.sym`)
   try {
-    const { sources: compiledFrom, ...kept } = Schema.decodeUnknownSync(Kept)(await fs.readFile(path.join(directory, `${name}.json`), "utf8"))
-    const isWhole = compiledFrom === sources && await hashFile(r1cs) === kept.r1csSha256 && await hashFile(wasm) === kept.wasmSha256
+    const { sources: compiledFrom, ...kept } = Schema.decodeUnknownSync(Kept)(
+      await fs.readFile(path.join(directory, `${name}.json`), "utf8")
+    )
+    const isWhole = compiledFrom === sources && await hashFile(r1cs) === kept.r1csSha256 &&
+      await hashFile(wasm) === kept.wasmSha256
     return isWhole ? { name, r1cs, wasm, sym: existsSync(sym) ? sym : undefined, ...kept } : undefined
   } catch {
     return undefined
@@ -197,8 +226,9 @@ const keptIn = async (directory: string, name: string, sources: string): Promise
 }
 
 /**
- * Compiles one of the project's circuits for the given sizes, or takes it from the last time. Its main program and the output go to a
- * directory below `directory` that is named after the sizes, so that builds of different sizes stay apart.
+ * Compiles one of the project's circuits for the given sizes, or takes it from the last time. Its main program and the
+ * output go to a directory below `directory` that is named after the sizes, so that builds of different sizes stay
+ * apart.
  */
 export const compileSized = Effect.fn("compileSized")(function*<Name extends CircuitName>(
   name: Name,
@@ -220,6 +250,8 @@ export const compileSized = Effect.fn("compileSized")(function*<Name extends Cir
     await fs.writeFile(program, text)
   })
   const compiled = yield* compileCircuit({ name, program, directory, ...rest })
-  yield* attempt(() => fs.writeFile(path.join(directory, `${name}.json`), Schema.encodeSync(Kept)({ sources, ...compiled })))
+  yield* attempt(() =>
+    fs.writeFile(path.join(directory, `${name}.json`), Schema.encodeSync(Kept)({ sources, ...compiled }))
+  )
   return compiled
 })

@@ -37,7 +37,13 @@ const print = (text: string) => {
   for (const line of lines) say({ line: stripVTControlCharacters(line) })
 }
 
-const writeSync = (fd: number, bytes: Uint8Array, offset = 0, length = bytes.byteLength - offset, position?: number): number => {
+const writeSync = (
+  fd: number,
+  bytes: Uint8Array,
+  offset = 0,
+  length = bytes.byteLength - offset,
+  position?: number
+): number => {
   if (fd !== 1 && fd !== 2) return fs.writeSync(fd, bytes, offset, length, position)
   print(Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString())
   return length

@@ -21,17 +21,25 @@ const isNumber = (value: Schema.Json) =>
 
 /** Reads a private input from a witness: numbers are decimal or hexadecimal texts, integers or booleans. */
 const signalOf = (name: string, value: Schema.Json, dimensions = 0): Result.Result<Signal, string> => {
-  if (Array.isArray(value) && dimensions < mostDimensions) return Result.all(value.map((item) => signalOf(name, item, dimensions + 1)))
-  return isNumber(value) ? Result.succeed(BigInt(value as string)) : Result.fail(`input "${name}" of its witness is not a number or an array of numbers`)
+  if (Array.isArray(value) && dimensions < mostDimensions)
+    return Result.all(value.map((item) => signalOf(name, item, dimensions + 1)))
+  return isNumber(value)
+    ? Result.succeed(BigInt(value as string))
+    : Result.fail(`input "${name}" of its witness is not a number or an array of numbers`)
 }
 
 /**
- * The inputs of the block circuit, or why the witness has none. The node adds the public inputs and both headers to the rollup's own inputs.
+ * The inputs of the block circuit, or why the witness has none. The node adds the public inputs and both headers to the
+ * rollup's own inputs.
  *
  * Whether the witness satisfies the circuit is not looked at here: the witness generator does.
  */
-export const blockInput = ({ data, header, parent }: BlockWitness, prover: Address): Result.Result<CircuitInput, string> => {
-  if (header.hashing !== undefined) return Result.fail("it has a keccak header, and circuits prove only Poseidon2 headers")
+export const blockInput = (
+  { data, header, parent }: BlockWitness,
+  prover: Address
+): Result.Result<CircuitInput, string> => {
+  if (header.hashing !== undefined)
+    return Result.fail("it has a keccak header, and circuits prove only Poseidon2 headers")
   if (typeof data !== "object" || data === null || Array.isArray(data))
     return Result.fail("the data of its witness are not an object with inputs of the circuit")
   const own = Result.all(Object.fromEntries(Object.entries(data).map(([name, value]) => [name, signalOf(name, value)])))

@@ -17,8 +17,8 @@ export const circuitNames: ReadonlyArray<CircuitName> = ["block", "ancestry"]
 export const maxDepth = 16
 
 /**
- * Size and constants of the block circuit. A transfer costs about 9,900 constraints at depth 4, and 1,080 more with every
- * further level; keys and proving time grow with the next power of two.
+ * Size and constants of the block circuit. A transfer costs about 9,900 constraints at depth 4, and 1,080 more with
+ * every further level; keys and proving time grow with the next power of two.
  */
 export const BlockParameters = Schema.Struct({
   /** Transfers that a block can hold; a power of two. */
@@ -41,7 +41,10 @@ export const BlockParameters = Schema.Struct({
 )
 export type BlockParameters = typeof BlockParameters.Type
 
-/** A rollup's own program, which takes the place of the payments: its path where keys are built, and its file's name in their manifest. */
+/**
+ * A rollup's own program, which takes the place of the payments: its path where keys are built, and its file's name in
+ * their manifest.
+ */
 export const OwnProgram = Schema.Struct({ program: Schema.String })
 export type OwnProgram = typeof OwnProgram.Type
 

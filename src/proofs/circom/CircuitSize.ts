@@ -42,8 +42,8 @@ export const measureCircuit = (r1cs: string): Promise<CircuitSize> =>
   })
 
 /**
- * A power of two that holds constraints, public inputs and the constant one: the power that a circuit needs, and with it the least powers
- * of tau.
+ * A power of two that holds constraints, public inputs and the constant one: the power that a circuit needs, and with
+ * it the least powers of tau.
  */
 export const powerOf = ({ constraints, publicInputs }: Pick<CircuitSize, "constraints" | "publicInputs">): number =>
   Math.ceil(Math.log2(constraints + publicInputs + 1))
@@ -56,17 +56,26 @@ export const provingKeyBytes = (size: CircuitSize): number => {
   const sections = 10
   const header = 12 + 12 * sections + 4 + (5 * 4 + 2 * 32 + 3 * g1 + 3 * g2) + (64 + 4)
   const coefficients = 4 + (8 + termBytes) * (factorTerms + publicInputs + 1)
-  const points = (2 * g1 + g2) * wires + g1 * (publicInputs + 1) + g1 * (wires - publicInputs - 1) + g1 * 2 ** powerOf(size)
+  const points = (2 * g1 + g2) * wires + g1 * (publicInputs + 1) + g1 * (wires - publicInputs - 1) +
+    g1 * 2 ** powerOf(size)
   return header + coefficients + points
 }
 
 /** What Node reads and WebAssembly proves with in one piece is 2 GiB. The last MiB is left for contributions. */
 const largestKey = 2 ** 31 - 2 ** 20
 
-const remedies: Readonly<Record<string, string>> = { block: "choose a lower --slots or --depth", ancestry: "choose a lower --max-headers" }
+const remedies: Readonly<Record<string, string>> = {
+  block: "choose a lower --slots or --depth",
+  ancestry: "choose a lower --max-headers"
+}
 
-/** The circuit's proving key would be too large to prove with. Let it prove less: smaller blocks, or fewer headers per ancestry proof. */
-export class KeyTooLarge extends Schema.TaggedError<KeyTooLarge>()("KeyTooLarge", { circuit: Schema.String, bytes: Schema.Int }) {
+/**
+ * The circuit's proving key would be too large to prove with. Let it prove less: smaller blocks, or fewer headers per
+ * ancestry proof.
+ */
+export class KeyTooLarge
+  extends Schema.TaggedError<KeyTooLarge>()("KeyTooLarge", { circuit: Schema.String, bytes: Schema.Int })
+{
   override get message() {
     const gib = (this.bytes / 2 ** 30).toFixed(1)
     return `the proving key of the ${this.circuit} circuit would have ${gib} GiB, and lignum can use at most 2 GiB: ` +
@@ -81,8 +90,9 @@ export const expectUsableKey = (circuit: string, size: CircuitSize): Effect.Effe
 }
 
 /**
- * The size of a circuit that repeats one part `times` times, from its sizes with two parts and with four: the first part differs from the
- * others. A circuit that is much too large would run out of memory after long compiling, and this takes seconds.
+ * The size of a circuit that repeats one part `times` times, from its sizes with two parts and with four: the first
+ * part differs from the others. A circuit that is much too large would run out of memory after long compiling, and this
+ * takes seconds.
  */
 export const extrapolate = (two: CircuitSize, four: CircuitSize, times: number): CircuitSize => {
   const grown = (field: keyof CircuitSize) => Math.round(two[field] + (times - 2) * (four[field] - two[field]) / 2)

@@ -1,6 +1,6 @@
 /**
- * Reads the binary files of the Groth16 toolchain without loading them: powers of tau and constraint systems. After a magic word, a version
- * and a count come sections, each with its type and length.
+ * Reads the binary files of the Groth16 toolchain without loading them: powers of tau and constraint systems. After a
+ * magic word, a version and a count come sections, each with its type and length.
  */
 import fs from "node:fs/promises"
 
@@ -15,7 +15,11 @@ export interface SectionedFile {
 }
 
 /** Opens a file whose magic word is `kind`, such as `ptau`, for as long as `use` takes. */
-export const withSections = async <A>(path: string, kind: string, use: (file: SectionedFile) => Promise<A>): Promise<A> => {
+export const withSections = async <A>(
+  path: string,
+  kind: string,
+  use: (file: SectionedFile) => Promise<A>
+): Promise<A> => {
   const handle = await fs.open(path)
   try {
     const readUpTo = async (at: number, length: number) => {

@@ -1,8 +1,8 @@
 /**
  * Runs the witness generator that circom compiles a circuit to.
  *
- * snarkjs' own calculator compiles the module anew for each witness and prints to the console when a constraint does not hold.
- * This one takes the compiled module, which workers share, and throws.
+ * snarkjs' own calculator compiles the module anew for each witness and prints to the console when a constraint does
+ * not hold. This one takes the compiled module, which workers share, and throws.
  *
  * Loaded by worker threads: imports nothing.
  */
@@ -18,7 +18,9 @@ export class WitnessError extends Error {
   override readonly name = "WitnessError"
 }
 
-/** What circom's WebAssembly exports; field elements cross in a shared buffer of 32-bit words, least significant first. */
+/**
+ * What circom's WebAssembly exports; field elements cross in a shared buffer of 32-bit words, least significant first.
+ */
 interface Exports {
   readonly init: (checks: number) => void
   readonly getRawPrime: () => void
@@ -47,13 +49,16 @@ const instantiate = (circuit: WebAssembly.Module): Exports => {
   let trace = ""
   const message = (): string => {
     let text = ""
-    for (let char = exports.getMessageChar(); char !== 0; char = exports.getMessageChar()) text += String.fromCharCode(char)
+    for (let char = exports.getMessageChar(); char !== 0; char = exports.getMessageChar())
+      text += String.fromCharCode(char)
     return text
   }
   const instance = new WebAssembly.Instance(circuit, {
     runtime: {
       exceptionHandler: (code: number) => {
-        throw new WitnessError([faults[code] ?? `fault ${code}`, ...trace.split("\n")].map((line) => line.trim()).filter(Boolean).join("; "))
+        throw new WitnessError(
+          [faults[code] ?? `fault ${code}`, ...trace.split("\n")].map((line) => line.trim()).filter(Boolean).join("; ")
+        )
       },
       printErrorMessage: () => {
         trace += `${message()}\n`
@@ -85,7 +90,9 @@ export const inputSizes = (circuit: WebAssembly.Module, names: ReadonlyArray<str
   return names.map((name) => sizeOf(wasm, name))
 }
 
-const flatten = (signal: Signal): ReadonlyArray<bigint> => (typeof signal === "bigint" ? [signal] : signal.flatMap(flatten))
+const flatten = (
+  signal: Signal
+): ReadonlyArray<bigint> => (typeof signal === "bigint" ? [signal] : signal.flatMap(flatten))
 
 /**
  * The witness in snarkjs' `wtns` format.
@@ -119,7 +126,8 @@ export const calculateWitness = (circuit: WebAssembly.Module, input: CircuitInpu
       given++
     }
   }
-  if (given < wasm.getInputSize()) throw new WitnessError(`${wasm.getInputSize() - given} of ${wasm.getInputSize()} inputs are missing`)
+  if (given < wasm.getInputSize())
+    throw new WitnessError(`${wasm.getInputSize() - given} of ${wasm.getInputSize()} inputs are missing`)
 
   return encodeWitness(wasm, words)
 }

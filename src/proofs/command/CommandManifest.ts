@@ -53,7 +53,10 @@ const Durations = Schema.Struct({
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
-  system: field("The proof system's name, of lower-case letters, digits and dashes, but not `groth16` or `ultrahonk`", ProofSystemId),
+  system: field(
+    "The proof system's name, of lower-case letters, digits and dashes, but not `groth16` or `ultrahonk`",
+    ProofSystemId
+  ),
   command: field(
     "Program and arguments, which run in the key folder. Absent if nodes get the proof system by `runNode`",
     Schema.optionalKey(Schema.NonEmptyArray(Verbatim))
@@ -86,7 +89,10 @@ export const CommandManifest = Schema.Struct({
     defaulting(natural, 64)
   ),
   maxBlockGas: field("The most gas in one batch of an L2. Default: 1 billion", Schema.optionalKey(natural)),
-  gasPerSecond: field("The L2 gas that one worker proves in a second. Default: 1.4 million", Schema.optionalKey(natural)),
+  gasPerSecond: field(
+    "The L2 gas that one worker proves in a second. Default: 1.4 million",
+    Schema.optionalKey(natural)
+  ),
   maxProofBytes: field(
     "The most bytes of one proof, up to 10 MiB. If it is stated, proofs above 4 kB travel as files. Default: 60000",
     Schema.optionalKey(MaxProofBytes)
@@ -96,7 +102,8 @@ export const CommandManifest = Schema.Struct({
   timeouts: field("How long the command may take for one request", defaulting(Timeouts, Timeouts.make({})))
 }).check(
   Schema.makeFilter(({ merges, protocol, recycleAfter }) =>
-    protocol === 2 || !merges && recycleAfter === undefined || `"protocol": 2, which \`merges\` and \`recycleAfter\` need`
+    protocol === 2 || !merges && recycleAfter === undefined ||
+    `"protocol": 2, which \`merges\` and \`recycleAfter\` need`
   )
 )
 export type CommandManifest = typeof CommandManifest.Type
@@ -116,13 +123,18 @@ export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing>
 
 /** Reads a manifest, which people may have written, without checking its fields. */
 export const readManifestDocument = (path: string): Effect.Effect<Document, KeyFileError> =>
-  Effect.flatMap(readManifestBytes(path), (bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason })))
+  Effect.flatMap(
+    readManifestBytes(path),
+    (bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason }))
+  )
 
 /** Reads the manifest of a key folder. */
-export const readCommandManifest = Effect.fn("readCommandManifest")(function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
-  const file = path.join(directory, "manifest.json")
-  return yield* Effect.mapError(
-    decodeDocument(CommandManifest, yield* readManifestDocument(file)),
-    ({ reason }) => new ManifestInvalid({ path: file, reason })
-  )
-})
+export const readCommandManifest = Effect.fn("readCommandManifest")(
+  function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
+    const file = path.join(directory, "manifest.json")
+    return yield* Effect.mapError(
+      decodeDocument(CommandManifest, yield* readManifestDocument(file)),
+      ({ reason }) => new ManifestInvalid({ path: file, reason })
+    )
+  }
+)

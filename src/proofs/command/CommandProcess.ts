@@ -48,7 +48,10 @@ export interface CommandProcess {
    * Returns the answer, or undefined if the process takes no more requests. Interrupting it cancels the
    * request, and waits until the process has answered or is lost.
    */
-  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer | undefined, ProcessLost | ProvingFailed>
+  readonly ask: (
+    request: Request,
+    onProgress: OnProgress
+  ) => Effect.Effect<Answer | undefined, ProcessLost | ProvingFailed>
   /** Makes the process take no more requests. */
   readonly retire: () => void
   /** Succeeds when the process has answered its last request. */
@@ -83,7 +86,8 @@ export const startProcess = Effect.fnUntraced(function*(
   const lose = (reason: string, crashed = conversation.isReady): void => {
     Deferred.doneUnsafe(lost, Effect.fail(new ProcessLost({ reason, crashed })))
   }
-  const unlessLost = <A>(awaited: Deferred.Deferred<A>): Effect.Effect<A, ProcessLost> => Effect.raceFirst(Deferred.await(awaited), Deferred.await(lost))
+  const unlessLost = <A>(awaited: Deferred.Deferred<A>): Effect.Effect<A, ProcessLost> =>
+    Effect.raceFirst(Deferred.await(awaited), Deferred.await(lost))
 
   let mostRequests = recycleAfter
   const noteIfSpent = (): void => {
@@ -106,12 +110,16 @@ export const startProcess = Effect.fnUntraced(function*(
     noteIfSpent()
   }
 
-  yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined)))
+  yield* Effect.addFinalizer(() =>
+    Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined))
+  )
   const program = yield* Effect.mapError(
     startProgram(command, { folder: keys, niceness, onOutput, onLine: (line) => Effect.logInfo(`${system}: ${line}`) }),
     ({ reason }) => new ProcessLost({ reason, crashed: false })
   )
-  yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(lost) ? Effect.void : Effect.timeoutOption(Effect.interruptible(program.finish), timeToEnd))
+  yield* Effect.addFinalizer(() =>
+    Deferred.isDoneUnsafe(lost) ? Effect.void : Effect.timeoutOption(Effect.interruptible(program.finish), timeToEnd)
+  )
 
   const send = (line: string): void => {
     program.send(line)
@@ -135,7 +143,9 @@ export const startProcess = Effect.fnUntraced(function*(
     const limit = yield* limitOfRequest({ keys, timeouts }, request.request)
     // A job also verifies proofs, and that costs nothing.
     const purse = role === "prove" ? yield* Purse : Purse.defaultValue()
-    const deadline = Math.ceil(((yield* Clock.currentTimeMillis) + deadlineShare * Duration.toMillis(limit.within)) / 1_000)
+    const deadline = Math.ceil(
+      ((yield* Clock.currentTimeMillis) + deadlineShare * Duration.toMillis(limit.within)) / 1_000
+    )
     if (Deferred.isDoneUnsafe(lost) || conversation.asked >= mostRequests) return undefined
     let hasAdvanced = false
     const id = conversation.open(request.request, limit, {
@@ -146,7 +156,12 @@ export const startProcess = Effect.fnUntraced(function*(
       },
       onPurchase: (message) => Queue.offerUnsafe(purchases, message)
     }, now())
-    send(requestLine({ id, deadline: Number.isSafeInteger(deadline) ? deadline : undefined, purchase: purse.latest() }, request))
+    send(
+      requestLine(
+        { id, deadline: Number.isSafeInteger(deadline) ? deadline : undefined, purchase: purse.latest() },
+        request
+      )
+    )
     const storeNext = Effect.gen(function*() {
       const line = yield* Queue.take(purchases)
       yield* "buy" in line ? purse.buy(line.buy, line.cost) : purse.correct(line.bought, line.cost)
@@ -158,9 +173,18 @@ export const startProcess = Effect.fnUntraced(function*(
       if ("done" in last) yield* purse.conclude("delivered")
       if ("failed" in last && !last.unavailable && last.cost !== undefined) yield* purse.conclude("lost")
       if (!("failed" in last) || hasAdvanced || (yield* Clock.currentTimeMillis) < 1_000 * deadline) return last
-      return { ...last, failed: `${last.failed.slice(0, 120)}, after nearly ${Duration.format(limit.within)}${limit.remark}` }
+      return {
+        ...last,
+        failed: `${last.failed.slice(0, 120)}, after nearly ${Duration.format(limit.within)}${limit.remark}`
+      }
     })
-    return { id, answer: unlessLost(answer), conclude, storeNext, nextProgress: Effect.map(Queue.take(progress), shown) }
+    return {
+      id,
+      answer: unlessLost(answer),
+      conclude,
+      storeNext,
+      nextProgress: Effect.map(Queue.take(progress), shown)
+    }
   })
 
   const ask: CommandProcess["ask"] = (request, onProgress) =>
@@ -169,13 +193,18 @@ export const startProcess = Effect.fnUntraced(function*(
       Effect.fnUntraced(function*(opened) {
         if (opened === undefined) return undefined
         const showing = Effect.forever(Effect.flatMap(opened.nextProgress, onProgress))
-        return yield* opened.conclude(yield* Effect.raceAllFirst([opened.answer, showing, Effect.forever(opened.storeNext)]))
+        return yield* opened.conclude(
+          yield* Effect.raceAllFirst([opened.answer, showing, Effect.forever(opened.storeNext)])
+        )
       }),
       Effect.fnUntraced(function*(opened) {
         if (opened === undefined || Deferred.isDoneUnsafe(lost) || !conversation.cancel(opened.id, now())) return
         send(cancelLine(opened.id, (yield* WhyCancelled)()))
-        // A database that takes no writes must not keep the host from stopping. The purchase then keeps its highest cost.
-        yield* Effect.ignore(Effect.flatMap(opened.answer, (last) => Effect.timeout(opened.conclude(last), "5 seconds")))
+        // A database that takes no writes must not keep the host from stopping. The purchase then keeps its highest
+        // cost.
+        yield* Effect.ignore(
+          Effect.flatMap(opened.answer, (last) => Effect.timeout(opened.conclude(last), "5 seconds"))
+        )
       })
     )
 

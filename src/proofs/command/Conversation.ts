@@ -5,7 +5,14 @@
 import { Duration, Option, Result, Schema } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Timeouts } from "./CommandManifest.ts"
-import { type Answer, CommandLine, type Progress, type PurchaseLine, type Ready, type Request } from "./ProtocolLines.ts"
+import {
+  type Answer,
+  CommandLine,
+  type Progress,
+  type PurchaseLine,
+  type Ready,
+  type Request
+} from "./ProtocolLines.ts"
 import { manifestRemark, type RequestLimit } from "./RequestLimit.ts"
 
 /** Who waits for a request. */
@@ -91,13 +98,18 @@ export class Conversation {
   hear(line: string, now: number): Result.Result<void, string> {
     const message = Option.getOrUndefined(decodeLine(line))
     if (message === undefined) {
-      return Result.fail(`it wrote a line that is no message of docs/rollup/prover-protocol.md (logs belong on standard error): ${excerpt(line)}`)
+      return Result.fail(
+        `it wrote a line that is no message of docs/rollup/prover-protocol.md (logs belong on standard error): ${
+          excerpt(line)
+        }`
+      )
     }
     if ("ready" in message) {
       this.#ready ??= message
       return Result.void
     }
-    if (message.id < 1 || message.id > this.#asked) return Result.fail(`it answered request ${message.id}, which was never made`)
+    if (message.id < 1 || message.id > this.#asked)
+      return Result.fail(`it answered request ${message.id}, which was never made`)
     const request = this.#open.get(message.id)
     // An answer and a cancel may cross, so a closed request may get another line.
     if (request === undefined) return Result.void
@@ -133,7 +145,9 @@ export class Conversation {
     return [
       deadlineOf(turnSince, limit, `it did not answer \`${kind}\` within`),
       ...this.#after(this.#heardAt, "silence", "it was silent for"),
-      ...cancelledAt === undefined ? [] : this.#after(Math.max(cancelledAt, turnSince), "cancel", "it ignored a cancel for")
+      ...cancelledAt === undefined
+        ? []
+        : this.#after(Math.max(cancelledAt, turnSince), "cancel", "it ignored a cancel for")
     ].reduce((first, next) => next.at < first.at ? next : first)
   }
 

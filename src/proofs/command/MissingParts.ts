@@ -42,7 +42,8 @@ export const askWithParts = Effect.fnUntraced(function*(
     const answer = yield* ask({ ...witness, parts: file })
     if (!("missing" in answer)) return answer
     let wanted = answer.missing.filter((hash) => !fetched.has(hash))
-    if (wanted.length === 0) return yield* Effect.fail(new Error("it answered `missing`, and named no part that it lacks"))
+    if (wanted.length === 0)
+      return yield* Effect.fail(new Error("it answered `missing`, and named no part that it lacks"))
     while (wanted.length > 0) {
       // The count shows progress, because a block may lack thousands of parts.
       yield* onProgress({ fraction: 0, stage: `waiting for missing parts of the witness, has ${fetched.size}` })

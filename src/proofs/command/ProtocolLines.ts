@@ -56,12 +56,14 @@ export interface RequestTerms {
   readonly purchase: string | undefined
 }
 
-export const requestLine = (terms: RequestTerms, request: Request): string => JSON.stringify({ ...terms, ...encodeRequest(request) as object })
+export const requestLine = (terms: RequestTerms, request: Request): string =>
+  JSON.stringify({ ...terms, ...encodeRequest(request) as object })
 
 /** `unneeded`: no host will ask for this proof again. `interrupted`: one may, so an order at a service should stay. */
 export type CancelReason = "unneeded" | "interrupted"
 
-export const cancelLine = (id: number, reason: CancelReason): string => JSON.stringify({ id, request: "cancel", reason })
+export const cancelLine = (id: number, reason: CancelReason): string =>
+  JSON.stringify({ id, request: "cancel", reason })
 
 export const storedLine = (id: number): string => JSON.stringify({ id, request: "stored" })
 
@@ -85,7 +87,10 @@ const Progress = Schema.Struct({ id, progress: Schema.Finite, stage: Schema.opti
 export type Progress = typeof Progress.Type
 
 /** A new purchase, or a correction of the newest one. The command waits until the node has stored it. */
-const PurchaseLine = Schema.Union([Schema.Struct({ id, buy: Schema.String, cost: Wei }), Schema.Struct({ id, bought: Schema.String, cost: Wei })])
+const PurchaseLine = Schema.Union([
+  Schema.Struct({ id, buy: Schema.String, cost: Wei }),
+  Schema.Struct({ id, bought: Schema.String, cost: Wei })
+])
 export type PurchaseLine = typeof PurchaseLine.Type
 
 const mebibytes = Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)))

@@ -21,7 +21,9 @@ export const AttemptLimit = Context.Reference<((usual: Duration.Duration) => Req
 )
 
 /** Tells why the running attempt was interrupted. */
-export const WhyCancelled = Context.Reference<() => CancelReason>("lignum/WhyCancelled", { defaultValue: () => () => "unneeded" })
+export const WhyCancelled = Context.Reference<() => CancelReason>("lignum/WhyCancelled", {
+  defaultValue: () => () => "unneeded"
+})
 
 export const manifestRemark = (keys: string, limit: keyof Timeouts): string => {
   return `; \`timeouts.${limit}\` in ${keys}/manifest.json can allow more`

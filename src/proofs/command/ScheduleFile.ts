@@ -1,5 +1,6 @@
 /**
- * `schedule.json` in a key folder. It says that the folder's program accepts a surcharge (FM-1), and proposes the rates.
+ * `schedule.json` in a key folder. It says that the folder's program accepts a surcharge (FM-1), and proposes the
+ * rates.
  *
  * A program without that file demands that prover gas equals execution gas, so it could prove no batch with a
  * surcharge. The file therefore names its keys, and a copy in another folder is refused.

@@ -26,18 +26,25 @@ export interface CircuitProver {
    *
    * Interrupting it stops the work at once.
    */
-  readonly prove: (circuit: CircuitName, input: CircuitInput, onProgress: OnJobProgress) => Effect.Effect<Uint8Array, NotProved>
+  readonly prove: (
+    circuit: CircuitName,
+    input: CircuitInput,
+    onProgress: OnJobProgress
+  ) => Effect.Effect<Uint8Array, NotProved>
 }
 
 /** Threads that run `Groth16Worker.ts`. */
 export type Groth16Workers = WorkerPool<WorkerRequest, WorkerReply>
 
 /** How a worker's failure counts: a lost worker says nothing about the inputs, a refusal says everything. */
-export const notProved = (error: WorkerLost | JobRefused): NotProved => new NotProved({ reason: error.reason, retry: error._tag === "WorkerLost" })
+export const notProved = (error: WorkerLost | JobRefused): NotProved =>
+  new NotProved({ reason: error.reason, retry: error._tag === "WorkerLost" })
 
 /** The bytes that a worker answered. */
 export const expectBytes = (reply: WorkerReply): Effect.Effect<Uint8Array> =>
-  reply instanceof Uint8Array ? Effect.succeed(reply) : Effect.die(new Error("the worker answered something else than bytes"))
+  reply instanceof Uint8Array
+    ? Effect.succeed(reply)
+    : Effect.die(new Error("the worker answered something else than bytes"))
 
 /** snarkjs on worker threads. */
 export const workerProver = (workers: Groth16Workers): CircuitProver => ({

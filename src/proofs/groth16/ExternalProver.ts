@@ -15,8 +15,9 @@ import { type CircuitProver, expectBytes, type Groth16Workers, notProved, NotPro
 import { encodeProof, MalformedProof } from "./Groth16Encoding.ts"
 
 /**
- * The external prover cannot be used: the command is `missing`, its `files` cannot be written, it ended with an `exit` code
- * other than 0, or its `output` is not a proof. Fix what `detail` names, or take the prover out of the configuration: the built-in one proves the same.
+ * The external prover cannot be used: the command is `missing`, its `files` cannot be written, it ended with an `exit`
+ * code other than 0, or its `output` is not a proof. Fix what `detail` names, or take the prover out of the
+ * configuration: the built-in one proves the same.
  */
 export class ExternalProverFailed extends Schema.TaggedError<ExternalProverFailed>()("ExternalProverFailed", {
   command: Schema.String,
@@ -57,17 +58,19 @@ const ProofFile = Schema.fromJsonString(Schema.Struct({
 const decodeProofFile = Schema.decodeUnknownEffect(ProofFile)
 
 /** The bytes of a proof that a program wrote as `proof.json`. */
-export const readProofFile = Effect.fnUntraced(function*(text: string): Effect.fn.Return<Uint8Array, MalformedProof | Schema.SchemaError> {
-  // rapidsnark 0.0.7 fills the file up with zero bytes.
-  const [json] = text.split("\0", 1)
-  const proof = yield* decodeProofFile(json)
-  try {
-    return encodeProof({ ...proof, curve: "bn128" })
-  } catch (error) {
-    if (error instanceof MalformedProof) return yield* Effect.fail(error)
-    throw error
+export const readProofFile = Effect.fnUntraced(
+  function*(text: string): Effect.fn.Return<Uint8Array, MalformedProof | Schema.SchemaError> {
+    // rapidsnark 0.0.7 fills the file up with zero bytes.
+    const [json] = text.split("\0", 1)
+    const proof = yield* decodeProofFile(json)
+    try {
+      return encodeProof({ ...proof, curve: "bn128" })
+    } catch (error) {
+      if (error instanceof MalformedProof) return yield* Effect.fail(error)
+      throw error
+    }
   }
-})
+)
 
 /** The longest output to read, in bytes. A proof takes about 800. */
 const longestProofFile = 16_384
@@ -84,7 +87,9 @@ export const find = Effect.fnUntraced(function*(command: string): Effect.fn.Retu
   return (yield* findProgram(command)) ?? (yield* new ExternalProverFailed({
     command,
     fault: "missing",
-    detail: command.includes(path.sep) ? "there is no executable file of this path" : "no executable of this name is on PATH"
+    detail: command.includes(path.sep)
+      ? "there is no executable file of this path"
+      : "no executable of this name is on PATH"
   }))
 })
 
@@ -101,13 +106,16 @@ export const make = Effect.fn("ExternalProver.make")(function*(
   workers: Groth16Workers
 ) {
   const files = yield* FileSystem.FileSystem
-  const failed = (fault: ExternalProverFailed["fault"], detail: string) => new ExternalProverFailed({ command: program, fault, detail })
-  const failing = (fault: ExternalProverFailed["fault"]) => Effect.mapError((error: { readonly message: string }) => failed(fault, error.message))
+  const failed = (fault: ExternalProverFailed["fault"], detail: string) =>
+    new ExternalProverFailed({ command: program, fault, detail })
+  const failing = (fault: ExternalProverFailed["fault"]) =>
+    Effect.mapError((error: { readonly message: string }) => failed(fault, error.message))
 
   const makeFolder = failing("files")(yield* scratchFolders(tmpdir()))
   const directory = yield* makeFolder
   const keyFile = (circuit: CircuitName) => path.join(directory, `${circuit}.zkey`)
-  for (const circuit of circuitNames) yield* files.writeFile(keyFile(circuit), provingKeys[circuit]).pipe(failing("files"))
+  for (const circuit of circuitNames)
+    yield* files.writeFile(keyFile(circuit), provingKeys[circuit]).pipe(failing("files"))
 
   const run = Effect.fnUntraced(function*(...args: ReadonlyArray<string>) {
     const result = yield* failing("exit")(runProgram([program, ...args]))

@@ -1,8 +1,9 @@
 /**
- * The Groth16 proof system on the curve of snarkjs: one 256-byte proof per block, bundles instead of merges (ST-3, ST-7).
+ * The Groth16 proof system on the curve of snarkjs: one 256-byte proof per block, bundles instead of merges (ST-3,
+ * ST-7).
  *
- * L1 verifies a whole bundle in one batched pairing equation, so putting neighbours together costs nothing and pays nothing
- * (RW-2).
+ * L1 verifies a whole bundle in one batched pairing equation, so putting neighbours together costs nothing and pays
+ * nothing (RW-2).
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Fiber, Layer, Option, Scope } from "effect"
@@ -37,7 +38,10 @@ export interface Groth16Options {
   readonly niceness?: number
   /** Leaves the proving step to another program; `workers` is then of no account. */
   readonly externalProver?: ExternalProver.ExternalProverOptions
-  /** Blocks that one update may hold: what L1 verifies in one transaction at 57,000 gas a block. The same for every node of a rollup. */
+  /**
+   * Blocks that one update may hold: what L1 verifies in one transaction at 57,000 gas a block. The same for every node
+   * of a rollup.
+   */
   readonly maxLeaves?: number
   /** Bytes of heap and buffers above which a worker is replaced after its proof. */
   readonly workerMemoryLimit?: number
@@ -47,8 +51,8 @@ const defaultMaxLeaves = builtInSystems.groth16.maxBlocks
 const defaultMemoryLimit = 1_000_000_000
 
 /**
- * snarkjs drags a browser-worker emulation along that takes any thread for one of its own and runs the script named here.
- * An empty one keeps it quiet.
+ * snarkjs drags a browser-worker emulation along that takes any thread for one of its own and runs the script named
+ * here. An empty one keeps it quiet.
  */
 const quietEmulation = { mod: "data:text/javascript," }
 
@@ -69,11 +73,14 @@ const startWorkers = (name: string, size: number, keys: WorkerKeys, memoryLimit:
   })
 
 /** A claim as text: equal texts are equal claims, so one that was verified need not be verified again. */
-const claimText = (circuit: CircuitName, signals: ReadonlyArray<bigint>, proof: string) => `${circuit} ${signals.join(" ")} ${proof}`
+const claimText = (circuit: CircuitName, signals: ReadonlyArray<bigint>, proof: string) =>
+  `${circuit} ${signals.join(" ")} ${proof}`
 
 type Signals = ReadonlyArray<ReadonlyArray<bigint>>
 
-/** Verifies bundles on a thread of its own, so that neither proofs in the making nor the event loop stand in the way. */
+/**
+ * Verifies bundles on a thread of its own, so that neither proofs in the making nor the event loop stand in the way.
+ */
 const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifiers: Groth16Workers) {
   const scope = yield* Scope.Scope
   const verified = new VerifiedClaims()
@@ -82,7 +89,9 @@ const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifie
   return Effect.fn("Groth16.verifyBundle")(function*(circuit: CircuitName, signals: Signals, bytes: HexBytes) {
     const digits = 2 * proofLength
     if (bytes.length !== 2 + digits * signals.length) {
-      return yield* new ProofInvalid({ reason: `${signals.length} proofs take ${proofLength * signals.length} bytes, not ${(bytes.length - 2) / 2}` })
+      return yield* new ProofInvalid({
+        reason: `${signals.length} proofs take ${proofLength * signals.length} bytes, not ${(bytes.length - 2) / 2}`
+      })
     }
     const claims = signals.map((each, index) => {
       const proof = bytes.slice(2 + digits * index, 2 + digits * (index + 1))
@@ -95,7 +104,8 @@ const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifie
         circuit,
         claims: unknown.map((claim) => ({ signals: claim.signals, proof: hexToBytes(`0x${claim.proof}`) }))
       }
-      // Runs in a fiber of its own: a caller that is interrupted must not end the thread that other callers wait for. It takes very little time.
+      // Runs in a fiber of its own: a caller that is interrupted must not end the thread that other callers wait for.
+      // It takes very little time.
       const refutation = yield* verifiers.run(request).pipe(
         // The limit ends a thread that hangs, and the next attempt gets a new one.
         Effect.timeout("1 minute"),
@@ -129,14 +139,21 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
   ], { concurrency: 2 })
   const circuits: CircuitProver = provesHere
     ? workerProver(workers)
-    : yield* ExternalProver.make(program, size, { block: keys.block.provingKey, ancestry: keys.ancestry.provingKey }, workers)
+    : yield* ExternalProver.make(
+      program,
+      size,
+      { block: keys.block.provingKey, ancestry: keys.ancestry.provingKey },
+      workers
+    )
   const verifyBundle = yield* makeVerification(verifiers)
   const keysHash = verifyingKeysHash({ block: keys.block.verifyingKey, ancestry: keys.ancestry.verifyingKey })
 
   const verify = Effect.fn("Groth16.verify")(function*(proof: Proof) {
     if (proof.system !== "groth16") return yield* new ProofInvalid({ reason: `it is a ${proof.system} proof` })
     if (proof.statement.leaves.length > maxLeaves) {
-      return yield* new ProofInvalid({ reason: `it covers ${proof.statement.leaves.length} blocks, more than the ${maxLeaves} of one update` })
+      return yield* new ProofInvalid({
+        reason: `it covers ${proof.statement.leaves.length} blocks, more than the ${maxLeaves} of one update`
+      })
     }
     yield* verifyBundle("block", blockSignals(proof.statement), proof.bytes)
   })
@@ -151,61 +168,77 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
   const unverified = (subject: string) => (error: ProofInvalid) =>
     new ProvingFailed({ subject, reason: `what came out does not verify: ${error.reason}`, retry: !provesHere })
 
-  const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("Groth16.proveBlock")(function*(witness, prover, onProgress) {
-    const { header, parent } = witness
-    const subject = `block ${header.number}`
-    const input = yield* Effect.fromResult(blockInput(witness, prover)).pipe(
-      Effect.mapError((reason) => new ProvingFailed({ subject, reason, retry: false }))
-    )
-    yield* onProgress({ fraction: 0, stage: "waiting" })
-    const bytes = yield* circuits.prove("block", input, (fraction, stage) => onProgress({ fraction: fraction * provingShare, stage })).pipe(
-      Effect.mapError(toProvingFailed(subject))
-    )
-    yield* onProgress({ fraction: provingShare, stage: "verification" })
-    const proof = new Proof({
-      system: "groth16",
-      statement: blockStatement(parent, header, prover),
-      bytes: bytesToHex(bytes)
-    })
-    yield* verify(proof).pipe(Effect.mapError(unverified(subject)))
-    yield* onProgress({ fraction: 1, stage: "done" })
-    return proof
-  })
+  const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("Groth16.proveBlock")(
+    function*(witness, prover, onProgress) {
+      const { header, parent } = witness
+      const subject = `block ${header.number}`
+      const input = yield* Effect.fromResult(blockInput(witness, prover)).pipe(
+        Effect.mapError((reason) => new ProvingFailed({ subject, reason, retry: false }))
+      )
+      yield* onProgress({ fraction: 0, stage: "waiting" })
+      const bytes = yield* circuits.prove(
+        "block",
+        input,
+        (fraction, stage) => onProgress({ fraction: fraction * provingShare, stage })
+      ).pipe(
+        Effect.mapError(toProvingFailed(subject))
+      )
+      yield* onProgress({ fraction: provingShare, stage: "verification" })
+      const proof = new Proof({
+        system: "groth16",
+        statement: blockStatement(parent, header, prover),
+        bytes: bytesToHex(bytes)
+      })
+      yield* verify(proof).pipe(Effect.mapError(unverified(subject)))
+      yield* onProgress({ fraction: 1, stage: "done" })
+      return proof
+    }
+  )
 
-  const proveAncestry: ProofSystem["Service"]["proveAncestry"] = Effect.fn("Groth16.proveAncestry")(function*(headers, onProgress) {
-    const subject = `ancestry of block ${headers.at(-1)?.number ?? "?"} back to block ${headers[0]?.number ?? "?"}`
-    const broken = chainFault(headers)
-    if (broken !== undefined) return yield* new ProvingFailed({ subject, reason: broken, retry: false })
-    yield* onProgress({ fraction: 0, stage: "waiting" })
-    const links = linksOf(headers, parameters.maxHeaders)
-    const fractions = links.map(() => 0)
-    const bytes = yield* Effect.forEach(links, (link, index) =>
-      circuits.prove("ancestry", ancestryInput(link, parameters), (fraction, stage) => {
-        fractions[index] = fraction
-        return onProgress({
-          fraction: provingShare * fractions.reduce((sum, each) => sum + each, 0) / links.length,
-          stage: `link ${index + 1} of ${links.length}: ${stage}`
-        })
-      }).pipe(Effect.mapError(toProvingFailed(subject))), { concurrency: "unbounded" })
-    yield* onProgress({ fraction: provingShare, stage: "verification" })
-    const proof = new AncestryProof({
-      system: "groth16",
-      end: headers[0]!.hash,
-      via: links.slice(1).map((link) => link[0]!.hash),
-      checkpointBlock: headers.at(-1)!.hash,
-      bytes: concat(bytes.map((each) => bytesToHex(each)))
-    })
-    yield* verifyAncestry(proof).pipe(Effect.mapError(unverified(subject)))
-    yield* onProgress({ fraction: 1, stage: "done" })
-    return proof
-  })
+  const proveAncestry: ProofSystem["Service"]["proveAncestry"] = Effect.fn("Groth16.proveAncestry")(
+    function*(headers, onProgress) {
+      const subject = `ancestry of block ${headers.at(-1)?.number ?? "?"} back to block ${headers[0]?.number ?? "?"}`
+      const broken = chainFault(headers)
+      if (broken !== undefined) return yield* new ProvingFailed({ subject, reason: broken, retry: false })
+      yield* onProgress({ fraction: 0, stage: "waiting" })
+      const links = linksOf(headers, parameters.maxHeaders)
+      const fractions = links.map(() => 0)
+      const bytes = yield* Effect.forEach(
+        links,
+        (link, index) =>
+          circuits.prove("ancestry", ancestryInput(link, parameters), (fraction, stage) => {
+            fractions[index] = fraction
+            return onProgress({
+              fraction: provingShare * fractions.reduce((sum, each) => sum + each, 0) / links.length,
+              stage: `link ${index + 1} of ${links.length}: ${stage}`
+            })
+          }).pipe(Effect.mapError(toProvingFailed(subject))),
+        { concurrency: "unbounded" }
+      )
+      yield* onProgress({ fraction: provingShare, stage: "verification" })
+      const proof = new AncestryProof({
+        system: "groth16",
+        end: headers[0]!.hash,
+        via: links.slice(1).map((link) => link[0]!.hash),
+        checkpointBlock: headers.at(-1)!.hash,
+        bytes: concat(bytes.map((each) => bytesToHex(each)))
+      })
+      yield* verifyAncestry(proof).pipe(Effect.mapError(unverified(subject)))
+      yield* onProgress({ fraction: 1, stage: "done" })
+      return proof
+    }
+  )
 
   const merge: ProofSystem["Service"]["merge"] = Effect.fn("Groth16.merge")(function*(left, right) {
     const ends = (proof: Proof) => `${proof.statement.from.number} to ${proof.statement.to.number}`
     const subject = `merge of blocks after ${ends(left)} and after ${ends(right)}`
     const statement = concatStatements(left.statement, right.statement)
     if (Option.isNone(statement)) {
-      return yield* new ProvingFailed({ subject, reason: "the second does not start where the first ends", retry: false })
+      return yield* new ProvingFailed({
+        subject,
+        reason: "the second does not start where the first ends",
+        retry: false
+      })
     }
     const proof = new Proof({ system: "groth16", statement: statement.value, bytes: concat([left.bytes, right.bytes]) })
     // Free for leaves that were verified here before; the others would be found out by L1 otherwise, for gas.
@@ -232,12 +265,18 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
     verify,
     verifyAncestry,
     proveForL1: (submission) => Effect.succeed(forL1(submission)),
-    verifyForL1: (submission, bytes) => bytes === forL1(submission) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "it is not the sum of its proofs" }))
+    verifyForL1: (submission, bytes) =>
+      bytes === forL1(submission)
+        ? Effect.void
+        : Effect.fail(new ProofInvalid({ reason: "it is not the sum of its proofs" }))
   })
 })
 
-/** A proof's time grows with its key: a slow machine needs about half a second for each MB. The limit is 30 times that. */
-const timeLimitFor = (keyBytes: number): Duration.Duration => Duration.max(Duration.minutes(5), Duration.seconds(Math.ceil(15 * keyBytes / 1e6)))
+/**
+ * A proof's time grows with its key: a slow machine needs about half a second for each MB. The limit is 30 times that.
+ */
+const timeLimitFor = (keyBytes: number): Duration.Duration =>
+  Duration.max(Duration.minutes(5), Duration.seconds(Math.ceil(15 * keyBytes / 1e6)))
 
 /** Share of a block's progress that is over when the proof comes out and is yet to be verified. */
 const provingShare = 0.99
@@ -251,9 +290,14 @@ const chainFault = (headers: ReadonlyArray<Header>): string | undefined => {
   return stray === undefined ? undefined : `header ${stray.number} does not name the one before as its parent`
 }
 
-/** The chain cut into links of at most `maxHeaders` steps; each starts with the header that the one before ended with. */
+/**
+ * The chain cut into links of at most `maxHeaders` steps; each starts with the header that the one before ended with.
+ */
 const linksOf = (headers: ReadonlyArray<Header>, maxHeaders: number): ReadonlyArray<ReadonlyArray<Header>> =>
-  Array.from({ length: Math.ceil((headers.length - 1) / maxHeaders) }, (_, link) => headers.slice(link * maxHeaders, (link + 1) * maxHeaders + 1))
+  Array.from(
+    { length: Math.ceil((headers.length - 1) / maxHeaders) },
+    (_, link) => headers.slice(link * maxHeaders, (link + 1) * maxHeaders + 1)
+  )
 
 /**
  * Proves and verifies with the given keys. Workers are ready when the layer is built, and gone with its scope.

@@ -1,8 +1,8 @@
 /**
  * Groth16 proofs as L1 takes them: A and B of every proof, but of all C of a circuit one sum (ST-3).
  *
- * The sum has random coefficients, a hash over everything else. `Groth16BatchVerifier.sol` works them out again, and says why
- * nothing but the C of valid proofs adds up.
+ * The sum has random coefficients, a hash over everything else. `Groth16BatchVerifier.sol` works them out again, and
+ * says why nothing but the C of valid proofs adds up.
  */
 import { bn254 } from "@noble/curves/bn254.js"
 import { concat, encodeAbiParameters, keccak256, size, slice } from "viem/utils"
@@ -27,7 +27,14 @@ const partsOf = (bytes: HexBytes): ReadonlyArray<Parts> =>
     return { pair: slice(bytes, start, start + pairLength), c: slice(bytes, start + pairLength, start + proofLength) }
   })
 
-const seedAbi = [{ type: "bytes32" }, { type: "address" }, { type: "bytes32" }, leavesAbi, { type: "bytes32[]" }, { type: "bytes" }] as const
+const seedAbi = [
+  { type: "bytes32" },
+  { type: "address" },
+  { type: "bytes32" },
+  leavesAbi,
+  { type: "bytes32[]" },
+  { type: "bytes" }
+] as const
 
 /** What coefficients are drawn from. All but C goes into it: keys, the account that is paid, public inputs, A and B. */
 const seedOf = (
@@ -39,12 +46,21 @@ const seedOf = (
 ): Bytes32 =>
   keccak256(encodeAbiParameters(
     seedAbi,
-    [verifyingKeysHash, submitter, from.hash, leaves, ancestry === undefined ? [] : [...ancestry.via, ancestry.checkpointBlock], pairs]
+    [
+      verifyingKeysHash,
+      submitter,
+      from.hash,
+      leaves,
+      ancestry === undefined ? [] : [...ancestry.via, ancestry.checkpointBlock],
+      pairs
+    ]
   ))
 
 /** The coefficient of a proof by its place, except the first: 128 bits of a hash, plus one. */
 const coefficientOf = (seed: Bytes32, index: number): bigint => {
-  const digest = BigInt(keccak256(encodeAbiParameters([{ type: "bytes32" }, { type: "uint256" }], [seed, BigInt(index >> 1)])))
+  const digest = BigInt(
+    keccak256(encodeAbiParameters([{ type: "bytes32" }, { type: "uint256" }], [seed, BigInt(index >> 1)]))
+  )
   return (index % 2 === 0 ? digest >> 128n : BigInt.asUintN(128, digest)) + 1n
 }
 
@@ -58,7 +74,10 @@ const blockCoefficients = (seed: Bytes32, count: number): ReadonlyArray<bigint> 
 const combine = (proofs: ReadonlyArray<Parts>, coefficients: ReadonlyArray<bigint>): HexBytes => {
   const { Point } = bn254.G1
   const sum = proofs.reduce(
-    (sum, { c }, i) => sum.add(Point.fromAffine({ x: BigInt(slice(c, 0, 32)), y: BigInt(slice(c, 32)) }).multiplyUnsafe(coefficients[i]!)),
+    (sum, { c }, i) =>
+      sum.add(
+        Point.fromAffine({ x: BigInt(slice(c, 0, 32)), y: BigInt(slice(c, 32)) }).multiplyUnsafe(coefficients[i]!)
+      ),
     Point.ZERO
   )
   const { x, y } = sum.toAffine()
@@ -66,8 +85,8 @@ const combine = (proofs: ReadonlyArray<Parts>, coefficients: ReadonlyArray<bigin
 }
 
 /**
- * The `proof` of a state update: 192 bytes of each block's proof, then of each ancestry link's, then the blocks' C, then that of
- * ancestry if there is any. Both are verified before.
+ * The `proof` of a state update: 192 bytes of each block's proof, then of each ancestry link's, then the blocks' C,
+ * then that of ancestry if there is any. Both are verified before.
  */
 export const aggregate = (
   verifyingKeysHash: Bytes32,

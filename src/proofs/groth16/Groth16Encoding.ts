@@ -1,6 +1,6 @@
 /**
- * Groth16 proofs as provers exchange them: eight 32-byte words A.x A.y B.x1 B.x0 B.y1 B.y0 C.x C.y, in the order of the EVM's
- * pairing precompile, which wants the imaginary part first. `Groth16Aggregation.ts` makes of them what L1 takes.
+ * Groth16 proofs as provers exchange them: eight 32-byte words A.x A.y B.x1 B.x0 B.y1 B.y0 C.x C.y, in the order of the
+ * EVM's pairing precompile, which wants the imaginary part first. `Groth16Aggregation.ts` makes of them what L1 takes.
  *
  * Loaded by worker threads: imports types only.
  */
@@ -38,7 +38,8 @@ const g2 = ([x, y, [zReal, zImaginary]]: G2Decimal): G2 => {
 }
 
 /** What snarkjs and rapidsnark write, as the 256 bytes. */
-export const encodeProof = (proof: Groth16Proof): Uint8Array => encodePoints({ a: g1(proof.pi_a), b: g2(proof.pi_b), c: g1(proof.pi_c) })
+export const encodeProof = (proof: Groth16Proof): Uint8Array =>
+  encodePoints({ a: g1(proof.pi_a), b: g2(proof.pi_b), c: g1(proof.pi_c) })
 
 /** The 256 bytes of three points, none of them at infinity. */
 export const encodePoints = ({ a, b, c }: ProofPoints): Uint8Array => {
@@ -54,8 +55,8 @@ export const encodePoints = ({ a, b, c }: ProofPoints): Uint8Array => {
 /**
  * The points behind 256 bytes.
  *
- * Coordinates must be canonical, or one proof would have several encodings and several identities. The point at infinity
- * (all zero) is refused: only a forger could hit it.
+ * Coordinates must be canonical, or one proof would have several encodings and several identities. The point at
+ * infinity (all zero) is refused: only a forger could hit it.
  *
  * @throws MalformedProof
  */

@@ -1,9 +1,9 @@
 /**
  * Groth16 proving with a key that is read once, on the curve of snarkjs.
  *
- * The same computation as snarkjs' own `groth16.prove`, step by step. That one copies the key for every proof and evaluates
- * the constraints in JavaScript, one field operation a call: a tenth of the time and most of the garbage. Here the curve's
- * WebAssembly does it in one call. The multi-exponentiations are lignum's own.
+ * The same computation as snarkjs' own `groth16.prove`, step by step. That one copies the key for every proof and
+ * evaluates the constraints in JavaScript, one field operation a call: a tenth of the time and most of the garbage.
+ * Here the curve's WebAssembly does it in one call. The multi-exponentiations are lignum's own.
  *
  * Loaded by worker threads.
  */
@@ -17,7 +17,8 @@ export type OnStage = (fraction: number, stage: string) => void
 /** A proving key in use. */
 export interface Prover {
   /**
-   * The proof's 256 bytes, not verified: a witness that does not satisfy the circuit gives a proof that does not verify.
+   * The proof's 256 bytes, not verified: a witness that does not satisfy the circuit gives a proof that does not
+   * verify.
    *
    * @param witness a `wtns` file of the same circuit.
    */
@@ -29,7 +30,10 @@ const scalarSize = 32
 const g1Size = 64
 const g2Size = 128
 
-/** Sections by number of a file in iden3's binary format: magic, version and count, then each with number and 64-bit length. */
+/**
+ * Sections by number of a file in iden3's binary format: magic, version and count, then each with number and 64-bit
+ * length.
+ */
 const readSections = (file: Uint8Array, magic: string): ReadonlyMap<number, Uint8Array> => {
   if (String.fromCharCode(...file.subarray(0, 4)) !== magic) throw new Error(`not a ${magic} file`)
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
@@ -85,7 +89,8 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
   const domainBytes = key.domain * scalarSize
   const coefficients = section(4).subarray(4)
   const power = Math.log2(key.domain)
-  // To the points between those of the domain, where the quotient by the domain's polynomial is a division by a constant.
+  // To the points between those of the domain, where the quotient by the domain's polynomial is a division by a
+  // constant.
   const increment = power === Fr.s ? Fr.shift : Fr.w[power + 1]!
   const sumInG1 = makeMultiExponentiation(curve, "G1")
   const sumInG2 = makeMultiExponentiation(curve, "G2")
@@ -119,7 +124,8 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
       { cmd: "GET", out: 2, var: 4, len: domainBytes }
     ])
 
-  const toOddPoints = async (values: Uint8Array) => Fr.fft(await Fr.batchApplyKey(await Fr.ifft(values), Fr.one, increment))
+  const toOddPoints = async (values: Uint8Array) =>
+    Fr.fft(await Fr.batchApplyKey(await Fr.ifft(values), Fr.one, increment))
 
   /** a · b - c, ready to be scalars. */
   const join = async (a: Uint8Array, b: Uint8Array, c: Uint8Array): Promise<Uint8Array> => {
@@ -128,7 +134,11 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
       { cmd: "ALLOCSET", var: 1, buff: b },
       { cmd: "ALLOCSET", var: 2, buff: c },
       { cmd: "ALLOC", var: 3, len: domainBytes },
-      { cmd: "CALL", fnName: "qap_joinABC", params: [{ var: 0 }, { var: 1 }, { var: 2 }, { val: key.domain }, { var: 3 }] },
+      {
+        cmd: "CALL",
+        fnName: "qap_joinABC",
+        params: [{ var: 0 }, { var: 1 }, { var: 2 }, { val: key.domain }, { var: 3 }]
+      },
       { cmd: "CALL", fnName: "frm_batchFromMontgomery", params: [{ var: 3 }, { val: key.domain }, { var: 3 }] },
       { cmd: "GET", out: 0, var: 3, len: domainBytes }
     ])
@@ -138,7 +148,8 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
   return {
     prove: async (file, onStage) => {
       const witness = readSections(file, "wtns").get(2)
-      if (witness?.length !== key.variables * scalarSize) throw new Error("the witness is not of the proving key's circuit")
+      if (witness?.length !== key.variables * scalarSize)
+        throw new Error("the witness is not of the proving key's circuit")
 
       onStage(0.01, "step 1 of 7")
       const [a, b, c] = await evaluate(witness)

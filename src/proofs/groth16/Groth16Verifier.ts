@@ -1,8 +1,8 @@
 /**
  * Verifies any number of Groth16 proofs of one circuit with a single product of pairings: n + 3 of them instead of 4 n.
  *
- * The equations are summed with random coefficients of 128 bits, so a sum that holds over an equation that does not is a
- * 2^-128 accident.
+ * The equations are summed with random coefficients of 128 bits, so a sum that holds over an equation that does not is
+ * a 2^-128 accident.
  *
  * Loaded by worker threads.
  */
@@ -35,7 +35,8 @@ const randomCoefficient = (): bigint => BigInt(`0x${randomBytes(16).toString("he
 export const makeVerifier = (curve: Curve, key: Groth16VerifyingKey): Verifier => {
   const { G1, G2 } = curve
   const g1 = ([x, y, z]: G1Decimal) => G1.fromObject([BigInt(x), BigInt(y), BigInt(z)])
-  const g2 = ([x, y, z]: G2Decimal) => G2.fromObject([[BigInt(x[0]), BigInt(x[1])], [BigInt(y[0]), BigInt(y[1])], [BigInt(z[0]), BigInt(z[1])]])
+  const g2 = ([x, y, z]: G2Decimal) =>
+    G2.fromObject([[BigInt(x[0]), BigInt(x[1])], [BigInt(y[0]), BigInt(y[1])], [BigInt(z[0]), BigInt(z[1])]])
   const alpha = g1(key.vk_alpha_1)
   const beta = g2(key.vk_beta_2)
   const gamma = g2(key.vk_gamma_2)
@@ -51,7 +52,8 @@ export const makeVerifier = (curve: Curve, key: Groth16VerifyingKey): Verifier =
       b: G2.fromObject([...b, [1n, 0n]]),
       c: G1.fromObject([...c, 1n])
     }
-    if (!G1.isValid(points.a) || !G2.isValid(points.b) || !G1.isValid(points.c)) throw new MalformedProof("a point is not on the curve")
+    if (!G1.isValid(points.a) || !G2.isValid(points.b) || !G1.isValid(points.c))
+      throw new MalformedProof("a point is not on the curve")
     // The curve of B has more points than its subgroup; L1's precompile refuses the rest, snarkjs does not look.
     if (!G2.isZero(G2.timesScalar(points.b, curve.r))) throw new MalformedProof("a point is not in the subgroup")
     return points
@@ -74,15 +76,20 @@ export const makeVerifier = (curve: Curve, key: Groth16VerifyingKey): Verifier =
         inputs[index + 1]! += coefficient * signal
       })
     }
-    const sumOfInputs = inputBases.reduce((sum, base, index) => G1.add(sum, times(base, inputs[index]! % curve.r)), G1.zero)
+    const sumOfInputs = inputBases.reduce(
+      (sum, base, index) => G1.add(sum, times(base, inputs[index]! % curve.r)),
+      G1.zero
+    )
     return curve.pairingEq(...pairs, times(alpha, sumOfCoefficients % curve.r), beta, sumOfInputs, gamma, sumOfC, delta)
   }
 
   return {
     refute: async (claims) => {
       for (const { signals } of claims) {
-        if (signals.length !== key.nPublic) return `the circuit has ${key.nPublic} public signals, not ${signals.length}`
-        if (signals.some((signal) => signal < 0n || signal >= curve.r)) return "a public signal is not below the field's order"
+        if (signals.length !== key.nPublic)
+          return `the circuit has ${key.nPublic} public signals, not ${signals.length}`
+        if (signals.some((signal) => signal < 0n || signal >= curve.r))
+          return "a public signal is not below the field's order"
       }
       try {
         return (await holds(claims)) ? undefined : "the pairing equation does not hold"

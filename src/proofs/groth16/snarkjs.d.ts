@@ -1,7 +1,8 @@
 /**
  * What this project uses of snarkjs 0.7.6, which ships without types.
  *
- * Everything that reads or writes a "file" takes a path, the bytes themselves, or `{ type: "mem" }`, whose `data` it reads or fills in.
+ * Everything that reads or writes a "file" takes a path, the bytes themselves, or `{ type: "mem" }`, whose `data` it
+ * reads or fills in.
  */
 declare module "snarkjs" {
   /** A file in memory; snarkjs fills `data` in when it writes one. */
@@ -28,7 +29,11 @@ declare module "snarkjs" {
   /** Coordinates as decimal strings; the third one is 1, or 0 for the point at infinity. */
   export type G1Decimal = readonly [x: string, y: string, z: string]
   /** Coordinates over the quadratic extension, each as [real, imaginary]. */
-  export type G2Decimal = readonly [x: readonly [string, string], y: readonly [string, string], z: readonly [string, string]]
+  export type G2Decimal = readonly [
+    x: readonly [string, string],
+    y: readonly [string, string],
+    z: readonly [string, string]
+  ]
 
   export interface Groth16Proof {
     readonly pi_a: G1Decimal
@@ -57,7 +62,12 @@ declare module "snarkjs" {
   }
 
   export const groth16: {
-    readonly prove: (zkey: Source, witness: Source, logger?: Logger, options?: ThreadOptions) => Promise<ProofWithSignals>
+    readonly prove: (
+      zkey: Source,
+      witness: Source,
+      logger?: Logger,
+      options?: ThreadOptions
+    ) => Promise<ProofWithSignals>
     readonly fullProve: (
       input: Readonly<Record<string, CircuitSignal>>,
       wasm: Source,
@@ -72,12 +82,20 @@ declare module "snarkjs" {
       proof: Groth16Proof,
       logger?: Logger
     ) => Promise<boolean>
-    /** The proof and its signals as Solidity call arguments, in the EVM's order, hexadecimal, without the outer brackets. */
+    /**
+     * The proof and its signals as Solidity call arguments, in the EVM's order, hexadecimal, without the outer
+     * brackets.
+     */
     readonly exportSolidityCallData: (proof: Groth16Proof, publicSignals: ReadonlyArray<string>) => Promise<string>
   }
 
   export const wtns: {
-    readonly calculate: (input: Readonly<Record<string, CircuitSignal>>, wasm: Source, witness: Target, options?: object) => Promise<void>
+    readonly calculate: (
+      input: Readonly<Record<string, CircuitSignal>>,
+      wasm: Source,
+      witness: Target,
+      options?: object
+    ) => Promise<void>
     readonly check: (r1cs: Source, witness: Source, logger?: Logger) => Promise<boolean>
     readonly exportJson: (witness: Source) => Promise<ReadonlyArray<bigint>>
   }
@@ -103,7 +121,13 @@ declare module "snarkjs" {
     /** Answers the circuit's hash, or -1 where the powers of tau do not fit the circuit. */
     readonly newZKey: (r1cs: Source, powersOfTau: Source, zkey: Target, logger?: Logger) => Promise<Uint8Array | -1>
     /** Answers the hash of the contribution. */
-    readonly contribute: (old: Source, next: Target, name: string, entropy: string, logger?: Logger) => Promise<Uint8Array>
+    readonly contribute: (
+      old: Source,
+      next: Target,
+      name: string,
+      entropy: string,
+      logger?: Logger
+    ) => Promise<Uint8Array>
     readonly beacon: (
       old: Source,
       next: Target,
@@ -115,7 +139,11 @@ declare module "snarkjs" {
     readonly verifyFromR1cs: (r1cs: Source, powersOfTau: Source, zkey: Source, logger?: Logger) => Promise<boolean>
     readonly verifyFromInit: (initial: Source, powersOfTau: Source, zkey: Source, logger?: Logger) => Promise<boolean>
     readonly exportVerificationKey: (zkey: Source, logger?: Logger) => Promise<Groth16VerifyingKey>
-    readonly exportSolidityVerifier: (zkey: Source, templates: Readonly<Record<string, string>>, logger?: Logger) => Promise<string>
+    readonly exportSolidityVerifier: (
+      zkey: Source,
+      templates: Readonly<Record<string, string>>,
+      logger?: Logger
+    ) => Promise<string>
     readonly exportJson: (zkey: Source) => Promise<object>
   }
 
@@ -167,7 +195,9 @@ declare module "snarkjs" {
     readonly batchFromMontgomery: (values: Uint8Array) => Promise<Uint8Array>
   }
 
-  /** One step of work in the curve's WebAssembly: memory for variable `var`, a call with variables or numbers, a result. */
+  /**
+   * One step of work in the curve's WebAssembly: memory for variable `var`, a call with variables or numbers, a result.
+   */
   export type CurveCommand =
     | { readonly cmd: "ALLOCSET"; readonly var: number; readonly buff: Uint8Array }
     | { readonly cmd: "ALLOC"; readonly var: number; readonly len: number }

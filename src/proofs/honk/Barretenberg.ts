@@ -1,6 +1,6 @@
 /**
- * Barretenberg's `bb`, which proves and verifies UltraHonk proofs. Each call is a child process, so that a proof can be killed at once and its
- * memory returns to the system.
+ * Barretenberg's `bb`, which proves and verifies UltraHonk proofs. Each call is a child process, so that a proof can be
+ * killed at once and its memory returns to the system.
  */
 import { Effect, FileSystem, Schema, Stream } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
@@ -19,7 +19,10 @@ export class BarretenbergFailed extends Schema.TaggedError<BarretenbergFailed>()
   }
 }
 
-/** Where a proof is verified: inside another proof, or on L1. It hides nothing, because all values of a block are public. */
+/**
+ * Where a proof is verified: inside another proof, or on L1. It hides nothing, because all values of a block are
+ * public.
+ */
 export type Verifier = "proof" | "l1"
 const targets: Readonly<Record<Verifier, string>> = { proof: "noir-recursive-no-zk", l1: "evm-no-zk" }
 
@@ -54,102 +57,146 @@ export interface HonkProof {
 }
 
 /** Finds `bb`. Its files are in a folder of their own that is deleted with the scope. */
-export const make = Effect.fn("Barretenberg.make")(function*({ niceness = 0, setup: folder = trustedSetup }: BarretenbergOptions = {}) {
-  const files = yield* FileSystem.FileSystem
-  const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
-  const installed = yield* Effect.promise(findBbBinary)
-  const missing = new BarretenbergFailed({ task: "start", detail: bbMissing })
-  // The lean package has neither the program nor its points.
-  if (installed === null && isPackaged(folder)) return yield* missing
-  const setup: Setup = yield* readSetup(folder)
-  const program = setup.isCanonical ? installed : path.join(folder, setupFiles.program)
-  if (program === null) return yield* missing
-  const failing = (task: string) =>
-    Effect.mapError((error: { readonly message: string }) =>
-      error instanceof BarretenbergFailed ? error : new BarretenbergFailed({ task, detail: error.message })
-    )
-  const own = yield* files.makeTempDirectoryScoped({ prefix: "lignum-bb-" }).pipe(failing("start"))
-  // `bb` writes into the folder of the setup, which may be read-only.
-  const links = path.join(own, "setup")
-  yield* Effect.gen(function*() {
-    yield* files.makeDirectory(links)
-    for (const name of [setup.g1File, setupFiles.g2]) yield* files.symlink(path.resolve(folder, name), path.join(links, name))
-  }).pipe(failing("start"))
-
-  /** Runs `bb` to its end, or kills it on interruption. Returns its exit code and what it printed last. */
-  const run = (task: string, args: ReadonlyArray<string>, threads = 1) =>
-    Effect.gen(function*() {
-      const env = { CRS_PATH: links, HARDWARE_CONCURRENCY: String(threads) }
-      const child = yield* ChildProcess.make(program, [task, ...args], { stdin: "ignore", killSignal: "SIGKILL", env, extendEnv: true }).pipe(
-        Effect.provideService(ChildProcessSpawner.ChildProcessSpawner, spawner)
+export const make = Effect.fn("Barretenberg.make")(
+  function*({ niceness = 0, setup: folder = trustedSetup }: BarretenbergOptions = {}) {
+    const files = yield* FileSystem.FileSystem
+    const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
+    const installed = yield* Effect.promise(findBbBinary)
+    const missing = new BarretenbergFailed({ task: "start", detail: bbMissing })
+    // The lean package has neither the program nor its points.
+    if (installed === null && isPackaged(folder)) return yield* missing
+    const setup: Setup = yield* readSetup(folder)
+    const program = setup.isCanonical ? installed : path.join(folder, setupFiles.program)
+    if (program === null) return yield* missing
+    const failing = (task: string) =>
+      Effect.mapError((error: { readonly message: string }) =>
+        error instanceof BarretenbergFailed ? error : new BarretenbergFailed({ task, detail: error.message })
       )
-      if (niceness > 0) yield* Effect.ignore(Effect.try(() => os.setPriority(child.pid, niceness)))
-      const [printed, exitCode] = yield* Effect.all([
-        child.all.pipe(Stream.decodeText(), Stream.runFold(() => "", (kept, text) => (kept + text).slice(-keptOutput))),
-        child.exitCode
-      ], { concurrency: 2 })
-      return { exitCode, printed: printed.trim() }
-    }).pipe(Effect.scoped, failing(task))
+    const own = yield* files.makeTempDirectoryScoped({ prefix: "lignum-bb-" }).pipe(failing("start"))
+    // `bb` writes into the folder of the setup, which may be read-only.
+    const links = path.join(own, "setup")
+    yield* Effect.gen(function*() {
+      yield* files.makeDirectory(links)
+      for (const name of [setup.g1File, setupFiles.g2])
+        yield* files.symlink(path.resolve(folder, name), path.join(links, name))
+    }).pipe(failing("start"))
 
-  const runOrFail = (task: string, args: ReadonlyArray<string>, threads?: number) =>
-    Effect.flatMap(
-      run(task, args, threads),
-      ({ exitCode, printed }) => exitCode === 0 ? Effect.void : Effect.fail(new BarretenbergFailed({ task, detail: `exit code ${exitCode}: ${printed}` }))
-    )
+    /** Runs `bb` to its end, or kills it on interruption. Returns its exit code and what it printed last. */
+    const run = (task: string, args: ReadonlyArray<string>, threads = 1) =>
+      Effect.gen(function*() {
+        const env = { CRS_PATH: links, HARDWARE_CONCURRENCY: String(threads) }
+        const child = yield* ChildProcess.make(program, [task, ...args], {
+          stdin: "ignore",
+          killSignal: "SIGKILL",
+          env,
+          extendEnv: true
+        }).pipe(
+          Effect.provideService(ChildProcessSpawner.ChildProcessSpawner, spawner)
+        )
+        if (niceness > 0) yield* Effect.ignore(Effect.try(() => os.setPriority(child.pid, niceness)))
+        const [printed, exitCode] = yield* Effect.all([
+          child.all.pipe(
+            Stream.decodeText(),
+            Stream.runFold(() => "", (kept, text) => (kept + text).slice(-keptOutput))
+          ),
+          child.exitCode
+        ], { concurrency: 2 })
+        return { exitCode, printed: printed.trim() }
+      }).pipe(Effect.scoped, failing(task))
 
-  const jobFolder = files.makeTempDirectoryScoped({ directory: own, prefix: "job-" })
+    const runOrFail = (task: string, args: ReadonlyArray<string>, threads?: number) =>
+      Effect.flatMap(
+        run(task, args, threads),
+        ({ exitCode, printed }) =>
+          exitCode === 0
+            ? Effect.void
+            : Effect.fail(new BarretenbergFailed({ task, detail: `exit code ${exitCode}: ${printed}` }))
+      )
 
-  return {
-    setup,
-    /** Counts the gates of a program whose proofs other proofs verify. */
-    countGates: (program: string): Effect.Effect<number, BarretenbergFailed> =>
-      Effect.gen(function*() {
-        const { exitCode, printed } = yield* run("gates", ["-b", program, "-t", targets.proof])
-        const gates = /"circuit_size": (\d+)/.exec(printed)?.[1]
-        return gates === undefined ? yield* new BarretenbergFailed({ task: "gates", detail: `exit code ${exitCode}: ${printed}` }) : Number(gates)
-      }),
-    /** Makes the verifying key of a program. */
-    makeKey: (program: string, verifier: Verifier): Effect.Effect<ProvingKey, BarretenbergFailed> =>
-      Effect.gen(function*() {
-        const place = path.join(own, `${path.basename(program, ".json")}-${verifier}`)
-        yield* runOrFail("write_vk", ["-b", program, "-o", place, "-t", targets[verifier]], os.availableParallelism())
-        return { program, verifier, key: path.join(place, "vk"), hash: yield* files.readFile(path.join(place, "vk_hash")) }
-      }).pipe(failing("write_vk")),
-    /** Generates the source of the contract `HonkVerifier`, which verifies a program's proofs on L1. */
-    contract: ({ key, verifier }: ProvingKey): Effect.Effect<string, BarretenbergFailed> =>
-      Effect.gen(function*() {
-        const file = path.join(yield* jobFolder, "Verifier.sol")
-        yield* runOrFail("write_solidity_verifier", ["--optimized", "-k", key, "-o", file, "-t", targets[verifier]])
-        return setup.inContract(yield* files.readFileString(file))
-      }).pipe(Effect.scoped, failing("write_solidity_verifier")),
-    /**
-     * Proves a witness. The proof is not verified yet.
-     *
-     * @param threads small proofs are cheaper on one
-     */
-    prove: ({ key, program, verifier }: ProvingKey, witness: Uint8Array, threads = 1): Effect.Effect<HonkProof, BarretenbergFailed> =>
-      Effect.gen(function*() {
-        const job = yield* jobFolder
-        const witnessFile = path.join(job, "witness.gz")
-        yield* files.writeFile(witnessFile, witness)
-        yield* runOrFail("prove", ["-b", program, "-w", witnessFile, "-k", key, "-o", job, "-t", targets[verifier]], threads)
-        return { publicInputs: yield* files.readFile(path.join(job, "public_inputs")), proof: yield* files.readFile(path.join(job, "proof")) }
-      }).pipe(Effect.scoped, failing("prove")),
-    /** Returns whether a proof is valid. Both parts must consist of whole, reduced field elements. */
-    verify: ({ key, verifier }: Pick<ProvingKey, "key" | "verifier">, { proof, publicInputs }: HonkProof): Effect.Effect<boolean, BarretenbergFailed> =>
-      Effect.gen(function*() {
-        const job = yield* jobFolder
-        const inputsFile = path.join(job, "public_inputs")
-        const proofFile = path.join(job, "proof")
-        yield* files.writeFile(inputsFile, publicInputs)
-        yield* files.writeFile(proofFile, proof)
-        const { exitCode, printed } = yield* run("verify", ["-k", key, "-i", inputsFile, "-p", proofFile, "-t", targets[verifier]])
-        if (exitCode === 0) return true
-        // The proof may come from a stranger. `bb` has many messages for proofs that it cannot read.
-        if (exitCode === 1 && !troubleHere.test(printed)) return false
-        return yield* new BarretenbergFailed({ task: "verify", detail: `exit code ${exitCode}: ${printed}` })
-      }).pipe(Effect.scoped, failing("verify"))
+    const jobFolder = files.makeTempDirectoryScoped({ directory: own, prefix: "job-" })
+
+    return {
+      setup,
+      /** Counts the gates of a program whose proofs other proofs verify. */
+      countGates: (program: string): Effect.Effect<number, BarretenbergFailed> =>
+        Effect.gen(function*() {
+          const { exitCode, printed } = yield* run("gates", ["-b", program, "-t", targets.proof])
+          const gates = /"circuit_size": (\d+)/.exec(printed)?.[1]
+          return gates === undefined
+            ? yield* new BarretenbergFailed({ task: "gates", detail: `exit code ${exitCode}: ${printed}` })
+            : Number(gates)
+        }),
+      /** Makes the verifying key of a program. */
+      makeKey: (program: string, verifier: Verifier): Effect.Effect<ProvingKey, BarretenbergFailed> =>
+        Effect.gen(function*() {
+          const place = path.join(own, `${path.basename(program, ".json")}-${verifier}`)
+          yield* runOrFail("write_vk", ["-b", program, "-o", place, "-t", targets[verifier]], os.availableParallelism())
+          return {
+            program,
+            verifier,
+            key: path.join(place, "vk"),
+            hash: yield* files.readFile(path.join(place, "vk_hash"))
+          }
+        }).pipe(failing("write_vk")),
+      /** Generates the source of the contract `HonkVerifier`, which verifies a program's proofs on L1. */
+      contract: ({ key, verifier }: ProvingKey): Effect.Effect<string, BarretenbergFailed> =>
+        Effect.gen(function*() {
+          const file = path.join(yield* jobFolder, "Verifier.sol")
+          yield* runOrFail("write_solidity_verifier", ["--optimized", "-k", key, "-o", file, "-t", targets[verifier]])
+          return setup.inContract(yield* files.readFileString(file))
+        }).pipe(Effect.scoped, failing("write_solidity_verifier")),
+      /**
+       * Proves a witness. The proof is not verified yet.
+       *
+       * @param threads small proofs are cheaper on one
+       */
+      prove: (
+        { key, program, verifier }: ProvingKey,
+        witness: Uint8Array,
+        threads = 1
+      ): Effect.Effect<HonkProof, BarretenbergFailed> =>
+        Effect.gen(function*() {
+          const job = yield* jobFolder
+          const witnessFile = path.join(job, "witness.gz")
+          yield* files.writeFile(witnessFile, witness)
+          yield* runOrFail(
+            "prove",
+            ["-b", program, "-w", witnessFile, "-k", key, "-o", job, "-t", targets[verifier]],
+            threads
+          )
+          return {
+            publicInputs: yield* files.readFile(path.join(job, "public_inputs")),
+            proof: yield* files.readFile(path.join(job, "proof"))
+          }
+        }).pipe(Effect.scoped, failing("prove")),
+      /** Returns whether a proof is valid. Both parts must consist of whole, reduced field elements. */
+      verify: (
+        { key, verifier }: Pick<ProvingKey, "key" | "verifier">,
+        { proof, publicInputs }: HonkProof
+      ): Effect.Effect<boolean, BarretenbergFailed> =>
+        Effect.gen(function*() {
+          const job = yield* jobFolder
+          const inputsFile = path.join(job, "public_inputs")
+          const proofFile = path.join(job, "proof")
+          yield* files.writeFile(inputsFile, publicInputs)
+          yield* files.writeFile(proofFile, proof)
+          const { exitCode, printed } = yield* run("verify", [
+            "-k",
+            key,
+            "-i",
+            inputsFile,
+            "-p",
+            proofFile,
+            "-t",
+            targets[verifier]
+          ])
+          if (exitCode === 0) return true
+          // The proof may come from a stranger. `bb` has many messages for proofs that it cannot read.
+          if (exitCode === 1 && !troubleHere.test(printed)) return false
+          return yield* new BarretenbergFailed({ task: "verify", detail: `exit code ${exitCode}: ${printed}` })
+        }).pipe(Effect.scoped, failing("verify"))
+    }
   }
-})
+)
 
 export type Barretenberg = Effect.Success<ReturnType<typeof make>>

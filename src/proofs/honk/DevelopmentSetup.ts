@@ -1,8 +1,9 @@
 /**
  * A setup for development: made in seconds, and without any security, because its secret is public.
  *
- * Merges need two million points of the canonical setup, a download of 46 MB. Here the secret is 2, so each point is twice the one before.
- * Anyone can forge proofs under this setup. Barretenberg verifies under the canonical setup only, so a changed copy of it verifies here.
+ * Merges need two million points of the canonical setup, a download of 46 MB. Here the secret is 2, so each point is
+ * twice the one before. Anyone can forge proofs under this setup. Barretenberg verifies under the canonical setup only,
+ * so a changed copy of it verifies here.
  */
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
@@ -37,7 +38,12 @@ const writePoints = async (folder: string, count: number): Promise<void> => {
         { cmd: "SET", var: 0, buff: first },
         ...Array.from(
           { length: chunk - 1 },
-          (_, i) => ({ cmd: "CALL", fnName: "g1m_double", params: [{ var: 0, offset: i * jacobianSize }, { var: 0, offset: (i + 1) * jacobianSize }] }) as const
+          (_, i) =>
+            ({
+              cmd: "CALL",
+              fnName: "g1m_double",
+              params: [{ var: 0, offset: i * jacobianSize }, { var: 0, offset: (i + 1) * jacobianSize }]
+            }) as const
         ),
         { cmd: "ALLOC", var: 1, len: jacobianSize },
         { cmd: "CALL", fnName: "g1m_double", params: [{ var: 0, offset: (chunk - 1) * jacobianSize }, { var: 1 }] },
@@ -58,12 +64,17 @@ const writePoints = async (folder: string, count: number): Promise<void> => {
   }
 }
 
-/** Writes a copy of `bb` that verifies under another setup: it holds the second point of G1, the point of G2 and its hash. */
+/**
+ * Writes a copy of `bb` that verifies under another setup: it holds the second point of G1, the point of G2 and its
+ * hash.
+ */
 const writeProgram = async (folder: string): Promise<void> => {
   const original = await findBbBinary()
   if (original === null) throw new Error(bbMissing)
   const constantsOf = async (setup: string) => {
-    const g1 = setup === trustedSetup ? secondPoint : (await readFile(path.join(setup, setupFiles.g1))).subarray(affineSize, 2 * affineSize)
+    const g1 = setup === trustedSetup
+      ? secondPoint
+      : (await readFile(path.join(setup, setupFiles.g1))).subarray(affineSize, 2 * affineSize)
     const g2 = await readFile(path.join(setup, setupFiles.g2))
     return [g1, g2, createHash("sha256").update(g2).digest()]
   }

@@ -1,8 +1,9 @@
 /**
- * The keys of a rollup's UltraHonk circuits: a folder with the compiled programs, their verifying keys and the code of the L1 verifier.
+ * The keys of a rollup's UltraHonk circuits: a folder with the compiled programs, their verifying keys and the code of
+ * the L1 verifier.
  *
- * The merge and append circuits contain the block circuit's key, and the settlement circuit contains all three keys. So a change of one
- * circuit changes all later keys, and all are built together.
+ * The merge and append circuits contain the block circuit's key, and the settlement circuit contains all three keys. So
+ * a change of one circuit changes all later keys, and all are built together.
  */
 import { Effect, Schema } from "effect"
 import fs from "node:fs/promises"
@@ -17,16 +18,33 @@ import { sha256 } from "../circom/CircuitCompiler.ts"
 import { KeyFileMissing, readKeyFile, writeKeyFile } from "../keys/CircuitManifest.ts"
 import type { BlockProgram } from "../circom/CircuitParameters.ts"
 import * as Barretenberg from "./Barretenberg.ts"
-import { encodeHonkManifest, type HonkManifest, manifestFile, mergePoints, readHonkManifest, verifierSourceFile } from "./HonkManifest.ts"
+import {
+  encodeHonkManifest,
+  type HonkManifest,
+  manifestFile,
+  mergePoints,
+  readHonkManifest,
+  verifierSourceFile
+} from "./HonkManifest.ts"
 import { compileAppend, compileBlock, compileMerge, compileSettlement, noirSources } from "./NoirCompiler.ts"
 import { setupFiles, SetupUnusable } from "./Setup.ts"
 import { publishFolder } from "../../platform/files/DurableFile.ts"
 
 /** What is built, in this order. There is no append circuit for large blocks. */
-export const honkKeyStages = ["the block circuit", "the merge circuit", "the append circuit", "the settlement circuit", "the L1 verifier"] as const
+export const honkKeyStages = [
+  "the block circuit",
+  "the merge circuit",
+  "the append circuit",
+  "the settlement circuit",
+  "the L1 verifier"
+] as const
 
 /** The block circuit has more gates than the setup has points. */
-class BlockTooLarge extends Schema.TaggedError<BlockTooLarge>()("BlockTooLarge", { gates: Schema.Int, setup: Schema.String, points: Schema.Int }) {
+class BlockTooLarge extends Schema.TaggedError<BlockTooLarge>()("BlockTooLarge", {
+  gates: Schema.Int,
+  setup: Schema.String,
+  points: Schema.Int
+}) {
   override get message() {
     const needed = 2 ** Math.ceil(Math.log2(this.gates))
     return `a block takes ${this.gates} gates, and the setup in ${this.setup} has points for ${this.points}: put less into a block, or get ${needed} points with \`lignum crs fetch\``
@@ -42,7 +60,10 @@ export interface HonkKeys {
   readonly settle: Barretenberg.ProvingKey
 }
 
-/** The gates for blocks in the append circuit. With the gates that verify a proof, it is about as large as the merge circuit. */
+/**
+ * The gates for blocks in the append circuit. With the gates that verify a proof, it is about as large as the merge
+ * circuit.
+ */
 const gatesForBlocks = 800_000
 
 /** The gates that the append circuit takes for the digests of a block, beside those of the block circuit. */
@@ -51,7 +72,9 @@ const gatesForDigests = 10_000
 /** More blocks at once would hardly save work, and the first of them would wait longer. */
 const mostUseful = 8
 
-/** The most blocks that one proof can add to another. It is 0 if fewer than two fit, because then a merge costs no more. */
+/**
+ * The most blocks that one proof can add to another. It is 0 if fewer than two fit, because then a merge costs no more.
+ */
 const maxAppendedOf = (blockGates: number): number => {
   const fitting = Math.min(Math.floor(gatesForBlocks / (blockGates + gatesForDigests)), mostUseful)
   return fitting < 2 ? 0 : fitting
@@ -89,11 +112,17 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
   if (blockGates > points) return yield* new BlockTooLarge({ gates: blockGates, setup: folder, points })
   const block = yield* barretenberg.makeKey(blockProgram, verifiers.block)
   yield* onProgress("the merge circuit")
-  const merge = yield* Effect.flatMap(compileMerge({ block: block.hash }), (program) => barretenberg.makeKey(program, verifiers.merge))
+  const merge = yield* Effect.flatMap(
+    compileMerge({ block: block.hash }),
+    (program) => barretenberg.makeKey(program, verifiers.merge)
+  )
   const maxAppended = maxAppendedOf(blockGates)
   const makeAppend = Effect.andThen(
     onProgress("the append circuit"),
-    Effect.flatMap(compileAppend({ block: block.hash, blocks: maxAppended, parameters }), (program) => barretenberg.makeKey(program, verifiers.append))
+    Effect.flatMap(
+      compileAppend({ block: block.hash, blocks: maxAppended, parameters }),
+      (program) => barretenberg.makeKey(program, verifiers.append)
+    )
   )
   const append = maxAppended === 0 ? undefined : yield* makeAppend
   yield* onProgress("the settlement circuit")
@@ -136,22 +165,27 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
     await publishFolder(unfinished, directory)
     return manifest
   }
-  return yield* Effect.tryPromise({ try: write, catch: (error) => new KeyFileMissing({ path: directory, reason: String(error) }) })
+  return yield* Effect.tryPromise({
+    try: write,
+    catch: (error) => new KeyFileMissing({ path: directory, reason: String(error) })
+  })
 }, Effect.scoped)
 
 /** Checks all files of a key folder against its manifest. */
 export const loadHonkKeys = Effect.fn("loadHonkKeys")(function*(directory: string) {
   const manifest = yield* readHonkManifest(directory)
   const { append, block, merge, settle } = manifest.circuits
-  const load = Effect.fnUntraced(function*({ keyHash, program, verifyingKey }: typeof block, verifier: Barretenberg.Verifier) {
-    for (const file of [program, verifyingKey]) yield* readKeyFile(directory, file)
-    return {
-      program: path.join(directory, program.file),
-      verifier,
-      key: path.join(directory, verifyingKey.file),
-      hash: Buffer.from(keyHash, "hex")
-    } satisfies Barretenberg.ProvingKey
-  })
+  const load = Effect.fnUntraced(
+    function*({ keyHash, program, verifyingKey }: typeof block, verifier: Barretenberg.Verifier) {
+      for (const file of [program, verifyingKey]) yield* readKeyFile(directory, file)
+      return {
+        program: path.join(directory, program.file),
+        verifier,
+        key: path.join(directory, verifyingKey.file),
+        hash: Buffer.from(keyHash, "hex")
+      } satisfies Barretenberg.ProvingKey
+    }
+  )
   return {
     manifest,
     block: yield* load(block, verifiers.block),
@@ -165,17 +199,19 @@ export const loadHonkKeys = Effect.fn("loadHonkKeys")(function*(directory: strin
 const builtKeys = path.join(buildFolder, "ultrahonk")
 
 /** Finds the keys for these circuits and this setup in the build folder, or builds them there. Returns their folder. */
-export const cachedHonkKeys = Effect.fn("cachedHonkKeys")(function*(options: Omit<HonkKeysOptions, "directory" | "maxHeaders">) {
-  // The name of the block program is a hash of the rules and the compiler.
-  const block = path.basename(yield* compileBlock(options.parameters))
-  const parts = yield* Effect.promise(async () => [
-    block,
-    ...await noirSources(),
-    await fs.readFile(findPackageJSON("@aztec/bb.js/platform", import.meta.url)!, "utf8"),
-    await fs.readFile(path.join(options.setup, setupFiles.g2), "hex"),
-    JSON.stringify([gatesForBlocks, gatesForDigests, mostUseful, usualHonkHeaders])
-  ])
-  const directory = path.join(builtKeys, sha256(Buffer.from(parts.join("\n"))).slice(0, 32))
-  yield* onceOnMachine(directory, "proof", buildHonkKeys({ ...options, directory }))
-  return directory
-})
+export const cachedHonkKeys = Effect.fn("cachedHonkKeys")(
+  function*(options: Omit<HonkKeysOptions, "directory" | "maxHeaders">) {
+    // The name of the block program is a hash of the rules and the compiler.
+    const block = path.basename(yield* compileBlock(options.parameters))
+    const parts = yield* Effect.promise(async () => [
+      block,
+      ...await noirSources(),
+      await fs.readFile(findPackageJSON("@aztec/bb.js/platform", import.meta.url)!, "utf8"),
+      await fs.readFile(path.join(options.setup, setupFiles.g2), "hex"),
+      JSON.stringify([gatesForBlocks, gatesForDigests, mostUseful, usualHonkHeaders])
+    ])
+    const directory = path.join(builtKeys, sha256(Buffer.from(parts.join("\n"))).slice(0, 32))
+    yield* onceOnMachine(directory, "proof", buildHonkKeys({ ...options, directory }))
+    return directory
+  }
+)

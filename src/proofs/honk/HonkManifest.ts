@@ -34,7 +34,10 @@ export const HonkManifest = Schema.Struct({
   blockGates: Schema.Int,
   /** The most headers between the last block of an update and its checkpoint. */
   maxHeaders: Schema.Int,
-  /** The most blocks that the append circuit adds to a proof; 0 if there is no such circuit, because the blocks are too large. */
+  /**
+   * The most blocks that the append circuit adds to a proof; 0 if there is no such circuit, because the blocks are too
+   * large.
+   */
   maxAppended: Schema.Int,
   circuits: Schema.Struct({ block: Circuit, merge: Circuit, append: Schema.optionalKey(Circuit), settle: Circuit }),
   /** Creation code of the contract that verifies settlement proofs. */
@@ -47,7 +50,8 @@ export type HonkManifest = typeof HonkManifest.Type
 const ManifestJson = Schema.toCodecJson(HonkManifest)
 
 /** The manifest as JSON, for people to read as well. */
-export const encodeHonkManifest = (manifest: HonkManifest): string => `${JSON.stringify(Schema.encodeSync(ManifestJson)(manifest), undefined, 2)}\n`
+export const encodeHonkManifest = (manifest: HonkManifest): string =>
+  `${JSON.stringify(Schema.encodeSync(ManifestJson)(manifest), undefined, 2)}\n`
 
 /** Reads the manifest of a key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {

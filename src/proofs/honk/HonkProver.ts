@@ -1,8 +1,8 @@
 /**
  * UltraHonk proofs of blocks, of merges and for L1.
  *
- * A block takes a fraction of the CPU time that Groth16 takes. A merge takes as much as some 50 small blocks, and about 2 GB of memory.
- * Adding several small blocks to a proof takes half of that CPU time.
+ * A block takes a fraction of the CPU time that Groth16 takes. A merge takes as much as some 50 small blocks, and about
+ * 2 GB of memory. Adding several small blocks to a proof takes half of that CPU time.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, type Scope } from "effect"
@@ -41,10 +41,14 @@ const toBytes = (signals: ReadonlyArray<bigint>): Uint8Array =>
 
 /** Splits bytes into field elements. */
 const toFields = (bytes: Uint8Array): ReadonlyArray<`0x${string}`> =>
-  Array.from({ length: bytes.length / fieldBytes }, (_, i) => bytesToHex(bytes.subarray(i * fieldBytes, (i + 1) * fieldBytes)))
+  Array.from(
+    { length: bytes.length / fieldBytes },
+    (_, i) => bytesToHex(bytes.subarray(i * fieldBytes, (i + 1) * fieldBytes))
+  )
 
 /** Whether bytes are whole, reduced field elements, as `bb` expects them. */
-const areFields = (bytes: Uint8Array): boolean => bytes.length % fieldBytes === 0 && toFields(bytes).every((field) => BigInt(field) < fieldOrder)
+const areFields = (bytes: Uint8Array): boolean =>
+  bytes.length % fieldBytes === 0 && toFields(bytes).every((field) => BigInt(field) < fieldOrder)
 
 /** A range of blocks with its proof. */
 export interface ProvenRange {
@@ -59,7 +63,10 @@ export interface AppendedBlock {
   readonly leaf: Leaf
 }
 
-/** The headers that lead from an update's last block to its checkpoint, as the fields of each. Empty if that block has the checkpoint. */
+/**
+ * The headers that lead from an update's last block to its checkpoint, as the fields of each. Empty if that block has
+ * the checkpoint.
+ */
 export type HeaderFields = ReadonlyArray<ReadonlyArray<bigint>>
 
 /** What a proof for L1 is about. */
@@ -82,29 +89,38 @@ const makeExecution = Effect.fnUntraced(function*(barretenberg: Barretenberg, wo
     memoryLimit
   })
   return {
-    witness: ({ program }: ProvingKey, input: NoirInput): Effect.Effect<Uint8Array, NotProved> => Effect.mapError(witnesses.run({ program, input }), notProved),
+    witness: ({ program }: ProvingKey, input: NoirInput): Effect.Effect<Uint8Array, NotProved> =>
+      Effect.mapError(witnesses.run({ program, input }), notProved),
     prove: (key: ProvingKey, witness: Uint8Array, threads?: number): Effect.Effect<HonkProof, NotProved> =>
       Effect.mapError(barretenberg.prove(key, witness, threads), failed),
-    verify: (key: ProvingKey, signals: ReadonlyArray<bigint>, proof: Uint8Array): Effect.Effect<boolean, BarretenbergFailed> =>
+    verify: (
+      key: ProvingKey,
+      signals: ReadonlyArray<bigint>,
+      proof: Uint8Array
+    ): Effect.Effect<boolean, BarretenbergFailed> =>
       areFields(proof) ? barretenberg.verify(key, { publicInputs: toBytes(signals), proof }) : Effect.succeed(false)
   }
 })
 
 /** Compiles the block circuit, and proves blocks alone. Its threads stop with the scope. */
-export const makeBlockProver = Effect.fn("HonkProver.makeBlockProver")(function*(parameters: BlockProgram, options: BarretenbergOptions = {}) {
-  const barretenberg = yield* makeBarretenberg(options)
-  const block = yield* Effect.flatMap(compileBlock(parameters), (program) => barretenberg.makeKey(program, "proof"))
-  const { prove, verify, witness } = yield* makeExecution(barretenberg, 1)
-  return {
-    block,
-    /** Computes the witness of `circuits/block.circom`'s inputs. Fails if they break a rule. */
-    witness: (input: CircuitInput) => witness(block, noirBlockInput(input)),
-    /** Proves a witness. Interrupting it kills the prover at once (OC-4). */
-    prove: (witness: Uint8Array) => Effect.map(prove(block, witness), ({ proof }) => proof),
-    /** Returns whether a proof is valid for the public inputs of a block. */
-    verify: (signals: ReadonlyArray<bigint>, proof: Uint8Array) => proof.length === proofLength ? verify(block, signals, proof) : Effect.succeed(false)
-  }
-}, Effect.provide(NodeServices.layer))
+export const makeBlockProver = Effect.fn("HonkProver.makeBlockProver")(
+  function*(parameters: BlockProgram, options: BarretenbergOptions = {}) {
+    const barretenberg = yield* makeBarretenberg(options)
+    const block = yield* Effect.flatMap(compileBlock(parameters), (program) => barretenberg.makeKey(program, "proof"))
+    const { prove, verify, witness } = yield* makeExecution(barretenberg, 1)
+    return {
+      block,
+      /** Computes the witness of `circuits/block.circom`'s inputs. Fails if they break a rule. */
+      witness: (input: CircuitInput) => witness(block, noirBlockInput(input)),
+      /** Proves a witness. Interrupting it kills the prover at once (OC-4). */
+      prove: (witness: Uint8Array) => Effect.map(prove(block, witness), ({ proof }) => proof),
+      /** Returns whether a proof is valid for the public inputs of a block. */
+      verify: (signals: ReadonlyArray<bigint>, proof: Uint8Array) =>
+        proof.length === proofLength ? verify(block, signals, proof) : Effect.succeed(false)
+    }
+  },
+  Effect.provide(NodeServices.layer)
+)
 
 /** Proves everything that an update takes. Its threads stop with the scope. */
 export const make = Effect.fn("HonkProver.make")(function*(
@@ -114,7 +130,10 @@ export const make = Effect.fn("HonkProver.make")(function*(
 ): Effect.fn.Return<HonkProver, WorkerPool.WorkerLost, Scope.Scope> {
   const { prove, verify, witness } = yield* makeExecution(barretenberg, workers)
   const threads = os.availableParallelism()
-  const [mergeKey, appendKey] = [merge, append].map((key) => key === undefined ? "0x0" : bytesToHex(key.hash)) as [HexBytes, HexBytes]
+  const [mergeKey, appendKey] = [merge, append].map((key) => key === undefined ? "0x0" : bytesToHex(key.hash)) as [
+    HexBytes,
+    HexBytes
+  ]
   const keys: Readonly<Record<PartCircuit, ProvingKey | undefined>> = { block, merge, append }
   const fieldsOf = new Map<PartCircuit, ReadonlyArray<HexBytes>>()
   for (const circuit of partCircuits) {
@@ -167,7 +186,10 @@ export const make = Effect.fn("HonkProver.make")(function*(
     maxAppended,
     append: Effect.fnUntraced(function*(range, blocks, merger) {
       if (append === undefined || blocks.length === 0 || blocks.length > maxAppended) {
-        return yield* new NotProved({ reason: `these keys add 1 to ${maxAppended} blocks to a proof, not ${blocks.length}`, retry: false })
+        return yield* new NotProved({
+          reason: `these keys add 1 to ${maxAppended} blocks to a proof, not ${blocks.length}`,
+          retry: false
+        })
       }
       const shape = appendToTree(range.tree, blocks.length, merger)
       const leaves = [...range.statement.leaves, ...blocks.map(({ leaf }) => leaf)] as const
@@ -195,7 +217,9 @@ export const make = Effect.fn("HonkProver.make")(function*(
       const key = keys[tree.circuit]
       if (key === undefined) return Effect.succeed(false)
       const [{ prover, proverFees, proverGas }] = leaves
-      const work = tree.circuit === "block" ? [BigInt(prover), proverFees, proverGas] : [digestWork(leaves, tree), BigInt(mergeKey), BigInt(appendKey)]
+      const work = tree.circuit === "block"
+        ? [BigInt(prover), proverFees, proverGas]
+        : [digestWork(leaves, tree), BigInt(mergeKey), BigInt(appendKey)]
       return verify(key, [BigInt(from.hash), BigInt(to.hash), ...work], hexToBytes(tree.proof))
     },
     settle: Effect.fnUntraced(function*({ checkpointBlock, range, submitter }, headers) {
@@ -218,7 +242,13 @@ export const make = Effect.fn("HonkProver.make")(function*(
       return bytesToHex(proof)
     }),
     verifySettlement: ({ checkpointBlock, range: { statement: { from, leaves, to }, tree }, submitter }, proof) =>
-      verify(settle, [BigInt(from.hash), BigInt(to.hash), BigInt(checkpointBlock), digestWork(leaves, tree), BigInt(submitter)], hexToBytes(proof))
+      verify(settle, [
+        BigInt(from.hash),
+        BigInt(to.hash),
+        BigInt(checkpointBlock),
+        digestWork(leaves, tree),
+        BigInt(submitter)
+      ], hexToBytes(proof))
   }
 })
 
@@ -227,12 +257,22 @@ export interface HonkProver {
   readonly maxHeaders: number
   /** Proves a block, given the inputs of `circuits/block.circom`. The proof is not verified yet. */
   readonly proveBlock: (input: CircuitInput) => Effect.Effect<HexBytes, NotProved>
-  /** Merges two verified neighbours in the name of a prover. The proof is not verified yet: a false part gives a false merge. */
+  /**
+   * Merges two verified neighbours in the name of a prover. The proof is not verified yet: a false part gives a false
+   * merge.
+   */
   readonly merge: (left: ProvenRange, right: ProvenRange, merger: Address) => Effect.Effect<ProofTree, NotProved>
   /** The most blocks that `append` takes; 0 if the rollup's blocks are too large. */
   readonly maxAppended: number
-  /** Adds the next blocks to a verified range, in the name of a prover. They are proven inside. The proof is not verified yet. */
-  readonly append: (range: ProvenRange, blocks: ReadonlyArray<AppendedBlock>, merger: Address) => Effect.Effect<ProofTree, NotProved>
+  /**
+   * Adds the next blocks to a verified range, in the name of a prover. They are proven inside. The proof is not
+   * verified yet.
+   */
+  readonly append: (
+    range: ProvenRange,
+    blocks: ReadonlyArray<AppendedBlock>,
+    merger: Address
+  ) => Effect.Effect<ProofTree, NotProved>
   /** Returns whether the proof of a range is valid. */
   readonly verify: (range: ProvenRange) => Effect.Effect<boolean, BarretenbergFailed>
   /** Makes the proof that L1 verifies. It is not verified yet. */

@@ -20,7 +20,9 @@ const sourcesDirectory = path.join(packageRoot, "circuits", "noir")
 const defaultBuildDirectory = path.join(buildFolder, "noir")
 
 /** The Noir compiler refused the sources, or a file could not be read or written. Fix what the message names. */
-export class NoirCompileFailed extends Schema.TaggedError<NoirCompileFailed>()("NoirCompileFailed", { output: Schema.String }) {
+export class NoirCompileFailed
+  extends Schema.TaggedError<NoirCompileFailed>()("NoirCompileFailed", { output: Schema.String })
+{
   override get message() {
     return `the Noir circuits cannot be compiled:\n${this.output}`
   }
@@ -74,7 +76,8 @@ const readSources = async (program: Program): Promise<NoirSources> => {
   const read = async (module: string, folder: string) => {
     const source = program.generated[module] ?? await fs.readFile(pathOf(module, program), "utf8")
     sources[module] = source
-    for (const [, name] of source.matchAll(/^(?:pub(?:\(crate\))? )?mod (\w+);/gm)) await read(`${folder}${name}.nr`, `${folder}${name}/`)
+    for (const [, name] of source.matchAll(/^(?:pub(?:\(crate\))? )?mod (\w+);/gm))
+      await read(`${folder}${name}.nr`, `${folder}${name}/`)
   }
   await read("main.nr", "")
   return sources
@@ -89,7 +92,10 @@ export const noirSources = async (): Promise<ReadonlyArray<string>> => {
 const runCompiler = (sources: NoirSources) =>
   Effect.callback<NoirOutcome>((resume) => {
     // The compiler prints its temporary folder. That is kept from this process's output.
-    const worker = new Worker(moduleUrl("./NoirCompilerWorker.ts", import.meta.url), { workerData: sources, stdout: true })
+    const worker = new Worker(moduleUrl("./NoirCompilerWorker.ts", import.meta.url), {
+      workerData: sources,
+      stdout: true
+    })
     worker.on("message", (outcome: NoirOutcome) => resume(Effect.succeed(outcome)))
     worker.on("error", (error) => resume(Effect.succeed({ failure: String(error) })))
     worker.on("exit", () => resume(Effect.succeed({ failure: "the compiler ended without a result" })))
@@ -105,10 +111,14 @@ const attempt = <A>(task: () => Promise<A>) =>
     }
   })
 
-/** Lists errors with their places. One that is not in a rollup's own rules means that the rules lack what the program expects of them. */
+/**
+ * Lists errors with their places. One that is not in a rollup's own rules means that the rules lack what the program
+ * expects of them.
+ */
 const explain = (errors: ReadonlyArray<NoirError>, program: Program): string => {
   const { rules } = program
-  const placeOf = ({ places }: NoirError) => rules === undefined ? places[0] : places.find(({ file }) => isOfRules(file))
+  const placeOf = ({ places }: NoirError) =>
+    rules === undefined ? places[0] : places.find(({ file }) => isOfRules(file))
   const lines = errors.flatMap((error) => {
     const place = placeOf(error)
     if (place !== undefined) return [`${pathOf(place.file, program)}:${place.line}: ${error.message}`]
@@ -124,27 +134,31 @@ const explain = (errors: ReadonlyArray<NoirError>, program: Program): string => 
 }
 
 /**
- * Compiles a program, or finds it in the build folder. Returns its path, whose name is a hash of everything that it was compiled from. The
- * compiler has a thread of its own.
+ * Compiles a program, or finds it in the build folder. Returns its path, whose name is a hash of everything that it was
+ * compiled from. The compiler has a thread of its own.
  */
-const compile = Effect.fnUntraced(function*(program: Program, directory: string): Effect.fn.Return<string, NoirCompileFailed> {
-  const sources = yield* attempt(() => readSources(program))
-  const compiler = yield* attempt(() => fs.readFile(findPackageJSON("@noir-lang/noir_wasm", import.meta.url)!, "utf8"))
-  const hash = createHash("sha256").update(JSON.stringify([compiler, sources])).digest("hex")
-  const file = path.join(directory, `${program.name}-${hash.slice(0, 32)}.json`)
-  if (yield* attempt(() => fs.access(file).then(() => true, () => false))) return file
-  const outcome = yield* runCompiler(sources)
-  if ("errors" in outcome) return yield* new NoirCompileFailed({ output: explain(outcome.errors, program) })
-  if ("failure" in outcome) return yield* new NoirCompileFailed({ output: outcome.failure })
-  yield* attempt(async () => {
-    await fs.mkdir(directory, { recursive: true })
-    // Two compilations at once write the same program.
-    const unfinished = `${file}.${process.pid}`
-    await fs.writeFile(unfinished, outcome.program)
-    await fs.rename(unfinished, file)
-  })
-  return file
-})
+const compile = Effect.fnUntraced(
+  function*(program: Program, directory: string): Effect.fn.Return<string, NoirCompileFailed> {
+    const sources = yield* attempt(() => readSources(program))
+    const compiler = yield* attempt(() =>
+      fs.readFile(findPackageJSON("@noir-lang/noir_wasm", import.meta.url)!, "utf8")
+    )
+    const hash = createHash("sha256").update(JSON.stringify([compiler, sources])).digest("hex")
+    const file = path.join(directory, `${program.name}-${hash.slice(0, 32)}.json`)
+    if (yield* attempt(() => fs.access(file).then(() => true, () => false))) return file
+    const outcome = yield* runCompiler(sources)
+    if ("errors" in outcome) return yield* new NoirCompileFailed({ output: explain(outcome.errors, program) })
+    if ("failure" in outcome) return yield* new NoirCompileFailed({ output: outcome.failure })
+    yield* attempt(async () => {
+      await fs.mkdir(directory, { recursive: true })
+      // Two compilations at once write the same program.
+      const unfinished = `${file}.${process.pid}`
+      await fs.writeFile(unfinished, outcome.program)
+      await fs.rename(unfinished, file)
+    })
+    return file
+  }
+)
 
 /** The generated module with the sizes and the chain of a rollup's payments. */
 const parametersModule = ({ chainId, depth, slots, transferGas }: BlockParameters) =>
@@ -159,15 +173,19 @@ const parametersModule = ({ chainId, depth, slots, transferGas }: BlockParameter
     ].join("\n"))
 
 /** The rules of a rollup's blocks, as a part of the programs that check them. */
-const rulesOf = Effect.fnUntraced(function*(parameters: BlockProgram): Effect.fn.Return<Omit<Program, "name">, NoirCompileFailed> {
-  if ("program" in parameters) return { rules: parameters.program.replace(/\.nr$/, ""), generated: {} }
-  return { generated: { "rules/parameters.nr": yield* parametersModule(parameters) } }
-})
+const rulesOf = Effect.fnUntraced(
+  function*(parameters: BlockProgram): Effect.fn.Return<Omit<Program, "name">, NoirCompileFailed> {
+    if ("program" in parameters) return { rules: parameters.program.replace(/\.nr$/, ""), generated: {} }
+    return { generated: { "rules/parameters.nr": yield* parametersModule(parameters) } }
+  }
+)
 
 /** Compiles the block program. Takes some ten seconds for payments. */
-export const compileBlock = Effect.fn("compileBlock")(function*(parameters: BlockProgram, directory: string = defaultBuildDirectory) {
-  return yield* compile({ name: "block", ...yield* rulesOf(parameters) }, directory)
-})
+export const compileBlock = Effect.fn("compileBlock")(
+  function*(parameters: BlockProgram, directory: string = defaultBuildDirectory) {
+    return yield* compile({ name: "block", ...yield* rulesOf(parameters) }, directory)
+  }
+)
 
 /** Hashes of verifying keys, by which circuits name each other. */
 export interface KeyHashes {
@@ -178,7 +196,8 @@ export interface KeyHashes {
 }
 
 /** Writes the hash of a verifying key for Noir. A missing key becomes 0, which is the hash of no key. */
-const field = (hash: Uint8Array | undefined): string => hash === undefined ? "0" : `0x${Buffer.from(hash).toString("hex")}`
+const field = (hash: Uint8Array | undefined): string =>
+  hash === undefined ? "0" : `0x${Buffer.from(hash).toString("hex")}`
 
 /** Compiles the program that merges two proofs. */
 export const compileMerge = ({ block }: Pick<KeyHashes, "block">, directory: string = defaultBuildDirectory) =>
@@ -186,12 +205,18 @@ export const compileMerge = ({ block }: Pick<KeyHashes, "block">, directory: str
 
 /** Compiles the program that adds up to `blocks` blocks to a proof. */
 export const compileAppend = Effect.fn("compileAppend")(function*(
-  { block, blocks, parameters }: Pick<KeyHashes, "block"> & { readonly parameters: BlockProgram; readonly blocks: number },
+  { block, blocks, parameters }: Pick<KeyHashes, "block"> & {
+    readonly parameters: BlockProgram
+    readonly blocks: number
+  },
   directory: string = defaultBuildDirectory
 ) {
   const { generated, ...rules } = yield* rulesOf(parameters)
   const keys = [`pub global BLOCK_KEY: Field = ${field(block)};`, `pub global BLOCKS: u32 = ${blocks};`]
-  return yield* compile({ name: "append", ...rules, generated: { ...generated, "keys.nr": keys.join("\n") } }, directory)
+  return yield* compile(
+    { name: "append", ...rules, generated: { ...generated, "keys.nr": keys.join("\n") } },
+    directory
+  )
 })
 
 /**
@@ -199,7 +224,11 @@ export const compileAppend = Effect.fn("compileAppend")(function*(
  *
  * @param headers the most headers between END and a checkpoint
  */
-export const compileSettlement = ({ append, block, merge }: KeyHashes, headers: number, directory: string = defaultBuildDirectory) =>
+export const compileSettlement = (
+  { append, block, merge }: KeyHashes,
+  headers: number,
+  directory: string = defaultBuildDirectory
+) =>
   compile({
     name: "settle",
     generated: {

@@ -19,12 +19,20 @@ export interface NoirError {
 }
 
 /** The compiled program as JSON, the errors in its sources, or why the compiler did not run. */
-export type NoirOutcome = { readonly program: string } | { readonly errors: ReadonlyArray<NoirError> } | { readonly failure: string }
+export type NoirOutcome = { readonly program: string } | { readonly errors: ReadonlyArray<NoirError> } | {
+  readonly failure: string
+}
 
 /** What the compiler throws if there are errors in the sources. `start` counts bytes. */
 const CompileError = Schema.Struct({
   cause: Schema.Struct({
-    diagnostics: Schema.Array(Schema.Struct({ message: Schema.String, file: Schema.String, secondaries: Schema.Array(Schema.Struct({ start: Schema.Int })) }))
+    diagnostics: Schema.Array(
+      Schema.Struct({
+        message: Schema.String,
+        file: Schema.String,
+        secondaries: Schema.Array(Schema.Struct({ start: Schema.Int }))
+      })
+    )
   })
 })
 
@@ -52,7 +60,9 @@ const compileSources = async (sources: NoirSources): Promise<NoirOutcome> => {
   const folder = await mkdtemp(join(tmpdir(), "lignum-noir-"))
   const placesOf = (path: string, start: number | undefined): NoirError["places"] => {
     const file = relative(join(folder, "src"), path)
-    return sources[file] === undefined ? [] : [{ file, line: Buffer.from(sources[file]).subarray(0, start).toString().split("\n").length }]
+    return sources[file] === undefined
+      ? []
+      : [{ file, line: Buffer.from(sources[file]).subarray(0, start).toString().split("\n").length }]
   }
   try {
     await mkdir(join(folder, "src"))
@@ -62,12 +72,19 @@ const compileSources = async (sources: NoirSources): Promise<NoirOutcome> => {
       await mkdir(dirname(file), { recursive: true })
       await writeFile(file, text)
     }
-    const { program, warnings } = await compile(createFileManager(folder), undefined, () => {}, () => {}) as ProgramCompilationArtifacts
+    const { program, warnings } = await compile(
+      createFileManager(folder),
+      undefined,
+      () => {},
+      () => {}
+    ) as ProgramCompilationArtifacts
     const errors = (warnings as ReadonlyArray<unknown>).flatMap((warning) => {
       const bug = Schema.decodeUnknownOption(Bug)(warning)
       return Option.isNone(bug) ? [] : Object.entries(bug.value.Bug).map(([name, { call_stack, message }]) => ({
         message: [bugMessages[name] ?? name, message].filter((part) => typeof part === "string").join(": "),
-        places: call_stack.toReversed().flatMap(({ file, span }) => placesOf(program.file_map[file]?.path ?? "", span.start))
+        places: call_stack.toReversed().flatMap(({ file, span }) =>
+          placesOf(program.file_map[file]?.path ?? "", span.start)
+        )
       }))
     })
     return errors.length > 0 ? { errors } : { program: JSON.stringify(program) }
@@ -75,7 +92,12 @@ const compileSources = async (sources: NoirSources): Promise<NoirOutcome> => {
     const known = Schema.decodeUnknownOption(CompileError)(error)
     return Option.isNone(known)
       ? { failure: String(error) }
-      : { errors: known.value.cause.diagnostics.map(({ file, message, secondaries }) => ({ message, places: placesOf(file, secondaries[0]?.start) })) }
+      : {
+        errors: known.value.cause.diagnostics.map(({ file, message, secondaries }) => ({
+          message,
+          places: placesOf(file, secondaries[0]?.start)
+        }))
+      }
   } finally {
     await rm(folder, { recursive: true, force: true })
   }

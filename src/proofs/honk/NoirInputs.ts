@@ -1,5 +1,6 @@
 /**
- * Inputs of the Noir circuits, made from those of the circom circuits: both prove the same statement from the same values.
+ * Inputs of the Noir circuits, made from those of the circom circuits: both prove the same statement from the same
+ * values.
  */
 import type { CircuitInput, Signal } from "../circom/WitnessCalculator.ts"
 
@@ -23,7 +24,8 @@ const headerFields = [
 const value = (signal: Signal): NoirValue => typeof signal === "bigint" ? signal.toString() : signal.map(value)
 
 /** Translates the fields of a header to the `Header` of `circuits/noir/header.nr`. */
-export const headerInput = (fields: ReadonlyArray<Signal>): NoirValue => Object.fromEntries(fields.map((field, index) => [headerFields[index]!, value(field)]))
+export const headerInput = (fields: ReadonlyArray<Signal>): NoirValue =>
+  Object.fromEntries(fields.map((field, index) => [headerFields[index]!, value(field)]))
 
 /** `toOwner` is `to_owner` in Noir. */
 const noirName = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
@@ -34,7 +36,9 @@ const publicInputs = new Set(["parentHash", "blockHash", "prover", "proverFees",
 export const noirBlock = ({ header, parentHeader, ...others }: CircuitInput): NoirValue => ({
   parent: headerInput(parentHeader as ReadonlyArray<Signal>),
   header: headerInput(header as ReadonlyArray<Signal>),
-  ...Object.fromEntries(Object.entries(others).flatMap(([name, signal]) => publicInputs.has(name) ? [] : [[noirName(name), value(signal)]]))
+  ...Object.fromEntries(
+    Object.entries(others).flatMap(([name, signal]) => publicInputs.has(name) ? [] : [[noirName(name), value(signal)]])
+  )
 })
 
 /** Translates the inputs of a block to those of `circuits/noir/block.nr`. */

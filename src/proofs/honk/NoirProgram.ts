@@ -24,11 +24,16 @@ const fill = (type: AbiType, value: NoirValue): NoirValue => {
   if (Array.isArray(value)) {
     const items = value as ReadonlyArray<NoirValue>
     return type.kind === "array"
-      ? [...items.map((item) => fill(type.type, item)), ...Array.from({ length: Math.max(0, type.length - items.length) }, () => zeroOf(type.type))]
+      ? [
+        ...items.map((item) => fill(type.type, item)),
+        ...Array.from({ length: Math.max(0, type.length - items.length) }, () => zeroOf(type.type))
+      ]
       : value
   }
   const types = new Map(type.kind === "struct" ? type.fields.map((field) => [field.name, field.type]) : [])
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, types.has(name) ? fill(types.get(name)!, field) : field]))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, types.has(name) ? fill(types.get(name)!, field) : field])
+  )
 }
 
 /** Loads a compiled program. Its function returns the witness, and throws if the inputs break a rule. */

@@ -1,5 +1,6 @@
 /**
- * The thread that executes Noir programs: inputs in, witness out. It blocks its event loop for a tenth of a second per block.
+ * The thread that executes Noir programs: inputs in, witness out. It blocks its event loop for a tenth of a second per
+ * block.
  */
 import { parentPort } from "node:worker_threads"
 import type { FromWorker } from "../WorkerPool.ts"
@@ -30,7 +31,8 @@ const memory = () => {
 parentPort!.on("message", ({ input, program }: Execution) => {
   load(program)(input).then(
     (witness) => post({ _tag: "Done", reply: witness, memory: memory() }),
-    (error: unknown) => post({ _tag: "Refused", reason: error instanceof Error ? error.message : String(error), memory: memory() })
+    (error: unknown) =>
+      post({ _tag: "Refused", reason: error instanceof Error ? error.message : String(error), memory: memory() })
   )
 })
 post({ _tag: "Ready" })

@@ -20,22 +20,34 @@ export interface ProofTree extends WorkTree {
   readonly proof: HexBytes
 }
 
-/** Writes a tree for other provers: the circuit's number, the merges, a byte for each block, then the mergers, then the proof. */
+/**
+ * Writes a tree for other provers: the circuit's number, the merges, a byte for each block, then the mergers, then the
+ * proof.
+ */
 export const encodeTree = (tree: ProofTree): HexBytes =>
   concat([numberToHex(partCircuits.indexOf(tree.circuit), { size: 1 }), encodeWorkTree(tree), tree.proof])
 
 /** Reads the tree of so many blocks. Fails with what is wrong. */
 export const decodeTree = (bytes: HexBytes, blocks: number): Result.Result<ProofTree, string> => {
   const mergersEnd = 1 + workTreeLength(blocks)
-  if (size(bytes) !== mergersEnd + proofLength) return Result.fail(`it has ${size(bytes)} bytes, not ${mergersEnd + proofLength} for ${blocks} blocks`)
+  if (size(bytes) !== mergersEnd + proofLength)
+    return Result.fail(`it has ${size(bytes)} bytes, not ${mergersEnd + proofLength} for ${blocks} blocks`)
   const number = Number(slice(bytes, 0, 1))
   const circuit = partCircuits[number]
-  if (circuit === undefined || (circuit === "block") !== (blocks === 1)) return Result.fail(`circuit ${number} does not prove ${blocks} blocks`)
-  return Result.map(decodeWorkTree(slice(bytes, 1, mergersEnd), blocks), (tree) => ({ circuit, ...tree, proof: slice(bytes, mergersEnd) }))
+  if (circuit === undefined || (circuit === "block") !== (blocks === 1))
+    return Result.fail(`circuit ${number} does not prove ${blocks} blocks`)
+  return Result.map(decodeWorkTree(slice(bytes, 1, mergersEnd), blocks), (tree) => ({
+    circuit,
+    ...tree,
+    proof: slice(bytes, mergersEnd)
+  }))
 }
 
 /** Joins the trees of two neighbours by one merge. */
-export const joinTrees = (left: ProofTree, right: ProofTree, merger: Address) => ({ circuit: "merge" as const, ...joinWorkTrees(left, right, merger) })
+export const joinTrees = (left: ProofTree, right: ProofTree, merger: Address) => ({
+  circuit: "merge" as const,
+  ...joinWorkTrees(left, right, merger)
+})
 
 /** Adds blocks to a tree, by one merge for each. */
 export const appendToTree = (tree: ProofTree, blocks: number, merger: Address) => ({

@@ -1,8 +1,9 @@
 /**
- * The setup of UltraHonk proofs: powers of a secret number as points of a curve. Proofs of all circuits use the same setup.
+ * The setup of UltraHonk proofs: powers of a secret number as points of a curve. Proofs of all circuits use the same
+ * setup.
  *
- * The canonical setup comes from a public ceremony of 176 people. Proofs can be forged only if all of them kept their secrets. lignum brings
- * its first points, which are enough for blocks of up to 2^15 gates.
+ * The canonical setup comes from a public ceremony of 176 people. Proofs can be forged only if all of them kept their
+ * secrets. lignum brings its first points, which are enough for blocks of up to 2^15 gates.
  */
 import { Effect, Schema } from "effect"
 import { existsSync, realpathSync } from "node:fs"
@@ -15,7 +16,12 @@ import { systemFault } from "../../platform/errors/SystemFault.ts"
 export const trustedSetup = fileURLToPath(new URL("../../../circuits/crs", import.meta.url))
 
 /** Files of a setup: the points of both groups, and for a development setup the `bb` that verifies under it. */
-export const setupFiles = { g1: "bn254_g1.dat", compressedG1: "bn254_g1_compressed.dat", g2: "bn254_g2.dat", program: "bb" }
+export const setupFiles = {
+  g1: "bn254_g1.dat",
+  compressedG1: "bn254_g1_compressed.dat",
+  g2: "bn254_g2.dat",
+  program: "bb"
+}
 
 /** Bytes of a point of G1 in its file. */
 export const pointLength = 64
@@ -29,7 +35,9 @@ export const secondPoint = Buffer.from(
 )
 
 /** A file of the setup is missing or incomplete. */
-export class SetupUnusable extends Schema.TaggedError<SetupUnusable>()("SetupUnusable", { path: Schema.String, reason: Schema.String }) {
+export class SetupUnusable
+  extends Schema.TaggedError<SetupUnusable>()("SetupUnusable", { path: Schema.String, reason: Schema.String })
+{
   override get message() {
     return `the setup of UltraHonk proofs cannot be used: ${this.path}: ${this.reason}`
   }
@@ -51,10 +59,14 @@ const words = (bytes: Uint8Array): ReadonlyArray<string> =>
   Array.from({ length: bytes.length / 32 }, (_, i) => Buffer.from(bytes.subarray(32 * i, 32 * (i + 1))).toString("hex"))
 
 const reading = <A>(file: string, read: () => Promise<A>) =>
-  Effect.tryPromise({ try: read, catch: (error) => new SetupUnusable({ path: file, reason: systemFault(error)?.reason ?? String(error) }) })
+  Effect.tryPromise({
+    try: read,
+    catch: (error) => new SetupUnusable({ path: file, reason: systemFault(error)?.reason ?? String(error) })
+  })
 
 /** pnpm reaches a package through a link. */
-export const isPackaged = (folder: string): boolean => existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
+export const isPackaged = (folder: string): boolean =>
+  existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
 
 /** Reads what a setup is. `bb` would download missing points, so all files are checked here. */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
@@ -74,7 +86,8 @@ export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effec
   const point = yield* reading(g2, () => readFile(g2))
   const canonicalFile = path.join(trustedSetup, setupFiles.g2)
   const canonical = yield* reading(canonicalFile, () => readFile(canonicalFile))
-  if (point.length !== canonical.length) return yield* new SetupUnusable({ path: g2, reason: `it has ${point.length} bytes, not ${canonical.length}` })
+  if (point.length !== canonical.length)
+    return yield* new SetupUnusable({ path: g2, reason: `it has ${point.length} bytes, not ${canonical.length}` })
   return {
     folder,
     g1File,

@@ -1,5 +1,6 @@
 /**
- * Downloads the canonical setup's points, which merges need, and checks them. Nothing is downloaded unless the operator asks for it.
+ * Downloads the canonical setup's points, which merges need, and checks them. Nothing is downloaded unless the operator
+ * asks for it.
  *
  * The file has 32 bytes for each point: x, and in the highest bit whether y is odd.
  */
@@ -16,8 +17,13 @@ export const publishedPoints = "https://crs.aztec-cdn.foundation/g1_compressed.d
 /** Points that are unpacked and checked in one step. */
 const chunk = 2 ** 14
 
-/** The points could not be downloaded, or are not those of the canonical setup. What was downloaded is kept if it can be continued. */
-export class SetupNotFetched extends Schema.TaggedError<SetupNotFetched>()("SetupNotFetched", { reason: Schema.String }) {
+/**
+ * The points could not be downloaded, or are not those of the canonical setup. What was downloaded is kept if it can be
+ * continued.
+ */
+export class SetupNotFetched
+  extends Schema.TaggedError<SetupNotFetched>()("SetupNotFetched", { reason: Schema.String })
+{
   override get message() {
     return `the setup was not downloaded: ${this.reason}`
   }
@@ -38,7 +44,12 @@ export interface FetchOptions {
 const sizeOf = (file: string) => stat(file).then(({ size }) => size, () => 0)
 
 /** Downloads what is missing of the file. */
-const download = async (file: string, length: number, { from, onProgress }: FetchOptions, signal: AbortSignal): Promise<void> => {
+const download = async (
+  file: string,
+  length: number,
+  { from, onProgress }: FetchOptions,
+  signal: AbortSignal
+): Promise<void> => {
   let written = await sizeOf(file)
   if (written >= length) return
   const headers = { "accept-encoding": "identity", "range": `bytes=${written}-${length - 1}` }
@@ -61,7 +72,8 @@ const download = async (file: string, length: number, { from, onProgress }: Fetc
   throw new Error(`the connection ended after ${written} of ${length} bytes: run the command again to continue`)
 }
 
-const fieldAt = (bytes: Uint8Array, at: number): bigint => BigInt(`0x${Buffer.from(bytes.buffer, bytes.byteOffset + at, 32).toString("hex")}`)
+const fieldAt = (bytes: Uint8Array, at: number): bigint =>
+  BigInt(`0x${Buffer.from(bytes.buffer, bytes.byteOffset + at, 32).toString("hex")}`)
 
 /** Unpacks points to x and y, 32 bytes each. */
 const unpack = async ({ q, tm }: Curve, compressed: Uint8Array): Promise<Buffer> => {
@@ -85,8 +97,8 @@ const unpack = async ({ q, tm }: Curve, compressed: Uint8Array): Promise<Buffer>
 }
 
 /**
- * Checks that each point is the one before times the secret of the point in G2. The sum of all these equations, with random coefficients, holds
- * by accident in one of 2^128 cases.
+ * Checks that each point is the one before times the secret of the point in G2. The sum of all these equations, with
+ * random coefficients, holds by accident in one of 2^128 cases.
  */
 const areConsecutive = async (curve: Curve, points: Buffer, g2: Buffer): Promise<boolean> => {
   const { G1, G2, pairingEq, tm } = curve
@@ -105,7 +117,11 @@ const areConsecutive = async (curve: Curve, points: Buffer, g2: Buffer): Promise
 }
 
 /** Unpacks and checks the points, and writes them as `bb` reads them fastest. */
-const check = async (compressed: string, { directory, onProgress, points, trusted = trustedSetup }: FetchOptions, signal: AbortSignal): Promise<void> => {
+const check = async (
+  compressed: string,
+  { directory, onProgress, points, trusted = trustedSetup }: FetchOptions,
+  signal: AbortSignal
+): Promise<void> => {
   const g2 = await readFile(path.join(trusted, setupFiles.g2))
   const unfinished = path.join(directory, `${setupFiles.g1}.part`)
   const source = await open(compressed)
@@ -117,11 +133,18 @@ const check = async (compressed: string, { directory, onProgress, points, truste
     for (let from = 0; from < points; from += chunk) {
       signal.throwIfAborted()
       const count = Math.min(chunk, points - from)
-      const { buffer } = await source.read(Buffer.alloc(count * compressedLength), 0, count * compressedLength, from * compressedLength)
+      const { buffer } = await source.read(
+        Buffer.alloc(count * compressedLength),
+        0,
+        count * compressedLength,
+        from * compressedLength
+      )
       const unpacked = await unpack(curve, buffer)
       const beginsRight = from > 0 || (fieldAt(unpacked, 0) === 1n && fieldAt(unpacked, 32) === 2n)
       if (!beginsRight || !(await areConsecutive(curve, Buffer.concat([last, unpacked]), g2))) {
-        throw new Error(`the points are not those of the canonical setup: delete ${compressed}, and try another address`)
+        throw new Error(
+          `the points are not those of the canonical setup: delete ${compressed}, and try another address`
+        )
       }
       last = Buffer.from(unpacked.subarray(-pointLength))
       await target.write(unpacked)

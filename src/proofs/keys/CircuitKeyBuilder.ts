@@ -1,5 +1,6 @@
 /**
- * Builds development keys on one machine: compiles the circuits, runs phase 2 of the Groth16 setup for each, and checks the result.
+ * Builds development keys on one machine: compiles the circuits, runs phase 2 of the Groth16 setup for each, and checks
+ * the result.
  */
 import { Effect, type Scope } from "effect"
 import fs from "node:fs/promises"
@@ -19,7 +20,9 @@ export interface BuildKeysOptions {
   readonly parameters: KeyParameters
   /** The new key directory. It must not exist: keys are never overwritten. */
   readonly directory: string
-  /** Powers of tau over BN254, prepared for phase 2, at least of the circuits' power. Made afresh where none are given. */
+  /**
+   * Powers of tau over BN254, prepared for phase 2, at least of the circuits' power. Made afresh where none are given.
+   */
   readonly ptau?: string
   /** Contributions to each key, all from this machine. Default 1. */
   readonly contributions?: number
@@ -38,8 +41,8 @@ export interface PhaseTwo {
 }
 
 /**
- * Phase 2 for one constraint system: initial key, contributions, beacon, and snarkjs' check of the whole against powers of
- * tau. Files go to `directory` and are named after `name`; the steps between are removed.
+ * Phase 2 for one constraint system: initial key, contributions, beacon, and snarkjs' check of the whole against powers
+ * of tau. Files go to `directory` and are named after `name`; the steps between are removed.
  */
 export const runPhaseTwo = Effect.fn("runPhaseTwo")(function*(options: {
   readonly name: string
@@ -64,11 +67,13 @@ export const runPhaseTwo = Effect.fn("runPhaseTwo")(function*(options: {
 
   const contributions: Array<Contribution> = []
   let latest = initial
-  const advance = Effect.fnUntraced(function*(contributor: string, next: string, hash: Effect.Effect<string, KeySetupFailed>) {
-    contributions.push({ name: contributor, hash: yield* hash })
-    if (latest !== initial) yield* Effect.promise(() => fs.rm(latest))
-    latest = next
-  })
+  const advance = Effect.fnUntraced(
+    function*(contributor: string, next: string, hash: Effect.Effect<string, KeySetupFailed>) {
+      contributions.push({ name: contributor, hash: yield* hash })
+      if (latest !== initial) yield* Effect.promise(() => fs.rm(latest))
+      latest = next
+    }
+  )
   for (let i = 1; i <= options.contributions; i++) {
     const from = latest
     const to = file(i)
@@ -90,8 +95,8 @@ const developmentReason =
   "One machine made every contribution, so its owner could have kept the secrets and could forge proofs: never use these keys where value is at stake."
 
 /**
- * Compiles both circuits, builds and verifies their keys, and writes the key directory in one piece: it is there whole or not
- * at all. Takes half a minute of CPU time for small circuits, and two minutes for 2^15 constraints.
+ * Compiles both circuits, builds and verifies their keys, and writes the key directory in one piece: it is there whole
+ * or not at all. Takes half a minute of CPU time for small circuits, and two minutes for 2^15 constraints.
  *
  * The result is marked for development only, because all of its contributions come from one machine.
  */
@@ -107,7 +112,10 @@ export const buildKeys = Effect.fn("buildKeys")(
     const contributions = options.contributions ?? 1
     if (!Number.isInteger(contributions) || contributions < 1) {
       // Without one, delta is publicly known and every statement can be forged.
-      return yield* new KeySetupFailed({ step: "options", reason: `${contributions} contributions; at least one is needed` })
+      return yield* new KeySetupFailed({
+        step: "options",
+        reason: `${contributions} contributions; at least one is needed`
+      })
     }
     const perCircuit = 3 + contributions + (beacon === undefined ? 0 : 1)
     const steps = 2 * (1 + perCircuit) + 1
@@ -115,7 +123,8 @@ export const buildKeys = Effect.fn("buildKeys")(
     const { begin, tell } = progress
 
     const scratch = yield* scratchBeside(directory)
-    // A file that is none is told of before anything takes time; whether it is large enough, only the circuits can tell.
+    // A file that is none is told of before anything takes time; whether it is large enough, only the circuits can
+    // tell.
     if (options.ptau !== undefined) yield* checkPowersOfTau(options.ptau, 1)
     const { ancestry, block } = yield* compileBoth(parameters, progress)
     const power = Math.max(powerOf(block), powerOf(ancestry))
@@ -130,7 +139,17 @@ export const buildKeys = Effect.fn("buildKeys")(
     const powersOfTau = yield* identifyPowersOfTau(ptau, power)
 
     const phaseTwo = ({ name, r1cs }: { readonly name: string; readonly r1cs: string }) =>
-      runPhaseTwo({ name, r1cs, ptau, directory: scratch, contributions, entropy, beacon, onStage: begin, onMessage: tell })
+      runPhaseTwo({
+        name,
+        r1cs,
+        ptau,
+        directory: scratch,
+        contributions,
+        entropy,
+        beacon,
+        onStage: begin,
+        onMessage: tell
+      })
     return yield* writeKeyFolder({
       block: { compiled: block, ...yield* phaseTwo(block) },
       ancestry: { compiled: ancestry, ...yield* phaseTwo(ancestry) },

@@ -85,7 +85,11 @@ export const writeKeyFolder = Effect.fn("writeKeyFolder")(function*(
       r1csSha256: compiled.r1csSha256,
       provingKey: await writeKeyFile(output, `${name}.zkey.br`, await fs.readFile(provingKey)),
       witnessGenerator: await writeKeyFile(output, `${name}.wasm.br`, await fs.readFile(compiled.wasm)),
-      verifyingKey: await writeKeyFile(output, `${name}.vkey.json`, Buffer.from(`${JSON.stringify(verifyingKey, undefined, 2)}\n`)),
+      verifyingKey: await writeKeyFile(
+        output,
+        `${name}.vkey.json`,
+        Buffer.from(`${JSON.stringify(verifyingKey, undefined, 2)}\n`)
+      ),
       contributions
     }))
   })

@@ -1,7 +1,8 @@
 /**
  * The keys of the circuits: read from a directory, and checked against the sources that they claim to be for.
  *
- * `circuits/keys/devnet` holds the keys that come with the project, for {@link devnetParameters} and for development only.
+ * `circuits/keys/devnet` holds the keys that come with the project, for {@link devnetParameters} and for development
+ * only.
  */
 import { Effect, Schema } from "effect"
 import path from "node:path"
@@ -72,7 +73,13 @@ const decodeVerifyingKey = Schema.decodeUnknownEffect(Schema.fromJsonString(Veri
 const readVerifyingKey = Effect.fnUntraced(function*(directory: string, entry: KeyFile) {
   const text = Buffer.from(yield* readKeyFile(directory, entry)).toString("utf8")
   return yield* decodeVerifyingKey(text).pipe(
-    Effect.mapError((error) => new KeyFileDamaged({ path: path.join(directory, entry.file), expected: "a Groth16 verifying key", found: error.message }))
+    Effect.mapError((error) =>
+      new KeyFileDamaged({
+        path: path.join(directory, entry.file),
+        expected: "a Groth16 verifying key",
+        found: error.message
+      })
+    )
   )
 })
 
@@ -101,8 +108,8 @@ const readKey = Effect.fnUntraced(function*(directory: string, name: CircuitName
 /**
  * Reads all keys of a directory into memory, some 50 MB for the devnet, and checks every file against the manifest.
  *
- * Fails with `KeyFileMissing` or `KeyFileDamaged`, which name the file and the way to restore it. Says nothing of whether the
- * keys are for the sources beside them: {@link verifyKeys} does.
+ * Fails with `KeyFileMissing` or `KeyFileDamaged`, which name the file and the way to restore it. Says nothing of
+ * whether the keys are for the sources beside them: {@link verifyKeys} does.
  */
 export const loadKeys = Effect.fn("loadKeys")(function*(
   directory: string = devnetKeysDirectory
@@ -115,7 +122,10 @@ export const loadKeys = Effect.fn("loadKeys")(function*(
   return { manifest, block, ancestry }
 })
 
-/** The verifying keys alone: all that a node needs which proves nothing itself, and what the L1 verifier is deployed with. */
+/**
+ * The verifying keys alone: all that a node needs which proves nothing itself, and what the L1 verifier is deployed
+ * with.
+ */
 export const loadVerifyingKeys = Effect.fn("loadVerifyingKeys")(function*(
   directory: string = devnetKeysDirectory
 ): Effect.fn.Return<
@@ -131,9 +141,9 @@ export const loadVerifyingKeys = Effect.fn("loadVerifyingKeys")(function*(
 })
 
 /**
- * The keys are whole, but not for the circuits that the sources beside them describe, or not what they claim to be. Do not
- * prove with them. Check out sources and keys of the same revision and install the manifest's toolchain (`npm ci`), or build
- * keys with `lignum keys build`.
+ * The keys are whole, but not for the circuits that the sources beside them describe, or not what they claim to be. Do
+ * not prove with them. Check out sources and keys of the same revision and install the manifest's toolchain (`npm ci`),
+ * or build keys with `lignum keys build`.
  */
 export class KeysDoNotMatch extends Schema.TaggedError<KeysDoNotMatch>()("KeysDoNotMatch", {
   directory: Schema.String,
@@ -160,7 +170,13 @@ export interface KeyReport {
   }>
 }
 
-const expectSame = (directory: string, circuit: CircuitName, subject: string, expected: string | number, found: string | number) =>
+const expectSame = (
+  directory: string,
+  circuit: CircuitName,
+  subject: string,
+  expected: string | number,
+  found: string | number
+) =>
   expected === found
     ? Effect.void
     : Effect.fail(new KeysDoNotMatch({ directory, circuit, subject, expected: String(expected), found: String(found) }))
@@ -177,7 +193,9 @@ const expectSharedPhase1 = (directory: string, { ancestry, block }: CircuitKeys)
     ))
 
 /** Proofs may be forged with these keys: they have no contribution, or the record of their ceremony is invalid. */
-export class KeysUnsafe extends Schema.TaggedError<KeysUnsafe>()("KeysUnsafe", { directory: Schema.String, reason: Schema.String }) {
+export class KeysUnsafe
+  extends Schema.TaggedError<KeysUnsafe>()("KeysUnsafe", { directory: Schema.String, reason: Schema.String })
+{
   override get message() {
     return `do not use the keys in ${this.directory}: ${this.reason}. Get them again from where the contributors published them, or make new ones.`
   }
@@ -186,7 +204,9 @@ export class KeysUnsafe extends Schema.TaggedError<KeysUnsafe>()("KeysUnsafe", {
 /** Checks that a ceremony was carried through and that its record fits together. */
 const checkCeremony = (directory: string, { ceremony, ...manifest }: KeyManifest) => {
   if (ceremony === undefined) return Effect.void
-  const reason = ceremony.beacon.value === undefined ? "their ceremony has no beacon" : proceedingsFault({ ...manifest, ceremony })
+  const reason = ceremony.beacon.value === undefined
+    ? "their ceremony has no beacon"
+    : proceedingsFault({ ...manifest, ceremony })
   return reason === undefined ? Effect.void : Effect.fail(new KeysUnsafe({ directory, reason }))
 }
 
@@ -206,8 +226,15 @@ const checkSetup = Effect.fnUntraced(function*(
     provingKey: key.provingKey,
     onMessage
   })
-  const lines = (contributions: ReadonlyArray<Contribution>) => contributions.map(({ hash, name }) => `"${name}" ${hash}`).join(", ")
-  yield* expectSame(directory, key.name, "the list of contributions", lines(manifest.circuits[key.name].contributions), lines(found))
+  const lines = (contributions: ReadonlyArray<Contribution>) =>
+    contributions.map(({ hash, name }) => `"${name}" ${hash}`).join(", ")
+  yield* expectSame(
+    directory,
+    key.name,
+    "the list of contributions",
+    lines(manifest.circuits[key.name].contributions),
+    lines(found)
+  )
   const reason = ceremony && contributionsFault({ ...manifest, ceremony }, key.name, found)
   if (reason !== undefined) return yield* new KeysUnsafe({ directory, reason })
 })
@@ -216,8 +243,9 @@ const checkSetup = Effect.fnUntraced(function*(
  * Checks a key directory against the sources: every file's hash, that compiling the circuits gives the same constraint
  * systems and witness generators, and that the verifying keys belong to the proving keys. About 10 s.
  *
- * With `ptau`, the powers of tau that the keys were built from, it also has snarkjs redo and verify the whole phase 2, which
- * takes minutes: only then is it certain that the keys are for these circuits and that every listed contribution is in them.
+ * With `ptau`, the powers of tau that the keys were built from, it also has snarkjs redo and verify the whole phase 2,
+ * which takes minutes: only then is it certain that the keys are for these circuits and that every listed contribution
+ * is in them.
  */
 export const verifyKeys = Effect.fn("verifyKeys")(function*(
   directory: string = devnetKeysDirectory,
@@ -245,7 +273,8 @@ export const verifyKeys = Effect.fn("verifyKeys")(function*(
     const found = yield* identifyPowersOfTau(ptau, power)
     const { published, sha256 } = keys.manifest.powersOfTau
     yield* expectSame(directory, "block", "the powers of tau's SHA-256", sha256, found.sha256)
-    if (published !== undefined) yield* expectSame(directory, "block", "the powers of tau's name", published, found.published ?? "not published")
+    if (published !== undefined)
+      yield* expectSame(directory, "block", "the powers of tau's name", published, found.published ?? "not published")
   }
 
   const circuits = yield* releasingCurve(Effect.scoped(Effect.forEach(
@@ -273,14 +302,25 @@ export const verifyKeys = Effect.fn("verifyKeys")(function*(
 
       const compiled = yield* compileForKeys(name, parameters, progress)
       yield* expectSame(directory, name, "the constraint system's SHA-256", entry.r1csSha256, compiled.r1csSha256)
-      yield* expectSame(directory, name, "the witness generator's SHA-256", entry.witnessGenerator.sha256, compiled.wasmSha256)
+      yield* expectSame(
+        directory,
+        name,
+        "the witness generator's SHA-256",
+        entry.witnessGenerator.sha256,
+        compiled.wasmSha256
+      )
       yield* expectSame(directory, name, "the number of constraints", entry.constraints, compiled.constraints)
 
       if (ptau !== undefined) {
         begin(`verifying the setup of the ${name} circuit`)
         yield* checkSetup(directory, key, keys.manifest, compiled, ptau, tell)
       }
-      return { name, constraints: compiled.constraints, r1csSha256: compiled.r1csSha256, setupVerified: ptau !== undefined }
+      return {
+        name,
+        constraints: compiled.constraints,
+        r1csSha256: compiled.r1csSha256,
+        setupVerified: ptau !== undefined
+      }
     })
   )))
   return { manifest: keys.manifest, circuits }

@@ -46,7 +46,9 @@ export const Contribution = Schema.Struct({
 })
 export type Contribution = typeof Contribution.Type
 
-/** A public random value that was unknown while the contributions were made, for instance the hash of a later L1 block. */
+/**
+ * A public random value that was unknown while the contributions were made, for instance the hash of a later L1 block.
+ */
 export const Beacon = Schema.Struct({
   /** Hexadecimal, without 0x. */
   hash: Schema.String.check(Schema.isPattern(/^([0-9a-f]{2}){1,255}$/)),
@@ -66,19 +68,28 @@ export type PowersOfTau = typeof PowersOfTau.Type
 
 /** Name of a person or organisation. */
 const ContributorName = Schema.String.check(
-  Schema.makeFilter((name: string) => /^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,39}$/u.test(name) || "a name of at most 40 letters, digits, spaces, dots and dashes")
+  Schema.makeFilter((name: string) =>
+    /^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,39}$/u.test(name) ||
+    "a name of at most 40 letters, digits, spaces, dots and dashes"
+  )
 )
 
 const Contributor = Schema.Struct({
   name: ContributorName,
-  /** Covers the plan, the statement and the contribution to each circuit. Its contributor keeps it. Absent before the contribution. */
+  /**
+   * Covers the plan, the statement and the contribution to each circuit. Its contributor keeps it. Absent before the
+   * contribution.
+   */
   hash: Schema.optionalKey(Sha256),
   statement: Schema.optionalKey(Schema.String),
   /** A text by the contributor, mostly signed, that contains the hash. */
   attestation: Schema.optionalKey(Schema.String)
 })
 
-/** The ceremony behind keys for real money. Its plan is in force from the start: who contributes, in which order, and where the beacon comes from. */
+/**
+ * The ceremony behind keys for real money. Its plan is in force from the start: who contributes, in which order, and
+ * where the beacon comes from.
+ */
 export const Ceremony = Schema.Struct({
   contributors: Schema.Array(Contributor).check(
     Schema.makeFilter((people: ReadonlyArray<{ readonly name: string }>) =>
@@ -124,14 +135,20 @@ export const KeyManifest = Schema.Struct({
   powersOfTau: PowersOfTau,
   /** Absent from development keys. */
   ceremony: Schema.optionalKey(Ceremony),
-  circuits: Schema.Struct({ block: circuit(KeyParameters.fields.block), ancestry: circuit(KeyParameters.fields.ancestry) }),
+  circuits: Schema.Struct({
+    block: circuit(KeyParameters.fields.block),
+    ancestry: circuit(KeyParameters.fields.ancestry)
+  }),
   /** Exact versions: another compiler may give another constraint system for the same sources. */
   toolchain: Schema.Record(Schema.String, Schema.String),
   /** Commands that build keys for the same circuits. */
   rebuild: Schema.Array(Schema.String)
 }).check(
-  Schema.makeFilter(({ ceremony, developmentOnly }: { readonly ceremony?: unknown; readonly developmentOnly: boolean }) =>
-    developmentOnly === (ceremony === undefined) || "`developmentOnly`: false for the keys of a ceremony, and only for them"
+  Schema.makeFilter((
+    { ceremony, developmentOnly }: { readonly ceremony?: unknown; readonly developmentOnly: boolean }
+  ) =>
+    developmentOnly === (ceremony === undefined) ||
+    "`developmentOnly`: false for the keys of a ceremony, and only for them"
   )
 )
 export type KeyManifest = typeof KeyManifest.Type
@@ -147,18 +164,24 @@ export const encodeManifest = (manifest: KeyManifest): string =>
 
 /** What the keys of a directory or of a ceremony are for. */
 export const parametersOf = (
-  { circuits: { ancestry, block } }: { readonly circuits: { readonly [Name in CircuitName]: { readonly parameters: KeyParameters[Name] } } }
+  { circuits: { ancestry, block } }: {
+    readonly circuits: { readonly [Name in CircuitName]: { readonly parameters: KeyParameters[Name] } }
+  }
 ): KeyParameters => ({ block: block.parameters, ancestry: ancestry.parameters })
 
 /** The keys are for another rollup's blocks. Give keys for payments, such as those that come with lignum. */
-export class KeysNotForPayments extends Schema.TaggedError<KeysNotForPayments>()("KeysNotForPayments", { program: Schema.String }) {
+export class KeysNotForPayments
+  extends Schema.TaggedError<KeysNotForPayments>()("KeysNotForPayments", { program: Schema.String })
+{
   override get message() {
     return `these keys are for the circuit ${this.program}, and this command works only with keys for lignum's payments: give such keys.`
   }
 }
 
 /** The sizes of the payment circuit that the keys are for. */
-export const paymentParametersOf = ({ circuits: { block: { parameters } } }: KeyManifest): Effect.Effect<BlockParameters, KeysNotForPayments> =>
+export const paymentParametersOf = (
+  { circuits: { block: { parameters } } }: KeyManifest
+): Effect.Effect<BlockParameters, KeysNotForPayments> =>
   "program" in parameters ? Effect.fail(new KeysNotForPayments(parameters)) : Effect.succeed(parameters)
 
 /** How a key file is had again. Only the development keys come with lignum. */
@@ -225,7 +248,9 @@ export const readKeyDirectoryFile = (file: string) =>
 /** Reads a manifest of any proof system. It has at most 1 MB. */
 export const readManifestBytes = (path: string): Effect.Effect<Uint8Array, ManifestInvalid | KeyFileMissing> =>
   readSmallFile(path).pipe(
-    Effect.mapError((reason) => reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })),
+    Effect.mapError((reason) =>
+      reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })
+    ),
     Effect.provide(NodeFileSystem.layer)
   )
 
@@ -258,15 +283,16 @@ export const readKeyFile = Effect.fn("readKeyFile")(function*(
   // A manifest that lies about the size must not make a node allocate without bound.
   const contents = yield* Effect.tryPromise({
     try: () => decompress(stored, { maxOutputLength: Math.max(1, entry.bytes) }),
-    catch: (error) => damaged(`${entry.bytes} bytes of Brotli data`, error instanceof Error ? error.message : String(error))
+    catch: (error) =>
+      damaged(`${entry.bytes} bytes of Brotli data`, error instanceof Error ? error.message : String(error))
   })
   const hash = sha256(contents)
   return hash === entry.sha256 ? contents : yield* damaged(`SHA-256 ${entry.sha256} after decompression`, hash)
 })
 
 /**
- * Writes a file into a key directory and answers its entry for the manifest. `.br` names are compressed: proving keys to
- * about a third, in the seconds that it takes to build them anyway.
+ * Writes a file into a key directory and answers its entry for the manifest. `.br` names are compressed: proving keys
+ * to about a third, in the seconds that it takes to build them anyway.
  */
 export const writeKeyFile = async (directory: string, file: string, contents: Uint8Array): Promise<KeyFile> => {
   const stored = file.endsWith(".br")

@@ -1,7 +1,9 @@
 /**
- * Phase 2 of the Groth16 setup of one circuit, step by step: the initial key, contributions, a beacon, and the check of the whole.
+ * Phase 2 of the Groth16 setup of one circuit, step by step: the initial key, contributions, a beacon, and the check of
+ * the whole.
  *
- * Each contribution multiplies the key by a secret that is forgotten. One honest contributor is enough: no one else can then forge proofs.
+ * Each contribution multiplies the key by a secret that is forgotten. One honest contributor is enough: no one else can
+ * then forge proofs.
  */
 import { Effect } from "effect"
 import { randomBytes } from "node:crypto"
@@ -20,7 +22,14 @@ const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex")
 export const makeInitialKey = (
   { onMessage, step, ...files }: StepOptions & { readonly r1cs: string; readonly ptau: string; readonly to: string }
 ): Effect.Effect<void, KeySetupFailed> =>
-  Effect.asVoid(setupStep(step, async (logger, { zKey }) => zKey.newZKey(await sourceOf(files.r1cs), await sourceOf(files.ptau), files.to, logger), onMessage))
+  Effect.asVoid(
+    setupStep(
+      step,
+      async (logger, { zKey }) =>
+        zKey.newZKey(await sourceOf(files.r1cs), await sourceOf(files.ptau), files.to, logger),
+      onMessage
+    )
+  )
 
 /** Adds a contribution with a fresh secret, and answers its hash. */
 export const contribute = (
@@ -32,16 +41,34 @@ export const contribute = (
     readonly entropy?: string | undefined
   }
 ): Effect.Effect<string, KeySetupFailed> =>
-  Effect.map(setupStep(step, (logger, { zKey }) => zKey.contribute(from, to, name, `${entropy}${toHex(randomBytes(64))}`, logger), onMessage), toHex)
+  Effect.map(
+    setupStep(
+      step,
+      (logger, { zKey }) => zKey.contribute(from, to, name, `${entropy}${toHex(randomBytes(64))}`, logger),
+      onMessage
+    ),
+    toHex
+  )
 
 /** Name of the beacon among the contributions. */
 export const beaconName = "beacon"
 
 /** Adds the beacon as the last contribution, and answers its hash. */
 export const applyBeacon = (
-  { beacon, from, onMessage, step, to }: StepOptions & { readonly from: string; readonly to: string; readonly beacon: Beacon }
+  { beacon, from, onMessage, step, to }: StepOptions & {
+    readonly from: string
+    readonly to: string
+    readonly beacon: Beacon
+  }
 ): Effect.Effect<string, KeySetupFailed> =>
-  Effect.map(setupStep(step, (logger, { zKey }) => zKey.beacon(from, to, beaconName, beacon.hash, beacon.iterationsExponent, logger), onMessage), toHex)
+  Effect.map(
+    setupStep(
+      step,
+      (logger, { zKey }) => zKey.beacon(from, to, beaconName, beacon.hash, beacon.iterationsExponent, logger),
+      onMessage
+    ),
+    toHex
+  )
 
 /** A contribution that a key contains. */
 export interface VerifiedContribution extends Contribution {
@@ -54,7 +81,8 @@ const listener = () => {
   const contributions: Array<VerifiedContribution> = []
   const amend = (beacon: Partial<Beacon>) => {
     const [latest] = contributions
-    if (latest !== undefined) contributions[0] = { ...latest, beacon: { hash: "", iterationsExponent: 0, ...latest.beacon, ...beacon } }
+    if (latest !== undefined)
+      contributions[0] = { ...latest, beacon: { hash: "", iterationsExponent: 0, ...latest.beacon, ...beacon } }
   }
   const hear = (message: string) => {
     const [, name, hash] = /^contribution #\d+ (.*):\n([\s0-9a-f]+)$/.exec(message) ?? []
@@ -68,8 +96,8 @@ const listener = () => {
 }
 
 /**
- * Checks that a key was made from this constraint system, or from its initial key, and these powers of tau by contributions alone, each on
- * top of the one before. Answers the contributions in their order.
+ * Checks that a key was made from this constraint system, or from its initial key, and these powers of tau by
+ * contributions alone, each on top of the one before. Answers the contributions in their order.
  */
 export const verifyPhaseTwo = Effect.fnUntraced(function*(
   { onMessage, ptau, provingKey, start, step }: StepOptions & {

@@ -6,7 +6,10 @@ import fs from "node:fs/promises"
 import type { Logger, Source } from "snarkjs"
 import { withSections } from "../circom/SectionedFile.ts"
 
-/** The given file is no help for these circuits. Give one over BN254 that is prepared for phase 2 and has the named power or a higher one. */
+/**
+ * The given file is no help for these circuits. Give one over BN254 that is prepared for phase 2 and has the named
+ * power or a higher one.
+ */
 export class PowersOfTauUnusable extends Schema.TaggedError<PowersOfTauUnusable>()("PowersOfTauUnusable", {
   path: Schema.String,
   reason: Schema.String,
@@ -59,8 +62,8 @@ export const setupStep = <A>(
 }
 
 /**
- * Stops snarkjs' threads after the effect, which would otherwise keep the process alive. Leaves them alone where the process
- * had them running before: another program uses this machine.
+ * Stops snarkjs' threads after the effect, which would otherwise keep the process alive. Leaves them alone where the
+ * process had them running before: another program uses this machine.
  */
 export const releasingCurve = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.suspend(() => {
@@ -100,7 +103,8 @@ export const checkPowersOfTau = Effect.fn("checkPowersOfTau")(function*(
 const inMemoryLimit = 2 ** 30
 
 /**
- * A file as snarkjs should read it: in memory unless that takes more than 1 GiB, because snarkjs leaves some of the files open
- * that it opens itself.
+ * A file as snarkjs should read it: in memory unless that takes more than 1 GiB, because snarkjs leaves some of the
+ * files open that it opens itself.
  */
-export const sourceOf = async (file: string): Promise<Source> => (await fs.stat(file)).size <= inMemoryLimit ? fs.readFile(file) : file
+export const sourceOf = async (file: string): Promise<Source> =>
+  (await fs.stat(file)).size <= inMemoryLimit ? fs.readFile(file) : file

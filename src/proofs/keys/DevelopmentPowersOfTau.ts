@@ -1,8 +1,8 @@
 /**
  * Makes powers of tau for development, in seconds.
  *
- * A ceremony computes with points, because no one may know tau. Here one machine draws tau, so it computes with numbers and multiplies the
- * generators once by each result.
+ * A ceremony computes with points, because no one may know tau. Here one machine draws tau, so it computes with numbers
+ * and multiplies the generators once by each result.
  */
 import { Effect } from "effect"
 import { createHash, randomBytes } from "node:crypto"
@@ -81,7 +81,12 @@ const drawSections = async (curve: Curve, power: number, entropy: string): Promi
   ]
 }
 
-const writeFile = async (power: number, to: string, entropy: string, onMessage: (message: string) => void): Promise<void> => {
+const writeFile = async (
+  power: number,
+  to: string,
+  entropy: string,
+  onMessage: (message: string) => void
+): Promise<void> => {
   const curve = await curves.getCurveFromName("bn128", { singleThread: true })
   const multiply = { G1: await fixedBaseTable(curve, "G1"), G2: await fixedBaseTable(curve, "G2") }
   const sections = await drawSections(curve, power, entropy)
@@ -103,7 +108,11 @@ const writeFile = async (power: number, to: string, entropy: string, onMessage: 
       let made = 0
       for (const part of scalars) {
         for (let at = 0; at < part.length; at += chunk * scalarSize) {
-          const products = await curve.Fr.batchApplyKey(part.subarray(at, at + chunk * scalarSize), factor, curve.Fr.one)
+          const products = await curve.Fr.batchApplyKey(
+            part.subarray(at, at + chunk * scalarSize),
+            factor,
+            curve.Fr.one
+          )
           await file.appendFile(await multiply[group](await curve.Fr.batchFromMontgomery(products)))
           made += products.length / scalarSize
           onMessage(`section ${type}: ${made} of ${total} points`)
@@ -116,8 +125,9 @@ const writeFile = async (power: number, to: string, entropy: string, onMessage: 
 }
 
 /**
- * Writes a new file of powers of tau that is prepared for phase 2. Takes 2 s at 2^11, and twice that for every further power. The machine that
- * runs this could keep tau and forge proofs, so the file has no contributions, and `snarkjs powersoftau verify` refuses it for that reason.
+ * Writes a new file of powers of tau that is prepared for phase 2. Takes 2 s at 2^11, and twice that for every further
+ * power. The machine that runs this could keep tau and forge proofs, so the file has no contributions, and
+ * `snarkjs powersoftau verify` refuses it for that reason.
  */
 export const makePowersOfTau = (options: {
   readonly power: number
@@ -127,4 +137,7 @@ export const makePowersOfTau = (options: {
   readonly entropy?: string
   readonly onMessage?: (message: string) => void
 }): Effect.Effect<void, KeySetupFailed> =>
-  setupStep("powers of tau", () => writeFile(options.power, options.file, options.entropy ?? "", options.onMessage ?? (() => undefined)))
+  setupStep(
+    "powers of tau",
+    () => writeFile(options.power, options.file, options.entropy ?? "", options.onMessage ?? (() => undefined))
+  )

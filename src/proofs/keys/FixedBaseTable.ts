@@ -1,6 +1,6 @@
 /**
- * Multiplies the generator of a group by many scalars. A table of the generator's multiples replaces all doublings, so each product takes 32
- * additions at most.
+ * Multiplies the generator of a group by many scalars. A table of the generator's multiples replaces all doublings, so
+ * each product takes 32 additions at most.
  */
 import type { Curve, CurveCommand } from "snarkjs"
 

@@ -1,5 +1,6 @@
 /**
- * Compiles the circuits that keys are for: the block circuit of lignum's payments or of another rollup, and the ancestry circuit.
+ * Compiles the circuits that keys are for: the block circuit of lignum's payments or of another rollup, and the
+ * ancestry circuit.
  */
 import { Effect, type Scope } from "effect"
 import { type CircuitCompileFailed, type CompiledCircuit, compileSized } from "../circom/CircuitCompiler.ts"
@@ -15,7 +16,9 @@ export type KeyCircuitError = CircuitCompileFailed | CircuitUnsuitable | KeySetu
 /** Circuits that repeat a part more often are measured at small sizes first. */
 const compiledAtOnce = 16
 
-/** Compiles a circuit that repeats its largest part. Refuses sizes whose proving key would be too large, within seconds. */
+/**
+ * Compiles a circuit that repeats its largest part. Refuses sizes whose proving key would be too large, within seconds.
+ */
 const compileRepeated = Effect.fnUntraced(function*<Name extends CircuitName>(
   name: Name,
   times: number,
@@ -36,7 +39,8 @@ export const compileForKeys = Effect.fn("compileForKeys")(function*(
   { begin, tell }: KeyProgress
 ): Effect.fn.Return<CompiledCircuit, KeyCircuitError, Scope.Scope> {
   begin(`compiling the ${name} circuit`)
-  if (name === "ancestry") return yield* compileRepeated(name, ancestry.maxHeaders, (maxHeaders) => ({ maxHeaders }), tell)
+  if (name === "ancestry")
+    return yield* compileRepeated(name, ancestry.maxHeaders, (maxHeaders) => ({ maxHeaders }), tell)
   if ("program" in block) return yield* compileOwnCircuit(block, tell)
   return yield* compileRepeated(name, block.slots, (slots) => ({ ...block, slots }), tell)
 })

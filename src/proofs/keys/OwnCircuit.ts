@@ -1,12 +1,18 @@
 /**
- * The block circuit of a rollup that has other blocks than payments: compiles it, and checks that nodes and L1 can work with it.
+ * The block circuit of a rollup that has other blocks than payments: compiles it, and checks that nodes and L1 can work
+ * with it.
  */
 import { Effect, Schema, type Scope } from "effect"
 import { createReadStream } from "node:fs"
 import fs from "node:fs/promises"
 import path from "node:path"
 import { text } from "node:stream/consumers"
-import { type CircuitCompileFailed, compileCircuit, type CompiledCircuit, defaultBuildDirectory } from "../circom/CircuitCompiler.ts"
+import {
+  type CircuitCompileFailed,
+  compileCircuit,
+  type CompiledCircuit,
+  defaultBuildDirectory
+} from "../circom/CircuitCompiler.ts"
 import { fileStep, scratchFolder } from "./CircuitKeyFolder.ts"
 import { type KeyParameters, type OwnProgram, publicInputNames } from "../circom/CircuitParameters.ts"
 import type { KeySetupFailed } from "./CircuitPowersOfTau.ts"
@@ -29,18 +35,31 @@ export class CircuitUnsuitable extends Schema.TaggedError<CircuitUnsuitable>()("
  *
  * @param circuit path of that circuit. It must be given if the keys are for one, and only then.
  */
-export const locateCircuit = (parameters: KeyParameters, circuit: string | undefined): Effect.Effect<KeyParameters, CircuitUnsuitable> => {
+export const locateCircuit = (
+  parameters: KeyParameters,
+  circuit: string | undefined
+): Effect.Effect<KeyParameters, CircuitUnsuitable> => {
   const { ancestry, block } = parameters
   if ("program" in block) {
     return circuit === undefined
       ? Effect.fail(
-        new CircuitUnsuitable({ program: "lignum's payment circuit", reason: `the keys are for ${block.program}`, remedy: "Pass that file with --circuit." })
+        new CircuitUnsuitable({
+          program: "lignum's payment circuit",
+          reason: `the keys are for ${block.program}`,
+          remedy: "Pass that file with --circuit."
+        })
       )
       : Effect.succeed({ block: { program: circuit }, ancestry })
   }
   return circuit === undefined
     ? Effect.succeed(parameters)
-    : Effect.fail(new CircuitUnsuitable({ program: circuit, reason: "the keys are for lignum's payments", remedy: "Leave out --circuit." }))
+    : Effect.fail(
+      new CircuitUnsuitable({
+        program: circuit,
+        reason: "the keys are for lignum's payments",
+        remedy: "Leave out --circuit."
+      })
+    )
 }
 
 /** Fields of a header, as `circuits/header.circom` lists them. */
@@ -68,14 +87,21 @@ const faultOf = async (circuit: CompiledCircuit): Promise<Pick<CircuitUnsuitable
   const sizes = inputSizes(await WebAssembly.compile(Uint8Array.from(await fs.readFile(circuit.wasm))), headerInputs)
   const missing = headerInputs.find((_, index) => sizes[index] !== headerFields)
   return missing &&
-    { reason: `it has no input ${missing}[${headerFields}], which every node sets`, remedy: `Declare \`signal input ${missing}[HEADER_FIELDS()]\`.` }
+    {
+      reason: `it has no input ${missing}[${headerFields}], which every node sets`,
+      remedy: `Declare \`signal input ${missing}[HEADER_FIELDS()]\`.`
+    }
 }
 
 /** Compiles a rollup's own block circuit. Refuses one that could not prove blocks, before time goes into its keys. */
 export const compileOwnCircuit = Effect.fn("compileOwnCircuit")(function*(
   { program }: OwnProgram,
   onLine: (line: string) => void
-): Effect.fn.Return<CompiledCircuit, CircuitCompileFailed | CircuitUnsuitable | KeySetupFailed | KeyTooLarge, Scope.Scope> {
+): Effect.fn.Return<
+  CompiledCircuit,
+  CircuitCompileFailed | CircuitUnsuitable | KeySetupFailed | KeyTooLarge,
+  Scope.Scope
+> {
   const directory = yield* scratchFolder(path.join(defaultBuildDirectory, "own-"))
   const circuit = yield* compileCircuit({ name: "block", program, directory, sym: true, onLine })
   yield* expectUsableKey(program, circuit)

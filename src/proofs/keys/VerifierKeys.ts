@@ -24,15 +24,20 @@ export const verifyingKeyWords = (key: VerifyingKey): ReadonlyArray<bigint> =>
   ].map(BigInt)
 
 /**
- * Whether anyone can forge proofs, as the end of a sentence. Before the first contribution, delta is gamma. Contributions with one secret to
- * both circuits make their deltas equal.
+ * Whether anyone can forge proofs, as the end of a sentence. Before the first contribution, delta is gamma.
+ * Contributions with one secret to both circuits make their deltas equal.
  */
 export const forgeable = ({ ancestry, block }: VerifyingKeys): string | undefined => {
   const same = (a: VerifyingKey["vk_delta_2"], b: VerifyingKey["vk_delta_2"]) => isDeepStrictEqual(a, b)
-  if ([ancestry, block].some((key) => same(key.vk_delta_2, key.vk_gamma_2))) return "their setup has no contribution, so anyone can forge proofs"
-  return same(ancestry.vk_delta_2, block.vk_delta_2) ? "both circuits have the same delta, so their contributions were not random" : undefined
+  if ([ancestry, block].some((key) => same(key.vk_delta_2, key.vk_gamma_2)))
+    return "their setup has no contribution, so anyone can forge proofs"
+  return same(ancestry.vk_delta_2, block.vk_delta_2)
+    ? "both circuits have the same delta, so their contributions were not random"
+    : undefined
 }
 
 /** keccak256 over the words of both keys, those that they share once: `verifyingKeysHash` of the verifier. */
 export const verifyingKeysHash = ({ ancestry, block }: VerifyingKeys): Bytes32 =>
-  keccak256(encodePacked(["uint256[]"], [[...verifyingKeyWords(block), ...verifyingKeyWords(ancestry).slice(sharedWords)]]))
+  keccak256(
+    encodePacked(["uint256[]"], [[...verifyingKeyWords(block), ...verifyingKeyWords(ancestry).slice(sharedWords)]])
+  )

@@ -47,7 +47,8 @@ class NodeStarting extends Schema.TaggedError<NodeStarting>()("NodeStarting", {
   override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
-    if (this.alarms.length > 0) return ["the node is starting: it has these alarms meanwhile.", ...this.alarms].join("\n")
+    if (this.alarms.length > 0)
+      return ["the node is starting: it has these alarms meanwhile.", ...this.alarms].join("\n")
     return `the node is starting: run this again in a few seconds, or see what it waits for at ${this.url}/readyz`
   }
 }
@@ -60,7 +61,9 @@ const Readiness = Schema.Struct({
 const explainStart = (url: string): Effect.Effect<NodeStarting> =>
   HttpClient.get(new URL("/readyz", url), { acceptJson: true }).pipe(
     Effect.flatMap(HttpClientResponse.schemaBodyJson(Readiness)),
-    Effect.map(({ reasons }) => reasons.flatMap(({ code, cure, message }) => code === "NotReady" ? [] : [`${message}. ${cure}`])),
+    Effect.map(({ reasons }) =>
+      reasons.flatMap(({ code, cure, message }) => code === "NotReady" ? [] : [`${message}. ${cure}`])
+    ),
     Effect.timeout("5 seconds"),
     Effect.orElseSucceed(() => []),
     Effect.map((alarms) => new NodeStarting({ url: new URL(url).origin, alarms })),
@@ -87,42 +90,54 @@ const markEvents = (request: HttpClientRequest.HttpClientRequest): HttpClientReq
  * @param token for actions and for the inputs of jobs
  */
 export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
-  Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: flow(withToken(token), HttpClient.mapRequest(markEvents)) }), (api) => {
-    const { origin } = new URL(url)
-    const unanswered = (error: unknown) => error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : silenceAt(origin, error)
-    const explained = (error: unknown): Effect.Effect<never, NodeStarting | NodeSilent> =>
-      error instanceof NotReady ? Effect.flatMap(explainStart(url), Effect.fail) : Effect.fail(unanswered(error))
-    const refused = (error: unknown) => {
-      return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
+  Effect.map(
+    HttpApiClient.make(Api, {
+      baseUrl: url,
+      transformClient: flow(withToken(token), HttpClient.mapRequest(markEvents))
+    }),
+    (api) => {
+      const { origin } = new URL(url)
+      const unanswered = (error: unknown) =>
+        error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : silenceAt(origin, error)
+      const explained = (error: unknown): Effect.Effect<never, NodeStarting | NodeSilent> =>
+        error instanceof NotReady ? Effect.flatMap(explainStart(url), Effect.fail) : Effect.fail(unanswered(error))
+      const refused = (error: unknown) => {
+        return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
+      }
+      const aboutJob = (job: JobId) => {
+        return Effect.mapError((error: unknown) => error instanceof Unknown ? new JobUnknown({ job }) : refused(error))
+      }
+      return {
+        /** The newest jobs, in one state or in all. */
+        jobs: (state: JobState | undefined, most: number) =>
+          Effect.mapError(api.jobs({ query: { state, most } }), unanswered),
+        job: (job: JobId) => api.job({ params: { job } }).pipe(aboutJob(job)),
+        jobSpec: (job: JobId) => api.jobSpec({ params: { job } }).pipe(aboutJob(job)),
+        retry: (job: JobId) => api.retry({ params: { job } }).pipe(aboutJob(job)),
+        endPauses: Effect.mapError(api.endPauses(), refused),
+        forget: (block: BlockNumber) => Effect.mapError(api.forget({ params: { block } }), refused),
+        proofFile: (id: ProofId) =>
+          api.proofFile({ params: { id } }).pipe(
+            Effect.map(Option.some),
+            Effect.catchTag("Unknown", () => Effect.succeedNone),
+            Effect.mapError(unanswered)
+          ),
+        state: Effect.timeoutOrElse(Effect.catch(api.state(), explained), {
+          duration: 1_000 * stateSeconds,
+          orElse: () =>
+            new NodeSilent({ url: origin, reason: `it has not answered for ${stateSeconds} seconds`, hangs: true })
+        }),
+        /** What the node knows about the update that proved a block. */
+        updateOf: (block: BlockNumber) => Effect.mapError(api.update({ params: { block } }), unanswered),
+        /** The node's state, then after every change. Ends when the connection does, and fails if it goes silent. */
+        states: Stream.unwrap(api.events({ headers: {} })).pipe(
+          Stream.catch((error) => Stream.fromEffect(explained(error))),
+          Stream.scan(
+            (): NodeState | undefined => undefined,
+            (state, { data, event }) => afterChange(state, { data, event } as StateChange)
+          ),
+          Stream.filter((state) => state !== undefined)
+        )
+      }
     }
-    const aboutJob = (job: JobId) => {
-      return Effect.mapError((error: unknown) => error instanceof Unknown ? new JobUnknown({ job }) : refused(error))
-    }
-    return {
-      /** The newest jobs, in one state or in all. */
-      jobs: (state: JobState | undefined, most: number) => Effect.mapError(api.jobs({ query: { state, most } }), unanswered),
-      job: (job: JobId) => api.job({ params: { job } }).pipe(aboutJob(job)),
-      jobSpec: (job: JobId) => api.jobSpec({ params: { job } }).pipe(aboutJob(job)),
-      retry: (job: JobId) => api.retry({ params: { job } }).pipe(aboutJob(job)),
-      endPauses: Effect.mapError(api.endPauses(), refused),
-      forget: (block: BlockNumber) => Effect.mapError(api.forget({ params: { block } }), refused),
-      proofFile: (id: ProofId) =>
-        api.proofFile({ params: { id } }).pipe(
-          Effect.map(Option.some),
-          Effect.catchTag("Unknown", () => Effect.succeedNone),
-          Effect.mapError(unanswered)
-        ),
-      state: Effect.timeoutOrElse(Effect.catch(api.state(), explained), {
-        duration: 1_000 * stateSeconds,
-        orElse: () => new NodeSilent({ url: origin, reason: `it has not answered for ${stateSeconds} seconds`, hangs: true })
-      }),
-      /** What the node knows about the update that proved a block. */
-      updateOf: (block: BlockNumber) => Effect.mapError(api.update({ params: { block } }), unanswered),
-      /** The node's state, then after every change. Ends when the connection does, and fails if it goes silent. */
-      states: Stream.unwrap(api.events({ headers: {} })).pipe(
-        Stream.catch((error) => Stream.fromEffect(explained(error))),
-        Stream.scan((): NodeState | undefined => undefined, (state, { data, event }) => afterChange(state, { data, event } as StateChange)),
-        Stream.filter((state) => state !== undefined)
-      )
-    }
-  }).pipe(Effect.provide(PasswordClient.layerUnlessSilent))
+  ).pipe(Effect.provide(PasswordClient.layerUnlessSilent))

@@ -1,5 +1,6 @@
 /**
- * The port of a node's API. It opens before the node's roles run, because a start may wait for the contracts or a signer without a limit.
+ * The port of a node's API. It opens before the node's roles run, because a start may wait for the contracts or a
+ * signer without a limit.
  */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Effect, Layer, type Option, Scope } from "effect"
@@ -18,16 +19,31 @@ import { NotReady } from "./Api.ts"
 const limits = { connections: 256, silence: 60_000, evicts: true }
 
 /** The answer to a request that comes before the node's roles run. */
-export const starting = new NotReady({ message: "the node is starting", cure: "Ask again in a few seconds. `/readyz` says what the node waits for." })
+export const starting = new NotReady({
+  message: "the node is starting",
+  cure: "Ask again in a few seconds. `/readyz` says what the node waits for."
+})
 
 const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
   HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
 
 /** Refusals in place of those of Effect's router, which are empty or plain text. */
 const explained = new Map([
-  refuse(404, { _tag: "Unknown", message: "the node serves nothing at this address with this method", cure: "See /api/v1/openapi.json for what it serves." }),
-  refuse(413, { _tag: "RequestInvalid", message: "the request's body is too large", cure: "See /api/v1/openapi.json for what the request must contain." }),
-  refuse(415, { _tag: "RequestInvalid", message: "the request's body is not JSON", cure: "Send the header `Content-Type: application/json`." })
+  refuse(404, {
+    _tag: "Unknown",
+    message: "the node serves nothing at this address with this method",
+    cure: "See /api/v1/openapi.json for what it serves."
+  }),
+  refuse(413, {
+    _tag: "RequestInvalid",
+    message: "the request's body is too large",
+    cure: "See /api/v1/openapi.json for what the request must contain."
+  }),
+  refuse(415, {
+    _tag: "RequestInvalid",
+    message: "the request's body is not JSON",
+    cure: "Send the header `Content-Type: application/json`."
+  })
 ].map((refusal) => [refusal.status, refusal]))
 
 const explain = (response: HttpServerResponse.HttpServerResponse) =>
@@ -47,8 +63,16 @@ const guard = (hostNames: ReadonlyArray<string>) =>
               ([response]) => explained.has(response.status) ? Effect.succeed(response) : Effect.failCause(cause)
             )
         )
-        : Effect.succeed(refuse(403, { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure }))
-    }).pipe(Effect.map((response) => HttpServerResponse.setHeaders(explain(response), securityHeaders))), { global: true })
+        : Effect.succeed(
+          refuse(403, {
+            _tag: "Forbidden",
+            message: `the request is refused, because ${refusal.reason}`,
+            cure: refusal.cure
+          })
+        )
+    }).pipe(Effect.map((response) => HttpServerResponse.setHeaders(explain(response), securityHeaders))), {
+    global: true
+  })
 
 /** Without a blocking alarm, a start that hangs shows only in that Prometheus cannot read the metrics. */
 const startMetrics = (alarms: ReadonlyArray<ShownAlarm>) => {
@@ -81,8 +105,8 @@ export interface ApiPort {
 }
 
 /**
- * Opens the port until the scope closes. Port 0 picks a free one. Until `serve`, it answers the probes, and tells all other callers that the
- * node is starting.
+ * Opens the port until the scope closes. Port 0 picks a free one. Until `serve`, it answers the probes, and tells all
+ * other callers that the node is starting.
  *
  * @param alarms say what the start waits for
  */
@@ -96,7 +120,10 @@ export const openApiPort = Effect.fnUntraced(function*(
     HttpRouter.add("GET", "/metrics", Effect.flatMap(active, startMetrics))
   ))
   let handler: typeof onlyProbes = Effect.orElseSucceed(onlyProbes, () => refuse(503, starting))
-  const routes = Layer.merge(HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))), guard([host, ...hostNames]))
+  const routes = Layer.merge(
+    HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))),
+    guard([host, ...hostNames])
+  )
   const listening = yield* Scope.fork(yield* Effect.scope)
   const url = yield* listenHttp(routes, { host, port }, limits).pipe(
     Scope.provide(listening),

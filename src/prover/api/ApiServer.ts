@@ -42,7 +42,10 @@ const noBlock = (block: number) =>
 
 const noJob = ({ message }: JobUnknown) => new Unknown({ message, cure: "Look up the job's id: `lignum jobs list`." })
 
-const noProofFile = new Unknown({ message: "the node has no file of this proof", cure: "Ask for a proof that a job names." })
+const noProofFile = new Unknown({
+  message: "the node has no file of this proof",
+  cure: "Ask for a proof that a job names."
+})
 
 const reading = (log: EventLog) =>
   HttpApiBuilder.group(
@@ -51,7 +54,10 @@ const reading = (log: EventLog) =>
     Effect.fnUntraced(function*(handlers) {
       const node = yield* NodeService
       const jobs = yield* JobsDesk
-      const state = Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
+      const state = Effect.flatMap(
+        log.state,
+        Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed })
+      )
       return handlers
         .handle("state", () =>
           Effect.flatMap(
@@ -69,8 +75,16 @@ const reading = (log: EventLog) =>
             const own = Option.getOrNull(yield* node.updateOf({ block }))
             return update === null && own === null ? yield* noBlock(block) : { update, own }
           }))
-        .handle("rewards", ({ query: { belowNonce, most = 100 } }) => node.earnings({ most, ...(belowNonce === undefined ? {} : { belowNonce }) }))
-        .handle("jobs", ({ query: { most = 100, state } }) => jobs.list({ states: state === undefined ? JobState.literals : [state], most }))
+        .handle(
+          "rewards",
+          ({ query: { belowNonce, most = 100 } }) =>
+            node.earnings({ most, ...(belowNonce === undefined ? {} : { belowNonce }) })
+        )
+        .handle(
+          "jobs",
+          ({ query: { most = 100, state } }) =>
+            jobs.list({ states: state === undefined ? JobState.literals : [state], most })
+        )
         .handle("job", ({ params }) => Effect.mapError(jobs.show(params), noJob))
     })
   )
@@ -89,23 +103,41 @@ const acting = (log: EventLog) =>
         .handle("endPauses", () => jobs.endPauses())
         .handle("forget", ({ params }) => jobs.forget(params))
         .handle("jobSpec", ({ params }) => Effect.mapError(jobs.spec(params), noJob))
-        .handle("proofFile", ({ params }) => jobs.proofFile(params).pipe(Effect.flatMap(Effect.fromOption), Effect.mapError(() => noProofFile)))
+        .handle(
+          "proofFile",
+          ({ params }) =>
+            jobs.proofFile(params).pipe(Effect.flatMap(Effect.fromOption), Effect.mapError(() => noProofFile))
+        )
         .handle("restart", ({ params: { role } }) =>
           Effect.gen(function*() {
-            const { node: { roles } } = yield* Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
+            const { node: { roles } } = yield* Effect.flatMap(
+              log.state,
+              Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed })
+            )
             // A cluster has a proving worker on each host, and lists none of them among its roles.
             const names = [...new Set(["proving-worker", ...roles.map(({ name }) => name)])]
             if (names.includes(role)) return yield* node.restart({ role })
-            return yield* new Unknown({ message: `the node has no role ${JSON.stringify(role)}`, cure: `Name one of ${names.join(", ")}.` })
+            return yield* new Unknown({
+              message: `the node has no role ${JSON.stringify(role)}`,
+              cure: `Name one of ${names.join(", ")}.`
+            })
           }))
         .handle("claim", () => auditor.claim())
     })
   )
 
-const explained = HttpApiMiddleware.layerSchemaErrorTransform(Explained, (error) =>
-  error.kind === "Body" || error.kind === "ResponseHeaders"
-    ? Effect.die(error.cause)
-    : Effect.fail(new RequestInvalid({ message: error.cause.message, cure: "See /api/v1/openapi.json for what the request must contain." })))
+const explained = HttpApiMiddleware.layerSchemaErrorTransform(
+  Explained,
+  (error) =>
+    error.kind === "Body" || error.kind === "ResponseHeaders"
+      ? Effect.die(error.cause)
+      : Effect.fail(
+        new RequestInvalid({
+          message: error.cause.message,
+          cure: "See /api/v1/openapi.json for what the request must contain."
+        })
+      )
+)
 
 const authorised = (token: Secret) => {
   const right = Buffer.from(Buffer.from(Redacted.value(token)).toString("hex"))
@@ -115,7 +147,8 @@ const authorised = (token: Secret) => {
       return given.length === right.length && timingSafeEqual(given, right) ? effect : Effect.fail(
         new TokenMissing({
           message: "the request lacks the right token",
-          cure: "Send the header `Authorization: Bearer TOKEN` with the token of `api.tokenFile`, by default `api.token` in the node's data folder."
+          cure:
+            "Send the header `Authorization: Bearer TOKEN` with the token of `api.tokenFile`, by default `api.token` in the node's data folder."
         })
       )
     }
@@ -126,7 +159,10 @@ const healthOf = (log: EventLog, waitsFor: Effect.Effect<string | undefined>) =>
   Effect.zipWith(
     log.state,
     waitsFor,
-    (state, why): Health => Option.isNone(state) ? { starting: starting.message, alarms: [] } : { starting: why, alarms: state.value.node.alarms }
+    (state, why): Health =>
+      Option.isNone(state)
+        ? { starting: starting.message, alarms: [] }
+        : { starting: why, alarms: state.value.node.alarms }
   )
 
 const metrics = (log: EventLog) =>
@@ -134,7 +170,8 @@ const metrics = (log: EventLog) =>
     log.state,
     Option.match({
       onNone: () => Effect.succeed(HttpServerResponse.text("", { status: 503 })),
-      onSome: (state) => Effect.map(metricsOf(state), (text) => HttpServerResponse.text(text, { contentType: metricsType }))
+      onSome: (state) =>
+        Effect.map(metricsOf(state), (text) => HttpServerResponse.text(text, { contentType: metricsType }))
     })
   )
 
@@ -157,5 +194,12 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
-  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log, waitsFor)), HttpRouter.add("GET", "/metrics", metrics(log)), pageRoutes(nodePage, ["/*"])))
+  yield* port.serve(
+    Layer.mergeAll(
+      api,
+      probes(healthOf(log, waitsFor)),
+      HttpRouter.add("GET", "/metrics", metrics(log)),
+      pageRoutes(nodePage, ["/*"])
+    )
+  )
 })

@@ -11,7 +11,11 @@ import type { NodeState, StateChange } from "./NodeState.ts"
 const sentencesOf = ({ chain, peers, settling, work }: NodeState): ReadonlyArray<string> => [
   ...chain === null
     ? []
-    : [`chain: ${unitFor(chain.settledHeight).one} ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`],
+    : [
+      `chain: ${
+        unitFor(chain.settledHeight).one
+      } ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`
+    ],
   ...work === null
     ? []
     : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],

@@ -1,13 +1,16 @@
 /**
- * Keeps a node's state and its newest changes, as the bytes that the event stream sends. All readers share them, so that many slow readers
- * take no more memory than one. Each continues after the last event that it has received.
+ * Keeps a node's state and its newest changes, as the bytes that the event stream sends. All readers share them, so
+ * that many slow readers take no more memory than one. Each continues after the last event that it has received.
  */
 import { Clock, Effect, Option, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { afterChange } from "./afterChange.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
 
-/** The most events that are kept, and the most bytes in all of them. A reader that missed more gets the whole state again. */
+/**
+ * The most events that are kept, and the most bytes in all of them. A reader that missed more gets the whole state
+ * again.
+ */
 const kept = { events: 1_024, bytes: 4_000_000 }
 
 const encodeState = Schema.encodeSync(Schema.toCodecJson(NodeState))

@@ -55,7 +55,8 @@ export class ForestHistory {
     this.#blocks = this.#blocks.filter(({ number }) => number > tip - shown.settled)
     const oldest = this.#blocks[0]?.number ?? BlockNumber.make(0)
     const hashes = new Map<number, string>(this.#blocks.map(({ hash, number }) => [number, hash]))
-    for (const [id, { to }] of this.#proofs) if (to.number < oldest || this.#proofs.size > shownProofs) this.#proofs.delete(id)
+    for (const [id, { to }] of this.#proofs)
+      if (to.number < oldest || this.#proofs.size > shownProofs) this.#proofs.delete(id)
     const before = this.#shown
     this.#shown = {
       blocks: this.#blocks,

@@ -19,7 +19,11 @@ interface ChainMarks {
 }
 
 /** The newest blocks: □ waits for a proof, ▣ is proven, ■ is settled, and ☑ marks checkpoints. */
-export const chainLine = (blocks: ReadonlyArray<number>, { checkpoints, provenTo, tip }: ChainMarks, columns: number): string => {
+export const chainLine = (
+  blocks: ReadonlyArray<number>,
+  { checkpoints, provenTo, tip }: ChainMarks,
+  columns: number
+): string => {
   const cell = (number: number) => {
     const square = number <= tip ? green("■") : number <= provenTo ? yellow("▣") : "□"
     return `${square}${checkpoints.has(number) ? "☑" : " "}${dim(String(number).padEnd(4))}`

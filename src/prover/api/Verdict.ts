@@ -15,7 +15,10 @@ const lacksSpare = ({ hosts = [] }: Pick<Node, "hosts">): boolean => {
 }
 
 /** @param knowsChain whether the node has read L1 and has begun to plan */
-export const verdictOf = ({ alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">, knowsChain: boolean): Verdict => {
+export const verdictOf = (
+  { alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">,
+  knowsChain: boolean
+): Verdict => {
   const blocking = alarms.filter(isBlocking).length
   if (blocking > 0) return { level: "blocked", text: `blocked by ${counted(blocking, "problem")}` }
   if (alarms.length > 0) return { level: "warning", text: `running, with ${counted(alarms.length, "warning")}` }
@@ -75,7 +78,11 @@ export const lacksDatabase = ({ hosts }: Pick<Node, "hosts">): boolean => hosts?
 
 /** Says what a statement is worth while the node cannot read the ledger, L1 or the cluster's database. */
 export const asFarAsKnown = (node: Pick<Node, "alarms" | "hosts">, statement: string): string => {
-  const lacking = [...lacksLedger(node) ? ["the ledger"] : [], ...lacksL1(node) ? ["L1"] : [], ...lacksDatabase(node) ? ["its database"] : []]
+  const lacking = [
+    ...lacksLedger(node) ? ["the ledger"] : [],
+    ...lacksL1(node) ? ["L1"] : [],
+    ...lacksDatabase(node) ? ["its database"] : []
+  ]
   return lacking.length === 0 ? statement : `${statement}, as far as the node knows without ${lacking.join(" and ")}`
 }
 

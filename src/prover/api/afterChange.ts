@@ -1,10 +1,14 @@
 /**
- * Applies the changes of a node's state. The API, the page, `lignum status` and the devnet's views all follow a node this way.
+ * Applies the changes of a node's state. The API, the page, `lignum status` and the devnet's views all follow a node
+ * this way.
  */
 import type { Forest, ForestChange, NodeState, StateChange } from "./NodeState.ts"
 
 /** The forest after a change. */
-export const afterForestChange = (forest: Forest, { blocks, dropped, heaviest, oldest, proofs, updates }: ForestChange): Forest => {
+export const afterForestChange = (
+  forest: Forest,
+  { blocks, dropped, heaviest, oldest, proofs, updates }: ForestChange
+): Forest => {
   const gone = new Set(dropped)
   // A new block replaces blocks with the same or a higher number (CP-4).
   const replaced = blocks[0]?.number ?? Number.POSITIVE_INFINITY
@@ -20,5 +24,7 @@ export const afterForestChange = (forest: Forest, { blocks, dropped, heaviest, o
 export const afterChange = (state: NodeState | undefined, change: StateChange): NodeState | undefined => {
   if (change.event === "state") return change.data
   if (state === undefined) return undefined
-  return change.event === "forest" ? { ...state, forest: afterForestChange(state.forest, change.data) } : { ...state, [change.event]: change.data }
+  return change.event === "forest"
+    ? { ...state, forest: afterForestChange(state.forest, change.data) }
+    : { ...state, [change.event]: change.data }
 }

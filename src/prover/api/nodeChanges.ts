@@ -20,65 +20,84 @@ const pause = 250
 
 const names = Object.keys(sections) as ReadonlyArray<keyof typeof sections>
 
-/** The state of a node as soon as its node service has answered, then every change. A section is sent again only if it changed. */
-export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService | LedgerSource> = Stream.unwrap(Effect.gen(function*() {
-  const ledger = yield* LedgerSource
-  const planner = yield* TreePlanner
-  const watcher = yield* CheckpointWatcher
-  const heard = yield* Queue.sliding<void>(1)
-  const forest = new ForestHistory()
-  let views: Views = {}
-  let state: NodeState | undefined
-  const tipNow = () => views.l1?.tip.number ?? 0
+/**
+ * The state of a node as soon as its node service has answered, then every change. A section is sent again only if it
+ * changed.
+ */
+export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService | LedgerSource> = Stream.unwrap(
+  Effect.gen(function*() {
+    const ledger = yield* LedgerSource
+    const planner = yield* TreePlanner
+    const watcher = yield* CheckpointWatcher
+    const heard = yield* Queue.sliding<void>(1)
+    const forest = new ForestHistory()
+    let views: Views = {}
+    let state: NodeState | undefined
+    const tipNow = () => views.l1?.tip.number ?? 0
 
-  /** A defect in a forked loop fails the whole stream. Otherwise one section would stand still without a word. */
-  const fork = <R>(loop: Effect.Effect<void, never, R>) => Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
-  const follow = <A, R>(news: Stream.Stream<A, never, R>, take: (news: A) => void) =>
-    fork(Stream.runForEach(news, (item) => {
-      take(item)
-      return Queue.offer(heard, undefined)
+    /** A defect in a forked loop fails the whole stream. Otherwise one section would stand still without a word. */
+    const fork = <R>(loop: Effect.Effect<void, never, R>) =>
+      Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
+    const follow = <A, R>(news: Stream.Stream<A, never, R>, take: (news: A) => void) =>
+      fork(Stream.runForEach(news, (item) => {
+        take(item)
+        return Queue.offer(heard, undefined)
+      }))
+    yield* follow(viewChanges, (changed) => {
+      views = { ...views, ...changed }
+    })
+
+    yield* fork(Effect.gen(function*() {
+      const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
+      const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
+      yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))
+      const first = BlockNumber.make(Math.max(before, (yield* awaitGenesis(ledger)).number))
+      // After a recovery, validators may lack settled batches. Only this view wants those, so it does without them.
+      let floor = 0
+      const onTrouble = (reason: string | null): Effect.Effect<void> =>
+        Effect.sync(() => {
+          if (reason?.includes("this ledger begins at")) floor = tipNow()
+        })
+      const from = (): BlockNumber => BlockNumber.make(Math.max(forest.shown.blocks[0]?.number ?? first, floor))
+      const blocks = followBlocks(ledger, { from, onTrouble }).pipe(
+        // After a long stop there may be thousands. They are read as the tip comes closer.
+        Stream.tap(({ number }) =>
+          Effect.repeat(Effect.void, {
+            while: () => number > tipNow() + shown.open,
+            schedule: Schedule.spaced("1 second")
+          })
+        )
+      )
+      yield* follow(blocks, (header) => forest.grow(header))
     }))
-  yield* follow(viewChanges, (changed) => {
-    views = { ...views, ...changed }
+
+    const look = (): ReadonlyArray<StateChange> => {
+      const grown = forest.look(
+        tipNow(),
+        views.planner?.heaviest.map(({ id }) => id) ?? [],
+        views.l1?.newestUpdates ?? []
+      )
+      const status = statusOf(views)
+      if (status === undefined) return []
+      const before = state
+      const now = { ...status, forest: forest.shown }
+      state = now
+      if (before === undefined) return [{ event: "state", data: now }]
+      const changed = names.flatMap((event) =>
+        now[event] === null || Equal.equals(now[event], before[event])
+          ? []
+          : [{ event, data: now[event] } as StateChange]
+      )
+      return grown === undefined ? changed : [...changed, { event: "forest", data: grown }]
+    }
+
+    let next = 0
+    return Stream.fromEffectRepeat(Effect.gen(function*() {
+      yield* Queue.take(heard)
+      const wait = next - (yield* uptime)
+      if (wait > 0) yield* Effect.sleep(wait)
+      if (views.node !== undefined) next = (yield* uptime) + pause
+      return look()
+    })).pipe(Stream.flattenIterable)
   })
-
-  yield* fork(Effect.gen(function*() {
-    const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
-    const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
-    yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))
-    const first = BlockNumber.make(Math.max(before, (yield* awaitGenesis(ledger)).number))
-    // After a recovery, validators may lack settled batches. Only this view wants those, so it does without them.
-    let floor = 0
-    const onTrouble = (reason: string | null): Effect.Effect<void> =>
-      Effect.sync(() => {
-        if (reason?.includes("this ledger begins at")) floor = tipNow()
-      })
-    const from = (): BlockNumber => BlockNumber.make(Math.max(forest.shown.blocks[0]?.number ?? first, floor))
-    const blocks = followBlocks(ledger, { from, onTrouble }).pipe(
-      // After a long stop there may be thousands. They are read as the tip comes closer.
-      Stream.tap(({ number }) => Effect.repeat(Effect.void, { while: () => number > tipNow() + shown.open, schedule: Schedule.spaced("1 second") }))
-    )
-    yield* follow(blocks, (header) => forest.grow(header))
-  }))
-
-  const look = (): ReadonlyArray<StateChange> => {
-    const grown = forest.look(tipNow(), views.planner?.heaviest.map(({ id }) => id) ?? [], views.l1?.newestUpdates ?? [])
-    const status = statusOf(views)
-    if (status === undefined) return []
-    const before = state
-    const now = { ...status, forest: forest.shown }
-    state = now
-    if (before === undefined) return [{ event: "state", data: now }]
-    const changed = names.flatMap((event) => now[event] === null || Equal.equals(now[event], before[event]) ? [] : [{ event, data: now[event] } as StateChange])
-    return grown === undefined ? changed : [...changed, { event: "forest", data: grown }]
-  }
-
-  let next = 0
-  return Stream.fromEffectRepeat(Effect.gen(function*() {
-    yield* Queue.take(heard)
-    const wait = next - (yield* uptime)
-    if (wait > 0) yield* Effect.sleep(wait)
-    if (views.node !== undefined) next = (yield* uptime) + pause
-    return look()
-  })).pipe(Stream.flattenIterable)
-}))
+)

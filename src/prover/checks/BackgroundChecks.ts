@@ -7,24 +7,27 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { Check } from "./Check.ts"
 
 /** Makes a check until it finds nothing. Fails if it finds what waiting cannot cure. */
-export const awaitSound = Effect.fnUntraced(function*<R>({ look, needs, subject }: Check<R>): Effect.fn.Return<void, NodeUnfit, R | Alarms> {
-  const alarms = yield* Alarms
-  let reported: Condition | undefined
-  while (true) {
-    const first = yield* look
-    // Each new finding needs a second look (`lookTwice`), but an alarm that is on does not.
-    const isNew = first !== undefined && first._tag !== reported?._tag
-    const condition = isNew ? yield* look : first
-    reported = condition
-    // A check that needs L1 learns nothing while L1 is down, so its alarm stays on. The outage has an alarm of its own.
-    if (condition?._tag !== "L1Unavailable" || needs === undefined) {
-      if (condition !== undefined && severityOf(condition) === "fatal") return yield* new NodeUnfit({ condition })
-      yield* alarms.observe(`the check of ${subject}`, condition, { after: 0 })
-      if (condition === undefined) return
+export const awaitSound = Effect.fnUntraced(
+  function*<R>({ look, needs, subject }: Check<R>): Effect.fn.Return<void, NodeUnfit, R | Alarms> {
+    const alarms = yield* Alarms
+    let reported: Condition | undefined
+    while (true) {
+      const first = yield* look
+      // Each new finding needs a second look (`lookTwice`), but an alarm that is on does not.
+      const isNew = first !== undefined && first._tag !== reported?._tag
+      const condition = isNew ? yield* look : first
+      reported = condition
+      // A check that needs L1 learns nothing while L1 is down, so its alarm stays on. The outage has an alarm of its
+      // own.
+      if (condition?._tag !== "L1Unavailable" || needs === undefined) {
+        if (condition !== undefined && severityOf(condition) === "fatal") return yield* new NodeUnfit({ condition })
+        yield* alarms.observe(`the check of ${subject}`, condition, { after: 0 })
+        if (condition === undefined) return
+      }
+      yield* Effect.sleep("10 seconds")
     }
-    yield* Effect.sleep("10 seconds")
   }
-})
+)
 
 /** Makes a check for ever. */
 export const keepWatching = <R>(check: Check<R>): Effect.Effect<never, NodeUnfit, R | Alarms> =>

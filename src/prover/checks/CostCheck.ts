@@ -20,6 +20,9 @@ export const costCheck = ({ flagging }: Pick<NodeConfig, "flagging">, chainId: n
   if (cost > 0n) return { ...check, remark: Effect.succeed(`${exactAmount(cost)} for each prover gas`) }
   const problem = "it is not set, so the node never asks for a higher price"
   return isDevelopmentChain(chainId)
-    ? { ...check, remark: Effect.flatMap(ConfigFlags, (flags) => new Unchecked({ reason: `${problem}. ${costCure(flags)}` })) }
+    ? {
+      ...check,
+      remark: Effect.flatMap(ConfigFlags, (flags) => new Unchecked({ reason: `${problem}. ${costCure(flags)}` }))
+    }
     : { ...check, caution: Effect.map(ConfigFlags, (flags) => ({ problem, cure: costCure(flags) })) }
 }

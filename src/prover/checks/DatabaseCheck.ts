@@ -15,7 +15,9 @@ export const databaseCheck = (database: Redacted.Redacted<string>): Check => ({
     onFailure: (error): Condition => {
       const url = error.url
       const reason = explanationOf(error)
-      return error.isTransient ? { _tag: "DatabaseUnavailable", reason: `${url}: ${reason}` } : { _tag: "DatabaseRefuses", url, reason }
+      return error.isTransient
+        ? { _tag: "DatabaseUnavailable", reason: `${url}: ${reason}` }
+        : { _tag: "DatabaseRefuses", url, reason }
     }
   })
 })

@@ -30,11 +30,19 @@ interface Failure {
 const conditionOf = (error: Failure): Condition => {
   if (error instanceof NodeUnfit) return error.condition
   const { cure = "Fix that, or name another file in the configuration.", message } = error
-  return { _tag: "FileUnusable", problem: message.endsWith(`. ${cure}`) ? message.slice(0, -2 - cure.length) : message, cure }
+  return {
+    _tag: "FileUnusable",
+    problem: message.endsWith(`. ${cure}`) ? message.slice(0, -2 - cure.length) : message,
+    cure
+  }
 }
 
 /** A check that does what a starting node does, and finds the condition with which that fails. */
-export const attemptCheck = <R>(subject: string, attempt: Effect.Effect<unknown, Failure, R>, needs?: string): Check<R> => ({
+export const attemptCheck = <R>(
+  subject: string,
+  attempt: Effect.Effect<unknown, Failure, R>,
+  needs?: string
+): Check<R> => ({
   subject,
   ...(needs === undefined ? {} : { needs }),
   look: Effect.match(attempt, { onSuccess: () => undefined, onFailure: conditionOf })
@@ -43,14 +51,17 @@ export const attemptCheck = <R>(subject: string, attempt: Effect.Effect<unknown,
 /** For checks that pass over the key folders which cannot be read. */
 export const expectKeyFolder = (proving: NodeConfig["proving"]): Effect.Effect<undefined, Unchecked> =>
   Effect.flatMap(Effect.forEach(keyFolders(proving), (folder) => Effect.isSuccess(readKeyFolder(folder))), (read) => {
-    return read.includes(true) ? Effect.undefined : new Unchecked({ reason: "the node has no key folder that it can read" })
+    return read.includes(true)
+      ? Effect.undefined
+      : new Unchecked({ reason: "the node has no key folder that it can read" })
   })
 
 /** The folder itself, or the nearest one above it that exists. */
 const existing = Effect.fnUntraced(function*(folder: string) {
   const fs = yield* FileSystem.FileSystem
   let found = folder
-  while (!(yield* Effect.orElseSucceed(fs.exists(found), () => false)) && dirname(found) !== found) found = dirname(found)
+  while (!(yield* Effect.orElseSucceed(fs.exists(found), () => false)) && dirname(found) !== found)
+    found = dirname(found)
   return found
 })
 
@@ -72,7 +83,10 @@ export const diskCheck = (data: string): Check<FileSystem.FileSystem> => ({
 
 /** Opens the store of a node that does not run. */
 export const storeOf = (file: string) =>
-  SqlStore.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(file, { exclusive: true, busyTimeout: "0 millis" })))
+  SqlStore.layer.pipe(
+    Layer.provide(SqliteDatabase.layer),
+    Layer.provide(layerSqlite(file, { exclusive: true, busyTimeout: "0 millis" }))
+  )
 
 /** Opens the node's database, unless a running node uses it. Creates nothing. */
 const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployment) {
@@ -81,9 +95,14 @@ const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployme
   yield* checkDataFolder(data)
   if (!(yield* Effect.orElseSucceed(fs.exists(file), () => false))) {
     const folder = yield* existing(data)
-    const unusable = (error: unknown) => ({ message: `cannot use the data folder ${data}: ${systemFault(error)?.reason ?? String(error)}` })
+    const unusable = (error: unknown) => ({
+      message: `cannot use the data folder ${data}: ${systemFault(error)?.reason ?? String(error)}`
+    })
     // A file has no entries to read.
-    return yield* Effect.mapError(Effect.andThen(fs.readDirectory(folder), fs.access(folder, { writable: true })), unusable)
+    return yield* Effect.mapError(
+      Effect.andThen(fs.readDirectory(folder), fs.access(folder, { writable: true })),
+      unusable
+    )
   }
   yield* expectStoreOf(deployment, data).pipe(
     Effect.provide(storeOf(file)),
@@ -92,9 +111,15 @@ const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployme
 })
 
 /** Checks the files that the configuration names, except for the L1 key. */
-export const fileChecks = ({ data, l1, proving, rpc }: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
+export const fileChecks = (
+  { data, l1, proving, rpc }: NodeConfig,
+  deployment: Deployment
+): ReadonlyArray<Check<FileSystem.FileSystem>> => [
   {
-    ...attemptCheck("the proving keys", expectKeysOf(deployment, { contracts: l1.addressesFile, url: l1.url }, proving)),
+    ...attemptCheck(
+      "the proving keys",
+      expectKeysOf(deployment, { contracts: l1.addressesFile, url: l1.url }, proving)
+    ),
     remark: expectKeyFolder(proving)
   },
   ...(proving.command === undefined ? [] : [attemptCheck("the external prover", findProver(proving.command))]),

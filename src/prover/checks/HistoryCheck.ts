@@ -16,7 +16,9 @@ export const historyCheck = (contracts: RollupContracts): Check => ({
     Effect.timeout("30 seconds"),
     Effect.catch((error) =>
       error._tag === "LogsMissing"
-        ? Effect.succeed(`${error.finding}. Only \`lignum statement\`, \`rewards\` and \`updates explain\` need older ones`)
+        ? Effect.succeed(
+          `${error.finding}. Only \`lignum statement\`, \`rewards\` and \`updates explain\` need older ones`
+        )
         : new Unchecked({ reason: `L1 did not tell how far back they reach: ${error.message}` })
     )
   )

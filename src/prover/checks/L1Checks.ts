@@ -47,7 +47,10 @@ export const clockCheck = (urls: Urls): Check => ({
   needs: "L1",
   remark: Effect.firstSuccessOf(urlsOf(urls).map(timeAt)).pipe(
     Effect.filterOrFail(Number.isFinite),
-    Effect.mapBoth({ onSuccess: () => undefined, onFailure: () => new Unchecked({ reason: "the L1 provider tells no time" }) })
+    Effect.mapBoth({
+      onSuccess: () => undefined,
+      onFailure: () => new Unchecked({ reason: "the L1 provider tells no time" })
+    })
   ),
   look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }> {
     const time = yield* Effect.firstSuccessOf(urlsOf(urls).map(timeAt))
@@ -62,9 +65,13 @@ const answered = <R>(
   { chainId }: Pick<Deployment, "chainId">,
   look: (client: PublicClient) => Effect.Effect<Condition | undefined, { readonly reason: string }, R>
 ): Effect.Effect<Condition | undefined, never, R> =>
-  Effect.catch(withL1Client(Effect.flatMap(l1Reader, look), { url, chainId }), ({ reason }) => Effect.succeed(unanswered(reason)))
+  Effect.catch(
+    withL1Client(Effect.flatMap(l1Reader, look), { url, chainId }),
+    ({ reason }) => Effect.succeed(unanswered(reason))
+  )
 
-const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
+const ask = <A>(question: () => Promise<A>) =>
+  Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
 
 /** Compares the contracts with the configuration. */
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
@@ -78,19 +85,29 @@ export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: P
     for (const { name, problem } of requirementsOf(client, deployment, { parameters })) {
       // The validators may have replaced the verifiers since the deployment (ST-11).
       const found = name === "verifiers" ? undefined : yield* problem
-      if (found !== undefined) return name === "contracts" ? { _tag: "ContractsMissing", problem: found } : { _tag: "ContractsDiffer", difference: found }
+      if (found !== undefined)
+        return name === "contracts"
+          ? { _tag: "ContractsMissing", problem: found }
+          : { _tag: "ContractsDiffer", difference: found }
     }
     return undefined
   }))
 })
 
-/** Reserves the account that sends transactions for this node until the scope closes. Checks whether another node on this machine has it. */
+/**
+ * Reserves the account that sends transactions for this node until the scope closes. Checks whether another node on
+ * this machine has it.
+ */
 export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> => ({
   subject: "the L1 account",
   needs: "L1",
   look: Effect.match(takeMachineLock(`node-${account}-${firstHost(urls)}`), {
     onSuccess: (taken) => taken ? undefined : { _tag: "AccountShared", account },
-    onFailure: ({ message }) => ({ _tag: "StepFailing", step: "check that no other node on this machine has its account", failure: message })
+    onFailure: ({ message }) => ({
+      _tag: "StepFailing",
+      step: "check that no other node on this machine has its account",
+      failure: message
+    })
   })
 })
 
@@ -122,22 +139,45 @@ export const earningsCheck = (urls: Urls, deployment: Deployment, account: Addre
   needs: "the contracts",
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
     const payee = yield* ask(() => readOne(client, "latest", vaultGetters(deployment).payeeOf(account)))
-    return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
+    return payee === earnings
+      ? undefined
+      : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
   }))
 })
 
 /** Checks whether the account that sends transactions can pay for updates within the operator's limits. */
-export const gasCheck = ({ l1, rollup, settling }: Pick<NodeConfig, "l1" | "rollup" | "settling">, deployment: Deployment, account: Address): Check => ({
+export const gasCheck = (
+  { l1, rollup, settling }: Pick<NodeConfig, "l1" | "rollup" | "settling">,
+  deployment: Deployment,
+  account: Address
+): Check => ({
   subject: "the gas of updates",
   needs: "L1",
   look: answered(l1.url, deployment, (client) => Effect.gen(function*() {
-    const [balance, market, block] = yield* ask(() => Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()]))
-    const facts = { balance, market, block: { number: Number(block.number), timestamp: block.timestamp }, now: yield* Clock.currentTimeMillis }
-    const policy = { ...settling, confirmations: l1.confirmations, replaceAfter: Duration.toMillis(settling.replaceAfter) }
+    const [balance, market, block] = yield* ask(() =>
+      Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()])
+    )
+    const facts = {
+      balance,
+      market,
+      block: { number: Number(block.number), timestamp: block.timestamp },
+      now: yield* Clock.currentTimeMillis
+    }
+    const policy = {
+      ...settling,
+      confirmations: l1.confirmations,
+      replaceAfter: Duration.toMillis(settling.replaceAfter)
+    }
     const samples = yield* Effect.promise(() => readRecentGas(client, deployment.registry, deployment.block))
     const gas = updateGasOf(measuredGas(rollup.settlementGas, samples), settling.blocksPerUpdate)
-    const terms = firstOffer(policy, { ...facts, nextNonce: 0, pendingNonce: 0, spendings: [] }, { kind: "update", gas, worth: null }, true)
-    if (Result.isFailure(terms) && (terms.failure._tag === "GasTooDear" || terms.failure._tag === "BudgetSpent")) return terms.failure
+    const terms = firstOffer(
+      policy,
+      { ...facts, nextNonce: 0, pendingNonce: 0, spendings: [] },
+      { kind: "update", gas, worth: null },
+      true
+    )
+    if (Result.isFailure(terms) && (terms.failure._tag === "GasTooDear" || terms.failure._tag === "BudgetSpent"))
+      return terms.failure
     const updates = updatesAt(market, balance, gas)
     return updates < fewUpdates ? { _tag: "AccountLow", account, balance, updates } : undefined
   }))

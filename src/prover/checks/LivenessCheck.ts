@@ -8,7 +8,14 @@ import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRu
 import { gwei, shortAmount } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
-import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type LivenessTerms, liveUpTo } from "../../domain/fees/Liveness.ts"
+import {
+  budgetsNeeded,
+  explainLiveness,
+  explainProviders,
+  type LiveLimit,
+  type LivenessTerms,
+  liveUpTo
+} from "../../domain/fees/Liveness.ts"
 import { expectedGas, gasOfUpdate, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -47,7 +54,8 @@ const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts
 }
 
 /** The base fee up to which three provers with these settings keep up. */
-export const liveLimitOf = (settings: Settings, contracts: Contracts, fork: L1Fork): LiveLimit => liveUpTo(termsOf(settings, contracts, fork), 3)
+export const liveLimitOf = (settings: Settings, contracts: Contracts, fork: L1Fork): LiveLimit =>
+  liveUpTo(termsOf(settings, contracts, fork), 3)
 
 const remarkOf = (terms: LivenessTerms): string => {
   if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
@@ -81,7 +89,10 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
   subject: "the highest gas price",
   needs: "L1",
   look: Effect.undefined,
-  remark: Effect.map(presentFork({ ...contracts, url: settings.l1.url }), ({ fork }) => remarkOf(termsOf(settings, contracts, fork))),
+  remark: Effect.map(
+    presentFork({ ...contracts, url: settings.l1.url }),
+    ({ fork }) => remarkOf(termsOf(settings, contracts, fork))
+  ),
   caution: withL1Client(readGas, { ...contracts, url: settings.l1.url }).pipe(
     Effect.timeout(answerWithin),
     // One slow answer is no finding.

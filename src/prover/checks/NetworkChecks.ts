@@ -23,21 +23,26 @@ import { Unchecked } from "../../platform/errors/Unchecked.ts"
 const lookAtLedger = (url: string, deployment: Deployment): Effect.Effect<Condition | undefined> =>
   Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
     const { hashing, ref, stateRoot } = yield* (yield* LedgerSource).genesis
-    if (genesisCheckpoint(ref, stateRoot).id !== deployment.genesis) return { _tag: "LedgerForeign", ledger: new URL(url).host }
+    if (genesisCheckpoint(ref, stateRoot).id !== deployment.genesis)
+      return { _tag: "LedgerForeign", ledger: new URL(url).host }
     const systems = Object.keys(deployment.proofSystems)
     return hashing === "keccak256" && systems.every(needsPoseidon2) ? { _tag: "HashingUnprovable", systems } : undefined
   }).pipe(
-    Effect.catch(({ invalid, reason }) => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason, ...(invalid && { invalid }) })),
+    Effect.catch(({ invalid, reason }) =>
+      Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason, ...(invalid && { invalid }) })
+    ),
     Effect.timeoutOrElse({
       duration: answerWithin,
-      orElse: () => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason: `${new URL(url).host} took too long` })
+      orElse: () =>
+        Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason: `${new URL(url).host} took too long` })
     }),
     Effect.provide(RemoteLedger.layer(url))
   )
 
 /**
  * Checks whether the ledger answers, begins with the same block as the contracts, and has headers that can be proven.
- * One sound server is enough. A foreign server is fatal only if no other may come back, or any validator could stop a node.
+ * One sound server is enough. A foreign server is fatal only if no other may come back, or any validator could stop a
+ * node.
  */
 export const ledgerCheck = (url: string, deployment: Deployment): Check => {
   const urls = urlsOf(url)
@@ -73,26 +78,31 @@ const refusals = {
 } as const
 
 /** Returns undefined if one of the peers completes a handshake. */
-const greetAny = Effect.fnUntraced(function*(peers: ReadonlyArray<string>): Effect.fn.Return<Condition | undefined, never, Scope.Scope> {
-  const greet = yield* makeGreeter(greetingTime)
-  const answers = new Map<string, string>()
-  const greetAllowed = Effect.fnUntraced(function*(address: string) {
-    const { host } = tcpAddressOf(address)!
-    if (!isConfined(host)) return yield* greet(address)
-    const [ip] = (yield* addressesOf(host)).filter((each) => mayConnect(host, each))
-    return ip === undefined ? "closed" : yield* greet(atIp(address, ip))
-  })
-  const awaitPeer = (address: string) =>
-    greetAllowed(address).pipe(
-      Effect.tap((greeting) => Effect.sync(() => greeting === "peer" || greeting === "closed" || answers.set(address, refusals[greeting]))),
-      // It may be starting at the same time as this node.
-      Effect.repeat({ until: (greeting) => greeting === "peer", schedule: Schedule.spaced("1 second") })
-    )
-  const greeted = yield* Effect.timeoutOption(Effect.raceAll(peers.map(awaitPeer)), greetingTime + 200)
-  if (Option.isSome(greeted)) return undefined
-  const reason = [...answers].map((answer) => answer.join(" ")).join(", and ")
-  return { _tag: "PeersUnreachable", peers, ...reason !== "" && { reason } }
-}, Effect.scoped)
+const greetAny = Effect.fnUntraced(
+  function*(peers: ReadonlyArray<string>): Effect.fn.Return<Condition | undefined, never, Scope.Scope> {
+    const greet = yield* makeGreeter(greetingTime)
+    const answers = new Map<string, string>()
+    const greetAllowed = Effect.fnUntraced(function*(address: string) {
+      const { host } = tcpAddressOf(address)!
+      if (!isConfined(host)) return yield* greet(address)
+      const [ip] = (yield* addressesOf(host)).filter((each) => mayConnect(host, each))
+      return ip === undefined ? "closed" : yield* greet(atIp(address, ip))
+    })
+    const awaitPeer = (address: string) =>
+      greetAllowed(address).pipe(
+        Effect.tap((greeting) =>
+          Effect.sync(() => greeting === "peer" || greeting === "closed" || answers.set(address, refusals[greeting]))
+        ),
+        // It may be starting at the same time as this node.
+        Effect.repeat({ until: (greeting) => greeting === "peer", schedule: Schedule.spaced("1 second") })
+      )
+    const greeted = yield* Effect.timeoutOption(Effect.raceAll(peers.map(awaitPeer)), greetingTime + 200)
+    if (Option.isSome(greeted)) return undefined
+    const reason = [...answers].map((answer) => answer.join(" ")).join(", and ")
+    return { _tag: "PeersUnreachable", peers, ...reason !== "" && { reason } }
+  },
+  Effect.scoped
+)
 
 type Gossip = Pick<NonNullable<NodeConfig["gossip"]>, "announce" | "bootstrap" | "listen">
 
@@ -124,7 +134,9 @@ export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefine
     subject: "the other provers",
     remark: peers.some((address) => tcpAddressOf(address) !== undefined) ? Effect.undefined : new Unchecked({ reason }),
     // Addresses other than those of TCP cannot be tried, and raise no alarm.
-    look: peers.length > 0 && peers.every((address) => tcpAddressOf(address) !== undefined) ? greetAny(peers) : Effect.undefined
+    look: peers.length > 0 && peers.every((address) => tcpAddressOf(address) !== undefined)
+      ? greetAny(peers)
+      : Effect.undefined
   }
 }
 
@@ -132,7 +144,8 @@ export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefine
 export const expectFree = (address: Address | undefined, field: string) =>
   address === undefined ? Effect.void : Effect.tryPromise({
     try: () => tryPort(address.port, address.host),
-    catch: (error) => new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })
+    catch: (error) =>
+      new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })
   })
 
 /** Fails if the node cannot listen on one of its ports. */

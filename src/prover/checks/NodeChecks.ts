@@ -22,7 +22,15 @@ import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { historyCheck } from "./HistoryCheck.ts"
-import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, senderCheck } from "./L1Checks.ts"
+import {
+  accountCheck,
+  clockCheck,
+  contractsCheck,
+  earningsCheck,
+  gasCheck,
+  registrationCheck,
+  senderCheck
+} from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
 import { livenessCheck, refundChecks } from "./LivenessCheck.ts"
@@ -47,28 +55,43 @@ interface Surroundings extends Pick<NodeConfig, "gossip" | "ledger" | "rollup"> 
 }
 
 /** Checks whether L1, the contracts and the ledger are those of the configuration. */
-const identityChecks = ({ l1, ledger, rollup }: Surroundings, deployment: Deployment): readonly [providers: Check, contracts: Check, ledger: Check] => [
+const identityChecks = (
+  { l1, ledger, rollup }: Surroundings,
+  deployment: Deployment
+): readonly [providers: Check, contracts: Check, ledger: Check] => [
   providersCheck(l1.url, deployment),
   contractsCheck(l1.url, deployment, rollup.parameters),
   ledgerCheck(ledger.url, deployment)
 ]
 
 /** Checks this machine. */
-const machineChecks = ({ data, l1 }: Surroundings): ReadonlyArray<Check<Files>> => [clockCheck(l1.url), ...(data === undefined ? [] : [diskCheck(data)])]
+const machineChecks = ({ data, l1 }: Surroundings): ReadonlyArray<Check<Files>> => [
+  clockCheck(l1.url),
+  ...(data === undefined ? [] : [diskCheck(data)])
+]
 
 /** Checks what L1 knows of the prover's account. A thief of its key can change that, too. */
-export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: Deployment, account: Address): ReadonlyArray<Check> => [
+export const proverChecks = (
+  { earnings, url }: Surroundings["l1"],
+  deployment: Deployment,
+  account: Address
+): ReadonlyArray<Check> => [
   registrationCheck(url, deployment, account),
   earningsCheck(url, deployment, account, earnings ?? account)
 ]
 
 /** Returns a check if runs are led, and the bond's key is not the node's. */
-export const leadChecks = ({ l1, rollup }: Surroundings, deployment: Deployment, key: Address): ReadonlyArray<Check> => {
+export const leadChecks = (
+  { l1, rollup }: Surroundings,
+  deployment: Deployment,
+  key: Address
+): ReadonlyArray<Check> => {
   const account = l1.prover?.account ?? key
   return account !== key && rollup.parameters.market?.leadTime ? [senderCheck(l1.url, deployment, account, key)] : []
 }
 
-const readIn = (data: string, file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
+const readIn = (data: string, file: string) =>
+  Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
 
 /** The node's peer id, if it has a key yet. */
 const peerIdOf = ({ data, peerKey }: Surroundings): Effect.Effect<string | undefined, never, Files> =>
@@ -89,7 +112,8 @@ const isRunning = (data: string) =>
   )
 
 /** Signal 0 only asks. A process of another user refuses it. */
-const exists = (pid: number): boolean => Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
+const exists = (pid: number): boolean =>
+  Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
 
 /** Whether the data folder names a host at this port, whose process exists. */
 const isHostAt = (data: string, port: number) =>
@@ -100,52 +124,70 @@ const isHostAt = (data: string, port: number) =>
   )
 
 /** Checks the ports, and the database of a cluster. A running node holds its ports itself. */
-const hostChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
-  const { cluster, data } = config
-  if (cluster === undefined) return (yield* isRunning(data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
-  const url = yield* Effect.result(readDatabaseUrl(cluster.database))
-  return [
-    // The other ports move between hosts with their roles, so another host on this machine may have them.
-    ...((yield* isHostAt(data, cluster.listen.port)) ? [] : [attemptCheck("the ports", expectFree(cluster.listen, "cluster.listen.port"))]),
-    Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))
-  ]
-})
+const hostChecks = Effect.fnUntraced(
+  function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
+    const { cluster, data } = config
+    if (cluster === undefined)
+      return (yield* isRunning(data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+    const url = yield* Effect.result(readDatabaseUrl(cluster.database))
+    return [
+      // The other ports move between hosts with their roles, so another host on this machine may have them.
+      ...((yield* isHostAt(data, cluster.listen.port))
+        ? []
+        : [attemptCheck("the ports", expectFree(cluster.listen, "cluster.listen.port"))]),
+      Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))
+    ]
+  }
+)
 
 /** Returns all checks of a node that may run or not. Without the contracts' addresses there are fewer. */
-export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check<Files>>, never, Files> {
-  const { l1, proving } = config
-  const [sender, deployment] = yield* Effect.all([Effect.result(accountOf(l1)), Effect.result(readDeployment(l1.addressesFile))])
-  const reading = [attemptCheck("the L1 account", Effect.fromResult(sender)), attemptCheck("the contracts' addresses", Effect.fromResult(deployment))]
-  if (Result.isFailure(deployment)) return reading
-  const contracts = deployment.success
-  const account = l1.prover?.account ?? Option.getOrUndefined(Result.getSuccess(sender))
-  return [
-    ...reading,
-    ...signerChecks(config, contracts),
-    ...fileChecks(config, contracts),
-    ...yield* hostChecks(config),
-    ...identityChecks(config, contracts),
-    requestsCheck(l1.url, { deployment: contracts, account: account ?? zeroAddress, updateGas: updateGasOf(config.rollup.settlementGas, 1) }),
-    ...relayChecks(l1, contracts.chainId),
-    peersCheck(config.gossip, yield* peerIdOf(config)),
-    ...addressChecks(config.gossip),
-    ...machineChecks(config),
-    yield* verifiersCheck(l1.url, contracts, proving),
-    historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
-    reachCheck(config),
-    ...yield* paceChecks(config, contracts.chainId),
-    ...yield* turnChecks(config),
-    livenessCheck(config, contracts),
-    ...refundChecks(config, contracts),
-    costCheck(config, contracts.chainId),
-    ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
-    ...(Result.isSuccess(sender) ? leadChecks(config, contracts, sender.success) : []),
-    ...(account === undefined ? [] : proverChecks(l1, contracts, account))
-  ]
-})
+export const allChecks = Effect.fnUntraced(
+  function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check<Files>>, never, Files> {
+    const { l1, proving } = config
+    const [sender, deployment] = yield* Effect.all([
+      Effect.result(accountOf(l1)),
+      Effect.result(readDeployment(l1.addressesFile))
+    ])
+    const reading = [
+      attemptCheck("the L1 account", Effect.fromResult(sender)),
+      attemptCheck("the contracts' addresses", Effect.fromResult(deployment))
+    ]
+    if (Result.isFailure(deployment)) return reading
+    const contracts = deployment.success
+    const account = l1.prover?.account ?? Option.getOrUndefined(Result.getSuccess(sender))
+    return [
+      ...reading,
+      ...signerChecks(config, contracts),
+      ...fileChecks(config, contracts),
+      ...yield* hostChecks(config),
+      ...identityChecks(config, contracts),
+      requestsCheck(l1.url, {
+        deployment: contracts,
+        account: account ?? zeroAddress,
+        updateGas: updateGasOf(config.rollup.settlementGas, 1)
+      }),
+      ...relayChecks(l1, contracts.chainId),
+      peersCheck(config.gossip, yield* peerIdOf(config)),
+      ...addressChecks(config.gossip),
+      ...machineChecks(config),
+      yield* verifiersCheck(l1.url, contracts, proving),
+      historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
+      reachCheck(config),
+      ...yield* paceChecks(config, contracts.chainId),
+      ...yield* turnChecks(config),
+      livenessCheck(config, contracts),
+      ...refundChecks(config, contracts),
+      costCheck(config, contracts.chainId),
+      ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
+      ...(Result.isSuccess(sender) ? leadChecks(config, contracts, sender.success) : []),
+      ...(account === undefined ? [] : proverChecks(l1, contracts, account))
+    ]
+  }
+)
 
 /**
- * Makes the checks that a starting node does not make by itself, beside it. Fails if waiting cannot cure what they find.
+ * Makes the checks that a starting node does not make by itself, beside it. Fails if waiting cannot cure what they
+ * find.
  *
  * @param sender the account that sends the node's transactions
  * @param shared whether other hosts use the account, too
@@ -167,7 +209,10 @@ export const watchNode = (
   const together = { concurrency: "unbounded", discard: true } as const
   const onL1 = Effect.gen(function*() {
     // One provider of the right chain is enough to go on. The others are checked when they answer.
-    yield* awaitSound({ ...providers, look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found) })
+    yield* awaitSound({
+      ...providers,
+      look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found)
+    })
     const alone = shared ? Effect.void : awaitSound(accountCheck(l1.url, sender))
     const checks = proverChecks(l1, deployment, l1.prover?.account ?? sender)
     const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
@@ -179,5 +224,8 @@ export const watchNode = (
     return keepWatching(following(({ bootstrap }) => peersCheck(gossip && { ...gossip, bootstrap }, peerId)))
   })
   const peers = gossip === undefined ? Effect.void : Effect.delay(watchPeers, gossip.startedWithin)
-  return Effect.andThen(Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together), Effect.never)
+  return Effect.andThen(
+    Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together),
+    Effect.never
+  )
 }

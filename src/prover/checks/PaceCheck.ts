@@ -14,7 +14,10 @@ export const paceChecks = Effect.fnUntraced(function*(
   chainId: number
 ): Effect.fn.Return<ReadonlyArray<Check>, never, FileSystem.FileSystem> {
   const join = path === undefined ? undefined : yield* Effect.orElseSucceed(readJoinFile(path), () => undefined)
-  const warning = paceWarning({ ...rollup, skipsUpTo: join?.source === undefined ? undefined : join.settling.maxBlocks })
+  const warning = paceWarning({
+    ...rollup,
+    skipsUpTo: join?.source === undefined ? undefined : join.settling.maxBlocks
+  })
   if (warning === undefined) return []
   const finding = isDevelopmentChain(chainId)
     ? { remark: Effect.succeed(warning.problem) }

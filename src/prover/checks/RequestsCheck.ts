@@ -13,10 +13,15 @@ const conditionOf = (byProvider: ReadonlyArray<ReadonlyArray<Refusal>>): Conditi
   const first = byProvider.find(({ length }) => length > 0)
   if (first === undefined) return undefined
   const { provider } = first[0]!
-  const unserved = first.filter(({ request }) => byProvider.every((all) => all.some((each) => each.request === request)))
+  const unserved = first.filter(({ request }) =>
+    byProvider.every((all) => all.some((each) => each.request === request))
+  )
   return unserved.length === 0
     ? { _tag: "ProviderFailing", provider, reason: `it does not serve ${describe(first)}` }
-    : { _tag: "L1Unavailable", reason: `no L1 provider serves all that the node needs. ${provider} refuses ${describe(unserved)}` }
+    : {
+      _tag: "L1Unavailable",
+      reason: `no L1 provider serves all that the node needs. ${provider} refuses ${describe(unserved)}`
+    }
 }
 
 export const requestsCheck = (urls: ProviderUrls, asker: Asker): Check => ({
@@ -24,7 +29,9 @@ export const requestsCheck = (urls: ProviderUrls, asker: Asker): Check => ({
   needs: "the contracts",
   look: Effect.gen(function*() {
     const providerOf = yield* ProviderOf
-    const found = yield* Effect.forEach(urlsOf(urls), (url) => refusalsOf(providerOf(url), asker), { concurrency: "unbounded" })
+    const found = yield* Effect.forEach(urlsOf(urls), (url) => refusalsOf(providerOf(url), asker), {
+      concurrency: "unbounded"
+    })
     const answering = found.filter((refusals) => refusals !== undefined)
     return answering.length > 0 ? conditionOf(answering) : { _tag: "L1Unavailable", reason: "no L1 provider answers" }
   })

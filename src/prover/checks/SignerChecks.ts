@@ -17,9 +17,14 @@ import type { Check } from "./Check.ts"
 import { attemptCheck } from "./FileChecks.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
-const needsTyping = ({ keyFile, passwordFile }: NodeConfig["l1"]): Effect.Effect<boolean, never, FileSystem.FileSystem> => {
+const needsTyping = (
+  { keyFile, passwordFile }: NodeConfig["l1"]
+): Effect.Effect<boolean, never, FileSystem.FileSystem> => {
   if (keyFile === undefined || passwordFile !== undefined) return Effect.succeed(false)
-  return Effect.match(readPrivateFile(keyFile), { onSuccess: (text) => isKeystore(Redacted.value(text)), onFailure: () => false })
+  return Effect.match(readPrivateFile(keyFile), {
+    onSuccess: (text) => isKeystore(Redacted.value(text)),
+    onFailure: () => false
+  })
 }
 
 /** Opens the account as a starting node does, unless the operator would have to type a password. Creates nothing. */
@@ -29,7 +34,9 @@ const openAccount = Effect.fnUntraced(function*({ data, gossip, l1 }: NodeConfig
   const signer = yield* openSigner(l1)
   if (gossip === undefined || prover === undefined) return
   const peerKey = join(data, identityFile)
-  const secret = (yield* (yield* FileSystem.FileSystem).exists(peerKey)) ? hintSecretOf(signer, yield* loadIdentity(peerKey)) : signer.key
+  const secret = (yield* (yield* FileSystem.FileSystem).exists(peerKey))
+    ? hintSecretOf(signer, yield* loadIdentity(peerKey))
+    : signer.key
   yield* authorisationOf(prover, hintDomain(deployment), secret)
 })
 
@@ -42,11 +49,16 @@ export const remoteSignerCheck = (signer: RemoteSigner): Check => ({
 })
 
 /** Checks the key's password, the authorisation of hints, and the remote signer. */
-export const signerChecks = (config: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
+export const signerChecks = (
+  config: NodeConfig,
+  deployment: Deployment
+): ReadonlyArray<Check<FileSystem.FileSystem>> => [
   {
     ...attemptCheck("the signing keys", openAccount(config, deployment), "the L1 account"),
     remark: Effect.flatMap(needsTyping(config.l1), (needs) => {
-      return needs ? new Unchecked({ reason: "the key is encrypted, and `l1.passwordFile` is not set" }) : Effect.undefined
+      return needs
+        ? new Unchecked({ reason: "the key is encrypted, and `l1.passwordFile` is not set" })
+        : Effect.undefined
     })
   },
   ...(config.l1.signer === undefined ? [] : [remoteSignerCheck(config.l1.signer)])

@@ -8,11 +8,13 @@ import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
 
 /** Returns no check if it fits. */
-export const turnChecks = Effect.fnUntraced(function*({ proving, rollup }: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>> {
-  const stated = yield* Effect.forEach(keyFolders(proving), readProofTimes)
-  return stated.flatMap((times) => turnWarning(times, rollup.parameters) ?? []).map(({ cure, problem }) => ({
-    subject: "the length of a turn",
-    look: Effect.undefined,
-    caution: Effect.succeed({ problem, cure: `Tell the rollup's team. ${cure}.` })
-  }))
-})
+export const turnChecks = Effect.fnUntraced(
+  function*({ proving, rollup }: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>> {
+    const stated = yield* Effect.forEach(keyFolders(proving), readProofTimes)
+    return stated.flatMap((times) => turnWarning(times, rollup.parameters) ?? []).map(({ cure, problem }) => ({
+      subject: "the length of a turn",
+      look: Effect.undefined,
+      caution: Effect.succeed({ problem, cure: `Tell the rollup's team. ${cure}.` })
+    }))
+  }
+)

@@ -45,14 +45,19 @@ export const verifiersCheck = Effect.fnUntraced(function*(
   const read = (folder: string) => Effect.option(Effect.map(readKeyFolder(folder), (keys) => ({ ...keys, folder })))
   const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), read))
   const asked = yield* Effect.cached(Effect.map(keysOnL1(url, deployment, folders), withoutExpired))
-  const known = Effect.andThen(expectKeyFolder(proving), Effect.mapError(asked, ({ reason }) => new Unchecked({ reason })))
+  const known = Effect.andThen(
+    expectKeyFolder(proving),
+    Effect.mapError(asked, ({ reason }) => new Unchecked({ reason }))
+  )
   return {
     subject: "the verifiers on L1",
     needs: "the contracts",
     look: Effect.match(asked, {
       onFailure: ({ reason }): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` }),
       onSuccess: ({ now }): Condition | undefined => {
-        return folders[0] === undefined || now.length > 0 ? undefined : { _tag: "ProofsNotTaken", system: folders[0].system }
+        return folders[0] === undefined || now.length > 0
+          ? undefined
+          : { _tag: "ProofsNotTaken", system: folders[0].system }
       }
     }),
     remark: Effect.map(known, remarkOf),

@@ -11,7 +11,10 @@ import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { connecting, RoleHolders } from "./ClusterTransport.ts"
 
-const acceptsNothing = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this client accepts no results" })))
+const acceptsNothing = Layer.succeed(
+  OutputCheck,
+  ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this client accepts no results" }))
+)
 
 /** @param secret the cluster's secret. `SharedConfig.read` returns it for hosts that `lignum node` started. */
 export const layer = (

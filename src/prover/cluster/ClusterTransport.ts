@@ -1,6 +1,6 @@
 /**
- * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`) names the host that serves it. When
- * a role moves, its connections are closed, and new ones go to the new host.
+ * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`) names the
+ * host that serves it. When a role moves, its connections are closed, and new ones go to the new host.
  */
 import { Context, Effect, Layer, Option, Semaphore, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -40,7 +40,8 @@ export class RoleHolders extends Context.Service<RoleHolders, {
       }, (looking) => inTurn.withPermit(looking))
 
       const heard = yield* news("roles")
-      const lookAt = (service: string | undefined) => Effect.forEach(service === undefined ? serviceNames : [service], look)
+      const lookAt = (service: string | undefined) =>
+        Effect.forEach(service === undefined ? serviceNames : [service], look)
       yield* superviseLoops({ "listener for moved roles": Stream.runForEach(heard, lookAt) })
 
       const next = (service: string, differs: (holder: Holder | undefined) => boolean) =>

@@ -17,10 +17,17 @@ import { MarkOutages } from "./SharedAlarms.ts"
 const interval = "5 seconds"
 
 /** A worker needs the ledger only for witness files, and says so when it waits for one. */
-const holdsUpJobs = (host: string, dependency: Dependency, hosts: ReadonlyArray<HostView>, alarms: ReadonlyArray<Alarm>): boolean => {
+const holdsUpJobs = (
+  host: string,
+  dependency: Dependency,
+  hosts: ReadonlyArray<HostView>,
+  alarms: ReadonlyArray<Alarm>
+): boolean => {
   const can = hosts.find(({ name }) => name === host)?.can
   const isNeeded = dependency === "its disk" || dependency === "the proving service" || can?.lacks?.includes(dependency)
-  const failing = alarms.flatMap((alarm) => outageIn(alarm.cause) === "the proving service" ? alarm.hosts ?? [] : failingIn(alarm))
+  const failing = alarms.flatMap((alarm) =>
+    outageIn(alarm.cause) === "the proving service" ? alarm.hosts ?? [] : failingIn(alarm)
+  )
   return isNeeded === true && (can?.isStuck === true || standIns(host, hosts, failing) === 0)
 }
 
@@ -30,7 +37,10 @@ const coveredOutages = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Dependencies, never, Jobs | RoleLeases> {
   const leases = yield* RoleLeases
   const hosts = Option.getOrUndefined(yield* Stream.runHead((yield* Jobs).changes))?.hosts ?? []
-  const held = yield* Effect.filter(roleNames, (role) => Effect.map(leases.holder(role), Option.exists((by) => by.host === host)))
+  const held = yield* Effect.filter(
+    roleNames,
+    (role) => Effect.map(leases.holder(role), Option.exists((by) => by.host === host))
+  )
   const needed = held.flatMap((role) => roleNeeds[role])
   return lacksOf(host, alarms).filter((each) => !needed.includes(each) && !holdsUpJobs(host, each, hosts, alarms))
 })
@@ -43,5 +53,9 @@ export const watchCover: Effect.Effect<void, never, Alarms | Jobs | RoleLeases> 
     lacksOf(name, alarms).length === 0
       ? Stream.succeed([])
       : Stream.fromEffectSchedule(coveredOutages(name, alarms), Schedule.spaced(interval))
-  yield* (yield* Alarms).changes.pipe(Stream.switchMap(coverDuring), Stream.changes, Stream.runForEach((covered) => mark("isCovered", covered)))
+  yield* (yield* Alarms).changes.pipe(
+    Stream.switchMap(coverDuring),
+    Stream.changes,
+    Stream.runForEach((covered) => mark("isCovered", covered))
+  )
 })

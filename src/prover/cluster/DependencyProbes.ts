@@ -18,12 +18,15 @@ export type Probes = Readonly<Partial<Record<Dependency, Probe | undefined>>>
 
 const answerWithin = "1 minute"
 
-const orSilent = (silence: Condition) => (probe: Probe): Probe => Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
+const orSilent = (silence: Condition) => (probe: Probe): Probe =>
+  Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
 
 /** Providers often refuse only one kind of request. */
 const l1Probe = (l1: L1["Service"]): Probe =>
   l1.latest.pipe(
-    Effect.flatMap(({ number }) => Effect.all([l1.events(number, number, ["StateUpdated"]), l1.gasMarket, l1.pendingNonce, l1.turn])),
+    Effect.flatMap(({ number }) =>
+      Effect.all([l1.events(number, number, ["StateUpdated"]), l1.gasMarket, l1.pendingNonce, l1.turn])
+    ),
     Effect.match({ onSuccess: () => undefined, onFailure: l1Alarm }),
     orSilent({ _tag: "L1Unavailable", reason: `L1 did not answer within ${answerWithin}` })
   )

@@ -47,7 +47,8 @@ const despiteOutages = <A>(
   })
 
 /** Waits until a stream has `false`. */
-const untilNot = (facts: Stream.Stream<boolean>): Effect.Effect<void> => Stream.runDrain(Stream.takeWhile(facts, (is) => is))
+const untilNot = (facts: Stream.Stream<boolean>): Effect.Effect<void> =>
+  Stream.runDrain(Stream.takeWhile(facts, (is) => is))
 
 /**
  * Watches for outages until the scope closes. Returns what the role runs to keep the port open.
@@ -64,7 +65,11 @@ export const keepApi = Effect.fnUntraced(function*<E, R>(
   const stopped = (role: ChildStatus): ChildStatus => ({ ...role, state: "stopped" })
   const parts: NodeParts = {
     changes: despiteOutages(isCutOff, (yield* RoleStatus).changes, (roles) => roles.map(stopped)),
-    hosts: despiteOutages<ClusterHost>(isCutOff, Stream.provideService(rosterChanges, Database, yield* Database), () => []),
+    hosts: despiteOutages<ClusterHost>(
+      isCutOff,
+      Stream.provideService(rosterChanges, Database, yield* Database),
+      () => []
+    ),
     waitsFor: Effect.map(SubscriptionRef.get(outage), (why) => why && `the host ${name} waits for the database ${why}`)
   }
   const api = yield* RcRef.make({ acquire: serve(parts) })

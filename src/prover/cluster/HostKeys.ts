@@ -1,6 +1,6 @@
 /**
- * Names the hosts that lack the keys of an upgrade (ST-10) which other hosts have. The settler's alarms and `doctor` know
- * only their own host's keys, so a forgotten host would show only after the installation.
+ * Names the hosts that lack the keys of an upgrade (ST-10) which other hosts have. The settler's alarms and `doctor`
+ * know only their own host's keys, so a forgotten host would show only after the installation.
  */
 import { Effect, Equal, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"

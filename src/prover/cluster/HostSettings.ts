@@ -7,7 +7,9 @@ import type { ClusterConfig } from "../node/NodeConfig.ts"
 import type { MachineProving } from "../node/OperatorSettings.ts"
 
 /** Settings that differ between hosts. */
-export interface HostSettings extends Pick<ClusterConfig, "listen" | "roles" | "cores" | "memory" | "sizes" | "drainWithin"> {
+export interface HostSettings
+  extends Pick<ClusterConfig, "listen" | "roles" | "cores" | "memory" | "sizes" | "drainWithin">
+{
   readonly database: Redacted.Redacted<string>
   /** Unique among the operator's hosts. */
   readonly name: string
@@ -16,7 +18,9 @@ export interface HostSettings extends Pick<ClusterConfig, "listen" | "roles" | "
   /** Folder in which the host publishes its address while it runs. Default: none. */
   readonly data: string | undefined
   readonly proving: MachineProving
-  /** The key of the operator's L1 account. A control host that joins needs it, unless the operator has a remote signer. */
+  /**
+   * The key of the operator's L1 account. A control host that joins needs it, unless the operator has a remote signer.
+   */
   readonly l1?: KeyFile | undefined
 }
 

@@ -39,10 +39,12 @@ const shownBy = (
 export const guardsOf = (host: string, alarms: ReadonlyArray<Alarm>): Dependencies => shownBy(host, alarms, guardIn)
 
 /** The dependencies that are unavailable to a host, by the alarms of its cluster. */
-export const lacksOf = (host: string, alarms: ReadonlyArray<Alarm>): Dependencies => Array.difference(shownBy(host, alarms, outageIn), guardsOf(host, alarms))
+export const lacksOf = (host: string, alarms: ReadonlyArray<Alarm>): Dependencies =>
+  Array.difference(shownBy(host, alarms, outageIn), guardsOf(host, alarms))
 
 /** The outages of a host that its own probes show. Another host's probes would then show them, too. */
-export const probedOutagesOf = (host: string, alarms: ReadonlyArray<Alarm>): Dependencies => lacksOf(host, alarms.filter(({ isProbed }) => isProbed))
+export const probedOutagesOf = (host: string, alarms: ReadonlyArray<Alarm>): Dependencies =>
+  lacksOf(host, alarms.filter(({ isProbed }) => isProbed))
 
 /** The dependencies that every control host should try. A node without peers may have lost only its own network. */
 export const suspectsIn = (alarms: ReadonlyArray<Alarm>): Dependencies =>

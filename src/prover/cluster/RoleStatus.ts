@@ -10,7 +10,9 @@ const Body = Schema.fromJsonString(ChildStatus)
 const decode = Schema.decodeUnknownOption(Body)
 
 export class RoleStatus extends Context.Service<RoleStatus, {
-  /** Publishes the state of a role on the host that took it in `epoch`. The state of a later epoch is not overwritten. */
+  /**
+   * Publishes the state of a role on the host that took it in `epoch`. The state of a later epoch is not overwritten.
+   */
   readonly show: (epoch: number, status: ChildStatus) => Effect.Effect<void>
   /** The states of all roles: the current ones, then every change. */
   readonly changes: Stream.Stream<ReadonlyArray<ChildStatus>>

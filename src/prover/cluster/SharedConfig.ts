@@ -1,9 +1,9 @@
 /**
- * The settings that all hosts of an operator share, in their database. The host that is started with `--config` writes them, and joining
- * hosts read them. They do not include the key of the L1 account: each control host has it in a file.
+ * The settings that all hosts of an operator share, in their database. The host that is started with `--config` writes
+ * them, and joining hosts read them. They do not include the key of the L1 account: each control host has it in a file.
  *
- * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
- * controls what the hosts do.
+ * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to
+ * the database already controls what the hosts do.
  */
 import { Effect, Equal, Option, Redacted, Runtime, Schema, Stream, SubscriptionRef } from "effect"
 import { randomBytes } from "node:crypto"
@@ -51,7 +51,9 @@ const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.gen(function*() {
   const { read, sql } = yield* Database
   const made = yield* Effect.orDie(read(sql`SELECT 1 WHERE to_regclass('operator_config') IS NOT NULL`))
-  const [row] = made.length === 0 ? [] : yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM operator_config`))
+  const [row] = made.length === 0
+    ? []
+    : yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM operator_config`))
   return yield* Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
 })
 
@@ -66,7 +68,8 @@ const whyForeign = ({ deployment, secret }: SharedConfig, body: unknown): string
   const found = Option.getOrUndefined(decodeOwner(body))
   if (found === undefined) return undefined
   const { chainId, registry } = found.deployment
-  if (chainId !== deployment.chainId || registry !== deployment.registry) return "it has a prover's data of another rollup"
+  if (chainId !== deployment.chainId || registry !== deployment.registry)
+    return "it has a prover's data of another rollup"
   return Equal.equals([...found.secret], [...secret]) ? undefined : "it has the data of another cluster"
 }
 
@@ -99,8 +102,8 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
 }, Effect.orDie)
 
 /**
- * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use the new settings
- * after a restart.
+ * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use
+ * the new settings after a restart.
  */
 export const publish = (decided: OperatorSettings & Pick<SharedConfig, "deployment">) =>
   change(Effect.gen(function*() {

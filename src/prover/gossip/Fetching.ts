@@ -1,5 +1,6 @@
 /**
- * Fetches missed proofs from peers, page by page, and builds the answers to such requests. This part does not depend on the network.
+ * Fetches missed proofs from peers, page by page, and builds the answers to such requests. This part does not depend on
+ * the network.
  *
  * A node asks at least once a minute, so a peer that withholds a proof delays it only briefly.
  */
@@ -47,17 +48,25 @@ export const frameHeader = 4
 const malformed = (reason: string) => new AnswerFailed({ reason, fault: "malformed" satisfies Fault })
 
 /** Decodes an answer. Fails unless its proofs match the request and are in order. */
-export const readAnswer = (request: FetchRequest, messages: ReadonlyArray<Uint8Array>): Result.Result<ReadonlyArray<Proof>, AnswerFailed> =>
+export const readAnswer = (
+  request: FetchRequest,
+  messages: ReadonlyArray<Uint8Array>
+): Result.Result<ReadonlyArray<Proof>, AnswerFailed> =>
   Result.gen(function*() {
-    if (messages.length > maxAnswerProofs) return yield* Result.fail(malformed(`it has ${messages.length} proofs, more than the ${maxAnswerProofs} allowed`))
+    if (messages.length > maxAnswerProofs)
+      return yield* Result.fail(malformed(`it has ${messages.length} proofs, more than the ${maxAnswerProofs} allowed`))
     const proofs: Array<Proof> = []
     let place = request
     for (const bytes of messages) {
       const message = yield* Result.mapError(
         messageCodec.decode(bytes),
-        (error) => error._tag === "UnknownVersion" ? new AnswerFailed({ reason: `it speaks version ${error.version}` }) : malformed(error.reason)
+        (error) =>
+          error._tag === "UnknownVersion"
+            ? new AnswerFailed({ reason: `it speaks version ${error.version}` })
+            : malformed(error.reason)
       )
-      if (message.kind !== "proof" || !answers(place, message.proof)) return yield* Result.fail(malformed("it does not match the request"))
+      if (message.kind !== "proof" || !answers(place, message.proof))
+        return yield* Result.fail(malformed("it does not match the request"))
       place = fetchAfter(message.proof)
       proofs.push(message.proof)
     }
@@ -65,8 +74,8 @@ export const readAnswer = (request: FetchRequest, messages: ReadonlyArray<Uint8A
   })
 
 /**
- * Asks several peers, one after another, until each has no more proofs. Peers with high scores come first, then peers that this node
- * connected to. Peers that did not answer the last request come last.
+ * Asks several peers, one after another, until each has no more proofs. Peers with high scores come first, then peers
+ * that this node connected to. Peers that did not answer the last request come last.
  *
  * @returns the number of accepted proofs
  */
@@ -81,7 +90,8 @@ export const fetchFrom = Effect.fnUntraced(function*<P extends Pick<PeerStatus, 
   const { scores } = reception
   const isOwnChoice = ({ direction }: P) => Number(direction === "outbound")
   const inOrder = shuffled.toSorted((left, right) =>
-    Number(scores.isSilent(left.id)) - Number(scores.isSilent(right.id)) || scores.scoreOf(right.id) - scores.scoreOf(left.id) ||
+    Number(scores.isSilent(left.id)) - Number(scores.isSilent(right.id)) ||
+    scores.scoreOf(right.id) - scores.scoreOf(left.id) ||
     isOwnChoice(right) - isOwnChoice(left)
   )
   // The peers with the highest scores may collude, so one peer is always chosen at random.
@@ -91,17 +101,24 @@ export const fetchFrom = Effect.fnUntraced(function*<P extends Pick<PeerStatus, 
     let place = request
     const until = (yield* uptime) + peerTime
     while (!scores.refuses(peer.id)) {
-      const proofs = yield* Effect.flatMap(ask(peer, place), (messages) => Effect.fromResult(readAnswer(place, messages)))
+      const proofs = yield* Effect.flatMap(
+        ask(peer, place),
+        (messages) => Effect.fromResult(readAnswer(place, messages))
+      )
       const verdicts = yield* Effect.forEach(
         proofs,
-        (proof) => scores.refuses(peer.id) ? Effect.succeed(Option.none()) : Effect.asSome(reception.judge(judge, proofMessage(proof), peer.id))
+        (proof) =>
+          scores.refuses(peer.id)
+            ? Effect.succeed(Option.none())
+            : Effect.asSome(reception.judge(judge, proofMessage(proof), peer.id))
       )
       accepted += verdicts.filter((verdict) => Option.isSome(verdict) && verdict.value === "accept").length
       const last = proofs[proofs.length - 1]
       if (last === undefined) return
       place = fetchAfter(last)
       // Its answers may never end. So others are asked now, and first in the next round.
-      if ((yield* uptime) >= until) return yield* new AnswerFailed({ reason: "it has more proofs than there is time for" })
+      if ((yield* uptime) >= until)
+        return yield* new AnswerFailed({ reason: "it has more proofs than there is time for" })
     }
   })
   for (const peer of asked) {

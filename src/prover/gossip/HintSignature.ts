@@ -1,10 +1,10 @@
 /**
- * Signs and verifies hints (OC-3). Network identities cost nothing, but a registered prover has a bond. So only the hints of registered
- * provers count, and only for one rollup on one L1.
+ * Signs and verifies hints (OC-3). Network identities cost nothing, but a registered prover has a bond. So only the
+ * hints of registered provers count, and only for one rollup on one L1.
  *
- * A prover's L1 account signs a voucher for a key by EIP-712, and that key signs the prover's hints. The account then signs only once, so that
- * its own key can stay on another machine. A reader checks the account's signature once per prover. That matters because recovering the
- * account's key takes several milliseconds, and hints are frequent.
+ * A prover's L1 account signs a voucher for a key by EIP-712, and that key signs the prover's hints. The account then
+ * signs only once, so that its own key can stay on another machine. A reader checks the account's signature once per
+ * prover. That matters because recovering the account's key takes several milliseconds, and hints are frequent.
  */
 import { secp256k1 } from "@noble/curves/secp256k1.js"
 import { Context, Redacted } from "effect"
@@ -29,24 +29,43 @@ export const voucherData = ({ chainId, stateUpdate }: HintDomain, key: Bytes32) 
   message: { key }
 } as const)
 
-const voucherDigest = (domain: HintDomain, key: Bytes32): Uint8Array => hexToBytes(hashTypedData(voucherData(domain, key)))
+const voucherDigest = (domain: HintDomain, key: Bytes32): Uint8Array =>
+  hexToBytes(hashTypedData(voucherData(domain, key)))
 
 /** An account's voucher for a hint key. */
 export const vouch = (domain: HintDomain, key: Bytes32, account: Redacted.Redacted<`0x${string}`>): HexBytes => {
-  const [recovery, ...rest] = secp256k1.sign(voucherDigest(domain, key), hexToBytes(Redacted.value(account)), { prehash: false, format: "recovered" })
+  const [recovery, ...rest] = secp256k1.sign(voucherDigest(domain, key), hexToBytes(Redacted.value(account)), {
+    prehash: false,
+    format: "recovered"
+  })
   return HexBytes.make(bytesToHex(Uint8Array.of(...rest, 27 + recovery!)))
 }
 
 /**
- * The text that the hint key signs. It includes the prover: otherwise, another prover could vouch for the same key and claim the hint. It
- * includes the rollup, because one key may serve several.
+ * The text that the hint key signs. It includes the prover: otherwise, another prover could vouch for the same key and
+ * claim the hint. It includes the rollup, because one key may serve several.
  */
-const textOf = ({ chainId, stateUpdate }: HintDomain, { atoms, capacity, expiresAt, issuedAt, prover }: Hint): Uint8Array =>
-  Buffer.from(JSON.stringify([String(chainId), stateUpdate, prover, capacity, atoms.map(({ from, to }) => [from, to]), issuedAt, expiresAt]))
+const textOf = (
+  { chainId, stateUpdate }: HintDomain,
+  { atoms, capacity, expiresAt, issuedAt, prover }: Hint
+): Uint8Array =>
+  Buffer.from(
+    JSON.stringify([
+      String(chainId),
+      stateUpdate,
+      prover,
+      capacity,
+      atoms.map(({ from, to }) => [from, to]),
+      issuedAt,
+      expiresAt
+    ])
+  )
 
 /** The text of a claim. Its first word keeps it apart from every hint. */
-const claimText = ({ chainId, stateUpdate }: HintDomain, { issuedAt, peer, prover }: Pick<PeerClaim, "issuedAt" | "peer" | "prover">): Uint8Array =>
-  Buffer.from(JSON.stringify(["peer", String(chainId), stateUpdate, prover, peer, issuedAt]))
+const claimText = (
+  { chainId, stateUpdate }: HintDomain,
+  { issuedAt, peer, prover }: Pick<PeerClaim, "issuedAt" | "peer" | "prover">
+): Uint8Array => Buffer.from(JSON.stringify(["peer", String(chainId), stateUpdate, prover, peer, issuedAt]))
 
 /** Recovers the account that made a signature of 65 bytes. Returns undefined if the signature is invalid. */
 const recoverAccount = (digest: Uint8Array, signature: HexBytes): Address | undefined => {
@@ -54,7 +73,9 @@ const recoverAccount = (digest: Uint8Array, signature: HexBytes): Address | unde
   const recovery = (bytes[64] ?? 0) - 27
   if (bytes.length !== 65 || (recovery !== 0 && recovery !== 1)) return undefined
   try {
-    const key = secp256k1.recoverPublicKey(Uint8Array.of(recovery, ...bytes.subarray(0, 64)), digest, { prehash: false })
+    const key = secp256k1.recoverPublicKey(Uint8Array.of(recovery, ...bytes.subarray(0, 64)), digest, {
+      prehash: false
+    })
     return toAddress(publicKeyToAddress(bytesToHex(secp256k1.Point.fromBytes(key).toBytes(false))))
   } catch {
     return undefined
@@ -86,7 +107,10 @@ const makeCheck = <M extends HintMessage | PeerClaim>(
     try {
       const publicKey = isKnown
         ? vouched.key
-        : createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x: Buffer.from(hexToBytes(key)).toString("base64url") } })
+        : createPublicKey({
+          format: "jwk",
+          key: { kty: "OKP", crv: "Ed25519", x: Buffer.from(hexToBytes(key)).toString("base64url") }
+        })
       if (!isKnown) known.set(prover, { voucher: key + voucher, key: publicKey })
       return verify(null, text(domain, message), publicKey, hexToBytes(signature))
     } catch {
@@ -114,16 +138,25 @@ export interface HintSigner {
 }
 
 /** Without a signer, a node neither sends nor accepts hints. */
-export const HintSigner = Context.Reference<HintSigner | undefined>("lignum/HintSigner", { defaultValue: () => undefined })
+export const HintSigner = Context.Reference<HintSigner | undefined>("lignum/HintSigner", {
+  defaultValue: () => undefined
+})
 
 /** The DER prefix of an Ed25519 private key. The seed follows it. */
 const pkcs8 = Buffer.from("302e020100300506032b657004220420", "hex")
 
-/** The key with which a node signs hints. It is derived from the key of its L1 account, so it is the same on all hosts and after each restart. */
+/**
+ * The key with which a node signs hints. It is derived from the key of its L1 account, so it is the same on all hosts
+ * and after each restart.
+ */
 const hintKeyOf = (privateKey: Redacted.Redacted<`0x${string}`>) => {
-  const seed = createHmac("sha256", hexToBytes(Redacted.value(privateKey))).update("the key for lignum's hints").digest()
+  const seed = createHmac("sha256", hexToBytes(Redacted.value(privateKey))).update("the key for lignum's hints")
+    .digest()
   const secret = createPrivateKey({ key: Buffer.concat([pkcs8, seed]), format: "der", type: "pkcs8" })
-  return { secret, key: Bytes32.make(bytesToHex(Buffer.from(createPublicKey(secret).export({ format: "jwk" }).x!, "base64url"))) }
+  return {
+    secret,
+    key: Bytes32.make(bytesToHex(Buffer.from(createPublicKey(secret).export({ format: "jwk" }).x!, "base64url")))
+  }
 }
 
 /** The public hint key of the node that has this L1 key. */
@@ -136,8 +169,11 @@ export interface Vouched {
 }
 
 /** Whether an account has vouched for the hint key of the node that has this L1 key. */
-export const isVouched = (domain: HintDomain, privateKey: Redacted.Redacted<`0x${string}`>, { prover, voucher }: Vouched): boolean =>
-  recoverAccount(voucherDigest(domain, publicHintKey(privateKey)), voucher) === prover
+export const isVouched = (
+  domain: HintDomain,
+  privateKey: Redacted.Redacted<`0x${string}`>,
+  { prover, voucher }: Vouched
+): boolean => recoverAccount(voucherDigest(domain, publicHintKey(privateKey)), voucher) === prover
 
 /**
  * Makes the signer of a node's hints.
@@ -165,7 +201,12 @@ export const makeHintSigner = (
     },
     claim: (peer, issuedAt) => {
       const claim = { prover, peer, issuedAt }
-      return { ...claim, key, voucher, signature: HexBytes.make(bytesToHex(sign(null, claimText(domain, claim), secret))) }
+      return {
+        ...claim,
+        key,
+        voucher,
+        signature: HexBytes.make(bytesToHex(sign(null, claimText(domain, claim), secret)))
+      }
     }
   }
 }

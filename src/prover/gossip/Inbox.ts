@@ -1,6 +1,6 @@
 /**
- * Queues messages that wait for validation. The queue is limited in total and per peer, and peers take turns, so a flooding peer delays
- * only itself.
+ * Queues messages that wait for validation. The queue is limited in total and per peer, and peers take turns, so a
+ * flooding peer delays only itself.
  *
  * Identities are free. So peers with merits get every other turn, however many strangers there are.
  */
@@ -32,13 +32,19 @@ export class Inbox<A> {
     return this.#size
   }
 
-  /** Adds a message. If the queue is full, returns the message that was dropped: this one, or one of the peer with the most messages. */
+  /**
+   * Adds a message. If the queue is full, returns the message that was dropped: this one, or one of the peer with the
+   * most messages.
+   */
   put(from: PeerId, message: A): A | undefined {
     const own = this.#waiting.get(from)
     if (own !== undefined && own.length >= this.#options.perPeer) return message
     let displaced: A | undefined
     if (this.#size >= this.#options.total) {
-      const [longest, messages] = [...this.#waiting].reduce((most, each) => (each[1].length > most[1].length ? each : most))
+      const [longest, messages] = [...this.#waiting].reduce((
+        most,
+        each
+      ) => (each[1].length > most[1].length ? each : most))
       if (messages.length <= (own?.length ?? 0) + 1) return message
       displaced = messages.pop()
       this.#size--

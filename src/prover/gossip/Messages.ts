@@ -1,8 +1,8 @@
 /**
  * The messages between provers: verified proofs, and hints about current work.
  *
- * A message is a JSON object in UTF-8 with the members `version` and `kind`. Its size is compared with {@link maxMessageBytes} before
- * parsing. An unknown version is not the sender's fault.
+ * A message is a JSON object in UTF-8 with the members `version` and `kind`. Its size is compared with
+ * {@link maxMessageBytes} before parsing. An unknown version is not the sender's fault.
  */
 import { Option, Result, Schema } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
@@ -26,14 +26,22 @@ export const maxHintTime = 10 * 60_000
 
 /** A proof for all provers. One with a file is an announcement: the receiver fetches the file. */
 export class ProofMessage extends Schema.Class<ProofMessage>("lignum/ProofMessage")(
-  Schema.Struct({ version: Schema.Literals([messageVersion, fileVersion]), kind: Schema.Literal("proof"), proof: Proof }).check(
+  Schema.Struct({
+    version: Schema.Literals([messageVersion, fileVersion]),
+    kind: Schema.Literal("proof"),
+    proof: Proof
+  }).check(
     Schema.makeFilter(({ proof: { files = [] }, version }) =>
-      files.length === (version === fileVersion ? 1 : 0) || "a proof without a file in version 1, or with one file in version 2"
+      files.length === (version === fileVersion ? 1 : 0) ||
+      "a proof without a file in version 1, or with one file in version 2"
     )
   )
 ) {}
 
-/** Work in progress: the blocks after `from`, up to `to`. Block numbers are precise enough for advice that expires within minutes. */
+/**
+ * Work in progress: the blocks after `from`, up to `to`. Block numbers are precise enough for advice that expires
+ * within minutes.
+ */
 export const HintedAtom = Schema.Struct({ from: BlockNumber, to: BlockNumber })
   .check(Schema.makeFilter(({ from, to }) => from < to || "it ends before it begins"))
 export type HintedAtom = typeof HintedAtom.Type
@@ -55,7 +63,10 @@ export const HintFields = {
 const Hint = Schema.Struct(HintFields)
 export type Hint = typeof Hint.Type
 
-/** Announces what a prover is working on, so that others can avoid the same work (OC-3). It is advice, not a lock, and it expires. */
+/**
+ * Announces what a prover is working on, so that others can avoid the same work (OC-3). It is advice, not a lock, and
+ * it expires.
+ */
 export class HintMessage extends Schema.Class<HintMessage>("lignum/HintMessage")({
   version: Schema.Literal(messageVersion),
   kind: Schema.Literal("hint"),
@@ -114,8 +125,8 @@ export const Referral = Schema.Struct({
 export type Referral = typeof Referral.Type
 
 /**
- * Requests the proofs that a peer has. Answers are pages, sorted by last block and then by id. Each page starts after the request's
- * position in that order.
+ * Requests the proofs that a peer has. Answers are pages, sorted by last block and then by id. Each page starts after
+ * the request's position in that order.
  */
 export class FetchRequest extends Schema.Class<FetchRequest>("lignum/FetchRequest")({
   version: Schema.Literal(messageVersion),
@@ -126,10 +137,12 @@ export class FetchRequest extends Schema.Class<FetchRequest>("lignum/FetchReques
 }) {}
 
 /** Requests all proofs that end after a block. */
-export const fetchBeyond = (block: BlockNumber): FetchRequest => new FetchRequest({ version: messageVersion, after: block })
+export const fetchBeyond = (block: BlockNumber): FetchRequest =>
+  new FetchRequest({ version: messageVersion, after: block })
 
 /** Requests the page after a proof. */
-export const fetchAfter = ({ id, statement }: Proof): FetchRequest => new FetchRequest({ version: messageVersion, after: statement.to.number, afterId: id })
+export const fetchAfter = ({ id, statement }: Proof): FetchRequest =>
+  new FetchRequest({ version: messageVersion, after: statement.to.number, afterId: id })
 
 /** Whether a proof belongs in the answer to a request. */
 export const answers = ({ after, afterId }: FetchRequest, { id, statement: { to } }: Proof): boolean =>
@@ -139,7 +152,9 @@ export const answers = ({ after, afterId }: FetchRequest, { id, statement: { to 
 export class UnknownVersion extends Schema.TaggedError<UnknownVersion>()("UnknownVersion", { version: Schema.Int }) {}
 
 /** The bytes are not a valid message. The sender is at fault (OC-1). */
-export class MalformedMessage extends Schema.TaggedError<MalformedMessage>()("MalformedMessage", { reason: Schema.String }) {}
+export class MalformedMessage
+  extends Schema.TaggedError<MalformedMessage>()("MalformedMessage", { reason: Schema.String })
+{}
 
 const Envelope = Schema.Struct({ version: Schema.Int })
 const readEnvelope = Schema.decodeUnknownOption(Envelope)
@@ -156,7 +171,9 @@ export const codec = <S extends Schema.Top & { readonly DecodingServices: never;
     encode: (value: S["Type"]): Uint8Array => new TextEncoder().encode(JSON.stringify(toJson(value))),
     decode: (bytes: Uint8Array): Result.Result<S["Type"], UnknownVersion | MalformedMessage> => {
       if (bytes.length > maxMessageBytes) {
-        return Result.fail(new MalformedMessage({ reason: `it has ${bytes.length} bytes, more than the ${maxMessageBytes} allowed` }))
+        return Result.fail(
+          new MalformedMessage({ reason: `it has ${bytes.length} bytes, more than the ${maxMessageBytes} allowed` })
+        )
       }
       let json: unknown
       try {

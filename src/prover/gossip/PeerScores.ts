@@ -1,8 +1,9 @@
 /**
- * Keeps a score for each peer (OC-1). New valid proofs raise it, and faults lower it. A peer below the threshold is disconnected.
+ * Keeps a score for each peer (OC-1). New valid proofs raise it, and faults lower it. A peer below the threshold is
+ * disconnected.
  *
- * Identities are free. So a peer without merits can cause only limited damage: a few invalid proofs, and a limited rate of messages and
- * bytes.
+ * Identities are free. So a peer without merits can cause only limited damage: a few invalid proofs, and a limited rate
+ * of messages and bytes.
  */
 import type { CutOff, PeerId } from "./ProofGossip.ts"
 
@@ -50,7 +51,10 @@ export const defaultScores: ScoreOptions = {
   bytes: { perSecond: 500_000, burst: 4_000_000 }
 }
 
-/** The lowest score that counts as merit. Scores decay but never reach zero. The merit of one proof lasts 23 minutes, that of many 67. */
+/**
+ * The lowest score that counts as merit. Scores decay but never reach zero. The merit of one proof lasts 23 minutes,
+ * that of many 67.
+ */
 const leastMerit = 1
 
 /** Bytes added to each message's size, because even the smallest message takes some work. */
@@ -145,8 +149,8 @@ export class PeerScores {
   }
 
   /**
-   * Records whether a peer left this node's last request unanswered. The peer may be busy, so its score does not change, but other peers
-   * are asked first.
+   * Records whether a peer left this node's last request unanswered. The peer may be busy, so its score does not
+   * change, but other peers are asked first.
    */
   setSilent(peer: PeerId, silent: boolean): void {
     this.#account(peer).silent = silent
@@ -173,7 +177,8 @@ export class PeerScores {
     this.#fill(account)
     account.total.bytes += bytes
     account.bytes -= bytes + messages * messageWork
-    // Every tenth of a second's worth of bytes beyond the allowance counts as one excess, regardless of how the bytes are split.
+    // Every tenth of a second's worth of bytes beyond the allowance counts as one excess, regardless of how the bytes
+    // are split.
     for (; account.bytes < 0 && !this.refuses(peer); account.bytes += this.#options.bytes.perSecond / 10) {
       this.blame(peer, "excess", "it exceeded its allowance of bytes")
     }

@@ -27,12 +27,15 @@ export interface Batches<Request, Answer> {
 /**
  * Runs requests in batches, one batch after the other.
  *
- * @param run executes a batch and returns an answer for each request in order, then for each request that was deferred earlier and is
- * included again. Requests answered with `undefined` are deferred. If a batch fails, its requests are retried one by one, so that one bad
- * request does not fail the others.
+ * @param run executes a batch and returns an answer for each request in order, then for each request that was deferred
+ * earlier and is included again. Requests answered with `undefined` are deferred. If a batch fails, its requests are
+ * retried one by one, so that one bad request does not fail the others.
  */
 export const makeBatches = <Request, Answer, R>(
-  run: (requests: ReadonlyArray<Request>, putOff: ReadonlyArray<Request>) => Effect.Effect<ReadonlyArray<Answer | undefined>, never, R>,
+  run: (
+    requests: ReadonlyArray<Request>,
+    putOff: ReadonlyArray<Request>
+  ) => Effect.Effect<ReadonlyArray<Answer | undefined>, never, R>,
   limits: BatchLimits<Request> = unlimited
 ): Effect.Effect<Batches<Request, Answer>, never, R | Scope.Scope> =>
   Effect.gen(function*() {
@@ -56,7 +59,10 @@ export const makeBatches = <Request, Answer, R>(
       return batch
     }
 
-    const answer = (batch: ReadonlyArray<Asked<Request, Answer>>, along: ReadonlyArray<Asked<Request, Answer>>): Effect.Effect<void, never, R> =>
+    const answer = (
+      batch: ReadonlyArray<Asked<Request, Answer>>,
+      along: ReadonlyArray<Asked<Request, Answer>>
+    ): Effect.Effect<void, never, R> =>
       Effect.exit(run(batch.map(({ request }) => request), along.map(({ request }) => request))).pipe(
         Effect.flatMap((exit) => {
           const all = [...batch, ...along]

@@ -36,7 +36,8 @@ const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effe
 /** Whether the tip cannot pass a quarantined job. A merge is not needed once a peer's proof has all of its blocks. */
 export const holdsUpTip = (jobs: Jobs["Service"], id: JobId, planner: PlannerView): Effect.Effect<boolean> => {
   const about = Option.getOrUndefined(aboutOf(id))
-  if (about === undefined || !blocksTheTip({ ...about, block: about.block.number }, planner)) return Effect.succeed(false)
+  if (about === undefined || !blocksTheTip({ ...about, block: about.block.number }, planner))
+    return Effect.succeed(false)
   const last = about.block.number
   const piece = planner.heaviest.find(({ statement }) => statement.to.number >= last)
   if (about.kind !== "merge" || piece === undefined) return Effect.succeed(true)

@@ -10,7 +10,11 @@ import { noteSuccesses } from "./Quarantine.ts"
 import { Transaction } from "./Transaction.ts"
 
 /** Cancels jobs. Finished and quarantined jobs do not change. */
-export const cancel = (database: Database["Service"], jobs: ReadonlyArray<JobId>, reason: string): Effect.Effect<void> =>
+export const cancel = (
+  database: Database["Service"],
+  jobs: ReadonlyArray<JobId>,
+  reason: string
+): Effect.Effect<void> =>
   database.commit(Effect.gen(function*() {
     const transaction = new Transaction(database)
     yield* transaction.hold(jobs)
@@ -33,7 +37,8 @@ export const retry = (database: Database["Service"], job: JobId): Effect.Effect<
     const row = transaction.rows.get(job)
     if (row === undefined) return { result: false, news: [] }
     if (row.state !== "quarantined" && row.state !== "cancelled") return { result: true, news: [] }
-    yield* database.sql`UPDATE jobs SET state = 'ready', reason = '', forgiven = attempts, troubles = 0, success_at = NULL WHERE id = ${job}`
+    yield* database
+      .sql`UPDATE jobs SET state = 'ready', reason = '', forgiven = attempts, troubles = 0, success_at = NULL WHERE id = ${job}`
     transaction.noteReady()
     return { result: true, news: [...transaction.news, ["revisions", "jobs"] as const] }
   })).pipe(
@@ -44,7 +49,8 @@ export const retry = (database: Database["Service"], job: JobId): Effect.Effect<
 /** Queues a quarantined job. Its earlier attempts still count, so its next failure quarantines it again. */
 export const retryOnce = (database: Database["Service"], job: JobId): Effect.Effect<void> =>
   database.commit(Effect.as(
-    database.sql`UPDATE jobs SET state = 'ready', reason = '', troubles = 0 WHERE id = ${job} AND state = 'quarantined'`,
+    database
+      .sql`UPDATE jobs SET state = 'ready', reason = '', troubles = 0 WHERE id = ${job} AND state = 'quarantined'`,
     { result: undefined, news: [["jobs-ready", ""] as const] }
   )).pipe(Effect.orDie)
 

@@ -76,4 +76,5 @@ export const firstJobsInFile = (
 export const firstJobsInPostgres = (
   url: Redacted.Redacted<string>,
   filter: JobFilter
-): Effect.Effect<ReadonlyArray<ListedJob>, DatabaseUnusable> => Effect.map(queryUntouched(url, queriesFor(filter)), jobsOf)
+): Effect.Effect<ReadonlyArray<ListedJob>, DatabaseUnusable> =>
+  Effect.map(queryUntouched(url, queriesFor(filter)), jobsOf)

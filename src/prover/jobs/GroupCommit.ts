@@ -1,6 +1,6 @@
 /**
- * One round of the group commit: reports, then submissions, then leases, in one transaction. If a job becomes ready and a host of this
- * process waits for one, the job is leased in the same transaction.
+ * One round of the group commit: reports, then submissions, then leases, in one transaction. If a job becomes ready and
+ * a host of this process waits for one, the job is leased in the same transaction.
  */
 import { Effect } from "effect"
 import type { Database } from "../store/Database.ts"
@@ -22,7 +22,10 @@ export type Request = Submit | Report | Take
 export type Answer = boolean | ReadonlyArray<Lease>
 
 export interface Committed {
-  /** Answers in the order of the requests, then of the deferred ones. `undefined` defers a take until a job becomes ready. */
+  /**
+   * Answers in the order of the requests, then of the deferred ones. `undefined` defers a take until a job becomes
+   * ready.
+   */
   readonly answers: ReadonlyArray<Answer | undefined>
   /** The outputs of the jobs that were finished. */
   readonly outputs: ReadonlyArray<Output>
@@ -40,11 +43,16 @@ const ofKind = <Tag extends Request["_tag"]>(requests: ReadonlyArray<Request>, t
 /**
  * Runs one round and answers each request.
  *
- * @param by marks the news of this round. It already serves this process's deferred requests, so they can ignore that news.
+ * @param by marks the news of this round. It already serves this process's deferred requests, so they can ignore that
+ *   news.
  * @param noteFresh receives the ids of new jobs before any host can take them
  */
 export const commitGroup = (
-  { by, database, noteFresh }: { readonly database: Database["Service"]; readonly by: string; readonly noteFresh: (jobs: ReadonlyArray<string>) => void },
+  { by, database, noteFresh }: {
+    readonly database: Database["Service"]
+    readonly by: string
+    readonly noteFresh: (jobs: ReadonlyArray<string>) => void
+  },
   requests: ReadonlyArray<Request>,
   putOff: ReadonlyArray<Request>
 ): Effect.Effect<Committed> => {
@@ -69,13 +77,19 @@ export const commitGroup = (
         continue
       }
       // An earlier try may have been committed after all. Then its leases are stored, but no host knows about them.
-      const missed = tries === 1 ? [] : (yield* heldBy(database, request.session)).filter((lease) => !request.holds(lease) && !adopted.has(leaseKey(lease)))
+      const missed = tries === 1
+        ? []
+        : (yield* heldBy(database, request.session)).filter((lease) =>
+          !request.holds(lease) && !adopted.has(leaseKey(lease))
+        )
       for (const lease of missed) adopted.add(leaseKey(lease))
       const looks = tries > 1 || !putOff.includes(request) || transaction.mayHave((job) => canDo(request.can, job))
       const leases = missed.length > 0 ? missed : looks ? yield* take(transaction, database, request) : []
       if (leases.length > 0) answers.set(request, leases)
     }
-    const all = [...requests, ...putOff].map((request) => answers.get(request) ?? (request._tag === "Take" ? undefined : true))
+    const all = [...requests, ...putOff].map((request) =>
+      answers.get(request) ?? (request._tag === "Take" ? undefined : true)
+    )
     return { result: { answers: all, outputs: transaction.outputs }, news: transaction.news }
   })).pipe(Effect.orDie)
 }

@@ -1,5 +1,6 @@
 /**
- * Decides which jobs a host takes if an operator's hosts differ much in speed, or one fails (ND-4). Pure. Times are in milliseconds.
+ * Decides which jobs a host takes if an operator's hosts differ much in speed, or one fails (ND-4). Pure. Times are in
+ * milliseconds.
  *
  * If every free host took the next job, a slow one would get the block at the tip, and all later proofs would wait for
  * it. So a slow host leaves jobs to faster ones, and a fast host takes over what a slow one would finish much later.
@@ -56,13 +57,16 @@ const mostPatience = 10
 const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submission"
 
 /** The slot for the proofs that L1 verifies is no worker. Any other job in it would only wait for one. */
-export const freeWorkers = ({ forUpdates = 0, slots }: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): number =>
-  slots - Math.max(forUpdates, held.filter(isForL1).length) - held.filter((job) => !isForL1(job)).length
+export const freeWorkers = (
+  { forUpdates = 0, slots }: Capabilities,
+  held: ReadonlyArray<Pick<JobSpec, "kind">>
+): number => slots - Math.max(forUpdates, held.filter(isForL1).length) - held.filter((job) => !isForL1(job)).length
 
 /** Whether a host can do a job. The claim in `Leasing.ts` has the same conditions. */
 export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">): boolean => {
   const { cores, memory, proofSystem } = job.requires
-  return can.proofSystems.includes(proofSystem) && can.sizes.includes(job.size) && cores <= can.cores && memory <= can.memory
+  return can.proofSystems.includes(proofSystem) && can.sizes.includes(job.size) && cores <= can.cores &&
+    memory <= can.memory
 }
 
 type Peer = Pick<HostView, "can" | "draining">
@@ -70,22 +74,29 @@ type Peer = Pick<HostView, "can" | "draining">
 const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(can, []) > 0
 
 /** Only a block has a witness file. */
-const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean => kind === "block" || dependency === "the proving service" satisfies Dependency
+const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean =>
+  kind === "block" || dependency === "the proving service" satisfies Dependency
 
-const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean => lacks.some((dependency) => needs(job, dependency))
+const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean =>
+  lacks.some((dependency) => needs(job, dependency))
 
 /** Whether a host leaves a job to the others, because it lacks something for it. If they all do, it takes the job. */
 export const standsAside = (
   can: Pick<Capabilities, "lacks">,
   others: ReadonlyArray<Peer>,
   job: Pick<JobSpec, "kind" | "requires" | "size">
-): boolean => isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
+): boolean =>
+  isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
 
 /** Whether a host is worth leaving a job to, after so many failures of its prover at it. */
 export const isWorthATry = (failures: number = 0): boolean => failures < mostTroubles
 
 /** The number of other hosts that can do all that one can, lack nothing, and are not among the `failing` ones. */
-export const standIns = (own: string, hosts: ReadonlyArray<HostView>, failing: ReadonlyArray<string | undefined>): number => {
+export const standIns = (
+  own: string,
+  hosts: ReadonlyArray<HostView>,
+  failing: ReadonlyArray<string | undefined>
+): number => {
   const { proofSystems = [], sizes = [] } = hosts.find(({ name }) => name === own)?.can ?? {}
   return hosts.filter((host) =>
     host.name !== own && !failing.includes(host.name) && proves(host) && !host.can.lacks?.length &&
@@ -155,13 +166,18 @@ const promisingFor = (job: OpenJob, hosts: ReadonlyArray<OtherHost>): ReadonlyAr
 const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
   const own = job.failures?.get(session) ?? 0
   const doesBetter = (other: OtherHost): boolean =>
-    proves(other) && canDo(other.can, job) && !standsAside(other.can, promisingFor(job, [{ can, session, draining: false }, ...others]), job) &&
+    proves(other) && canDo(other.can, job) &&
+    !standsAside(other.can, promisingFor(job, [{ can, session, draining: false }, ...others]), job) &&
     (job.failures?.get(other.session) ?? 0) < own
   return own >= mostTroubles && others.some(doesBetter)
 }
 
 /** @param jobs the most urgent first. The result has the same order. */
-export const chooseJobs = <J extends OpenJob>(me: FreeHost, others: ReadonlyArray<OtherHost>, jobs: ReadonlyArray<J>): ReadonlyArray<J> => {
+export const chooseJobs = <J extends OpenJob>(
+  me: FreeHost,
+  others: ReadonlyArray<OtherHost>,
+  jobs: ReadonlyArray<J>
+): ReadonlyArray<J> => {
   const held = Map.groupBy(jobs, ({ holder }) => holder)
   const vacancies = new Map(others.map((host) => [host, freeWorkers(host.can, held.get(host.session) ?? [])]))
   const isChosen = (job: J): boolean => {

@@ -12,7 +12,9 @@ import { classOf } from "./JobTimes.ts"
 import { Streaks } from "./Streaks.ts"
 
 export interface Health {
-  /** Consecutive failures in the class of jobs that has the most. After many, the cause is the host and not the jobs. */
+  /**
+   * Consecutive failures in the class of jobs that has the most. After many, the cause is the host and not the jobs.
+   */
   readonly failures: number
   readonly lastFailure: string
 }

@@ -54,7 +54,10 @@ export const makeHostOutages = Effect.fnUntraced(function*(
   const lacks = (): ReadonlyArray<Dependency> => Array.dedupe(byWaiter.values()).sort()
 
   const stuck = new Set<object>()
-  const lacking = (): Lacking => ({ ...byWaiter.size > 0 && { lacks: lacks() }, ...stuck.size > 0 && { isStuck: true } })
+  const lacking = (): Lacking => ({
+    ...byWaiter.size > 0 && { lacks: lacks() },
+    ...stuck.size > 0 && { isStuck: true }
+  })
 
   const note = (waiter: object, dependency: Dependency | undefined, keepsJob: boolean = false): Effect.Effect<void> =>
     Effect.suspend(() => {
@@ -69,42 +72,50 @@ export const makeHostOutages = Effect.fnUntraced(function*(
   const hasStandIn = Effect.fnUntraced(function*(spec: JobSpec, dependency: Dependency) {
     const hosts = Option.getOrUndefined(yield* Stream.runHead(jobs.changes))?.hosts ?? []
     const attempts = Option.getOrUndefined(yield* jobs.get(spec.id))?.attempts ?? []
-    const failuresOf = (name: string): number => attempts.filter((each) => each.host === name && each.outcome === "failed").length
+    const failuresOf = (name: string): number =>
+      attempts.filter((each) => each.host === name && each.outcome === "failed").length
     const others = hosts.filter(({ name }) => name !== host.name && isWorthATry(failuresOf(name)))
     return standsAside({ lacks: [dependency] }, others, spec)
   })
 
-  const fetchFor = (lease: Lease, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
-    Effect.fnUntraced(function*(header, file) {
-      const scope = yield* Scope.fork(workerScope)
-      const close = Scope.close(scope, Exit.void)
-      let hasWaited = false
-      const hear = Effect.fnUntraced(function*(condition: Condition) {
-        const dependency = outageIn(condition)
-        if (dependency === undefined) return
-        hasWaited = true
-        const keepsJob = !(yield* hasStandIn(lease.spec, dependency))
-        yield* note(scope, dependency, keepsJob)
-        if (keepsJob) return
-        yield* Deferred.fail(leave, new JobHandedOver({ reason: explainCondition(condition) }))
-      })
-      const download = yield* fetch(header, file).pipe(
-        Effect.provideService(OnLastingFailure, (condition) => Deferred.isDoneUnsafe(leave) ? Effect.void : hear(condition)),
-        Scope.provide(scope),
-        Effect.ensuring(Effect.forkIn(note(scope, undefined), workerScope)),
-        Effect.forkIn(scope)
-      )
-      const jobHasEnded = Effect.andThen(Effect.ignore(jobs.outcome(lease.job)), Effect.sleep(downloadLingers))
-      const linger = Effect.andThen(Effect.raceFirst(Fiber.await(download), jobHasEnded), close)
-      yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(leave) ? Effect.forkIn(linger, workerScope) : close)
-      return yield* Effect.interruptible(Effect.tap(Fiber.join(download), () => hasWaited ? host.resumed(lease) : Effect.void))
-    }, Effect.uninterruptible)
+  const fetchFor =
+    (lease: Lease, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
+      Effect.fnUntraced(function*(header, file) {
+        const scope = yield* Scope.fork(workerScope)
+        const close = Scope.close(scope, Exit.void)
+        let hasWaited = false
+        const hear = Effect.fnUntraced(function*(condition: Condition) {
+          const dependency = outageIn(condition)
+          if (dependency === undefined) return
+          hasWaited = true
+          const keepsJob = !(yield* hasStandIn(lease.spec, dependency))
+          yield* note(scope, dependency, keepsJob)
+          if (keepsJob) return
+          yield* Deferred.fail(leave, new JobHandedOver({ reason: explainCondition(condition) }))
+        })
+        const download = yield* fetch(header, file).pipe(
+          Effect.provideService(
+            OnLastingFailure,
+            (condition) => Deferred.isDoneUnsafe(leave) ? Effect.void : hear(condition)
+          ),
+          Scope.provide(scope),
+          Effect.ensuring(Effect.forkIn(note(scope, undefined), workerScope)),
+          Effect.forkIn(scope)
+        )
+        const jobHasEnded = Effect.andThen(Effect.ignore(jobs.outcome(lease.job)), Effect.sleep(downloadLingers))
+        const linger = Effect.andThen(Effect.raceFirst(Fiber.await(download), jobHasEnded), close)
+        yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(leave) ? Effect.forkIn(linger, workerScope) : close)
+        return yield* Effect.interruptible(
+          Effect.tap(Fiber.join(download), () => hasWaited ? host.resumed(lease) : Effect.void)
+        )
+      }, Effect.uninterruptible)
 
   return {
     guard: (lease, work) =>
       Effect.flatMap(
         Deferred.make<never, JobHandedOver>(),
-        (leave) => Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(lease, leave)), Deferred.await(leave))
+        (leave) =>
+          Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(lease, leave)), Deferred.await(leave))
       ),
     hearOfService: Effect.fnUntraced(function*(isDown) {
       const end = note(serviceExpiry, undefined)

@@ -1,8 +1,8 @@
 /**
  * What a host can do, by its machine and by what its provers say when they start.
  *
- * A rollup's manifest states the memory of a proof on a CPU, and the operator states a number of workers. Only the running
- * prover knows that it has four GPUs, or that a service does the work.
+ * A rollup's manifest states the memory of a proof on a CPU, and the operator states a number of workers. Only the
+ * running prover knows that it has four GPUs, or that a service does the work.
  */
 import { Effect, Equal, Stream } from "effect"
 import type { ProofSystem, ProverOffer } from "../../proofs/ProofSystem.ts"
@@ -12,7 +12,8 @@ import { ProofJobKind, proofSystemOf } from "./ProofJobs.ts"
 type System = ProofSystem["Service"]
 type Machine = Pick<Capabilities, "sizes" | "cores" | "memory">
 
-const statedMemory = ({ memoryFor }: System): number => Math.max(...ProofJobKind.literals.map((kind) => memoryFor?.(kind, 0n) ?? 0))
+const statedMemory = ({ memoryFor }: System): number =>
+  Math.max(...ProofJobKind.literals.map((kind) => memoryFor?.(kind, 0n) ?? 0))
 
 export class HostProvers {
   readonly #systems: readonly [System, ...ReadonlyArray<System>]
@@ -24,13 +25,16 @@ export class HostProvers {
     this.#machine = machine
   }
 
-  /** Jobs require the stated memory. So a host whose prover needs less, and fits, says that it has the stated amount. */
+  /**
+   * Jobs require the stated memory. So a host whose prover needs less, and fits, says that it has the stated amount.
+   */
   get can(): Capabilities {
     const systems = this.#systems
     const machine = this.#machine
     const fitting = systems.filter((system) => (this.#offers.get(system)?.memory ?? Infinity) <= machine.memory)
     // Keys before and after an upgrade have one name, and the same prover.
-    const offerOf = (system: System) => this.#offers.get(system) ?? [...this.#offers].find(([{ id }]) => id === system.id)?.[1]
+    const offerOf = (system: System) =>
+      this.#offers.get(system) ?? [...this.#offers].find(([{ id }]) => id === system.id)?.[1]
     return {
       ...machine,
       memory: Math.max(machine.memory, ...fitting.map(statedMemory)),
@@ -41,17 +45,21 @@ export class HostProvers {
   }
 
   /** Reports each change of `can`. */
-  readonly follow = Effect.fnUntraced(function*(this: HostProvers, onChange: (can: Capabilities) => Effect.Effect<void>) {
-    const [first] = this.#systems
-    // A host that seems too small gets no job, so no request would ever start its prover.
-    if ((first.memoryFor?.("block", 0n) ?? 0) > this.#machine.memory) yield* first.resident?.wake ?? Effect.void
-    const offers = this.#systems.map((system) => Stream.map(system.resident?.offers ?? Stream.empty, (offer) => ({ system, offer })))
-    yield* Stream.runForEach(Stream.mergeAll(offers, { concurrency: "unbounded" }), ({ offer, system }) => {
-      const before = this.can
-      this.#offers.set(system, offer)
-      return Equal.equals(before, this.can) ? Effect.void : onChange(this.can)
-    })
-  })
+  readonly follow = Effect.fnUntraced(
+    function*(this: HostProvers, onChange: (can: Capabilities) => Effect.Effect<void>) {
+      const [first] = this.#systems
+      // A host that seems too small gets no job, so no request would ever start its prover.
+      if ((first.memoryFor?.("block", 0n) ?? 0) > this.#machine.memory) yield* first.resident?.wake ?? Effect.void
+      const offers = this.#systems.map((system) =>
+        Stream.map(system.resident?.offers ?? Stream.empty, (offer) => ({ system, offer }))
+      )
+      yield* Stream.runForEach(Stream.mergeAll(offers, { concurrency: "unbounded" }), ({ offer, system }) => {
+        const before = this.can
+        this.#offers.set(system, offer)
+        return Equal.equals(before, this.can) ? Effect.void : onChange(this.can)
+      })
+    }
+  )
 
   /** After an upgrade, the prover of the former keys would keep the GPUs for ever. */
   makeRoomFor(system: System): Effect.Effect<void> {

@@ -27,26 +27,37 @@ export interface Session {
 type SessionName = Pick<Session, "name" | "session">
 
 /** Ends all leases of some sessions as lost, so that other hosts can take the jobs. */
-export const loseLeases = Effect.fnUntraced(function*(database: Database["Service"], sessions: ReadonlyArray<string>, reason: string) {
-  const { sql } = database
-  const transaction = new Transaction(database)
-  const held = yield* sql<{ id: string }>`SELECT id FROM jobs WHERE state = 'running' AND ${sql.in("session", sessions)}`
-  yield* transaction.hold(held.map(({ id }) => id))
-  for (const row of transaction.rows.values()) {
-    if (row.state !== "running" || row.session === null || !sessions.includes(row.session)) continue
-    transaction.revoke(row)
-    transaction.endAttempt(row, "lost", reason, { state: "ready" })
+export const loseLeases = Effect.fnUntraced(
+  function*(database: Database["Service"], sessions: ReadonlyArray<string>, reason: string) {
+    const { sql } = database
+    const transaction = new Transaction(database)
+    const held = yield* sql<{ id: string }>`SELECT id FROM jobs WHERE state = 'running' AND ${
+      sql.in("session", sessions)
+    }`
+    yield* transaction.hold(held.map(({ id }) => id))
+    for (const row of transaction.rows.values()) {
+      if (row.state !== "running" || row.session === null || !sessions.includes(row.session)) continue
+      transaction.revoke(row)
+      transaction.endAttempt(row, "lost", reason, { state: "ready" })
+    }
+    yield* transaction.flush()
+    return transaction.news
   }
-  yield* transaction.flush()
-  return transaction.news
-})
+)
 
-/** Registers a host. It replaces an earlier one with the same name, whose leases are lost unless the session is the same. */
+/**
+ * Registers a host. It replaces an earlier one with the same name, whose leases are lost unless the session is the
+ * same.
+ */
 export const register = (database: Database["Service"], { can, draining, expiry, name, session }: Session) =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
-    const earlier = yield* sql<{ session: string }>`SELECT session FROM job_hosts WHERE name = ${name} AND session <> ${session}`
-    const news = earlier.length === 0 ? [] : yield* loseLeases(database, earlier.map((each) => each.session), "another process took its host's place")
+    const earlier = yield* sql<
+      { session: string }
+    >`SELECT session FROM job_hosts WHERE name = ${name} AND session <> ${session}`
+    const news = earlier.length === 0
+      ? []
+      : yield* loseLeases(database, earlier.map((each) => each.session), "another process took its host's place")
     yield* sql`INSERT INTO job_hosts (name, session, can, draining, seen_at, expiry, running)
       VALUES (${name}, ${session}, ${encodeCapabilities(can)}, ${draining ? 1 : 0}, ${yield* now}, ${expiry}, '[]')
       ON CONFLICT (name) DO UPDATE SET session = excluded.session, can = excluded.can, draining = excluded.draining,
@@ -61,11 +72,17 @@ export type SessionState = "alive" | "expired" | "superseded"
 export const beat = (
   database: Database["Service"],
   { can, name, session }: Session,
-  { draining, running, tell }: { readonly draining: boolean; readonly running: ReadonlyArray<Progress>; readonly tell: boolean }
+  { draining, running, tell }: {
+    readonly draining: boolean
+    readonly running: ReadonlyArray<Progress>
+    readonly tell: boolean
+  }
 ): Effect.Effect<SessionState> =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
-    const alive = yield* sql`UPDATE job_hosts SET seen_at = ${yield* now}, draining = ${draining ? 1 : 0}, running = ${encodeProgress(running)},
+    const alive = yield* sql`UPDATE job_hosts SET seen_at = ${yield* now}, draining = ${draining ? 1 : 0}, running = ${
+      encodeProgress(running)
+    },
       can = ${encodeCapabilities(can)} WHERE session = ${session} RETURNING name`
     const news: ReadonlyArray<News> = tell ? [["hosts", name]] : []
     if (alive.length > 0) return { result: "alive" as const, news }
@@ -100,12 +117,13 @@ const warnOfDeath = ({ name }: SessionName): Effect.Effect<void> =>
   Effect.logWarning(`the host ${name} has sent no heartbeat, so it counts as dead, and its jobs go to other hosts`)
 
 /**
- * Expires hosts that were silent for too long. Returns the milliseconds until the next one may expire, or `undefined` if there are no
- * hosts.
+ * Expires hosts that were silent for too long. Returns the milliseconds until the next one may expire, or `undefined`
+ * if there are no hosts.
  *
- * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen, all hosts seem to be
- * silent.
- * @param isShared whether other processes use the database. If not, a silent host is this node's own, from before a crash.
+ * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen,
+ * all hosts seem to be silent.
+ * @param isShared whether other processes use the database. If not, a silent host is this node's own, from before a
+ *   crash.
  */
 export const sweep = (
   database: Database["Service"],
@@ -116,15 +134,23 @@ export const sweep = (
     const { now, sql } = database
     const { time } = (yield* sql<{ time: number }>`SELECT CAST(${yield* now} AS float8) AS "time"`)[0]!
     const dead = (yield* mayExpire(time))
-      ? yield* sql<{ name: string; session: string }>`DELETE FROM job_hosts WHERE seen_at + expiry <= ${time} RETURNING name, session`
+      ? yield* sql<
+        { name: string; session: string }
+      >`DELETE FROM job_hosts WHERE seen_at + expiry <= ${time} RETURNING name, session`
       : []
     if (dead.length > 0 && !(yield* mayExpire(time))) return yield* new OutOfTouch()
-    const news = dead.length === 0 ? [] : yield* loseLeases(database, dead.map(({ session }) => session), "its host was silent for too long")
+    const news = dead.length === 0
+      ? []
+      : yield* loseLeases(database, dead.map(({ session }) => session), "its host was silent for too long")
     // A host that died within a transaction may have locked jobs, so other hosts must look again.
-    const told: ReadonlyArray<News> = dead.length === 0 ? [] : [...news, ["jobs-ready", ""], ...dead.map(({ name }) => ["hosts", name] as const)]
+    const told: ReadonlyArray<News> = dead.length === 0
+      ? []
+      : [...news, ["jobs-ready", ""], ...dead.map(({ name }) => ["hosts", name] as const)]
     // The clock has been set back. A dead host would keep its jobs until the time of its last heartbeat comes again.
     yield* sql`UPDATE job_hosts SET seen_at = ${yield* now} WHERE seen_at - expiry > ${yield* now}`
-    const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
+    const [next] = yield* sql<
+      { left: number | null }
+    >`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
     return { result: { dead, left: next?.left ?? undefined }, news: told }
   })).pipe(
     Effect.flatMap(({ dead, left }) => Effect.as(Effect.forEach(isShared ? dead : [], warnOfDeath), left)),
@@ -157,7 +183,10 @@ export const hostViews = (database: Database["Service"]) =>
   )
 
 /** Lets a running attempt begin now. */
-export const redate = (database: Database["Service"], { attempt, job }: Pick<Lease, "attempt" | "job">): Effect.Effect<void> =>
+export const redate = (
+  database: Database["Service"],
+  { attempt, job }: Pick<Lease, "attempt" | "job">
+): Effect.Effect<void> =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
     yield* sql`UPDATE job_attempts SET started_at = ${yield* now} WHERE job = ${job} AND number = ${attempt} AND outcome = 'running'`
@@ -168,6 +197,8 @@ export const redate = (database: Database["Service"], { attempt, job }: Pick<Lea
 export const endedLeases = (
   { sql }: Database["Service"],
   leases: ReadonlyArray<{ readonly job: string; readonly attempt: number }>
-) => sql<{ job: string; attempt: number; outcome: string; reason: string }>`SELECT a.job, a.number AS attempt, a.outcome, a.reason
+) => sql<
+  { job: string; attempt: number; outcome: string; reason: string }
+>`SELECT a.job, a.number AS attempt, a.outcome, a.reason
     FROM ${jsonRows(sql, { job: "text", attempt: "int4" }, leases.map(({ attempt, job }) => ({ job, attempt })))}
     JOIN job_attempts a ON a.job = given.job AND a.number = given.attempt WHERE a.outcome <> 'running'`

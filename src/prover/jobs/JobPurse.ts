@@ -18,7 +18,8 @@ const refusals = {
   Outdated: { reason: "another attempt has bought it meanwhile" },
   JobLoses: { reason: "the service has charged for it twice without a valid proof, so the node waits for an hour" },
   ServiceLoses: {
-    reason: "the service has charged for three orders in a row without a valid proof, so the node buys nothing for an hour",
+    reason:
+      "the service has charged for three orders in a row without a valid proof, so the node buys nothing for an hour",
     byService: true
   }
 }
@@ -31,7 +32,12 @@ export const purseOf = Effect.fnUntraced(function*(
   const { id: job, kind, subject } = spec
   const began = yield* uptime
   let latest = yield* book.latest(job)
-  const next = (text: string | undefined, cost: bigint): Purchase => ({ job, number: (latest?.number ?? 0) + 1, text, cost })
+  const next = (text: string | undefined, cost: bigint): Purchase => ({
+    job,
+    number: (latest?.number ?? 0) + 1,
+    text,
+    cost
+  })
 
   const buy = Effect.fnUntraced(function*(text: string, cost: bigint) {
     if (kind !== "submission") yield* Effect.sleep(Math.max(began + coolingOff - (yield* uptime), 0))
@@ -58,7 +64,8 @@ export const purseOf = Effect.fnUntraced(function*(
     latest = purchase
   })
 
-  const conclude: Purse["conclude"] = (outcome) => Effect.suspend(() => latest ? book.conclude(latest, outcome) : Effect.void)
+  const conclude: Purse["conclude"] = (outcome) =>
+    Effect.suspend(() => latest ? book.conclude(latest, outcome) : Effect.void)
 
   return { latest: () => latest?.text, buy, correct, conclude }
 })

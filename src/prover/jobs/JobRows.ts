@@ -23,7 +23,8 @@ export interface SpecRow {
 }
 
 /** The columns of `SpecRow`. */
-export const specColumns = (sql: SqlClient.SqlClient): Statement.Fragment => sql.literal("id, kind, subject, size, proof_system, cores, memory, priority")
+export const specColumns = (sql: SqlClient.SqlClient): Statement.Fragment =>
+  sql.literal("id, kind, subject, size, proof_system, cores, memory, priority")
 
 /** Converts a row to a job's fields, without its input. */
 export const specFields = (row: SpecRow) => ({
@@ -68,7 +69,10 @@ export const specOf = Effect.fnUntraced(function*(
 
 /** Deletes all other data of jobs whose rows were deleted. */
 export const forgetRows = Effect.fnUntraced(
-  function*(sql: SqlClient.SqlClient, gone: ReadonlyArray<{ readonly id: string; readonly seq: number; readonly input: string }>) {
+  function*(
+    sql: SqlClient.SqlClient,
+    gone: ReadonlyArray<{ readonly id: string; readonly seq: number; readonly input: string }>
+  ) {
     yield* sql`DELETE FROM job_attempts WHERE job IN (SELECT given.id FROM ${jsonRows(sql, { id: "text" }, gone)})`
     yield* sql`DELETE FROM job_outputs WHERE seq IN (SELECT given.seq FROM ${jsonRows(sql, { seq: "int8" }, gone)})`
     yield* dropBlobs(sql, gone.map(({ input }) => input))
@@ -76,13 +80,14 @@ export const forgetRows = Effect.fnUntraced(
 )
 
 /** Whether the state is final unless the job is submitted again or retried. */
-export const hasEnded = (state: JobState): boolean => state === "done" || state === "cancelled" || state === "quarantined"
+export const hasEnded = (state: JobState): boolean =>
+  state === "done" || state === "cancelled" || state === "quarantined"
 
 export const hashOf = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex")
 
 /**
- * Combines many byte arrays into one parameter, so that the statement's text does not depend on their number. Adds one byte, because
- * SQLite's driver converts empty bytes to NULL.
+ * Combines many byte arrays into one parameter, so that the statement's text does not depend on their number. Adds one
+ * byte, because SQLite's driver converts empty bytes to NULL.
  */
 const together = (pieces: ReadonlyArray<Uint8Array>) => {
   let at = 1
@@ -95,7 +100,10 @@ const together = (pieces: ReadonlyArray<Uint8Array>) => {
 }
 
 /** Stores bytes. Equal ones are stored once, with a count of their uses. */
-export const putBlobs = (sql: SqlClient.SqlClient, blobs: ReadonlyArray<{ readonly hash: string; readonly bytes: Uint8Array }>) => {
+export const putBlobs = (
+  sql: SqlClient.SqlClient,
+  blobs: ReadonlyArray<{ readonly hash: string; readonly bytes: Uint8Array }>
+) => {
   const distinct = [...Map.groupBy(blobs, ({ hash }) => hash)].sort(([left], [right]) => (left < right ? -1 : 1))
   const { bytes, places } = together(distinct.map(([, same]) => same[0]!.bytes))
   const rows = distinct.map(([hash, same], at) => ({ hash, ...places[at]!, uses: same.length }))
@@ -105,7 +113,10 @@ export const putBlobs = (sql: SqlClient.SqlClient, blobs: ReadonlyArray<{ readon
 }
 
 /** Stores the outputs of jobs. An output may already exist if the disk damaged a job's state. */
-export const putOutputs = (sql: SqlClient.SqlClient, outputs: ReadonlyArray<{ readonly seq: number; readonly bytes: Uint8Array }>) => {
+export const putOutputs = (
+  sql: SqlClient.SqlClient,
+  outputs: ReadonlyArray<{ readonly seq: number; readonly bytes: Uint8Array }>
+) => {
   const { bytes, places } = together(outputs.map(({ bytes }) => bytes))
   const rows = outputs.map(({ seq }, at) => ({ seq, ...places[at]! }))
   return sql`INSERT INTO job_outputs (seq, bytes) SELECT given.seq, substr(${bytes}, given.at, given.length)

@@ -23,7 +23,11 @@ export const classOf = ({ kind, requires, size }: Classified): string => `${kind
 export const isMuchLonger = (time: number, other: number): boolean => isMuchLater(time, other, defaultHintRules.grace)
 
 /** The times of two hosts for a class, or else for another one that both have timed. Both choose the same one. */
-export const timesOf = ({ times = {} }: Timed, other: Timed, jobClass: string): readonly [number, number] | undefined => {
+export const timesOf = (
+  { times = {} }: Timed,
+  other: Timed,
+  jobClass: string
+): readonly [number, number] | undefined => {
   const shared = [jobClass, ...Object.keys(times).sort()].find((each) => times[each] && other.times?.[each])
   return shared === undefined ? undefined : [times[shared]!, other.times![shared]!]
 }
@@ -33,7 +37,8 @@ export const blockTimeOf = ({ times = {} }: Timed): number =>
   Math.max(0, ...Object.entries(times).flatMap(([jobClass, time]) => jobClass.startsWith("block ") ? [time] : []))
 
 /** The shortest time of some hosts for a class. Infinity if none has one. */
-export const fastestFor = (jobClass: string, hosts: ReadonlyArray<Timed>): number => Math.min(...hosts.map(({ times }) => times?.[jobClass] ?? Infinity))
+export const fastestFor = (jobClass: string, hosts: ReadonlyArray<Timed>): number =>
+  Math.min(...hosts.map(({ times }) => times?.[jobClass] ?? Infinity))
 
 export class JobTimer {
   readonly #samples = new Map<string, ReadonlyArray<number>>()

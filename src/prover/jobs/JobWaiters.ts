@@ -38,8 +38,14 @@ export interface Waiting {
   readonly outcome: (job: string) => Effect.Effect<Outcome, JobUnknown>
   /** Notes jobs that the current transaction adds. Callers need not query them until they end. */
   readonly noteFresh: (jobs: ReadonlyArray<string>) => void
-  /** Runs `work`, which stores the outputs of jobs. Callers that wait for these jobs get the outputs from memory, without a query. */
-  readonly whileEnding: <A extends { readonly outputs: ReadonlyArray<Output> }>(jobs: ReadonlyArray<string>, work: Effect.Effect<A>) => Effect.Effect<A>
+  /**
+   * Runs `work`, which stores the outputs of jobs. Callers that wait for these jobs get the outputs from memory,
+   * without a query.
+   */
+  readonly whileEnding: <A extends { readonly outputs: ReadonlyArray<Output> }>(
+    jobs: ReadonlyArray<string>,
+    work: Effect.Effect<A>
+  ) => Effect.Effect<A>
 }
 
 export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waiting, never, Scope.Scope> =>
@@ -51,8 +57,12 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
     let ending = new Set<string>()
 
     const look = (ids: ReadonlyArray<string>) =>
-      database.read(sql<EndRow>`SELECT j.id, j.state, j.reason, j.attempts, b.bytes FROM ${jsonRows(sql, { id: "text" }, ids.map((id) => ({ id })))}
-        JOIN jobs j ON j.id = given.id LEFT JOIN job_outputs b ON b.seq = j.seq`).pipe(Effect.orDie)
+      database.read(
+        sql<EndRow>`SELECT j.id, j.state, j.reason, j.attempts, b.bytes FROM ${
+          jsonRows(sql, { id: "text" }, ids.map((id) => ({ id })))
+        }
+        JOIN jobs j ON j.id = given.id LEFT JOIN job_outputs b ON b.seq = j.seq`
+      ).pipe(Effect.orDie)
 
     const tellOf = (id: string, outcome: Effect.Effect<Outcome, JobUnknown>) => {
       for (const one of waiting.get(id) ?? []) Deferred.doneUnsafe(one, outcome)
@@ -109,7 +119,8 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
               ? Deferred.await(mine)
               : Effect.flatMap(
                 firstLook(job),
-                (known): Effect.Effect<Outcome, JobUnknown> => known ? Deferred.await(mine) : Effect.fail(new JobUnknown({ job }))
+                (known): Effect.Effect<Outcome, JobUnknown> =>
+                  known ? Deferred.await(mine) : Effect.fail(new JobUnknown({ job }))
               ),
           (mine) =>
             Effect.sync(() => {

@@ -5,9 +5,9 @@
  * to another host, and a peer may make it useless. A queue in memory would lose the work. A central dispatcher would be
  * one more process that can die. So the queue is a table, and hosts take their jobs from it directly.
  *
- * A job is `ready`, then `running` under a lease, then `done`. `cancelled` means that no caller needs the job, and is not
- * a failure. A job is `quarantined` when its prover refuses its input, or after many failures (`Quarantine.ts`). No host
- * takes it then, so that other jobs get their turn, until `pool/JobRequests.ts` or the operator queues it again.
+ * A job is `ready`, then `running` under a lease, then `done`. `cancelled` means that no caller needs the job, and is
+ * not a failure. A job is `quarantined` when its prover refuses its input, or after many failures (`Quarantine.ts`). No
+ * host takes it then, so that other jobs get their turn, until `pool/JobRequests.ts` or the operator queues it again.
  *
  * The invariants (ND-3, ND-4):
  * - A submitted job is not lost, and at most one living host has its lease.
@@ -15,15 +15,19 @@
  * - The newest request decides on the input and the requirements (`Submissions.ts`).
  * - An output counts only after `OutputCheck` has verified it. Then it counts even if its lease has ended (OC-5).
  *
- * Example. The pool submits block 6, and host A takes it. A is silent for too long, so its attempt is `lost`, and host B
- * takes the job. Meanwhile the pool moves to host C, submits block 6 again, and waits for the same row. A was only
+ * Example. The pool submits block 6, and host A takes it. A is silent for too long, so its attempt is `lost`, and host
+ * B takes the job. Meanwhile the pool moves to host C, submits block 6 again, and waits for the same row. A was only
  * frozen, and now reports a valid proof. The job is done, B's lease is revoked, and C gets A's proof.
  *
- * This file has the interface. `SqlJobs.ts` implements it, and `GroupCommit.ts` puts many requests into one transaction.
+ * This file has the interface. `SqlJobs.ts` implements it, and `GroupCommit.ts` puts many requests into one
+ * transaction.
  */
 import { Context, Effect, type Option, Schema, type Scope, type Stream, Struct } from "effect"
 
-/** Identifies a job by what it proves, not by who does it or when (OC-5). So submitting the same job again refers to the existing one. */
+/**
+ * Identifies a job by what it proves, not by who does it or when (OC-5). So submitting the same job again refers to the
+ * existing one.
+ */
 export const JobId = Schema.NonEmptyString.pipe(Schema.brand("lignum/JobId"))
 export type JobId = typeof JobId.Type
 
@@ -108,7 +112,13 @@ export interface Lease {
 }
 
 /** Progress of a running job, as reported by its host. */
-export const Progress = Schema.Struct({ job: JobId, attempt: Schema.Int, stage: Schema.String, fraction: Schema.Finite, since: Schema.Finite })
+export const Progress = Schema.Struct({
+  job: JobId,
+  attempt: Schema.Int,
+  stage: Schema.String,
+  fraction: Schema.Finite,
+  since: Schema.Finite
+})
 export type Progress = typeof Progress.Type
 
 /** A host, as other hosts see it. */
@@ -136,7 +146,9 @@ export class OutputInvalid extends Schema.TaggedError<OutputInvalid>()("OutputIn
 
 /** Validates every output before it is accepted, from any host (OC-1). */
 export class OutputCheck
-  extends Context.Service<OutputCheck, (spec: JobSpec, output: Uint8Array) => Effect.Effect<void, OutputInvalid>>()("lignum/OutputCheck")
+  extends Context.Service<OutputCheck, (spec: JobSpec, output: Uint8Array) => Effect.Effect<void, OutputInvalid>>()(
+    "lignum/OutputCheck"
+  )
 {}
 
 /** Times of leases, in milliseconds. */
@@ -149,23 +161,38 @@ export interface Terms {
   readonly isShared?: boolean
 }
 
-/** Lease times by database. With SQLite, all hosts live in the same process as the database, so silence hardly matters. */
+/**
+ * Lease times by database. With SQLite, all hosts live in the same process as the database, so silence hardly matters.
+ */
 export const LeaseTerms = Context.Reference<Readonly<Record<"sqlite" | "postgres", Terms>>>("lignum/LeaseTerms", {
   defaultValue: () => ({ sqlite: { heartbeat: 30_000, expiry: 180_000 }, postgres: { heartbeat: 750, expiry: 3_500 } })
 })
 
-/** A host's interface for leases and reports. A late report changes nothing, except that a valid output always counts (OC-5). */
+/**
+ * A host's interface for leases and reports. A late report changes nothing, except that a valid output always counts
+ * (OC-5).
+ */
 export interface Host {
   readonly name: string
-  /** Takes up to `most` jobs that this host should do (`HostChoice.ts`), the most urgent first. Waits until there is at least one. */
+  /**
+   * Takes up to `most` jobs that this host should do (`HostChoice.ts`), the most urgent first. Waits until there is at
+   * least one.
+   */
   readonly take: (most: number) => Effect.Effect<ReadonlyArray<Lease>>
   /** Leases that ended without this host. Stop the work on them. */
-  readonly revoked: Stream.Stream<{ readonly job: JobId; readonly attempt: number; readonly why: "cancelled" | "expired" | "done by another" }>
-  /** Whether another process has this host's name: now, then at each change. The host gets no jobs until that process leaves. */
+  readonly revoked: Stream.Stream<
+    { readonly job: JobId; readonly attempt: number; readonly why: "cancelled" | "expired" | "done by another" }
+  >
+  /**
+   * Whether another process has this host's name: now, then at each change. The host gets no jobs until that process
+   * leaves.
+   */
   readonly superseded: Stream.Stream<boolean>
   /** Sends the progress with the next heartbeat. */
   readonly progress: (progress: Progress) => Effect.Effect<void>
-  /** Dates an attempt to now, after an outage. Its wait would otherwise make the host seem slow, and lose it the job. */
+  /**
+   * Dates an attempt to now, after an outage. Its wait would otherwise make the host seem slow, and lose it the job.
+   */
   readonly resumed: (lease: Lease) => Effect.Effect<void>
   /** Reports an output. Returns whether it finished the job. */
   readonly done: (lease: Pick<Lease, "job" | "attempt">, output: Uint8Array) => Effect.Effect<boolean, OutputInvalid>
@@ -196,8 +223,9 @@ export interface JobsView {
 
 export class Jobs extends Context.Service<Jobs, {
   /**
-   * Stores jobs durably before it returns. A job with another input or other requirements replaces the known one. Otherwise only
-   * the priority may rise: a cancelled job becomes ready again, and a quarantined one stays in quarantine.
+   * Stores jobs durably before it returns. A job with another input or other requirements replaces the known one.
+   * Otherwise only the priority may rise: a cancelled job becomes ready again, and a quarantined one stays in
+   * quarantine.
    */
   readonly submit: (jobs: ReadonlyArray<JobSpec>) => Effect.Effect<void>
   /** Waits for the end of a job, even if processes die meanwhile. Interrupting it stops waiting, but not the job. */
@@ -214,17 +242,22 @@ export class Jobs extends Context.Service<Jobs, {
   readonly retryOnce: (job: JobId) => Effect.Effect<void>
   /** Deletes finished jobs with their bytes. */
   readonly forget: (jobs: ReadonlyArray<JobId>) => Effect.Effect<void>
-  readonly list: (which: { readonly states: ReadonlyArray<JobState>; readonly most: number }) => Effect.Effect<ReadonlyArray<Job>>
+  readonly list: (
+    which: { readonly states: ReadonlyArray<JobState>; readonly most: number }
+  ) => Effect.Effect<ReadonlyArray<Job>>
   readonly get: (job: JobId) => Effect.Effect<Option.Option<Job>>
   readonly input: (job: JobId) => Effect.Effect<Uint8Array, JobUnknown>
   readonly output: (job: JobId) => Effect.Effect<Option.Option<Uint8Array>>
   /** The current state, then every change, at most a few times per second. */
   readonly changes: Stream.Stream<JobsView>
   /**
-   * Registers this process as a host until the scope closes. Then its jobs are returned. It replaces an earlier host with the same name,
-   * whose leases are lost at once. If it has that host's session, it keeps the leases and continues.
+   * Registers this process as a host until the scope closes. Then its jobs are returned. It replaces an earlier host
+   * with the same name, whose leases are lost at once. If it has that host's session, it keeps the leases and
+   * continues.
    */
-  readonly host: (who: { readonly name: string; readonly can: Capabilities; readonly session?: string }) => Effect.Effect<
+  readonly host: (
+    who: { readonly name: string; readonly can: Capabilities; readonly session?: string }
+  ) => Effect.Effect<
     Host & { readonly session: string; readonly held: ReadonlyArray<Lease> },
     never,
     Scope.Scope

@@ -67,7 +67,10 @@ export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpc
       const store = yield* Store
       const files = yield* ProofFiles
       const known = (job: JobId) =>
-        Effect.flatMap(jobs.get(job), (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job })))
+        Effect.flatMap(
+          jobs.get(job),
+          (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job }))
+        )
       return JobsDesk.of({
         list: jobs.list,
         show: Effect.fn("JobsDesk.show")(function*({ job }) {

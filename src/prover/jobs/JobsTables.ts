@@ -1,5 +1,6 @@
 /**
- * The tables of the jobs. Both databases have the same ones, except for the names of types. Never change an existing migration.
+ * The tables of the jobs. Both databases have the same ones, except for the names of types. Never change an existing
+ * migration.
  */
 import { Effect } from "effect"
 import { Migrator, SqlClient } from "effect/sql"

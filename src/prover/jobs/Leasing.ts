@@ -43,7 +43,8 @@ interface Claimed extends ClaimedRow {
   readonly spec: JobSpec
 }
 
-const columnsOfClaim = (database: Database["Service"]) => database.sql`${inputColumns(database.sql)}, attempts, troubles, CAST(seq AS float8) AS position`
+const columnsOfClaim = (database: Database["Service"]) =>
+  database.sql`${inputColumns(database.sql)}, attempts, troubles, CAST(seq AS float8) AS position`
 
 /** The rows that can be read, each with its job. */
 const readable = (
@@ -73,17 +74,23 @@ const claim = (database: Database["Service"], { can, most, only, session, within
   const shared = dialect === "postgres"
   // A session that has expired gets no more jobs, and cannot expire while it gets one.
   const alive = sql`(SELECT 1 FROM job_hosts WHERE session = ${session} ${sql.literal(shared ? "FOR KEY SHARE" : "")})`
-  const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${sql.in("proof_system", can.proofSystems)} AND ${sql.in("size", can.sizes)}
+  const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${
+    sql.in("proof_system", can.proofSystems)
+  } AND ${sql.in("size", can.sizes)}
     AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND memory <= ${can.memory} ${
       only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")
     } ORDER BY priority DESC, seq LIMIT ${most}`
   // An array is evaluated once. For a table, the query plan might do so for every row.
   const chosen = shared ? sql`seq = ANY(ARRAY(${ready} FOR UPDATE SKIP LOCKED))` : sql`seq IN (${ready})`
   return sql<ClaimedRow>`UPDATE jobs SET state = 'running', session = ${session},
-    attempts = CASE WHEN attempts < ${mostAttempts} THEN attempts + 1 ELSE 1 END WHERE ${chosen} RETURNING ${columnsOfClaim(database)}`
+    attempts = CASE WHEN attempts < ${mostAttempts} THEN attempts + 1 ELSE 1 END WHERE ${chosen} RETURNING ${
+      columnsOfClaim(database)
+    }`
 }
 
-/** Records the attempts that start with a claim. One with the same number may exist if a job's row was lost or damaged. */
+/**
+ * Records the attempts that start with a claim. One with the same number may exist if a job's row was lost or damaged.
+ */
 const beginAttempts = (
   { sql }: Database["Service"],
   { host, session }: Take,
@@ -94,38 +101,48 @@ const beginAttempts = (
     ON CONFLICT (job, number) DO UPDATE SET session = excluded.session, host = excluded.host, started_at = excluded.started_at, ended_at = NULL,
       outcome = excluded.outcome, reason = excluded.reason`
 
-/** Claims jobs and, except for troubled ones, records their attempts in one round trip. SQLite has no such statements and needs none. */
+/**
+ * Claims jobs and, except for troubled ones, records their attempts in one round trip. SQLite has no such statements
+ * and needs none.
+ */
 const claimAndBegin = (database: Database["Service"], asked: Claiming, now: Statement.Fragment) => {
   const { dialect, sql } = database
   if (dialect === "sqlite") return claim(database, asked)
   const untroubled = sql`(SELECT id AS job, attempts AS number FROM claimed WHERE troubles = 0) AS given`
-  return sql<ClaimedRow>`WITH claimed AS (${claim(database, asked)}), begun AS (${beginAttempts(database, asked, now, untroubled)}) SELECT * FROM claimed`
+  return sql<ClaimedRow>`WITH claimed AS (${claim(database, asked)}), begun AS (${
+    beginAttempts(database, asked, now, untroubled)
+  }) SELECT * FROM claimed`
 }
 
-/** Quarantines jobs that must not be retried, and deletes those that cannot be read. A caller that needs a deleted job submits it again. */
-const putAway = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], rows: ReadonlyArray<ClaimedRow>) {
-  const { sql } = database
-  const jobs = yield* readable(database, rows)
-  if (jobs.length < rows.length) {
-    const lost = rows.filter(({ position }) => !jobs.some((job) => job.position === position))
-    for (const { id } of lost) transaction.noteEnded(id)
-    yield* forgetRows(
-      sql,
-      yield* sql<{ id: string; seq: number; input: string }>`DELETE FROM jobs
+/**
+ * Quarantines jobs that must not be retried, and deletes those that cannot be read. A caller that needs a deleted job
+ * submits it again.
+ */
+const putAway = Effect.fnUntraced(
+  function*(transaction: Transaction, database: Database["Service"], rows: ReadonlyArray<ClaimedRow>) {
+    const { sql } = database
+    const jobs = yield* readable(database, rows)
+    if (jobs.length < rows.length) {
+      const lost = rows.filter(({ position }) => !jobs.some((job) => job.position === position))
+      for (const { id } of lost) transaction.noteEnded(id)
+      yield* forgetRows(
+        sql,
+        yield* sql<{ id: string; seq: number; input: string }>`DELETE FROM jobs
       WHERE ${sql.in("seq", lost.map(({ position }) => position))} RETURNING id, CAST(seq AS float8) AS seq, input`
-    )
-  }
-  const fit: Array<Claimed> = []
-  for (const row of jobs) {
-    const why = row.troubles === 0 ? Option.none<string>() : yield* whyGivenUp(sql, row.id)
-    if (Option.isNone(why)) fit.push(row)
-    else {
-      yield* sql`UPDATE jobs SET state = 'quarantined', reason = ${why.value}, attempts = attempts - 1 WHERE id = ${row.id}`
-      transaction.noteEnded(row.id)
+      )
     }
+    const fit: Array<Claimed> = []
+    for (const row of jobs) {
+      const why = row.troubles === 0 ? Option.none<string>() : yield* whyGivenUp(sql, row.id)
+      if (Option.isNone(why)) fit.push(row)
+      else {
+        yield* sql`UPDATE jobs SET state = 'quarantined', reason = ${why.value}, attempts = attempts - 1 WHERE id = ${row.id}`
+        transaction.noteEnded(row.id)
+      }
+    }
+    return fit
   }
-  return fit
-})
+)
 
 /** Takes leases for a host. Returns none if there is no job that it can do. */
 export const take = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], asked: Take) {
@@ -144,15 +161,22 @@ export const take = Effect.fnUntraced(function*(transaction: Transaction, databa
     if (fit.length === claimed.length) break
   }
   if (taken.length === 0) return []
-  const unbegun = taken.filter(({ troubles }) => dialect === "sqlite" || troubles > 0).map((row) => ({ job: row.id, number: row.attempts }))
-  if (unbegun.length > 0) yield* beginAttempts(database, asked, now, jsonRows(sql, { job: "text", number: "int4" }, unbegun))
+  const unbegun = taken.filter(({ troubles }) => dialect === "sqlite" || troubles > 0).map((row) => ({
+    job: row.id,
+    number: row.attempts
+  }))
+  if (unbegun.length > 0)
+    yield* beginAttempts(database, asked, now, jsonRows(sql, { job: "text", number: "int4" }, unbegun))
   return leasesOf(taken)
 })
 
 /** The leases of a session, according to the database. */
 export const heldBy = Effect.fnUntraced(function*(database: Database["Service"], session: string) {
-  const rows = yield* database.sql<ClaimedRow>`SELECT ${columnsOfClaim(database)} FROM jobs WHERE state = 'running' AND session = ${session}`
+  const rows = yield* database.sql<ClaimedRow>`SELECT ${
+    columnsOfClaim(database)
+  } FROM jobs WHERE state = 'running' AND session = ${session}`
   return leasesOf(yield* readable(database, rows))
 })
 
-export const leaseKey = ({ attempt, job }: { readonly job: string; readonly attempt: number }): string => `${attempt} ${job}`
+export const leaseKey = ({ attempt, job }: { readonly job: string; readonly attempt: number }): string =>
+  `${attempt} ${job}`

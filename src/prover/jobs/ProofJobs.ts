@@ -1,6 +1,6 @@
 /**
- * The jobs of a prover (`Jobs.ts`): their ids, inputs, requirements and the validation of their outputs. Inputs and outputs are JSON in
- * UTF-8.
+ * The jobs of a prover (`Jobs.ts`): their ids, inputs, requirements and the validation of their outputs. Inputs and
+ * outputs are JSON in UTF-8.
  */
 import { Context, Effect, Layer, Option, Result, Schema } from "effect"
 import { concat, keccak256 } from "viem/utils"
@@ -8,15 +8,30 @@ import { ProverGas } from "../../domain/Amount.ts"
 import { BlockRef, Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { Address, HexBytes, ProofId } from "../../domain/Hash.ts"
-import { AncestryProof, blockStatement, concatStatements, Proof, type ProofSystemId, Statement } from "../../domain/Proof.ts"
+import {
+  AncestryProof,
+  blockStatement,
+  concatStatements,
+  Proof,
+  type ProofSystemId,
+  Statement
+} from "../../domain/Proof.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
-import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission } from "../../proofs/ProofSystem.ts"
+import {
+  allSystems,
+  type OnProgress,
+  type ProofSystem,
+  ProvingFailed,
+  type Submission
+} from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 import { rangeText } from "../../domain/BatchWords.ts"
 
-const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S) => {
+const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(
+  schema: S
+) => {
   const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
   const encode = Schema.encodeUnknownSync(codec) as (value: S["Type"]) => string
   const decode = Schema.decodeUnknownEffect(codec) as (text: unknown) => Effect.Effect<S["Type"], Schema.SchemaError>
@@ -35,7 +50,10 @@ const inputs = {
   ancestry: bytesOf(Schema.Struct({ headers: Schema.NonEmptyArray(Header) })),
   merge: bytesOf(Schema.Struct({
     parts: Neighbours,
-    /** The witnesses of all parts but the first, if they are blocks that the new proof proves again. Empty if it merges two proofs. */
+    /**
+     * The witnesses of all parts but the first, if they are blocks that the new proof proves again. Empty if it merges
+     * two proofs.
+     */
     witnesses: Schema.Array(BlockWitness),
     merger: Address
   })),
@@ -43,7 +61,9 @@ const inputs = {
 }
 
 /** The part of a block's input that determines its statement. */
-const blockClaim = bytesOf(Schema.Struct({ witness: Schema.Struct({ parent: Header, header: Header }), prover: Address }))
+const blockClaim = bytesOf(
+  Schema.Struct({ witness: Schema.Struct({ parent: Header, header: Header }), prover: Address })
+)
 
 export const ProofJobKind = Schema.Literals(["block", "merge", "ancestry", "submission"])
 export type ProofJobKind = typeof ProofJobKind.Type
@@ -55,19 +75,27 @@ export const ancestryBytes = bytesOf(AncestryProof)
 /** The output of a submission job. */
 export const submissionBytes = bytesOf(HexBytes)
 
-/** Names the job of a prover's own proof of a block. A redundant proof may use another system than the first (RW-4), and is another job. */
+/**
+ * Names the job of a prover's own proof of a block. A redundant proof may use another system than the first (RW-4), and
+ * is another job.
+ */
 export const blockJobId = ({ hash, number }: BlockRef, prover: Address, system: ProofSystemId): JobId =>
   JobId.make(`block:${number}:${hash}:${prover}:${system}`)
 
-export const ancestryJobId = (end: BlockRef, checkpoint: BlockRef): JobId => JobId.make(`ancestry:${end.number}:${end.hash}:${checkpoint.hash}`)
+export const ancestryJobId = (end: BlockRef, checkpoint: BlockRef): JobId =>
+  JobId.make(`ancestry:${end.number}:${end.hash}:${checkpoint.hash}`)
 
 /** Names a merge by its last block and its parts. */
 export const MergeRef = Schema.Struct({ to: BlockRef, parts: Schema.Array(ProofId) })
 export type MergeRef = typeof MergeRef.Type
 
-export const mergeRef = (parts: Neighbours): MergeRef => ({ to: parts.at(-1)!.statement.to, parts: parts.map(({ id }) => id) })
+export const mergeRef = (parts: Neighbours): MergeRef => ({
+  to: parts.at(-1)!.statement.to,
+  parts: parts.map(({ id }) => id)
+})
 
-export const mergeJobId = ({ parts, to }: MergeRef): JobId => JobId.make(`merge:${to.number}:${to.hash}:${keccak256(concat(parts))}`)
+export const mergeJobId = ({ parts, to }: MergeRef): JobId =>
+  JobId.make(`merge:${to.number}:${to.hash}:${keccak256(concat(parts))}`)
 
 export const submissionJobId = ({ ancestry, proof, submitter }: Submission): JobId => {
   const { hash, number } = proof.statement.to
@@ -80,16 +108,26 @@ const decodeRef = Schema.decodeUnknownOption(BlockRef)
 
 /** The subject of a job, read from its id: what it proves, and the last block. */
 export const aboutOf = (id: JobId): Option.Option<{ readonly kind: ProofJobKind; readonly block: BlockRef }> =>
-  Option.flatMap(decodeName(id), ([kind, , number, , rest]) => Option.map(decodeRef({ number, hash: rest.split(":")[0] }), (block) => ({ kind, block })))
+  Option.flatMap(
+    decodeName(id),
+    ([kind, , number, , rest]) =>
+      Option.map(decodeRef({ number, hash: rest.split(":")[0] }), (block) => ({ kind, block }))
+  )
 
 /** The prover gas of a block's job. Other jobs have none, and so has an input that cannot be read. */
 export const proverGasOf = ({ input, kind }: JobSpec): Effect.Effect<bigint> => {
   if (kind !== "block") return Effect.succeed(0n)
-  return Effect.match(blockClaim.decode(input), { onSuccess: ({ witness }) => witness.header.proverGasUsed, onFailure: () => 0n })
+  return Effect.match(blockClaim.decode(input), {
+    onSuccess: ({ witness }) => witness.header.proverGasUsed,
+    onFailure: () => 0n
+  })
 }
 
 /** The first block that a merge or a proof for L1 covers. */
-export const firstBlockOf = (kind: "merge" | "submission", input: Uint8Array): Effect.Effect<number, Schema.SchemaError> =>
+export const firstBlockOf = (
+  kind: "merge" | "submission",
+  input: Uint8Array
+): Effect.Effect<number, Schema.SchemaError> =>
   kind === "merge"
     ? Effect.map(inputs.merge.decode(input), ({ parts }) => parts[0].statement.from.number + 1)
     : Effect.map(inputs.submission.decode(input), ({ proof }) => proof.statement.from.number + 1)
@@ -103,8 +141,8 @@ export const BigFrom = Context.Reference<ProverGas>("lignum/BigFrom", { defaultV
 /** A proof uses at least one thread. */
 const cores = 1
 /**
- * The largest number of MiB that the table can store. No host has that much memory, so a block that claims so much gas waits for the
- * operator.
+ * The largest number of MiB that the table can store. No host has that much memory, so a block that claims so much gas
+ * waits for the operator.
  */
 const mostMemory = 2 ** 31 - 1
 
@@ -112,21 +150,36 @@ const mostMemory = 2 ** 31 - 1
 export const proofSystemOf = ({ id, verifyingKeys }: ProofSystem["Service"]): string => `${id}:${verifyingKeys}`
 
 /** The system that a job needs. This process has it, or the error says that it does not. */
-const systemFor = (systems: ReadonlyArray<ProofSystem["Service"]>, { requires: { proofSystem } }: JobSpec): Result.Result<ProofSystem["Service"], string> =>
-  Result.fromNullishOr(systems.find((system) => proofSystemOf(system) === proofSystem), () => `this host has no keys of ${proofSystem}`)
+const systemFor = (
+  systems: ReadonlyArray<ProofSystem["Service"]>,
+  { requires: { proofSystem } }: JobSpec
+): Result.Result<ProofSystem["Service"], string> =>
+  Result.fromNullishOr(
+    systems.find((system) => proofSystemOf(system) === proofSystem),
+    () => `this host has no keys of ${proofSystem}`
+  )
 
 const spec = (
   kind: ProofJobKind,
   id: JobId,
   subject: string,
-  options: { readonly system: ProofSystem["Service"]; readonly gas: bigint; readonly bigFrom: bigint; readonly input: Uint8Array }
+  options: {
+    readonly system: ProofSystem["Service"]
+    readonly gas: bigint
+    readonly bigFrom: bigint
+    readonly input: Uint8Array
+  }
 ) =>
   new JobSpec({
     kind,
     id,
     subject,
     size: options.gas < options.bigFrom ? "small" : "big",
-    requires: { proofSystem: proofSystemOf(options.system), cores, memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, mostMemory) },
+    requires: {
+      proofSystem: proofSystemOf(options.system),
+      cores,
+      memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, mostMemory)
+    },
     priority: priorities[kind],
     input: options.input
   })
@@ -137,32 +190,43 @@ const priorities = { block: 0, merge: 1, ancestry: 2, submission: 2 } as const
 export const leastPriority = -1
 
 /** A job for a prover's own proof of a block. */
-export const blockJob = Effect.fnUntraced(function*(system: ProofSystem["Service"], witness: BlockWitness, prover: Address) {
-  const { header } = witness
-  const gas = header.proverGasUsed
-  const { one } = yield* ledgerUnit
-  return spec("block", blockJobId(header.ref, prover, system.id), `the proof of ${one} ${header.number}`, {
-    system,
-    gas,
-    bigFrom: yield* BigFrom,
-    input: inputs.block.encode({ witness, prover })
-  })
-})
+export const blockJob = Effect.fnUntraced(
+  function*(system: ProofSystem["Service"], witness: BlockWitness, prover: Address) {
+    const { header } = witness
+    const gas = header.proverGasUsed
+    const { one } = yield* ledgerUnit
+    return spec("block", blockJobId(header.ref, prover, system.id), `the proof of ${one} ${header.number}`, {
+      system,
+      gas,
+      bigFrom: yield* BigFrom,
+      input: inputs.block.encode({ witness, prover })
+    })
+  }
+)
 
 /** A job for a proof that the first of these headers is an ancestor of the last. */
-export const ancestryJob = Effect.fnUntraced(function*(system: ProofSystem["Service"], headers: readonly [Header, ...Array<Header>]) {
-  const [first] = headers
-  const last = headers[headers.length - 1]!
-  const { one } = yield* ledgerUnit
-  return spec("ancestry", ancestryJobId(first, last), `the ancestry of ${one} ${first.number} up to ${one} ${last.number}`, {
-    system,
-    gas: 0n,
-    bigFrom: yield* BigFrom,
-    input: inputs.ancestry.encode({ headers })
-  })
-})
+export const ancestryJob = Effect.fnUntraced(
+  function*(system: ProofSystem["Service"], headers: readonly [Header, ...Array<Header>]) {
+    const [first] = headers
+    const last = headers[headers.length - 1]!
+    const { one } = yield* ledgerUnit
+    return spec(
+      "ancestry",
+      ancestryJobId(first, last),
+      `the ancestry of ${one} ${first.number} up to ${one} ${last.number}`,
+      {
+        system,
+        gas: 0n,
+        bigFrom: yield* BigFrom,
+        input: inputs.ancestry.encode({ headers })
+      }
+    )
+  }
+)
 
-/** A job that works on other proofs: a merge, or the proof for L1. It is only for proof systems in which that is work. */
+/**
+ * A job that works on other proofs: a merge, or the proof for L1. It is only for proof systems in which that is work.
+ */
 const recursiveJob = Effect.fnUntraced(function*(
   kind: "merge" | "submission",
   id: JobId,
@@ -171,11 +235,21 @@ const recursiveJob = Effect.fnUntraced(function*(
   input: Uint8Array
 ) {
   const range = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
-  return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the final proof of ${range}`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
+  return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the final proof of ${range}`, {
+    system,
+    gas: 0n,
+    bigFrom: yield* BigFrom,
+    input
+  })
 })
 
 /** A job that makes one proof of neighbours, in the name of `merger`. */
-export const mergeJob = (system: ProofSystem["Service"], parts: Neighbours, witnesses: ReadonlyArray<BlockWitness>, merger: Address) =>
+export const mergeJob = (
+  system: ProofSystem["Service"],
+  parts: Neighbours,
+  witnesses: ReadonlyArray<BlockWitness>,
+  merger: Address
+) =>
   recursiveJob(
     "merge",
     mergeJobId(mergeRef(parts)),
@@ -186,7 +260,13 @@ export const mergeJob = (system: ProofSystem["Service"], parts: Neighbours, witn
 
 /** A job that makes the proof of an update for L1. */
 export const submissionJob = (system: ProofSystem["Service"], submission: Submission) =>
-  recursiveJob("submission", submissionJobId(submission), system, submission.proof.statement, inputs.submission.encode(submission))
+  recursiveJob(
+    "submission",
+    submissionJobId(submission),
+    system,
+    submission.proof.statement,
+    inputs.submission.encode(submission)
+  )
 
 /** Another version wrote the input, or it is damaged. Another host may be able to read it. */
 const unreadable = (subject: string) => ({ message }: Schema.SchemaError) =>
@@ -204,7 +284,10 @@ export const perform = Effect.fnUntraced(function*(
   onProgress: OnProgress
 ): Effect.fn.Return<Uint8Array, ProvingFailed> {
   const { input, kind, subject } = spec
-  const system = yield* Effect.mapError(Effect.fromResult(systemFor(systems, spec)), (reason) => new ProvingFailed({ subject, reason, retry: true }))
+  const system = yield* Effect.mapError(
+    Effect.fromResult(systemFor(systems, spec)),
+    (reason) => new ProvingFailed({ subject, reason, retry: true })
+  )
   const read = <A>(decoded: Effect.Effect<A, Schema.SchemaError>) => Effect.mapError(decoded, unreadable(subject))
   switch (kind) {
     case "block": {
@@ -219,45 +302,67 @@ export const perform = Effect.fnUntraced(function*(
       const { merger, parts: [first, ...rest], witnesses } = yield* read(inputs.merge.decode(input))
       if (witnesses.length === 0) return proofBytes.encode(yield* system.merge(first, rest[0]!, merger, onProgress))
       const blocks = witnesses.map((witness, i) => ({ witness, prover: rest[i]!.statement.leaves[0].prover }))
-      if (system.append === undefined) return yield* new ProvingFailed({ subject, reason: "the proof system cannot add blocks to a proof", retry: false })
+      if (system.append === undefined)
+        return yield* new ProvingFailed({
+          subject,
+          reason: "the proof system cannot add blocks to a proof",
+          retry: false
+        })
       return proofBytes.encode(yield* system.append.prove(first, blocks, merger, onProgress))
     }
     case "submission":
       return submissionBytes.encode(yield* system.proveForL1(yield* read(inputs.submission.decode(input)), onProgress))
     default:
-      return yield* new ProvingFailed({ subject, reason: `this version of lignum does not know jobs of the kind ${kind}`, retry: true })
+      return yield* new ProvingFailed({
+        subject,
+        reason: `this version of lignum does not know jobs of the kind ${kind}`,
+        retry: true
+      })
   }
 })
 
 const sameStatement = Schema.toEquivalence(Statement)
 
 /** Validates that an output proves exactly what its job requires (OC-1). */
-const check = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Service"]>, spec: JobSpec, output: Uint8Array) {
-  const { id, input, kind } = spec
-  const invalid = ({ message }: { readonly message: string }) => new OutputInvalid({ job: id, reason: message })
-  const system = yield* Effect.mapError(Effect.fromResult(systemFor(systems, spec)), (message) => invalid({ message }))
-  const other = invalid({ message: "it proves something else than the job asks for" })
-  if (kind === "ancestry") {
-    const { headers } = yield* Effect.mapError(inputs.ancestry.decode(input), invalid)
-    const proof = yield* Effect.mapError(ancestryBytes.decode(output), invalid)
-    if (proof.end !== headers[0].hash || proof.checkpointBlock !== headers[headers.length - 1]!.hash) return yield* other
-    return yield* Effect.mapError(system.verifyAncestry(proof), invalid)
-  }
-  if (kind === "submission") {
-    const submission = yield* Effect.mapError(inputs.submission.decode(input), invalid)
-    return yield* Effect.mapError(system.verifyForL1(submission, yield* Effect.mapError(submissionBytes.decode(output), invalid)), invalid)
-  }
-  const asked = kind === "block"
-    ? Effect.map(blockClaim.decode(input), ({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover))
-    : Effect.flatMap(
-      inputs.merge.decode(input),
-      ({ parts: [first, ...rest] }) => Effect.fromOption(concatStatements(first.statement, ...rest.map(({ statement }) => statement)))
+const check = Effect.fnUntraced(
+  function*(systems: ReadonlyArray<ProofSystem["Service"]>, spec: JobSpec, output: Uint8Array) {
+    const { id, input, kind } = spec
+    const invalid = ({ message }: { readonly message: string }) => new OutputInvalid({ job: id, reason: message })
+    const system = yield* Effect.mapError(
+      Effect.fromResult(systemFor(systems, spec)),
+      (message) => invalid({ message })
     )
-  const statement = yield* Effect.mapError(asked, invalid)
-  const proof = yield* Effect.mapError(proofBytes.decode(output), invalid)
-  if (!sameStatement(proof.statement, statement)) return yield* other
-  return yield* Effect.mapError(system.verify(proof), invalid)
-})
+    const other = invalid({ message: "it proves something else than the job asks for" })
+    if (kind === "ancestry") {
+      const { headers } = yield* Effect.mapError(inputs.ancestry.decode(input), invalid)
+      const proof = yield* Effect.mapError(ancestryBytes.decode(output), invalid)
+      if (proof.end !== headers[0].hash || proof.checkpointBlock !== headers[headers.length - 1]!.hash)
+        return yield* other
+      return yield* Effect.mapError(system.verifyAncestry(proof), invalid)
+    }
+    if (kind === "submission") {
+      const submission = yield* Effect.mapError(inputs.submission.decode(input), invalid)
+      return yield* Effect.mapError(
+        system.verifyForL1(submission, yield* Effect.mapError(submissionBytes.decode(output), invalid)),
+        invalid
+      )
+    }
+    const asked = kind === "block"
+      ? Effect.map(
+        blockClaim.decode(input),
+        ({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover)
+      )
+      : Effect.flatMap(
+        inputs.merge.decode(input),
+        ({ parts: [first, ...rest] }) =>
+          Effect.fromOption(concatStatements(first.statement, ...rest.map(({ statement }) => statement)))
+      )
+    const statement = yield* Effect.mapError(asked, invalid)
+    const proof = yield* Effect.mapError(proofBytes.decode(output), invalid)
+    if (!sameStatement(proof.statement, statement)) return yield* other
+    return yield* Effect.mapError(system.verify(proof), invalid)
+  }
+)
 
 const withoutVerdict = (job: JobId, defect: unknown): OutputInvalid => {
   return new OutputInvalid({ job, reason: describeError(defect), noVerdict: true })

@@ -1,8 +1,23 @@
 /**
- * The proving worker of a host. It takes jobs that the host can do, runs as many at once as it has slots, and reports the results (ND-4).
- * It keeps no important state. When it stops, it returns its jobs. When it is killed, its leases expire.
+ * The proving worker of a host. It takes jobs that the host can do, runs as many at once as it has slots, and reports
+ * the results (ND-4). It keeps no important state. When it stops, it returns its jobs. When it is killed, its leases
+ * expire.
  */
-import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet, Latch, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
+import {
+  Clock,
+  Context,
+  type Duration,
+  Effect,
+  FiberHandle,
+  FiberMap,
+  FiberSet,
+  Latch,
+  Layer,
+  Option,
+  Queue,
+  Stream,
+  SubscriptionRef
+} from "effect"
 import os from "node:os"
 import { limitFactor } from "../../domain/ProofTimes.ts"
 import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
@@ -69,7 +84,10 @@ const keyOf = ({ attempt, job }: Pick<Lease, "attempt" | "job">) => `${job}#${at
 export class ProvingWorker extends Context.Service<ProvingWorker, {
   /** The current status, then every change. */
   readonly changes: Stream.Stream<WorkerStatus>
-  /** Accepts no more jobs, and waits up to `within` for the running ones. Then returns the rest, so that other hosts can do them at once. */
+  /**
+   * Accepts no more jobs, and waits up to `within` for the running ones. Then returns the rest, so that other hosts can
+   * do them at once.
+   */
   readonly drain: (within: Duration.Input) => Effect.Effect<void>
 }>()("lignum/ProvingWorker") {
   static readonly layer = Layer.effect(
@@ -100,16 +118,28 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const rests = yield* FiberSet.make()
       const intake = yield* FiberHandle.make()
       const changed = yield* Queue.sliding<void>(1)
-      const status = yield* SubscriptionRef.make<WorkerStatus>({ slots, running: 0, resting: 0, ...healthy, draining: false })
+      const status = yield* SubscriptionRef.make<WorkerStatus>({
+        slots,
+        running: 0,
+        resting: 0,
+        ...healthy,
+        draining: false
+      })
       const change = (next: (now: WorkerStatus) => Partial<WorkerStatus>) =>
-        Effect.tap(SubscriptionRef.updateAndGet(status, (now) => ({ ...now, ...next(now) })), Queue.offer(changed, undefined))
+        Effect.tap(
+          SubscriptionRef.updateAndGet(status, (now) => ({ ...now, ...next(now) })),
+          Queue.offer(changed, undefined)
+        )
 
       const backOff = (failures: number) => Effect.timeoutOption(resume.await, pauseAfter(restPause, failures))
 
       /** Makes a slot back off, longer with every failure. Another host may do the job meanwhile. */
       const rest = Effect.fnUntraced(function*(failures: number) {
         yield* change(({ resting }) => ({ resting: resting + 1 }))
-        yield* FiberSet.run(rests, Effect.andThen(backOff(failures), change(({ resting }) => ({ resting: resting - 1 }))))
+        yield* FiberSet.run(
+          rests,
+          Effect.andThen(backOff(failures), change(({ resting }) => ({ resting: resting - 1 })))
+        )
       })
 
       /** Counts a failure against this host, until its next success in that class of jobs. */
@@ -119,7 +149,10 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         yield* rest(failures)
       })
 
-      /** The job keeps its slot while it backs off. Otherwise it would take the other slots, too, and no other job could show that the service is up. */
+      /**
+       * The job keeps its slot while it backs off. Otherwise it would take the other slots, too, and no other job could
+       * show that the service is up.
+       */
       const awaitService = Effect.fnUntraced(function*(lease: Lease, attempt: FailedAttempt, reason: string) {
         const { isDown, isJobAtFault, refusals } = yield* service.refused(attempt, reason)
         if (isDown) yield* outages.hearOfService(true)
@@ -130,48 +163,61 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         return yield* host.giveBack([lease], reason)
       })
 
-      const hearFailure = Effect.fnUntraced(function*(lease: Lease, began: number, error: ProvingFailed | OutputInvalid | JobHandedOver) {
-        if (error._tag === "JobHandedOver") {
-          yield* Effect.logWarning(`leaving ${lease.spec.subject} to another host, because ${error.reason}`)
-          return yield* host.giveBack([lease], plainText(error.reason))
+      const hearFailure = Effect.fnUntraced(
+        function*(lease: Lease, began: number, error: ProvingFailed | OutputInvalid | JobHandedOver) {
+          if (error._tag === "JobHandedOver") {
+            yield* Effect.logWarning(`leaving ${lease.spec.subject} to another host, because ${error.reason}`)
+            return yield* host.giveBack([lease], plainText(error.reason))
+          }
+          const attempt = { spec: lease.spec, began, ended: yield* uptime }
+          yield* Effect.logWarning(error.message)
+          if (error._tag === "OutputInvalid") return yield* countFailure(attempt, error.message)
+          // Postgres cannot store a NUL, which a prover's reason may have.
+          const reason = plainText(error.reason)
+          if (error.byService === true) return yield* Effect.asVoid(awaitService(lease, attempt, reason))
+          yield* host.failed(lease, reason, error.retry)
+          // If the inputs cannot succeed, the host is not at fault.
+          if (error.retry) yield* error.byLedger === true ? rest(lease.attempt) : countFailure(attempt, error.message)
         }
-        const attempt = { spec: lease.spec, began, ended: yield* uptime }
-        yield* Effect.logWarning(error.message)
-        if (error._tag === "OutputInvalid") return yield* countFailure(attempt, error.message)
-        // Postgres cannot store a NUL, which a prover's reason may have.
-        const reason = plainText(error.reason)
-        if (error.byService === true) return yield* Effect.asVoid(awaitService(lease, attempt, reason))
-        yield* host.failed(lease, reason, error.retry)
-        // If the inputs cannot succeed, the host is not at fault.
-        if (error.retry) yield* error.byLedger === true ? rest(lease.attempt) : countFailure(attempt, error.message)
-      })
+      )
 
       const work = Effect.fnUntraced(
         function*(lease: Lease, began: number) {
           const { attempt, job, spec } = lease
           const since = yield* Clock.currentTimeMillis
-          const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
+          const onProgress = (at: { readonly fraction: number; readonly stage: string }) =>
+            host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
-          if (system !== undefined) yield* Effect.andThen(provers.makeRoomFor(system), restarts.restartIfFailing(system, lease))
+          if (system !== undefined)
+            yield* Effect.andThen(provers.makeRoomFor(system), restarts.restartIfFailing(system, lease))
           const purse = purchases === undefined ? yield* Purse : yield* purseOf(purchases, jobs, spec)
           const ending: { reason: CancelReason } = { reason: "interrupted" }
           endings.set(keyOf(lease), ending)
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
           const factor = limitFactor(Number(yield* proverGasOf(spec)), Number(blockGas))
           const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [], factor)
-          const proving = withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear))
+          const proving = withTimeLimit(
+            { subject: spec.subject, ...limit },
+            onProgress,
+            (hear) => perform(systems, spec, hear)
+          )
           const output = yield* outages.guard(lease, proving).pipe(
             Effect.provideService(Purse, purse),
             Effect.provideService(WhyCancelled, () => ending.reason),
-            Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
+            Effect.catchDefect((defect) =>
+              Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))
+            ),
             measureProof(spec.kind)
           )
           yield* host.done(lease, output)
           const seconds = ((yield* uptime) - began) / 1_000
           const { subject } = spec
           yield* logEvent("ProofMade", "job is done", { subject, seconds, attempt })
-          yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, { subject, attempt })
+          yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, {
+            subject,
+            attempt
+          })
           health.succeeded(spec, yield* uptime)
           yield* change(() => health.worst)
           yield* service.succeeded(spec, began)
@@ -214,7 +260,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         if (!draining) yield* FiberHandle.run(intake, Effect.forever(takeMore))
       })
 
-      const reportName = (isTaken: boolean) => observeIfWatched("the host's name", isTaken ? { _tag: "HostSuperseded", host: name } : undefined)
+      const reportName = (isTaken: boolean) =>
+        observeIfWatched("the host's name", isTaken ? { _tag: "HostSuperseded", host: name } : undefined)
 
       yield* runLoops({
         "stop revoked jobs": Stream.runForEach(host.revoked, stop),

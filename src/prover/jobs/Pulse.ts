@@ -10,11 +10,13 @@ import type { Terms } from "./Jobs.ts"
 import { sweep } from "./HostSessions.ts"
 
 /**
- * Sends heartbeats until the scope closes. Dead hosts are detected to the millisecond. A process that lost contact with the database within
- * the last expiry time does not declare any host dead. After an outage all hosts have been silent, but that does not mean that they are
- * dead. All hosts also seem silent after the database's clock has been set forward.
+ * Sends heartbeats until the scope closes. Dead hosts are detected to the millisecond. A process that lost contact with
+ * the database within the last expiry time does not declare any host dead. After an outage all hosts have been silent,
+ * but that does not mean that they are dead. All hosts also seem silent after the database's clock has been set
+ * forward.
  *
- * An embedded database is always reachable, and its hosts live in the same process. So heartbeats are sent only while a job runs.
+ * An embedded database is always reachable, and its hosts live in the same process. So heartbeats are sent only while a
+ * job runs.
  */
 export const makePulse = Effect.fnUntraced(function*(
   database: Database["Service"],
@@ -31,7 +33,10 @@ export const makePulse = Effect.fnUntraced(function*(
   let offset = Infinity
   let steppedAt = Number.NEGATIVE_INFINITY
 
-  const anythingRuns = read(sql`SELECT 1 FROM jobs WHERE state = 'running' LIMIT 1`).pipe(Effect.orDie, Effect.map((rows) => rows.length > 0))
+  const anythingRuns = read(sql`SELECT 1 FROM jobs WHERE state = 'running' LIMIT 1`).pipe(
+    Effect.orDie,
+    Effect.map((rows) => rows.length > 0)
+  )
 
   const beat = Effect.gen(function*() {
     yield* Effect.forEach(hosts, (host) => host.beat, { concurrency: "unbounded", discard: true })
@@ -58,7 +63,9 @@ export const makePulse = Effect.fnUntraced(function*(
         offset = databaseTime - now
         return at >= steppedAt + expiry && (!shared || (at <= now + 2 * heartbeat && at >= inTouchSince + expiry))
       })
-    const next = yield* beatDuring(yield* Effect.forkChild(sweep(database, mayExpire, shared), { startImmediately: true }))
+    const next = yield* beatDuring(
+      yield* Effect.forkChild(sweep(database, mayExpire, shared), { startImmediately: true })
+    )
     const untrusted = Math.max(steppedAt, shared ? inTouchSince : steppedAt) + expiry - now
     const beatIn = yield* untilBeat
     yield* Effect.sleep(Math.min(beatIn, Math.max(next ?? beatIn, untrusted, 1)))

@@ -34,10 +34,13 @@ export const whyGivenUp = Effect.fnUntraced(function*(sql: SqlClient.SqlClient, 
 })
 
 /**
- * Records on failed jobs when another job first succeeded after their failure, because those other jobs and their attempts are about to be
- * deleted.
+ * Records on failed jobs when another job first succeeded after their failure, because those other jobs and their
+ * attempts are about to be deleted.
  */
-export const noteSuccesses = (sql: SqlClient.SqlClient, forgotten: Statement.Fragment) => sql`UPDATE jobs SET success_at = (SELECT min(started_at) FROM (
+export const noteSuccesses = (
+  sql: SqlClient.SqlClient,
+  forgotten: Statement.Fragment
+) => sql`UPDATE jobs SET success_at = (SELECT min(started_at) FROM (
       SELECT a.started_at FROM job_attempts a JOIN ${forgotten} ON given.id = a.job WHERE a.outcome = 'done' AND a.started_at >= (
         SELECT min(own.started_at) FROM job_attempts own WHERE own.job = jobs.id AND own.outcome = 'failed' AND own.number > jobs.forgiven
       ) UNION ALL SELECT jobs.success_at

@@ -1,6 +1,6 @@
 /**
- * Applies the hosts' reports to the jobs. A report for a lease that has ended changes nothing, except that a valid output always counts
- * (OC-5).
+ * Applies the hosts' reports to the jobs. A report for a lease that has ended changes nothing, except that a valid
+ * output always counts (OC-5).
  */
 import { hasEnded } from "./JobRows.ts"
 import type { Transaction } from "./Transaction.ts"
@@ -37,7 +37,13 @@ export const applyReport = (transaction: Transaction, { attempt, end, job, sessi
       return true
     }
     case "Failed":
-      if (holds) transaction.endAttempt(row, "failed", end.reason, end.retry ? { state: "ready" } : { state: "quarantined", reason: end.reason, ended_by: by })
+      if (holds)
+        transaction.endAttempt(
+          row,
+          "failed",
+          end.reason,
+          end.retry ? { state: "ready" } : { state: "quarantined", reason: end.reason, ended_by: by }
+        )
       return holds
     case "Returned":
       if (holds) transaction.endAttempt(row, "returned", end.reason, { state: "ready" })

@@ -41,7 +41,10 @@ export class Restarts {
   readonly hearRetry: Effect.Effect<void> = Effect.map(uptime, (now) => void (this.#retriedAt = now))
 
   /** Notes how an attempt ends. */
-  watch<E extends ProvingFailed | OutputInvalid | JobHandedOver>(spec: JobSpec, attempt: Effect.Effect<void, E>): Effect.Effect<void, E> {
+  watch<E extends ProvingFailed | OutputInvalid | JobHandedOver>(
+    spec: JobSpec,
+    attempt: Effect.Effect<void, E>
+  ): Effect.Effect<void, E> {
     return attempt.pipe(
       Effect.tap(() => Effect.map(uptime, (now) => this.#noteSuccess(spec, now))),
       Effect.tapError((error) =>
@@ -55,12 +58,16 @@ export class Restarts {
   }
 
   /** Call it right before an attempt. A program that was started earlier may be from before the repair. */
-  readonly restartIfFailing = Effect.fnUntraced(function*(this: Restarts, system: ProofSystem["Service"], lease: Lease) {
-    if (system.restart === undefined || !this.#isFailing(lease, yield* uptime)) return
-    this.#histories.delete(lease.spec.requires.proofSystem)
-    yield* Effect.logWarning(`the prover of ${system.id} starts again before ${lease.spec.subject}, because it keeps failing`)
-    yield* Effect.andThen(system.restart("prover"), system.restart("verifier"))
-  })
+  readonly restartIfFailing = Effect.fnUntraced(
+    function*(this: Restarts, system: ProofSystem["Service"], lease: Lease) {
+      if (system.restart === undefined || !this.#isFailing(lease, yield* uptime)) return
+      this.#histories.delete(lease.spec.requires.proofSystem)
+      yield* Effect.logWarning(
+        `the prover of ${system.id} starts again before ${lease.spec.subject}, because it keeps failing`
+      )
+      yield* Effect.andThen(system.restart("prover"), system.restart("verifier"))
+    }
+  )
 
   #isFailing({ attempt, spec }: Lease, now: number): boolean {
     const { failing, repeating } = this.#historyOf(spec)

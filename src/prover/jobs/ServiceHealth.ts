@@ -1,9 +1,9 @@
 /**
- * Distinguishes an outage of the proving service from a job that the service cannot prove, and raises the alarm for both.
- * A prover answers `unavailable` in either case. Times are uptimes in milliseconds.
+ * Distinguishes an outage of the proving service from a job that the service cannot prove, and raises the alarm for
+ * both. A prover answers `unavailable` in either case. Times are uptimes in milliseconds.
  *
- * A refusal counts against a job only if the service was up: it has proven an order that was placed after the job's first
- * refusal, and has refused no new job since. So an outage of any length quarantines nothing.
+ * A refusal counts against a job only if the service was up: it has proven an order that was placed after the job's
+ * first refusal, and has refused no new job since. So an outage of any length quarantines nothing.
  *
  * Example: the service refuses block 5, and proves block 6. Five more refusals quarantine block 5. If the service also
  * refuses block 7, nothing counts until its next proof.

@@ -1,6 +1,6 @@
 /**
- * Jobs in an SQL database, either embedded or shared by several hosts. Hosts take leases directly from the tables, without a central
- * process.
+ * Jobs in an SQL database, either embedded or shared by several hosts. Hosts take leases directly from the tables,
+ * without a central process.
  */
 import { Effect, Layer, Option, PubSub, Queue, Stream, SubscriptionRef } from "effect"
 import { randomUUID } from "node:crypto"
@@ -40,13 +40,16 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
     /** Jobs whose submission waits for its batch. It stays there if its caller is interrupted. */
     const submitting = new Set<JobId>()
     const { again, ask } = yield* makeBatches<Request, Answer, never>((requests, putOff) => {
-      const done = requests.flatMap((request) => (request._tag === "Report" && request.end._tag === "Done" ? [request.job] : []))
+      const done = requests.flatMap((
+        request
+      ) => (request._tag === "Report" && request.end._tag === "Done" ? [request.job] : []))
       const submitted = requests.flatMap((request) => request._tag === "Submit" ? request.jobs : [])
-      return waiting.whileEnding(done, commitGroup({ database, by, noteFresh: waiting.noteFresh }, requests, putOff)).pipe(
-        Effect.tap(() => noteChange),
-        Effect.ensuring(Effect.sync(() => submitted.forEach(({ id }) => submitting.delete(id)))),
-        Effect.map(({ answers }) => answers)
-      )
+      return waiting.whileEnding(done, commitGroup({ database, by, noteFresh: waiting.noteFresh }, requests, putOff))
+        .pipe(
+          Effect.tap(() => noteChange),
+          Effect.ensuring(Effect.sync(() => submitted.forEach(({ id }) => submitting.delete(id)))),
+          Effect.map(({ answers }) => answers)
+        )
     }, { most: 1_024, weight: batchWeight, weigh })
     const changed = yield* PubSub.sliding<undefined>(1)
     const noteChange = Effect.asVoid(PubSub.publish(changed, undefined))
@@ -65,7 +68,8 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
     const hostNews = yield* database.news("hosts")
     const becameReady = yield* database.news("jobs-ready")
     const revoked = yield* database.news("jobs-revoked")
-    const review = (session: string | undefined) => Effect.forEach(hosts, (host) => (session ?? host.session) === host.session ? host.review : Effect.void)
+    const review = (session: string | undefined) =>
+      Effect.forEach(hosts, (host) => (session ?? host.session) === host.session ? host.review : Effect.void)
     yield* superviseLoops({
       "listener for ready jobs": Stream.runForEachArray(
         becameReady,
@@ -87,7 +91,10 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
         noteRunning: pulse.noteRunning,
         expiry: terms.expiry
       }
-      const signals = { revocations: yield* PubSub.unbounded<Revocation>(), superseded: yield* SubscriptionRef.make(false) }
+      const signals = {
+        revocations: yield* PubSub.unbounded<Revocation>(),
+        superseded: yield* SubscriptionRef.make(false)
+      }
       const one = new HostSession(needs, name, can, session, signals)
       const held = yield* Effect.acquireRelease(
         Effect.tap(one.open, () => Effect.sync(() => hosts.add(one))),
@@ -117,15 +124,22 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
         Effect.forkScoped({ startImmediately: true })
       )
       const next = Effect.andThen(Queue.take(signals), view)
-      return Stream.concat(Stream.fromEffect(next), Stream.fromEffectRepeat(Effect.andThen(Effect.sleep(viewPause), next)))
+      return Stream.concat(
+        Stream.fromEffect(next),
+        Stream.fromEffectRepeat(Effect.andThen(Effect.sleep(viewPause), next))
+      )
     }))
 
-    const joined = { input: sql.literal("blobs b ON b.hash = j.input"), output: sql.literal("job_outputs b ON b.seq = j.seq") }
+    const joined = {
+      input: sql.literal("blobs b ON b.hash = j.input"),
+      output: sql.literal("job_outputs b ON b.seq = j.seq")
+    }
     const bytes = (part: "input" | "output", job: string) =>
-      database.read(sql<{ bytes: Uint8Array }>`SELECT b.bytes FROM jobs j JOIN ${joined[part]} WHERE j.id = ${job}`).pipe(
-        Effect.orDie,
-        Effect.map(([row]) => Option.map(Option.fromNullishOr(row), (found) => found.bytes))
-      )
+      database.read(sql<{ bytes: Uint8Array }>`SELECT b.bytes FROM jobs j JOIN ${joined[part]} WHERE j.id = ${job}`)
+        .pipe(
+          Effect.orDie,
+          Effect.map(([row]) => Option.map(Option.fromNullishOr(row), (found) => found.bytes))
+        )
 
     return Jobs.of({
       submit: Effect.fn("Jobs.submit")(function*(jobs) {
@@ -146,7 +160,10 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
       list: Effect.fn("Jobs.list")((which) => Effect.orDie(database.read(listJobs(database, which)))),
       get: Effect.fn("Jobs.get")((job) => Effect.orDie(database.read(getJob(database, job)))),
       input: Effect.fn("Jobs.input")((job) =>
-        Effect.flatMap(bytes("input", job), (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job })))
+        Effect.flatMap(
+          bytes("input", job),
+          (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job }))
+        )
       ),
       output: Effect.fn("Jobs.output")((job) => bytes("output", job)),
       changes,

@@ -1,7 +1,9 @@
 /**
- * Counts consecutive failures separately for each key, such as a job or a kind of proof. Times are uptimes in milliseconds.
+ * Counts consecutive failures separately for each key, such as a job or a kind of proof. Times are uptimes in
+ * milliseconds.
  *
- * With several workers, something always succeeds. A single count would hide every fault that hits only part of the work.
+ * With several workers, something always succeeds. A single count would hide every fault that hits only part of the
+ * work.
  */
 
 export interface Streak {

@@ -12,7 +12,10 @@ import { dropBlobs, forgetRows, hasEnded, hashOf, putBlobs } from "./JobRows.ts"
 import { type JobSpec, JobState } from "./Jobs.ts"
 import type { JobRow, Transaction } from "./Transaction.ts"
 
-/** Serialises submissions over all hosts. If two hosts submitted the same new job at the same time, its input would be counted twice. */
+/**
+ * Serialises submissions over all hosts. If two hosts submitted the same new job at the same time, its input would be
+ * counted twice.
+ */
 const submissionLock = 0x6c69676e
 
 export const lockSubmissions = ({ dialect, sql }: Database["Service"]) =>

@@ -1,5 +1,6 @@
 /**
- * Applies `HostChoice.ts` to the tables: reads the open jobs, and takes those that a host has chosen from their holders.
+ * Applies `HostChoice.ts` to the tables: reads the open jobs, and takes those that a host has chosen from their
+ * holders.
  */
 import { Effect } from "effect"
 import type { SqlError } from "effect/sql"
@@ -35,9 +36,11 @@ const mostOpen = 4_096
 
 const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
-  const begun = sql`SELECT started_at FROM job_attempts a WHERE a.job = jobs.id AND a.number = jobs.attempts AND a.outcome = 'running'`
+  const begun =
+    sql`SELECT started_at FROM job_attempts a WHERE a.job = jobs.id AND a.number = jobs.attempts AND a.outcome = 'running'`
   const rows = yield* sql<OpenRow>`SELECT ${specColumns(sql)}, attempts, troubles, CAST(seq AS float8) AS position,
-    CASE WHEN state = 'running' THEN session END AS holder, CAST(${yield* database.now} - coalesce((${begun}), submitted_at) AS float8) AS age
+    CASE WHEN state = 'running' THEN session END AS holder, CAST(${yield* database
+      .now} - coalesce((${begun}), submitted_at) AS float8) AS age
     FROM jobs WHERE state = 'ready' OR state = 'running' ORDER BY priority DESC, seq LIMIT ${mostOpen}`
   const failed = yield* sql<{ job: string; session: string; count: number; own: number }>`SELECT a.job, a.session,
       CAST(count(*) AS INTEGER) AS count, CAST(count(*) FILTER (WHERE a.outcome = 'failed') AS INTEGER) AS own
@@ -55,12 +58,16 @@ const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   }))
 })
 
-/** Makes a running job ready, unless its attempt has ended meanwhile. Waiting for a locked job could cause a deadlock. */
+/**
+ * Makes a running job ready, unless its attempt has ended meanwhile. Waiting for a locked job could cause a deadlock.
+ */
 const release = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], job: StoredJob) {
   const { dialect, sql } = database
   const held = sql`SELECT seq FROM jobs WHERE id = ${job.id} AND state = 'running' AND attempts = ${job.attempts}
     ${sql.literal(dialect === "postgres" ? "FOR UPDATE SKIP LOCKED" : "")}`
-  const [released] = yield* sql<{ session: string }>`UPDATE jobs SET state = 'ready' WHERE seq = (${held}) RETURNING session`
+  const [released] = yield* sql<
+    { session: string }
+  >`UPDATE jobs SET state = 'ready' WHERE seq = (${held}) RETURNING session`
   if (released === undefined) return
   yield* sql`UPDATE job_attempts SET outcome = 'cancelled', reason = ${takenOver}, ended_at = ${yield* database.now}
     WHERE job = ${job.id} AND number = ${job.attempts}`

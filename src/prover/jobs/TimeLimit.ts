@@ -32,7 +32,8 @@ export const timeLimitOf = (
   earlier: ReadonlyArray<Attempt>,
   factor: number = 1
 ): JobLimit => {
-  const scaled = (limit: Duration.Duration): Duration.Duration => Duration.millis(Math.ceil(factor * Duration.toMillis(limit)))
+  const scaled = (limit: Duration.Duration): Duration.Duration =>
+    Duration.millis(Math.ceil(factor * Duration.toMillis(limit)))
   const configured = setting && scaled(setting)
   const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, mostDoublings)
   const grown = (usual: Duration.Duration): Duration.Duration => Duration.times(scaled(usual), 2 ** doublings)
@@ -52,7 +53,8 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
   const signs = yield* Queue.sliding<Duration.Duration>(1)
   // A proof that waits for its turn is not at fault.
   const forTurn = Duration.max(limit, usualTimeLimit)
-  const hear: OnProgress = (progress) => Effect.andThen(Queue.offer(signs, progress.stage.startsWith("waiting") ? forTurn : limit), onProgress(progress))
+  const hear: OnProgress = (progress) =>
+    Effect.andThen(Queue.offer(signs, progress.stage.startsWith("waiting") ? forTurn : limit), onProgress(progress))
 
   const expiry = Effect.gen(function*() {
     let allowed = limit
@@ -66,10 +68,14 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
   })
 
   // The download of a witness file has limits and alarms of its own.
-  const working = Effect.updateService(work(hear), WitnessFiles, (fetch) => (header, file) =>
-    Queue.offer(signs, Duration.infinity).pipe(
-      Effect.andThen(fetch(header, file)),
-      Effect.ensuring(Queue.offer(signs, limit))
-    ))
+  const working = Effect.updateService(
+    work(hear),
+    WitnessFiles,
+    (fetch) => (header, file) =>
+      Queue.offer(signs, Duration.infinity).pipe(
+        Effect.andThen(fetch(header, file)),
+        Effect.ensuring(Queue.offer(signs, limit))
+      )
+  )
   return yield* Effect.raceFirst(Effect.provideService(working, AttemptLimit, ofRequest), expiry)
 })

@@ -78,12 +78,17 @@ export class Transaction {
     this.sql = database.sql
   }
 
-  /** Reads and locks jobs until the transaction ends. It locks all of them in one statement, because two statements could cause a deadlock. */
+  /**
+   * Reads and locks jobs until the transaction ends. It locks all of them in one statement, because two statements
+   * could cause a deadlock.
+   */
   readonly hold = Effect.fnUntraced(function*(this: Transaction, ids: Iterable<string>) {
     const { database, sql } = this
     const wanted = [...new Set(ids)].map((id) => ({ id }))
     if (wanted.length === 0) return
-    const rows = yield* sql<JobRow>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
+    const rows = yield* sql<
+      JobRow
+    >`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
       j.proof_system, j.size, j.cores, j.memory, j.input
       FROM ${jsonRows(sql, { id: "text" }, wanted)} JOIN jobs j ON j.id = given.id ORDER BY j.seq ${
         sql.literal(database.dialect === "postgres" ? "FOR UPDATE OF j" : "")
@@ -154,7 +159,8 @@ export class Transaction {
   })
 
   private writeRows(rows: ReadonlyArray<JobRow>) {
-    return this.sql`UPDATE jobs SET state = given.state, reason = given.reason, troubles = given.troubles, ended_by = given.ended_by
+    return this
+      .sql`UPDATE jobs SET state = given.state, reason = given.reason, troubles = given.troubles, ended_by = given.ended_by
       FROM ${jsonRows(this.sql, { id: "text", ...written }, rows)} WHERE jobs.id = given.id`
   }
 
@@ -171,7 +177,10 @@ export class Transaction {
 /** Postgres allows payloads of up to 8,000 bytes. */
 const payloadSize = 7_000
 
-/** Packs ids into as few payloads as possible. An id that is too long becomes an empty payload, which stands for any job. */
+/**
+ * Packs ids into as few payloads as possible. An id that is too long becomes an empty payload, which stands for any
+ * job.
+ */
 const inPayloads = (ids: ReadonlyArray<string>): ReadonlyArray<string> => {
   const payloads: Array<string> = []
   let payload = ""

@@ -11,16 +11,23 @@ import { hostViews } from "./HostSessions.ts"
 type Requirements = Pick<JobSpec, "size" | "requires">
 
 /** What all living hosts lack for a job. `undefined` if one of them can do it. */
-export const missingFor = ({ requires: { cores, memory, proofSystem }, size }: Requirements, hosts: ReadonlyArray<Capabilities>): string | undefined => {
+export const missingFor = (
+  { requires: { cores, memory, proofSystem }, size }: Requirements,
+  hosts: ReadonlyArray<Capabilities>
+): string | undefined => {
   if (hosts.length === 0) return "no host is there to do it"
   const proving = hosts.filter(({ proofSystems }) => proofSystems.includes(proofSystem))
   if (proving.length === 0) return `no host has the proof system ${proofSystem}`
   const sized = proving.filter(({ sizes }) => sizes.includes(size))
   if (sized.length === 0) return `no host with ${proofSystem} takes ${size} jobs`
   const most = (of: (can: Capabilities) => number) => Math.max(...sized.map(of))
-  if (most((can) => can.cores) < cores) return `it needs ${cores} cores, and the largest host has ${most((can) => can.cores)}`
-  if (most((can) => can.memory) < memory) return `it needs ${memory} MiB of memory, and the largest host has ${most((can) => can.memory)}`
-  return sized.some((can) => can.cores >= cores && can.memory >= memory) ? undefined : `no host has both ${cores} cores and ${memory} MiB of memory`
+  if (most((can) => can.cores) < cores)
+    return `it needs ${cores} cores, and the largest host has ${most((can) => can.cores)}`
+  if (most((can) => can.memory) < memory)
+    return `it needs ${memory} MiB of memory, and the largest host has ${most((can) => can.memory)}`
+  return sized.some((can) => can.cores >= cores && can.memory >= memory)
+    ? undefined
+    : `no host has both ${cores} cores and ${memory} MiB of memory`
 }
 
 interface JobRow extends SpecRow {
@@ -36,7 +43,9 @@ const routable = (database: Database["Service"]) =>
 const readJobs = Effect.fnUntraced(function*(database: Database["Service"], rows: ReadonlyArray<JobRow>) {
   const { sql } = database
   const ids = rows.map(({ id }) => ({ id }))
-  const attempts = yield* sql<Attempt & { readonly job: string; readonly started_at: number; readonly ended_at: number | null }>`
+  const attempts = yield* sql<
+    Attempt & { readonly job: string; readonly started_at: number; readonly ended_at: number | null }
+  >`
     SELECT a.job, a.number, a.host, a.started_at, a.ended_at, a.outcome, a.reason
     FROM ${jsonRows(sql, { id: "text" }, ids)} JOIN job_attempts a ON a.job = given.id ORDER BY a.job, a.number`
   const hosts = rows.some(({ state }) => state === "ready") ? yield* routable(database) : []
@@ -63,7 +72,10 @@ const readJobs = Effect.fnUntraced(function*(database: Database["Service"], rows
 
 /** The newest jobs in some states. */
 export const listJobs = Effect.fnUntraced(
-  function*(database: Database["Service"], { most, states }: { readonly states: ReadonlyArray<JobState>; readonly most: number }) {
+  function*(
+    database: Database["Service"],
+    { most, states }: { readonly states: ReadonlyArray<JobState>; readonly most: number }
+  ) {
     const { sql } = database
     const rows = yield* sql<JobRow>`SELECT ${specColumns(sql)}, state, reason, submitted_at FROM jobs WHERE ${
       sql.in("state", states)
@@ -83,18 +95,27 @@ const mostUnroutable = 100
 
 export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
-  const counted = yield* sql<{ state: JobState; count: number }>`SELECT state, CAST(count(*) AS INTEGER) AS count FROM jobs GROUP BY state`
+  const counted = yield* sql<
+    { state: JobState; count: number }
+  >`SELECT state, CAST(count(*) AS INTEGER) AS count FROM jobs GROUP BY state`
   const counts: Record<JobState, number> = { ready: 0, running: 0, done: 0, cancelled: 0, quarantined: 0 }
   for (const { count, state } of counted) if (state in counts) counts[state] = count
   const hosts = yield* hostViews(database)
   const can = hosts.filter(({ view }) => !view.draining).map(({ view }) => view.can)
-  const kinds = yield* sql<{ size: string; proof_system: string; cores: number; memory: number }>`SELECT DISTINCT size, proof_system, cores, memory
+  const kinds = yield* sql<
+    { size: string; proof_system: string; cores: number; memory: number }
+  >`SELECT DISTINCT size, proof_system, cores, memory
     FROM jobs WHERE state = 'ready'`
   const unroutable: Array<{ readonly job: JobId; readonly missing: string }> = []
   for (const { cores, memory, proof_system, size } of kinds) {
-    const missing = missingFor({ size: size as JobSpec["size"], requires: { proofSystem: proof_system, cores, memory } }, can)
+    const missing = missingFor({
+      size: size as JobSpec["size"],
+      requires: { proofSystem: proof_system, cores, memory }
+    }, can)
     if (missing === undefined || unroutable.length >= mostUnroutable) continue
-    const jobs = yield* sql<{ id: string }>`SELECT id FROM jobs WHERE state = 'ready' AND size = ${size} AND proof_system = ${proof_system}
+    const jobs = yield* sql<
+      { id: string }
+    >`SELECT id FROM jobs WHERE state = 'ready' AND size = ${size} AND proof_system = ${proof_system}
       AND cores = ${cores} AND memory = ${memory} ORDER BY seq LIMIT ${mostUnroutable - unroutable.length}`
     for (const { id } of jobs) if (id !== "") unroutable.push({ job: JobId.make(id), missing })
   }

@@ -9,4 +9,6 @@ const shortFlags: Readonly<Record<string, string>> = { "l1.url": "l1", "ledger.u
 /** A field's flag as the help shows it. */
 export const flagNameOf = ({ flag, name }: Field): string => `--${shortFlags[name] ?? flag}`
 
-export const ConfigFlags = Context.Reference<ReadonlyArray<string>>("lignum/ConfigFlags", { defaultValue: () => ["--config", "FILE"] })
+export const ConfigFlags = Context.Reference<ReadonlyArray<string>>("lignum/ConfigFlags", {
+  defaultValue: () => ["--config", "FILE"]
+})

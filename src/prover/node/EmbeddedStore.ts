@@ -31,7 +31,9 @@ export const openTables = Effect.flatMap(Database, (database) =>
     : database.read(Layer.build(tables)))
 
 /** Opens the file. `:memory:` keeps the data only as long as the layer lives. */
-export const embeddedStore = (filename: string): Layer.Layer<Store | Jobs | OutputCheck | Database, SqliteOpenError, ProofSystem> =>
+export const embeddedStore = (
+  filename: string
+): Layer.Layer<Store | Jobs | OutputCheck | Database, SqliteOpenError, ProofSystem> =>
   Layer.provideMerge(tables, Layer.provide(SqliteDatabase.layer, layerSqlite(filename)))
 
 /** Refuses a store that was used for another rollup, because its transactions call other contracts. */

@@ -11,7 +11,12 @@ import { join, resolve } from "node:path"
 import { isDeepStrictEqual } from "node:util"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { textOf } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, readConfigurationFile, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import {
+  ConfigurationUnusable,
+  readConfigurationFile,
+  readJson,
+  writeJson
+} from "../../platform/config/ConfigurationFile.ts"
 import { Verbatim } from "../../platform/config/TypedValues.ts"
 import { commandsFile } from "./NodeFiles.ts"
 
@@ -35,22 +40,26 @@ const readCommands = Effect.fnUntraced(function*(folders: ReadonlyArray<string>)
   for (const folder of folders) {
     const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
     if (manifest === undefined) isWhole = false
-    if (Predicate.hasProperty(manifest, "command")) found.push({ folder, command: [manifest.command].flat().map(textOf) })
+    if (Predicate.hasProperty(manifest, "command"))
+      found.push({ folder, command: [manifest.command].flat().map(textOf) })
   }
   return { found, isWhole }
 })
 
-const describe = ({ command, folder }: KeyCommand): string => visible(`${folder} starts the program ${shellCommand(...command)}, which can read your keys.`)
+const describe = ({ command, folder }: KeyCommand): string =>
+  visible(`${folder} starts the program ${shellCommand(...command)}, which can read your keys.`)
 
 /** Returns a sentence for each folder whose manifest has a command. */
 export const describeCommands = (
   folders: ReadonlyArray<string>
-): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> => Effect.map(readCommands(folders), ({ found }) => found.map(describe))
+): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
+  Effect.map(readCommands(folders), ({ found }) => found.map(describe))
 
 const Accepted = Schema.Struct({ commands: Schema.Array(Schema.Array(Verbatim)) })
 
 /** The code names the commands, so one that stays in a unit file accepts no later ones. */
-const codeOf = (commands: ReadonlyArray<Command>): string => createHash("sha256").update(JSON.stringify(commands)).digest("hex").slice(0, 32)
+const codeOf = (commands: ReadonlyArray<Command>): string =>
+  createHash("sha256").update(JSON.stringify(commands)).digest("hex").slice(0, 32)
 
 /**
  * Refuses a command that the node with this data folder has not run before, unless `code` accepts it. Returns the

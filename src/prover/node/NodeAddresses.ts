@@ -45,7 +45,10 @@ export const followJoinOf = Effect.fnUntraced(function*<R>(
   })
   yield* changes.pipe(
     Stream.runForEach(({ bootstrap, ledger }) => {
-      return onMove({ ledger: hasOwnLedger ? own.ledger : ledger?.url ?? own.ledger, bootstrap: hasOwnPeers ? own.bootstrap : bootstrap })
+      return onMove({
+        ledger: hasOwnLedger ? own.ledger : ledger?.url ?? own.ledger,
+        bootstrap: hasOwnPeers ? own.bootstrap : bootstrap
+      })
     }),
     Effect.forkScoped
   )

@@ -16,7 +16,11 @@ import { limitsFor, mostDerivedLoss, type OperatorLimits } from "../../domain/fe
 import { refundedGas } from "../../domain/fees/RefundSizing.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
-import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import {
+  type ConfigurationUnusable,
+  readConfigurationFile,
+  writeJson
+} from "../../platform/config/ConfigurationFile.ts"
 import { identityFile, limitsFile, storeFile } from "./NodeFiles.ts"
 
 /** Test ether costs nothing, and devnets are settled every few seconds. */
@@ -32,7 +36,8 @@ const roundedUp = (wei: bigint): bigint => {
 }
 
 /** The highest base fee that the rollup's fund refunds, if it has one. */
-export const refundedUpTo = ({ rollup: { parameters } }: Joined): bigint | undefined => hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined
+export const refundedUpTo = ({ rollup: { parameters } }: Joined): bigint | undefined =>
+  hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined
 
 /** L1 confirms the refund's figures, but not the file's own. */
 const withinRefund = (joined: Joined): Joined => {
@@ -57,7 +62,10 @@ export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joine
 }
 
 /** The operator's own figures come first. A derived limit on all gas must leave room for its own limit of loss. */
-export const withOwnLimits = (derived: Partial<OperatorLimits>, own: Partial<OperatorLimits>): Partial<OperatorLimits> => {
+export const withOwnLimits = (
+  derived: Partial<OperatorLimits>,
+  own: Partial<OperatorLimits>
+): Partial<OperatorLimits> => {
   const gross = derived.grossDailyBudget
   return { ...derived, ...gross !== undefined && { grossDailyBudget: max(gross, own.dailyBudget ?? 0n) }, ...own }
 }
@@ -66,7 +74,12 @@ const amount = Schema.optionalKey(Schema.BigIntFromString.check(Schema.isGreater
 
 /** A field that it lacks has the default of the configuration. */
 export const NodeLimits = Schema.Struct({
-  settling: Schema.Struct({ maxFeePerGas: amount, dailyBudget: amount, grossDailyBudget: amount, claimAtLeast: amount }),
+  settling: Schema.Struct({
+    maxFeePerGas: amount,
+    dailyBudget: amount,
+    grossDailyBudget: amount,
+    claimAtLeast: amount
+  }),
   work: Schema.Struct({ unblockAtLoss: Schema.Boolean })
 })
 export type NodeLimits = typeof NodeLimits.Type
@@ -74,7 +87,9 @@ export type NodeLimits = typeof NodeLimits.Type
 /** A node that has run before limits were derived keeps what it had. */
 const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false } }
 
-/** Only a development chain gives a derived limit above the cap, and that must not last into a chain with real money. */
+/**
+ * Only a development chain gives a derived limit above the cap, and that must not last into a chain with real money.
+ */
 const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: Joined | undefined): boolean =>
   dailyBudget > mostDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
 

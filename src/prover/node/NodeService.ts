@@ -56,12 +56,18 @@ export const NodeRpcs = RpcGroup.make(
   /** The current view, then every change. */
   Rpc.make("changes", { success: NodeView, stream: true }),
   Rpc.make("record", { success: NodeRecord }),
-  /** Sets the cost of the node's work. It becomes its reservation price, and the cost below which it flags, if it flags (OC-3, FM-3). */
+  /**
+   * Sets the cost of the node's work. It becomes its reservation price, and the cost below which it flags, if it flags
+   * (OC-3, FM-3).
+   */
   Rpc.make("reprice", { payload: { price: ProverPrice } }),
   /** Restarts a role, or the proving workers of all hosts. */
   Rpc.make("restart", { payload: { role: Schema.String } }),
   /** What this node's transactions earned, newest first: at most `most`, and only below a nonce if one is given. */
-  Rpc.make("earnings", { payload: { most: Schema.Int, belowNonce: Schema.optionalKey(Schema.Int) }, success: Schema.Array(Earning) }),
+  Rpc.make("earnings", {
+    payload: { most: Schema.Int, belowNonce: Schema.optionalKey(Schema.Int) },
+    success: Schema.Array(Earning)
+  }),
   /** The audited update of this node that proved a block. */
   Rpc.make("updateOf", { payload: { block: BlockNumber }, success: Schema.OptionFromNullOr(Earning) })
 )
@@ -103,39 +109,61 @@ const noLimit = 100_000
 
 export class NodeService extends Context.Service<NodeService, RoleShape<typeof NodeRpcs>>()("lignum/NodeService") {
   /** Client of a node in another process. */
-  static readonly layerRemote: Layer.Layer<NodeService, never, RoleTransport> = connectRole("node", NodeRpcs, NodeService)
+  static readonly layerRemote: Layer.Layer<NodeService, never, RoleTransport> = connectRole(
+    "node",
+    NodeRpcs,
+    NodeService
+  )
 
   static readonly make = (
     { account, chainId }: Pick<L1["Service"], "account" | "chainId">,
     { changes, hosts }: NodeParts,
     reprice: Reprice
   ): Effect.Effect<NodeService["Service"], never, Store | Jobs | Alarms | Database> =>
-    Effect.map(Effect.all([Store, Jobs, Alarms, Database, Clock.currentTimeMillis]), ([store, jobs, alarms, { commit }, startedAt]) => ({
-      changes: () =>
-        Stream.map(
-          Stream.zipLatest(Stream.zipLatest(changes, alarms.changes), hosts ?? Stream.succeed(undefined)),
-          ([[roles, on], hosts]) =>
-            new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts: withLacks(hosts, on) } })
-        ),
-      record: () =>
-        Effect.gen(function*() {
-          const all = yield* jobs.list({ states: JobState.literals, most: noLimit })
-          return new NodeRecord({ account, blocksProven: yield* store.blocksProven(account), provedTwice: all.some(doneTwice) })
-        }),
-      reprice: ({ price }) => reprice(price),
-      restart: ({ role }) => Effect.orDie(commit(Effect.succeed({ result: undefined, news: [["restarts", role]] }))),
-      earnings: ({ belowNonce, most }) => store.earnings(most, belowNonce),
-      updateOf: ({ block }) =>
-        Effect.gen(function*() {
-          let belowNonce: number | undefined
-          while (true) {
-            const earnings = yield* store.earnings(page, belowNonce)
-            const updates = earnings.filter(({ kind }) => kind === "update")
-            const found = updates.find(({ firstBlock, lastBlock }) => firstBlock !== null && lastBlock !== null && firstBlock <= block && block <= lastBlock)
-            if (found !== undefined) return Option.some(found)
-            if (earnings.length < page || updates.some(({ lastBlock }) => lastBlock !== null && lastBlock < block)) return Option.none()
-            belowNonce = earnings[earnings.length - 1]!.nonce
-          }
-        })
-    }))
+    Effect.map(
+      Effect.all([Store, Jobs, Alarms, Database, Clock.currentTimeMillis]),
+      ([store, jobs, alarms, { commit }, startedAt]) => ({
+        changes: () =>
+          Stream.map(
+            Stream.zipLatest(Stream.zipLatest(changes, alarms.changes), hosts ?? Stream.succeed(undefined)),
+            ([[roles, on], hosts]) =>
+              new NodeView({
+                account,
+                chainId: Number(chainId),
+                version,
+                startedAt,
+                roles,
+                alarms: on,
+                ...hosts && { hosts: withLacks(hosts, on) }
+              })
+          ),
+        record: () =>
+          Effect.gen(function*() {
+            const all = yield* jobs.list({ states: JobState.literals, most: noLimit })
+            return new NodeRecord({
+              account,
+              blocksProven: yield* store.blocksProven(account),
+              provedTwice: all.some(doneTwice)
+            })
+          }),
+        reprice: ({ price }) => reprice(price),
+        restart: ({ role }) => Effect.orDie(commit(Effect.succeed({ result: undefined, news: [["restarts", role]] }))),
+        earnings: ({ belowNonce, most }) => store.earnings(most, belowNonce),
+        updateOf: ({ block }) =>
+          Effect.gen(function*() {
+            let belowNonce: number | undefined
+            while (true) {
+              const earnings = yield* store.earnings(page, belowNonce)
+              const updates = earnings.filter(({ kind }) => kind === "update")
+              const found = updates.find(({ firstBlock, lastBlock }) =>
+                firstBlock !== null && lastBlock !== null && firstBlock <= block && block <= lastBlock
+              )
+              if (found !== undefined) return Option.some(found)
+              if (earnings.length < page || updates.some(({ lastBlock }) => lastBlock !== null && lastBlock < block))
+                return Option.none()
+              belowNonce = earnings[earnings.length - 1]!.nonce
+            }
+          })
+      })
+    )
 }

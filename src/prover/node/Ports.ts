@@ -6,7 +6,14 @@ import { Effect, Layer, Redacted, type Stream } from "effect"
 import { type LocalAccount, toHex } from "viem"
 import { NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
-import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
+import {
+  type HintDomain,
+  HintSigner,
+  isVouched,
+  makeHintSigner,
+  publicHintKey,
+  voucherData
+} from "../gossip/HintSignature.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { defaultLibp2pGossip } from "../gossip/libp2p/Options.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
@@ -36,13 +43,17 @@ export const l1Port = (
 }
 
 /** The rollup that hints refer to. Its first state update names it, also after a successor took office (ST-10). */
-export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => ({ chainId: BigInt(chainId), stateUpdate })
+export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => ({
+  chainId: BigInt(chainId),
+  stateUpdate
+})
 
 /**
- * The secret from which the key of a node's hints is derived. It is the same on all hosts of an operator and after each restart: the L1 key,
- * or the peer key if the L1 key is behind a remote signer.
+ * The secret from which the key of a node's hints is derived. It is the same on all hosts of an operator and after each
+ * restart: the L1 key, or the peer key if the L1 key is behind a remote signer.
  */
-export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Redacted<`0x${string}`> => key ?? Redacted.make(toHex(identity.raw))
+export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Redacted<`0x${string}`> =>
+  key ?? Redacted.make(toHex(identity.raw))
 
 /** Lets the remote signer vouch for the hint key. Waits until the signer answers, and names who is `waiting`. */
 const vouchRemotely = Effect.fnUntraced(function*(
@@ -63,7 +74,10 @@ const vouchRemotely = Effect.fnUntraced(function*(
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
 })
 
-/** Returns the prover's authorisation of the node's hints. Fails if it does not match the node's secret, or if the node has none yet. */
+/**
+ * Returns the prover's authorisation of the node's hints. Fails if it does not match the node's secret, or if the node
+ * has none yet.
+ */
 export const authorisationOf = Effect.fnUntraced(function*(
   { account, authorisation = HexBytes.make("0x") }: NonNullable<typeof L1Config.Type["prover"]>,
   domain: HintDomain,

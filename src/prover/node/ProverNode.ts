@@ -52,7 +52,14 @@ export type NodePorts =
   | RoleOptions
 
 /** Clients of all roles. */
-export type Roles = CheckpointWatcher | TreePlanner | ProverPool | ProofExchange | FeeController | Settler | RewardAuditor
+export type Roles =
+  | CheckpointWatcher
+  | TreePlanner
+  | ProverPool
+  | ProofExchange
+  | FeeController
+  | Settler
+  | RewardAuditor
 
 /** Connects to the roles through the transport, wherever they are served. */
 export const connectRoles: Layer.Layer<Roles, never, RoleTransport> = Layer.mergeAll(
@@ -66,7 +73,10 @@ export const connectRoles: Layer.Layer<Roles, never, RoleTransport> = Layer.merg
 )
 
 /** Connects to a node in another process: its roles and the node service. */
-export const connectNode: Layer.Layer<Roles | NodeService, never, RoleTransport> = Layer.merge(connectRoles, NodeService.layerRemote)
+export const connectNode: Layer.Layer<Roles | NodeService, never, RoleTransport> = Layer.merge(
+  connectRoles,
+  NodeService.layerRemote
+)
 
 const servers = {
   "checkpoint-watcher": serveRole("checkpoint-watcher", CheckpointWatcherRpcs, CheckpointWatcher),
@@ -145,11 +155,15 @@ export const roleChildren: ReadonlyArray<NodeChild> = [
 ]
 
 /**
- * Builds what the roles share: clients of each other, L1 and its view, the outbox, the alarms, and the
- * network of other provers. Without `ProofGossip`, that network is empty. `Alarms` from the context are reused, because the node serves
+ * Builds what the roles share: clients of each other, L1 and its view, the outbox, the alarms, and the network of other
+ * provers. Without `ProofGossip`, that network is empty. `Alarms` from the context are reused, because the node serves
  * them.
  */
-export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, never, NodePorts | RoleTransport | Scope.Scope> = Effect.gen(function*() {
+export const roleSurroundings: Effect.Effect<
+  Context.Context<RoleSurroundings>,
+  never,
+  NodePorts | RoleTransport | Scope.Scope
+> = Effect.gen(function*() {
   const alarms = Option.match(yield* Effect.serviceOption(Alarms), {
     onNone: () => Alarms.layer,
     onSome: (given) => Layer.succeed(Alarms, given)
@@ -159,7 +173,11 @@ export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, 
     Layer.mergeAll(
       connectRoles,
       Layer.sync(ProgressWatch.key, () => new ProgressWatch()),
-      Layer.merge(outbox, SystemsInUse.layer).pipe(Layer.provideMerge(RollupView.layer), Layer.provideMerge(watchedL1), Layer.provideMerge(alarms))
+      Layer.merge(outbox, SystemsInUse.layer).pipe(
+        Layer.provideMerge(RollupView.layer),
+        Layer.provideMerge(watchedL1),
+        Layer.provideMerge(alarms)
+      )
     )
   ).pipe(
     Effect.provideService(RollupMemory, { recall: note, remember: putNote }),
@@ -184,9 +202,10 @@ export const startRoles = (
   Effect.flatMap(
     Effect.tap(roleSurroundings, (surroundings) => Effect.provideContext(watchDatabase, surroundings)),
     (surroundings) =>
-      supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options)).pipe(
-        asSoleWriter,
-        Effect.tap(heedRestarts),
-        Effect.provideContext(surroundings)
-      )
+      supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options))
+        .pipe(
+          asSoleWriter,
+          Effect.tap(heedRestarts),
+          Effect.provideContext(surroundings)
+        )
   )

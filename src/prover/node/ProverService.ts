@@ -46,7 +46,11 @@ export interface ProverService<E> {
 /** The service as a node makes it. Only `failure` fails, and the other members stop answering when the scope closes. */
 export interface StartedNode<E> extends Omit<ProverService<never>, "failure">, Pick<ProverService<E>, "failure"> {}
 
-export const proverService = <E>(account: Address, views: KeptViews, failure: Effect.Effect<never, E>): StartedNode<E> => {
+export const proverService = <E>(
+  account: Address,
+  views: KeptViews,
+  failure: Effect.Effect<never, E>
+): StartedNode<E> => {
   /** Waits until the views allow an answer. Is interrupted if the node stops before. */
   const first = Effect.fnUntraced(function*<A>(answerOf: (views: Views) => A | undefined): Effect.fn.Return<A> {
     const present = answerOf(yield* views.present)

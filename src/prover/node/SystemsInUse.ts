@@ -1,6 +1,7 @@
 /**
- * Chooses the proof systems that this node uses: those whose proofs L1 takes, in the rollup's order. The first one proves blocks and
- * updates, and the others prove redundancy turns (RW-4). When the validators switch the first one off, the next one takes over (ST-11).
+ * Chooses the proof systems that this node uses: those whose proofs L1 takes, in the rollup's order. The first one
+ * proves blocks and updates, and the others prove redundancy turns (RW-4). When the validators switch the first one
+ * off, the next one takes over (ST-11).
  *
  * An operator may also name the keys of a successor (ST-10). They wait until L1 takes them, and the former keys wait
  * from then on, in case a reorganisation takes the installation back. A node without the keys in office is paused.
@@ -32,7 +33,8 @@ interface Choice {
 }
 
 const isSame = (one: Choice, other: Choice): boolean => {
-  const idsOf = ({ ids, systems }: Choice) => systems.map(({ id, verifyingKeys }) => [id, verifyingKeys, ids[id]?.id].join())
+  const idsOf = ({ ids, systems }: Choice) =>
+    systems.map(({ id, verifyingKeys }) => [id, verifyingKeys, ids[id]?.id].join())
   const hasSameRules = Schema.toEquivalence(ProtocolParameters)(one.parameters, other.parameters)
   return one.isPaused === other.isPaused && hasSameRules && idsOf(one).join() === idsOf(other).join()
 }
@@ -47,7 +49,9 @@ const nameOf = ({ isPaused, systems }: Choice, all: Systems): string => {
 const oneOfEach = (systems: Systems): Systems => Array.dedupeWith(systems, (one, other) => one.id === other.id)
 
 /** L1 takes proofs of other systems than before. The role starts again with them. */
-export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("SystemsChanged", { before: Schema.String, now: Schema.String }) {
+export class SystemsChanged
+  extends Schema.TaggedError<SystemsChanged>()("SystemsChanged", { before: Schema.String, now: Schema.String })
+{
   readonly isPlanned = true
 
   override get message() {
@@ -57,26 +61,32 @@ export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("System
 }
 
 /** Until L1 answers, the keys of the stored proofs count. Other keys would have those proofs deleted. */
-const firstChoice = Effect.fnUntraced(function*(all: Systems): Effect.fn.Return<Choice, never, L1 | SettlerOptions | Store> {
-  const { parameters } = yield* SettlerOptions
-  const { proofSystems: ids } = yield* L1
-  const { note } = yield* Store
-  const keysOf = Effect.fnUntraced(function*(system: System) {
-    const twins = all.filter(({ id }) => id === system.id)
-    const last = twins.length > 1 ? yield* note(keysNote(system.id)) : Option.none()
-    return twins.find(({ verifyingKeys }) => Option.contains(last, verifyingKeys)) ?? system
-  })
-  return { systems: yield* Effect.forEach(oneOfEach(all), keysOf), ids, parameters, isPaused: false }
-})
+const firstChoice = Effect.fnUntraced(
+  function*(all: Systems): Effect.fn.Return<Choice, never, L1 | SettlerOptions | Store> {
+    const { parameters } = yield* SettlerOptions
+    const { proofSystems: ids } = yield* L1
+    const { note } = yield* Store
+    const keysOf = Effect.fnUntraced(function*(system: System) {
+      const twins = all.filter(({ id }) => id === system.id)
+      const last = twins.length > 1 ? yield* note(keysNote(system.id)) : Option.none()
+      return twins.find(({ verifyingKeys }) => Option.contains(last, verifyingKeys)) ?? system
+    })
+    return { systems: yield* Effect.forEach(oneOfEach(all), keysOf), ids, parameters, isPaused: false }
+  }
+)
 
 /** The node's systems whose proofs L1 takes, in the order of their ids. */
-const takenOnL1 = Effect.fnUntraced(function*(l1: L1["Service"], all: Systems, { switchedOff }: Office, mustAsk: boolean) {
-  const found = yield* Effect.forEach(all, (system) => {
-    const asked = mustAsk ? idOnL1(l1, system) : Effect.succeed(systemIdOf(l1, system.id))
-    return Effect.map(asked, (id) => id === undefined || switchedOff.includes(id) ? [] : [{ id, system }])
-  })
-  return Array.dedupeWith(found.flat(), (one, other) => one.system.id === other.system.id).toSorted((one, other) => one.id - other.id)
-})
+const takenOnL1 = Effect.fnUntraced(
+  function*(l1: L1["Service"], all: Systems, { switchedOff }: Office, mustAsk: boolean) {
+    const found = yield* Effect.forEach(all, (system) => {
+      const asked = mustAsk ? idOnL1(l1, system) : Effect.succeed(systemIdOf(l1, system.id))
+      return Effect.map(asked, (id) => id === undefined || switchedOff.includes(id) ? [] : [{ id, system }])
+    })
+    return Array.dedupeWith(found.flat(), (one, other) => one.system.id === other.system.id).toSorted((one, other) =>
+      one.id - other.id
+    )
+  }
+)
 
 const decide = Effect.fnUntraced(function*(
   all: Systems,
@@ -100,8 +110,11 @@ const decide = Effect.fnUntraced(function*(
     return { systems, ids, parameters, isPaused: false }
   }
   // While its verifiers are only switched off, the node goes on, because a successor may take the same proofs.
-  const isSwitchedOff = before.systems.every(({ id }) => switchedOff.includes(systemIdOf({ proofSystems: before.ids }, id)))
-  const isOfUse = isSwitchedOff && (successor === null || (yield* idOnL1(l1, before.systems[0], successor.contract)) !== undefined)
+  const isSwitchedOff = before.systems.every(({ id }) =>
+    switchedOff.includes(systemIdOf({ proofSystems: before.ids }, id))
+  )
+  const isOfUse = isSwitchedOff &&
+    (successor === null || (yield* idOnL1(l1, before.systems[0], successor.contract)) !== undefined)
   return { ...before, parameters, isPaused: !isOfUse }
 })
 
@@ -120,8 +133,10 @@ const make = Effect.fnUntraced(function*() {
     if (isSame(next, before)) return
     // A provider that is behind gives a wrong answer, and acting on it would cost all running proofs. But after an
     // upgrade, such a provider would not know the new keys.
-    const hasLoss = next.isPaused || (next.systems.length < before.systems.length && next.systems.every((each) => before.systems.includes(each)))
-    const isSure = (isUpgrade && !hasLoss) || (office.predecessors === 0 && office.switchedOff.length > 0 && !next.isPaused)
+    const hasLoss = next.isPaused ||
+      (next.systems.length < before.systems.length && next.systems.every((each) => before.systems.includes(each)))
+    const isSure = (isUpgrade && !hasLoss) ||
+      (office.predecessors === 0 && office.switchedOff.length > 0 && !next.isPaused)
     if (!isSure && !before.isPaused) {
       yield* Effect.sleep("1 minute")
       if (!isSame(yield* decide(all, office, before), next)) return
@@ -139,13 +154,21 @@ export class SystemsInUse extends Context.Service<SystemsInUse, {
   /** The current choice, then every change. */
   readonly changes: Stream.Stream<Choice>
 }>()("lignum/SystemsInUse") {
-  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView | SettlerOptions | Store> = Layer.effect(
-    SystemsInUse,
-    make()
-  )
+  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView | SettlerOptions | Store> =
+    Layer.effect(
+      SystemsInUse,
+      make()
+    )
 
-  /** Gives a role the systems in use, with their ids and the parameters on L1. The role fails when they change, so that it starts again with the new ones. */
-  static readonly forRole: Layer.Layer<IsPaused | ProofSystem | RoleRules, never, SystemsInUse | RoleFibers | RoleRules> = Layer.effectContext(
+  /**
+   * Gives a role the systems in use, with their ids and the parameters on L1. The role fails when they change, so that
+   * it starts again with the new ones.
+   */
+  static readonly forRole: Layer.Layer<
+    IsPaused | ProofSystem | RoleRules,
+    never,
+    SystemsInUse | RoleFibers | RoleRules
+  > = Layer.effectContext(
     Effect.gen(function*() {
       const { all, changes } = yield* SystemsInUse
       const now = yield* Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))

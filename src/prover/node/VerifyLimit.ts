@@ -12,7 +12,8 @@ export const withVerifyLimit = (system: System): System => {
   const duration = system.verifyLimit ?? usualVerifyLimit
   const hung = () => new VerificationHung({ system: system.id, after: Duration.format(duration) })
   // A verifier that fails says nothing about the proof, so its sender is not blamed.
-  const verifying = <E>(verify: Effect.Effect<void, E>) => Effect.timeoutOrElse(verify, { duration, orElse: () => Effect.die(hung()) })
+  const verifying = <E>(verify: Effect.Effect<void, E>) =>
+    Effect.timeoutOrElse(verify, { duration, orElse: () => Effect.die(hung()) })
   const assembling = <A>(subject: string, step: Effect.Effect<A, ProvingFailed>) =>
     Effect.timeoutOrElse(step, {
       duration,
@@ -24,6 +25,8 @@ export const withVerifyLimit = (system: System): System => {
     verifyAncestry: (proof) => verifying(system.verifyAncestry(proof)),
     verifyForL1: (submission, bytes) => verifying(system.verifyForL1(submission, bytes)),
     merge: system.mergeWork ? system.merge : (...parts) => assembling("a merge", system.merge(...parts)),
-    proveForL1: system.updateWork ? system.proveForL1 : (...parts) => assembling("an update", system.proveForL1(...parts))
+    proveForL1: system.updateWork
+      ? system.proveForL1
+      : (...parts) => assembling("an update", system.proveForL1(...parts))
   }
 }

@@ -16,7 +16,15 @@ import { FeeController } from "../roles/fees/FeeController.ts"
 import { TreePlanner } from "../roles/planner/TreePlanner.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
-import { type AuditorState, HistoryRpcs, OfferFailed, type PlannerState, type PublicCalls, PublicRpcs, type WatcherState } from "./PublicRpcs.ts"
+import {
+  type AuditorState,
+  HistoryRpcs,
+  OfferFailed,
+  type PlannerState,
+  type PublicCalls,
+  PublicRpcs,
+  type WatcherState
+} from "./PublicRpcs.ts"
 
 const forestProof = ({ id, statement: { from, leaves, to }, system }: Proof): ForestProof => {
   return { id, from: from.number, to: to.number, system, provers: leaves.map(({ prover }) => prover) }
@@ -27,7 +35,8 @@ const watcherState = ({ l1, settledHeight }: Views): typeof WatcherState.Type | 
 }
 
 const plannerState = ({ planner }: Views): typeof PlannerState.Type | undefined => {
-  return planner && { ...Struct.pick(planner, ["head", "provenTo", "tip"]), heaviest: planner.heaviest.map(forestProof) }
+  return planner &&
+    { ...Struct.pick(planner, ["head", "provenTo", "tip"]), heaviest: planner.heaviest.map(forestProof) }
 }
 
 const auditorState = (views: Views): typeof AuditorState.Type | undefined => {
@@ -35,19 +44,25 @@ const auditorState = (views: Views): typeof AuditorState.Type | undefined => {
   return views.audit && earnings && { account: views.audit.own.account, ...earnings }
 }
 
-const offer = Effect.fnUntraced(function*(clients: Context.Context<NodeClients>, proof: Proof, file?: Uint8Array) {
-  const planner = Context.get(clients, TreePlanner)
-  if (proof.files === undefined) return yield* planner.offer({ proof })
-  if (proof.files.length > 1) {
-    return yield* new ProofInvalid({ reason: "it has several files, so offer the proofs of its blocks one by one" })
-  }
-  // Other bytes would replace the file of a proof that the node has.
-  if (file === undefined || !Equal.equals(describeFile(file), proof.files[0])) {
-    return yield* new ProofInvalid({ reason: "its file is not the one that it names" })
-  }
-  if (!(yield* planner.wants({ statement: proof.statement }))) return false
-  return yield* offerWithFile(planner, Context.get(clients, ProofFiles), proof, file)
-}, Effect.catchTag(["BlocksUnknown", "ProofNotStored"], ({ message }) => Effect.fail(new OfferFailed({ reason: message }))))
+const offer = Effect.fnUntraced(
+  function*(clients: Context.Context<NodeClients>, proof: Proof, file?: Uint8Array) {
+    const planner = Context.get(clients, TreePlanner)
+    if (proof.files === undefined) return yield* planner.offer({ proof })
+    if (proof.files.length > 1) {
+      return yield* new ProofInvalid({ reason: "it has several files, so offer the proofs of its blocks one by one" })
+    }
+    // Other bytes would replace the file of a proof that the node has.
+    if (file === undefined || !Equal.equals(describeFile(file), proof.files[0])) {
+      return yield* new ProofInvalid({ reason: "its file is not the one that it names" })
+    }
+    if (!(yield* planner.wants({ statement: proof.statement }))) return false
+    return yield* offerWithFile(planner, Context.get(clients, ProofFiles), proof, file)
+  },
+  Effect.catchTag(
+    ["BlocksUnknown", "ProofNotStored"],
+    ({ message }) => Effect.fail(new OfferFailed({ reason: message }))
+  )
+)
 
 /** @param views their clients' context must have the node's `ProofFiles` */
 export const answerWith = ({ changes, clients }: KeptViews): PublicCalls => {

@@ -11,7 +11,14 @@ import { ProofInvalid } from "../../proofs/ProofSystem.ts"
 import type { PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
 import { maxMessageBytes } from "../gossip/Messages.ts"
 import { type CursorRefused, eventsAfter, type HistoryGone, type SettlementEvent } from "./History.ts"
-import { type AuditorState, type OfferFailed, type PlannerState, type PublicCalls, QuoteRequest, type WatcherState } from "./PublicRpcs.ts"
+import {
+  type AuditorState,
+  type OfferFailed,
+  type PlannerState,
+  type PublicCalls,
+  QuoteRequest,
+  type WatcherState
+} from "./PublicRpcs.ts"
 
 /** The node has stopped, or could not be reached in time. A claim or an offer may still have reached it. */
 export class NodeLost extends Schema.TaggedError<NodeLost>()("NodeLost", { reason: Schema.String }) {
@@ -115,7 +122,9 @@ export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRo
     if (!Schema.is(Proof)(proof)) return yield* new ProofInvalid({ reason: "it is no instance of the class `Proof`" })
     // A message has the bytes as the same hexadecimal text.
     if (proof.bytes.length > maxMessageBytes) {
-      return yield* new ProofInvalid({ reason: "it fits into no message to peers: give its proof system `maxProofBytes`" })
+      return yield* new ProofInvalid({
+        reason: "it fits into no message to peers: give its proof system `maxProofBytes`"
+      })
     }
     const file = proof.files?.length === 1 ? { file: yield* loadFile(proof) } : {}
     return yield* call(calls.offer({ proof, ...file }))

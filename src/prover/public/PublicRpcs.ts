@@ -1,9 +1,9 @@
 /**
  * Version 1 of the public calls: what a tool may ask of a node's roles (ND-2).
  *
- * The calls between roles change with lignum. These do not, because a tool outlives the node that it was written for.
- * A call may gain an optional field that either side can ignore. Any other change needs a second group with a
- * protocol name of its own, which nodes then serve beside this one. `test/e2e/promises/PublicCalls.test.ts` checks that.
+ * The calls between roles change with lignum. These do not, because a tool outlives the node that it was written for. A
+ * call may gain an optional field that either side can ignore. Any other change needs a second group with a protocol
+ * name of its own, which nodes then serve beside this one. `test/e2e/promises/PublicCalls.test.ts` checks that.
  */
 import { Duration, Schema, Struct } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
@@ -11,7 +11,15 @@ import { Quote } from "../../domain/fees/Quote.ts"
 import { Address } from "../../domain/Hash.ts"
 import { Proof } from "../../domain/Proof.ts"
 import { ProofInvalid } from "../../proofs/ProofSystem.ts"
-import { ChainSection, EarningsSection, Forest, ForestProof, PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
+import {
+  ChainSection,
+  EarningsSection,
+  Forest,
+  ForestProof,
+  PriceSection,
+  SettlingSection,
+  WorkSection
+} from "../api/NodeState.ts"
 import { Deadline } from "../rpc/Deadline.ts"
 import type { RoleShape } from "../rpc/RoleService.ts"
 import { historyRpc } from "./History.ts"

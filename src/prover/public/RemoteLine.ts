@@ -51,10 +51,13 @@ export const patiently = <A, E>(
   })
 
 /** A write to a connection that has just closed is a defect to the RPC client. */
-const isBroken = (cause: Cause.Cause<unknown>): boolean => isLost(cause) || Cause.squash(cause) instanceof Socket.SocketError
+const isBroken = (cause: Cause.Cause<unknown>): boolean =>
+  isLost(cause) || Cause.squash(cause) instanceof Socket.SocketError
 
 const notAnswered = (cause: Cause.Cause<unknown>): NotAnswered => {
-  return new NotAnswered({ message: Cause.hasInterruptsOnly(cause) ? "it has stopped" : innermostReason(Cause.squash(cause)) })
+  return new NotAnswered({
+    message: Cause.hasInterruptsOnly(cause) ? "it has stopped" : innermostReason(Cause.squash(cause))
+  })
 }
 
 const refusalIn = (cause: Cause.Cause<unknown>): SecretRefused | undefined => {
@@ -69,7 +72,10 @@ const attempt = <A, E, Broken>(
   call: Effect.Effect<A, E>,
   errorOf: (cause: Cause.Cause<unknown>) => Broken
 ): Effect.Effect<A, E | Broken> => {
-  return Effect.catchCause(call, (cause) => Effect.failCause<E | Broken>(isBroken(cause) ? Cause.fail(errorOf(cause)) : cause))
+  return Effect.catchCause(
+    call,
+    (cause) => Effect.failCause<E | Broken>(isBroken(cause) ? Cause.fail(errorOf(cause)) : cause)
+  )
 }
 
 /** Connects until the scope closes. Waits until the node answers. */

@@ -5,8 +5,8 @@ import { Effect, FileSystem, type Scope } from "effect"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
 
 /**
- * Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start replaces it.
- * Only commands read it, so the service goes on if it cannot be written.
+ * Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start
+ * replaces it. Only commands read it, so the service goes on if it cannot be written.
  */
 export const announceIn = Effect.fnUntraced(function*(
   file: string,
@@ -15,7 +15,9 @@ export const announceIn = Effect.fnUntraced(function*(
   const fs = yield* FileSystem.FileSystem
   const temporary = `${file}.tmp`
   yield* Effect.andThen(fs.writeFileString(temporary, text), fs.rename(temporary, file)).pipe(
-    Effect.catch((error) => Effect.logWarning(`commands may not find this node, because it cannot write ${file}: ${reasonOf(error)}`))
+    Effect.catch((error) =>
+      Effect.logWarning(`commands may not find this node, because it cannot write ${file}: ${reasonOf(error)}`)
+    )
   )
   yield* Effect.addFinalizer(() => Effect.ignore(fs.remove(file)))
 })

@@ -1,20 +1,24 @@
 /**
- * Deadlines of calls. Each call's definition has a deadline, and the remaining time is sent with the call as a header. When it has passed,
- * the server stops the work, even if the caller is gone. Streams have no deadline, because the reader sets their pace.
+ * Deadlines of calls. Each call's definition has a deadline, and the remaining time is sent with the call as a header.
+ * When it has passed, the server stops the work, even if the caller is gone. Streams have no deadline, because the
+ * reader sets their pace.
  */
 import { Context, Duration, Effect } from "effect"
 import type { Rpc } from "effect/rpc"
 
 /**
- * Annotates an RPC that needs more than half a minute. `Duration.infinity` means that it waits for an event, for as long as its caller
- * does.
+ * Annotates an RPC that needs more than half a minute. `Duration.infinity` means that it waits for an event, for as
+ * long as its caller does.
  */
-export const Deadline = Context.Reference<Duration.Duration>("lignum/Deadline", { defaultValue: () => Duration.seconds(30) })
+export const Deadline = Context.Reference<Duration.Duration>("lignum/Deadline", {
+  defaultValue: () => Duration.seconds(30)
+})
 
 /** Remaining milliseconds from the arrival of the call at the server. The clocks of two hosts are never compared. */
 const header = "lignum-deadline"
 
-export const deadlineOf = (rpc: Rpc.Any): Duration.Duration => Context.get((rpc as Rpc.AnyWithProps).annotations, Deadline)
+export const deadlineOf = (rpc: Rpc.Any): Duration.Duration =>
+  Context.get((rpc as Rpc.AnyWithProps).annotations, Deadline)
 
 export const headersFor = (deadline: Duration.Duration): Record<string, string> =>
   Duration.isFinite(deadline) ? { [header]: `${Math.ceil(Duration.toMillis(deadline))}` } : {}
@@ -27,5 +31,7 @@ export const stopAtDeadline = <A, E, R>(
 ): Effect.Effect<A, E, R> => {
   const asked = Number(headers[header])
   const deadline = Duration.min(deadlineOf(rpc), asked >= 0 ? Duration.millis(asked) : Duration.infinity)
-  return Duration.isFinite(deadline) ? Effect.timeoutOrElse(work, { duration: deadline, orElse: () => Effect.interrupt }) : work
+  return Duration.isFinite(deadline)
+    ? Effect.timeoutOrElse(work, { duration: deadline, orElse: () => Effect.interrupt })
+    : work
 }

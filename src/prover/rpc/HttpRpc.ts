@@ -1,6 +1,6 @@
 /**
- * Serves a role's RPC over HTTP, one line of JSON per message, on loopback only. It needs no secret, so it must serve only public data and
- * change nothing.
+ * Serves a role's RPC over HTTP, one line of JSON per message, on loopback only. It needs no secret, so it must serve
+ * only public data and change nothing.
  */
 import { Cause, type Context, type Duration, Effect, Layer, Runtime, Schema, type Scope } from "effect"
 import type { HttpRouter } from "effect/http"
@@ -32,7 +32,9 @@ export class PortNotOpened extends Schema.TaggedError<PortNotOpened>()("PortNotO
 }
 
 /** No node answers at this address, or it runs an incompatible version. Nothing was changed. */
-export class NodeUnreachable extends Schema.TaggedError<NodeUnreachable>()("NodeUnreachable", { url: Schema.String, reason: Schema.String }) {
+export class NodeUnreachable
+  extends Schema.TaggedError<NodeUnreachable>()("NodeUnreachable", { url: Schema.String, reason: Schema.String })
+{
   override get message() {
     return `no lignum node answers at ${this.url} (${this.reason}): start one with \`lignum devnet --rpc-port PORT\`, which prints its address`
   }
@@ -55,7 +57,10 @@ export const serveOverHttp = Effect.fnUntraced(function*<Rpcs extends Rpc.Any, S
   const routes = RpcServer.layerHttp({ group, path, protocol: "http", disableFatalDefects: true }).pipe(
     Layer.provide([handlers, RpcSerialization.layerNdjson])
   ) as Layer.Layer<never, never, HttpRouter.HttpRouter>
-  return yield* Effect.mapError(listenHttp(routes, { host, port }, limits), ({ reason }) => new PortNotOpened({ port, reason, otherwise }))
+  return yield* Effect.mapError(
+    listenHttp(routes, { host, port }, limits),
+    ({ reason }) => new PortNotOpened({ port, reason, otherwise })
+  )
 })
 
 /**
@@ -74,7 +79,11 @@ export const callOverHttp = <Rpcs extends Rpc.Any, A, E>(
   const protocol = RpcClient.layerProtocolHttp({ url: `${url.replace(/\/+$/, "")}${path}` }).pipe(
     Layer.provide([PasswordClient.layer, RpcSerialization.layerNdjson])
   )
-  const client = RpcClient.make(group) as Effect.Effect<RpcClient.RpcClient<Rpcs, RpcClientError.RpcClientError>, never, RpcClient.Protocol | Scope.Scope>
+  const client = RpcClient.make(group) as Effect.Effect<
+    RpcClient.RpcClient<Rpcs, RpcClientError.RpcClientError>,
+    never,
+    RpcClient.Protocol | Scope.Scope
+  >
   return client.pipe(
     Effect.flatMap(use),
     Effect.scoped,

@@ -1,8 +1,8 @@
 /**
  * Connects roles within one process. Calls pass through the same codecs as between hosts, so that both behave alike.
  *
- * When a role's server stops, its running requests fail with `RpcClientError`. Later requests wait for the next server. To a caller, a
- * restart therefore looks like a lost connection.
+ * When a role's server stops, its running requests fail with `RpcClientError`. Later requests wait for the next server.
+ * To a caller, a restart therefore looks like a lost connection.
  */
 import { Effect, Layer, Option, Queue, Schema, SchemaAST } from "effect"
 import { RpcClient, RpcClientError, type RpcMessage, type RpcSerialization, RpcServer } from "effect/rpc"
@@ -13,7 +13,9 @@ type ToClient = (clientId: number, message: RpcMessage.FromServerEncoded) => Eff
 
 /** The state of one role: its server if it has one, its clients, and the requests that wait for a server. */
 interface Exchange {
-  server: { readonly receive: ToServer; readonly served: Set<number>; readonly disconnects: Queue.Queue<number> } | undefined
+  server:
+    | { readonly receive: ToServer; readonly served: Set<number>; readonly disconnects: Queue.Queue<number> }
+    | undefined
   waiting: Array<readonly [clientId: number, message: RpcMessage.FromClientEncoded]>
   readonly clients: Map<number, ToClient>
 }
@@ -22,7 +24,8 @@ interface Exchange {
  * A stream's items, which travel as arrays, are checked but not copied. A view holds whole proofs, and each of its
  * readers would otherwise encode, decode and hash all of them again, several times a second.
  */
-const checkOrEncode = (schema: Schema.Top): Schema.Top => SchemaAST.isArrays(schema.ast) ? Schema.toType(schema) : Schema.toCodecJson(schema)
+const checkOrEncode = (schema: Schema.Top): Schema.Top =>
+  SchemaAST.isArrays(schema.ast) ? Schema.toType(schema) : Schema.toCodecJson(schema)
 
 const codecFor = checkOrEncode as RpcSerialization.CodecFor
 
@@ -46,7 +49,9 @@ const make = Effect.sync(() => {
     Effect.suspend(() => {
       if (to.server === undefined) {
         if (message._tag === "Interrupt")
-          to.waiting = to.waiting.filter(([client, other]) => !(client === clientId && other._tag === "Request" && other.id === message.requestId))
+          to.waiting = to.waiting.filter(([client, other]) =>
+            !(client === clientId && other._tag === "Request" && other.id === message.requestId)
+          )
         else to.waiting.push([clientId, message])
         return Effect.void
       }
@@ -71,7 +76,9 @@ const make = Effect.sync(() => {
             if (here.server === server) here.server = undefined
             return Effect.forEach(
               server.served,
-              (clientId) => here.clients.get(clientId)?.(clientId, { _tag: "ClientProtocolError", error: serverGone(role) }) ?? Effect.void,
+              (clientId) =>
+                here.clients.get(clientId)?.(clientId, { _tag: "ClientProtocolError", error: serverGone(role) }) ??
+                  Effect.void,
               {
                 discard: true
               }

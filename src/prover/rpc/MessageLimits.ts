@@ -15,8 +15,8 @@ export const maxCalls = 64
 export const maxWaits = 1_024
 
 /**
- * The most concurrent calls and streams that a server runs for a connection. lignum's clients stay far below it, even with calls that they
- * gave up and that have not ended yet.
+ * The most concurrent calls and streams that a server runs for a connection. lignum's clients stay far below it, even
+ * with calls that they gave up and that have not ended yet.
  */
 const maxServed = 4 * (maxCalls + maxWaits)
 
@@ -28,8 +28,8 @@ const inMiB = (bytes: number) => `${(bytes / 1024 / 1024).toFixed(1)} MiB`
 class LimitExceeded extends Error {}
 
 /**
- * Splits the data of a socket into whole lines, and closes the socket as soon as a line exceeds the longest message. So at most one such
- * line is in memory, and no data is scanned twice.
+ * Splits the data of a socket into whole lines, and closes the socket as soon as a line exceeds the longest message. So
+ * at most one such line is in memory, and no data is scanned twice.
  *
  * @param from the sender's name for the log
  */
@@ -41,7 +41,11 @@ export const limitMessages = (socket: Socket.Socket, from: string): Socket.Socke
       let length = 0
       const tooLong = Effect.andThen(
         Effect.logWarning(`${from} sent a message of more than ${inMiB(maxMessage)}; closing its connection`),
-        Effect.fail(new Socket.SocketError({ reason: new Socket.SocketReadError({ cause: new LimitExceeded("the message is too long") }) }))
+        Effect.fail(
+          new Socket.SocketError({
+            reason: new Socket.SocketReadError({ cause: new LimitExceeded("the message is too long") })
+          })
+        )
       )
       const pull: typeof reader.pull = Effect.flatMap(reader.pull, (frames) => {
         const whole: Array<Uint8Array> = []
@@ -68,8 +72,8 @@ const encodeDefect = Schema.encodeSync(Schema.toCodecJson(Schema.Exit(Schema.Nev
 type Message = RpcMessage.FromClientEncoded | RpcMessage.FromServerEncoded
 
 /**
- * Serialises messages as one line of JSON each. A message that is too long fails only its own call. A client with too many concurrent calls
- * is disconnected.
+ * Serialises messages as one line of JSON each. A message that is too long fails only its own call. A client with too
+ * many concurrent calls is disconnected.
  *
  * @param log logs such a disconnection
  */
@@ -85,7 +89,8 @@ export const limitedJson = (log: (text: string) => void, most = { message: maxMe
           const messages = parser.decode(data) as ReadonlyArray<Message>
           for (const message of messages) {
             // A request that expects no answer never appears to end. lignum's clients send none.
-            if (message._tag === "Request") served.add(message.isNotification === true || message.discard === true ? Symbol() : message.id)
+            if (message._tag === "Request")
+              served.add(message.isNotification === true || message.discard === true ? Symbol() : message.id)
           }
           if (served.size > most.served) {
             log(`a client has more than ${most.served} concurrent calls; closing its connection`)
@@ -99,7 +104,9 @@ export const limitedJson = (log: (text: string) => void, most = { message: maxMe
           if (message._tag === "Exit") served.delete(message.requestId)
           const text = parser.encode(message)
           if (text === undefined || text.length <= most.message) return text
-          const error = new LimitExceeded(`a message of ${inMiB(text.length)} exceeds the limit of ${inMiB(most.message)}`)
+          const error = new LimitExceeded(
+            `a message of ${inMiB(text.length)} exceeds the limit of ${inMiB(most.message)}`
+          )
           if (message._tag !== "Exit" && message._tag !== "Chunk") throw error
           return parser.encode({ _tag: "Exit", requestId: message.requestId, exit: encodeDefect(Exit.die(error)) })
         }

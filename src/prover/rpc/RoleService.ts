@@ -6,8 +6,8 @@
  * - Its caller is interrupted, which also stops the work.
  * - It is lost, because the server stopped or the deadline passed. Then the client logs it and retries.
  *
- * So every method of a role must be idempotent, and no error type contains a passed deadline. A caller that will not wait for ever must use
- * `Effect.timeout` (ND-1, ND-3).
+ * So every method of a role must be idempotent, and no error type contains a passed deadline. A caller that will not
+ * wait for ever must use `Effect.timeout` (ND-1, ND-3).
  */
 import { Cause, type Context, Duration, Effect, Layer, Schema, type Scope, Semaphore, Stream } from "effect"
 import { type Headers } from "effect/http"
@@ -26,7 +26,10 @@ export type RoleShape<Group> = {
     : Effect.Effect<Rpc.Success<R>, Rpc.Error<R>>
 }
 
-type Method = (payload: unknown, options?: { readonly headers: Headers.Input }) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
+type Method = (
+  payload: unknown,
+  options?: { readonly headers: Headers.Input }
+) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
 
 /** The methods as the server runs them. Each stops at its deadline. */
 export const handlersOf = <Rpcs extends Rpc.Any, Self>(
@@ -34,7 +37,10 @@ export const handlersOf = <Rpcs extends Rpc.Any, Self>(
   tag: Context.Key<Self, RoleShape<RpcGroup.RpcGroup<Rpcs>>>
 ) =>
   group.toLayer(Effect.map(tag, (service) => {
-    const handlers: Record<string, (payload: unknown, call: { readonly headers: Headers.Headers }) => ReturnType<Method>> = {}
+    const handlers: Record<
+      string,
+      (payload: unknown, call: { readonly headers: Headers.Headers }) => ReturnType<Method>
+    > = {}
     for (const [name, rpc] of group.requests) {
       const method = (service as Record<string, Method>)[name]!
       handlers[name] = (payload, { headers }) => {
@@ -81,13 +87,16 @@ const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
 })
 
 /**
- * A killed server breaks the connection. A server that stops cleanly interrupts its calls first. The caller treats both alike. If the
- * caller itself had been interrupted, this code would not run.
+ * A killed server breaks the connection. A server that stops cleanly interrupts its calls first. The caller treats both
+ * alike. If the caller itself had been interrupted, this code would not run.
  */
-export const isLost = (cause: Cause.Cause<unknown>): boolean => Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
+export const isLost = (cause: Cause.Cause<unknown>): boolean =>
+  Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
 
 const lostOr = (cause: Cause.Cause<unknown>) =>
-  isLost(cause) ? Cause.fail(new ServiceLost({ reason: Cause.hasInterruptsOnly(cause) ? "it has stopped" : oneLine(cause) })) : cause
+  isLost(cause)
+    ? Cause.fail(new ServiceLost({ reason: Cause.hasInterruptsOnly(cause) ? "it has stopped" : oneLine(cause) }))
+    : cause
 
 /** Treats a call as lost when its deadline has passed. */
 const inTime = (call: Effect.Effect<unknown, unknown>, name: string, deadline: Duration.Duration) =>
@@ -104,19 +113,21 @@ const inTime = (call: Effect.Effect<unknown, unknown>, name: string, deadline: D
 const untilAnswered = (service: ServiceName, call: Effect.Effect<unknown, unknown>) =>
   retry(Effect.catchCause(call, (cause) => Effect.failCause(lostOr(cause))), reconnect(service))
 
-const untilLost = (stream: Stream.Stream<unknown, unknown>) => stream.pipe(Stream.catchCause((cause) => Stream.failCause(lostOr(cause))))
+const untilLost = (stream: Stream.Stream<unknown, unknown>) =>
+  stream.pipe(Stream.catchCause((cause) => Stream.failCause(lostOr(cause))))
 
 /** The client's view of a service while one server lives. Streams also end when the server stops. */
 type ClientShape<Group> = {
   readonly [R in RpcGroup.Rpcs<Group> as R["_tag"]]: (
     payload: Rpc.Payload<R>
-  ) => Rpc.SuccessSchema<R> extends RpcSchema.Stream<infer A, infer _E> ? Stream.Stream<A["Type"], Rpc.ErrorExit<R> | ServiceLost>
+  ) => Rpc.SuccessSchema<R> extends RpcSchema.Stream<infer A, infer _E> ?
+    Stream.Stream<A["Type"], Rpc.ErrorExit<R> | ServiceLost>
     : Effect.Effect<Rpc.Success<R>, Rpc.Error<R>>
 }
 
 /**
- * Makes a client that retries lost calls. Its streams fail when the server is lost. The number of concurrent calls is limited, and further
- * calls wait.
+ * Makes a client that retries lost calls. Its streams fail when the server is lost. The number of concurrent calls is
+ * limited, and further calls wait.
  */
 const connectService = <Rpcs extends Rpc.Any>(
   service: ServiceName,
@@ -125,8 +136,9 @@ const connectService = <Rpcs extends Rpc.Any>(
   Effect.gen(function*() {
     const transport = yield* RoleTransport
     const protocol = yield* transport.connect(service)
-    const client = yield* (RpcClient.make(group) as Effect.Effect<Record<string, Method>, never, RpcClient.Protocol | Scope.Scope>)
-      .pipe(Effect.provideService(RpcClient.Protocol, protocol))
+    const client =
+      yield* (RpcClient.make(group) as Effect.Effect<Record<string, Method>, never, RpcClient.Protocol | Scope.Scope>)
+        .pipe(Effect.provideService(RpcClient.Protocol, protocol))
     // Calls that wait for an event have a separate limit, so that they do not block the others.
     const calls = yield* Semaphore.make(maxCalls)
     const waits = yield* Semaphore.make(maxWaits)

@@ -1,9 +1,9 @@
 /**
- * Connects roles in different processes, on one or several hosts. It uses one secure connection per role and one line of JSON per message
- * (ND-2).
+ * Connects roles in different processes, on one or several hosts. It uses one secure connection per role and one line
+ * of JSON per message (ND-2).
  *
- * To a caller it behaves as within one process. Requests wait while a role has no server. If a server stops, the connection is lost and
- * `connectRole` retries.
+ * To a caller it behaves as within one process. Requests wait while a role has no server. If a server stops, the
+ * connection is lost and `connectRole` retries.
  */
 import * as NodeSocket from "@effect/platform-node/NodeSocket"
 import { Deferred, Effect, Option, Schedule, type Scope, Stream, SubscriptionRef } from "effect"
@@ -28,9 +28,13 @@ const protocolFor = (service: ServiceName): string => {
   return service.startsWith("public-v") ? publicProtocol(Number(service.slice("public-v".length))) : protocolOf(service)
 }
 
-const serviceOf = (protocol: string): ServiceName | undefined => serviceNames.find((service) => protocolFor(service) === protocol)
+const serviceOf = (protocol: string): ServiceName | undefined =>
+  serviceNames.find((service) => protocolFor(service) === protocol)
 
-/** How long a connection waits for its service to get a server. Then it is closed, and the client reconnects if necessary. */
+/**
+ * How long a connection waits for its service to get a server. Then it is closed, and the client reconnects if
+ * necessary.
+ */
 const serverTimeout = "10 seconds"
 
 /** How long a stopping server waits for a client that does not read, in milliseconds. */
@@ -65,7 +69,12 @@ const makeServe = Effect.fnUntraced(function*(secret: Secret, at: Address, limit
   const desks = new Map<ServiceName, Desk>()
   const attended = new Map<TLSSocket, ServiceName>()
   for (const service of serviceNames) desks.set(service, yield* SubscriptionRef.make<Attendant | undefined>(undefined))
-  const { address, server } = yield* listenAt({ secret, at, limits, speaks: (protocol) => serviceOf(protocol) !== undefined })
+  const { address, server } = yield* listenAt({
+    secret,
+    at,
+    limits,
+    speaks: (protocol) => serviceOf(protocol) !== undefined
+  })
   const context = yield* Effect.context<never>()
   const serialization = limitedJson((text) => Effect.runForkWith(context)(Effect.logWarning(text)))
 
@@ -81,8 +90,14 @@ const makeServe = Effect.fnUntraced(function*(secret: Secret, at: Address, limit
         Effect.map(Option.flatten)
       )
       if (Option.isNone(attendant)) return
-      yield* Effect.acquireRelease(Effect.sync(() => attended.set(tls, service)), () => Effect.sync(() => attended.delete(tls)))
-      yield* Effect.raceFirst(attendant.value.attend(fromClient(socket, tls, service)), Deferred.await(attendant.value.gone))
+      yield* Effect.acquireRelease(
+        Effect.sync(() => attended.set(tls, service)),
+        () => Effect.sync(() => attended.delete(tls))
+      )
+      yield* Effect.raceFirst(
+        attendant.value.attend(fromClient(socket, tls, service)),
+        Deferred.await(attendant.value.gone)
+      )
     }).pipe(Effect.scoped, Effect.ignoreCause)
   ).pipe(Effect.forkScoped)
 
@@ -120,7 +135,10 @@ const makeServe = Effect.fnUntraced(function*(secret: Secret, at: Address, limit
 
   const serve: RoleTransport["Service"]["serve"] = (service) =>
     RpcServer.makeProtocolSocketServer.pipe(
-      Effect.map((protocol) => ({ ...protocol, run: (receive: Parameters<typeof protocol.run>[0]) => Effect.ensuring(protocol.run(receive), hurry(service)) })),
+      Effect.map((protocol) => ({
+        ...protocol,
+        run: (receive: Parameters<typeof protocol.run>[0]) => Effect.ensuring(protocol.run(receive), hurry(service))
+      })),
       Effect.provideService(SocketServer.SocketServer, takeOver(desks.get(service)!)),
       Effect.provideService(RpcSerialization.RpcSerialization, serialization)
     )
@@ -137,7 +155,10 @@ export const connecting = (options: {
   connect: (service) =>
     Effect.flatMap(dial({ ...options, protocol: protocolFor(service) }), (socket) =>
       // A long timeout, because a busy process may be slow to answer a ping.
-      RpcClient.makeProtocolSocket({ pingTimeout: "30 seconds", retryPolicy: Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("1 second")]) })
+      RpcClient.makeProtocolSocket({
+        pingTimeout: "30 seconds",
+        retryPolicy: Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("1 second")])
+      })
         .pipe(
           Effect.provideService(Socket.Socket, limitMessages(socket, `the ${service}`)),
           Effect.provideService(RpcSerialization.RpcSerialization, limitedJson(() => undefined))
@@ -153,7 +174,11 @@ export const listening = (options: {
   readonly secret: Secret
   readonly at: Address
   readonly limits?: Partial<ListenLimits>
-}): Effect.Effect<{ readonly transport: RoleTransport["Service"]; readonly address: Address }, ListenFailed, Scope.Scope> =>
+}): Effect.Effect<
+  { readonly transport: RoleTransport["Service"]; readonly address: Address },
+  ListenFailed,
+  Scope.Scope
+> =>
   Effect.map(makeServe(options.secret, options.at, options.limits ?? {}), ({ address, serve }) => ({
     address,
     transport: { serve, connect: connecting({ secret: options.secret, locate: Effect.succeed(address) }).connect }

@@ -1,6 +1,6 @@
 /**
- * The time of the operator's last `lignum jobs retry`, which says that a fault is repaired. Each protective pause ignores
- * the failures before that time, so the command ends them on all hosts, and also while the node is stopped.
+ * The time of the operator's last `lignum jobs retry`, which says that a fault is repaired. Each protective pause
+ * ignores the failures before that time, so the command ends them on all hosts, and also while the node is stopped.
  */
 import { Clock, Effect, Option } from "effect"
 import { Database } from "./Database.ts"
@@ -13,10 +13,12 @@ const name = "last retry"
 const clockError = 60_000
 
 /** Milliseconds since 1970, or -1. A time that a wrong clock has put into the future must not switch the pauses off. */
-export const lastRetry = Effect.fnUntraced(function*({ note }: Pick<Store["Service"], "note">): Effect.fn.Return<number> {
-  const time = Number(Option.getOrElse(yield* note(name), () => -1))
-  return time <= (yield* Clock.currentTimeMillis) + clockError ? time : -1
-})
+export const lastRetry = Effect.fnUntraced(
+  function*({ note }: Pick<Store["Service"], "note">): Effect.fn.Return<number> {
+    const time = Number(Option.getOrElse(yield* note(name), () => -1))
+    return time <= (yield* Clock.currentTimeMillis) + clockError ? time : -1
+  }
+)
 
 export const noteRetry: Effect.Effect<void, never, Database> = Effect.gen(function*() {
   const { commit, now, sql } = yield* Database

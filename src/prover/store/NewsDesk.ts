@@ -15,6 +15,10 @@ export const makeNewsDesk = Effect.gen(function*() {
     tellOfGap: () => {
       for (const hub of hubs.values()) PubSub.publishUnsafe(hub, undefined)
     },
-    news: (topic: Topic) => Effect.map(PubSub.subscribe(hubs.get(topic)!), (heard) => Stream.concat(Stream.make(undefined), Stream.fromSubscription(heard)))
+    news: (topic: Topic) =>
+      Effect.map(
+        PubSub.subscribe(hubs.get(topic)!),
+        (heard) => Stream.concat(Stream.make(undefined), Stream.fromSubscription(heard))
+      )
   }
 })

@@ -13,7 +13,9 @@ const sqlErrorOf = (error: unknown): SqlError.SqlError | undefined =>
 /** The first database error in a cause. Defects count too, because an error during the clean-up becomes a defect. */
 export const errorIn = (cause: Cause.Cause<unknown>): SqlError.SqlError | undefined =>
   cause.reasons.flatMap((reason) => {
-    const error = sqlErrorOf(Cause.isFailReason(reason) ? reason.error : Cause.isDieReason(reason) ? reason.defect : undefined)
+    const error = sqlErrorOf(
+      Cause.isFailReason(reason) ? reason.error : Cause.isDieReason(reason) ? reason.defect : undefined
+    )
     return error === undefined ? [] : [error]
   })[0]
 
@@ -28,7 +30,10 @@ export interface Persistence {
  * @param whyNow returns the reason if an error may pass by itself, and `undefined` otherwise
  * @param longestPause the longest delay between two retries
  */
-export const makePersistence = (whyNow: (error: SqlError.SqlError) => string | undefined, longestPause: Duration.Input): Persistence => {
+export const makePersistence = (
+  whyNow: (error: SqlError.SqlError) => string | undefined,
+  longestPause: Duration.Input
+): Persistence => {
   const waiting = new Map<object, string>()
   return {
     persist: (work) =>

@@ -1,7 +1,20 @@
 /**
  * The Postgres that an operator's hosts share. It may restart or be replaced, and connections may break, at any time.
  */
-import { type Cause, Context, type Duration, Effect, Layer, Option, Queue, Redacted, type Result, Runtime, Schema, Stream } from "effect"
+import {
+  type Cause,
+  Context,
+  type Duration,
+  Effect,
+  Layer,
+  Option,
+  Queue,
+  Redacted,
+  type Result,
+  Runtime,
+  Schema,
+  Stream
+} from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, SqlError } from "effect/sql"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
@@ -49,20 +62,25 @@ const patience = "10 seconds"
 const longestPause = "250 millis"
 
 /**
- * Why a request waits. Once the database has worked, the host waits for every connection that fails, also for one that is refused: the
- * operator can undo a changed password or certificate while the host runs.
+ * Why a request waits. Once the database has worked, the host waits for every connection that fails, also for one that
+ * is refused: the operator can undo a changed password or certificate while the host runs.
  */
 const whyNow = (url: Redacted.Redacted<string>) => (error: SqlError.SqlError): string | undefined => {
   const diagnosis = diagnose(error)
   const { _tag, operation } = error.reason
-  return diagnosis.isTransient || _tag === "ConnectionError" || operation === "connect" ? `${shown(url)}: ${explanationOf(diagnosis)}` : undefined
+  return diagnosis.isTransient || _tag === "ConnectionError" || operation === "connect"
+    ? `${shown(url)}: ${explanationOf(diagnosis)}`
+    : undefined
 }
 
 const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redacted.value(url))
 
-const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) => new DatabaseUnusable({ url: shown(url), ...diagnosis })
+const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) =>
+  new DatabaseUnusable({ url: shown(url), ...diagnosis })
 
-const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined }) })
+const silent = new SqlError.SqlError({
+  reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined })
+})
 
 const unlessSilent = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   unlessStalled((progress) => Effect.provideService(work, OnAnswer, progress), {
@@ -70,7 +88,10 @@ const unlessSilent = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E
     orElse: () => Effect.die(silent)
   })
 
-const timedOut: Diagnosis = { reason: "connecting timed out; check the address and the network, and that a pooler has free connections", isTransient: true }
+const timedOut: Diagnosis = {
+  reason: "connecting timed out; check the address and the network, and that a pooler has free connections",
+  isTransient: true
+}
 
 /** Connects, and checks what the client needs. */
 const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, client: Client, within: Duration.Input) {
@@ -81,7 +102,10 @@ const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, cl
   const transports = yield* orRefuse(readTransports(url, process.env, isPrivate))
   const attempt = Effect.fnUntraced(function*({ href }: URL) {
     const sessions = yield* Sessions.make(Redacted.make(href), transports, client)
-    yield* Effect.timeoutOrElse(sessions.admission.open, { duration: within, orElse: () => Effect.fail(unfit(timedOut)) })
+    yield* Effect.timeoutOrElse(sessions.admission.open, {
+      duration: within,
+      orElse: () => Effect.fail(unfit(timedOut))
+    })
     return sessions
   })
   const second = withScramPassword(url)
@@ -93,8 +117,10 @@ const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, cl
 })
 
 /** Connects once, checks what a host needs, and disconnects again. */
-export const tryConnecting = (url: Redacted.Redacted<string>, within: Duration.Duration): Effect.Effect<void, DatabaseUnusable> =>
-  Effect.asVoid(Effect.scoped(connect(url, "host", within)))
+export const tryConnecting = (
+  url: Redacted.Redacted<string>,
+  within: Duration.Duration
+): Effect.Effect<void, DatabaseUnusable> => Effect.asVoid(Effect.scoped(connect(url, "host", within)))
 
 /** Connects once, and returns the rows of some queries. The database may have any format. */
 export const queryUntouched = (
@@ -121,24 +147,35 @@ const listen = Effect.fnUntraced(function*(sessions: Sessions, desk: Effect.Succ
     return Stream.concat(Stream.succeed([]), Stream.fromEffectRepeat(Queue.takeAll(heard)))
   }))
   // Requests fail with the same cause, and raise the alarm.
-  const options = { what: "listen to the database", pause: { first: "20 millis", longest: longestPause }, alarm: () => undefined } as const
-  const hear = Stream.runForEach(retryStream(batches, options), (batch) => Effect.sync(() => desk.tell(batch.flatMap(newsIn))))
+  const options = {
+    what: "listen to the database",
+    pause: { first: "20 millis", longest: longestPause },
+    alarm: () => undefined
+  } as const
+  const hear = Stream.runForEach(
+    retryStream(batches, options),
+    (batch) => Effect.sync(() => desk.tell(batch.flatMap(newsIn)))
+  )
   yield* superviseLoops({ "listener of the database": hear })
 })
 
 /** A missing right is the operator's to grant, so it must not look like a defect of lignum. */
 const explainForbidden = (url: Redacted.Redacted<string>) => <E>(cause: Cause.Cause<E>): Effect.Effect<never, E> => {
   const error = errorIn(cause)
-  return error !== undefined && isForbidden(error) ? Effect.die(unusable(url, diagnose(error))) : Effect.failCause(cause)
+  return error !== undefined && isForbidden(error)
+    ? Effect.die(unusable(url, diagnose(error)))
+    : Effect.failCause(cause)
 }
 
 /**
  * Connects to the database behind a URL, and also provides its client.
  *
- * Requests that fail because the connection broke or the server is down are retried. If the URL does not work at the start, the layer fails
- * at once.
+ * Requests that fail because the connection broke or the server is down are retried. If the URL does not work at the
+ * start, the layer fails at once.
  */
-export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient | Require, DatabaseUnusable> =>
+export const layer = (
+  url: Redacted.Redacted<string>
+): Layer.Layer<Database | SqlClient.SqlClient | Require, DatabaseUnusable> =>
   Layer.effectContext(Effect.gen(function*() {
     const { ignored, sessions } = yield* connect(url, "command", patience)
     for (const name of ignored) yield* Effect.logWarning(`the parameter ${name} of the database's URL has no effect`)
@@ -155,18 +192,24 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
     const tell = (news: ReadonlyArray<News>) => {
       const payloads = JSON.stringify(news.map(([topic, payload]) => `${topic} ${payload}`))
       if (news.length === 0) return Effect.void
-      return Effect.asVoid(client`SELECT count(pg_notify(${channel}, value)) FROM jsonb_array_elements_text(CAST(${payloads} AS jsonb)) AS each (value)`)
+      return Effect.asVoid(
+        client`SELECT count(pg_notify(${channel}, value)) FROM jsonb_array_elements_text(CAST(${payloads} AS jsonb)) AS each (value)`
+      )
     }
     const now = client`floor(extract(epoch FROM clock_timestamp()) * 1000)::float8`
     const database = Database.of({
       sql: client,
       dialect: "postgres",
       now: Effect.succeed(now),
-      commit: (work) => persist(client.withTransaction(Effect.flatMap(work, ({ news, result }) => Effect.as(tell(news), result)))),
+      commit: (work) =>
+        persist(client.withTransaction(Effect.flatMap(work, ({ news, result }) => Effect.as(tell(news), result)))),
       read: persist,
       news: desk.news,
       trouble: persistence.trouble,
       unreadable: makeUnreadableRows()
     })
-    return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client), Context.add(Require, sessions.admission.require))
+    return Context.make(Database, database).pipe(
+      Context.add(SqlClient.SqlClient, client),
+      Context.add(Require, sessions.admission.require)
+    )
   })).pipe(Layer.provide(Reactivity.layer))

@@ -14,7 +14,10 @@ import { withoutNews } from "./Rows.ts"
 export const filesPrunedAtOnce = 8
 
 /** Deletes some files of settled blocks, also of proofs that were never kept. Returns their number. */
-export const pruneProofFiles = (sql: SqlClient.SqlClient, upTo: BlockNumber): Effect.Effect<number, SqlError.SqlError> =>
+export const pruneProofFiles = (
+  sql: SqlClient.SqlClient,
+  upTo: BlockNumber
+): Effect.Effect<number, SqlError.SqlError> =>
   sql`DELETE FROM proof_files
     WHERE id IN (SELECT id FROM proof_files WHERE end_number <= ${upTo} LIMIT ${filesPrunedAtOnce}) RETURNING id`
     .pipe(Effect.map(({ length }) => length))
@@ -22,7 +25,8 @@ export const pruneProofFiles = (sql: SqlClient.SqlClient, upTo: BlockNumber): Ef
 export const layer: Layer.Layer<never, never, Database> = Layer.effect(
   ProofFiles,
   Effect.map(Database, ({ commit, dialect, read, sql }): ProofFiles => {
-    const write = (statement: Effect.Effect<unknown, SqlError.SqlError>) => Effect.asVoid(Effect.orDie(commit(withoutNews(statement))))
+    const write = (statement: Effect.Effect<unknown, SqlError.SqlError>) =>
+      Effect.asVoid(Effect.orDie(commit(withoutNews(statement))))
     // Several files at once would take all connections to Postgres, and leave none for the host's heartbeats.
     const uplink = Semaphore.makeUnsafe(1)
     const downlink = Semaphore.makeUnsafe(1)
@@ -42,7 +46,8 @@ export const layer: Layer.Layer<never, never, Database> = Layer.effect(
         return uplink.withPermit(write(Effect.andThen(bePatient, insert)))
       },
       get: (id) => downlink.withPermit(Effect.orDie(read(download(id)))),
-      discard: (id) => write(sql`DELETE FROM proof_files WHERE id = ${id} AND NOT EXISTS (SELECT 1 FROM proofs WHERE id = ${id})`)
+      discard: (id) =>
+        write(sql`DELETE FROM proof_files WHERE id = ${id} AND NOT EXISTS (SELECT 1 FROM proofs WHERE id = ${id})`)
     }
   })
 )

@@ -24,9 +24,17 @@ const ProofRow = Schema.Struct({ id: Schema.String, end_number: SqlInteger, body
 export const proofTables = Effect.gen(function*() {
   const { commit, now, read, sql } = yield* Database
   const readProofs = yield* reading("proofs", "id", ProofRow)
-  const readAncestry = yield* reading("ancestry_proofs", "end_hash", Schema.Struct({ end_hash: Schema.String, body: AncestryJson }))
+  const readAncestry = yield* reading(
+    "ancestry_proofs",
+    "end_hash",
+    Schema.Struct({ end_hash: Schema.String, body: AncestryJson })
+  )
   const readPruned = yield* reading("proofs", "prover", Schema.Struct({ prover: Schema.NullOr(Schema.String) }))
-  const readCount = yield* reading("pruned_proofs", "prover", Schema.Struct({ prover: Schema.String, count: SqlInteger }))
+  const readCount = yield* reading(
+    "pruned_proofs",
+    "prover",
+    Schema.Struct({ prover: Schema.String, count: SqlInteger })
+  )
 
   return {
     putProof: Effect.fn("Store.putProof")(function*(proof: Proof) {
@@ -34,7 +42,9 @@ export const proofTables = Effect.gen(function*() {
       const prover = leaves.length === 1 ? leaves[0].prover : null
       const time = yield* now
       const insert = sql`INSERT INTO proofs (id, end_number, start_number, end_hash, prover, system, body, kept_at)
-        VALUES (${proof.id}, ${to.number}, ${from.number}, ${to.hash}, ${prover}, ${proof.system}, ${proofText(proof)}, ${time})
+        VALUES (${proof.id}, ${to.number}, ${from.number}, ${to.hash}, ${prover}, ${proof.system}, ${
+          proofText(proof)
+        }, ${time})
         ON CONFLICT DO NOTHING RETURNING id`
       yield* commit(withoutNews(Effect.gen(function*() {
         if ((yield* insert).length > 0) return
@@ -50,16 +60,22 @@ export const proofTables = Effect.gen(function*() {
 
     proofsBeyond: Effect.fn("Store.proofsBeyond")(function*(number: BlockNumber, system?: ProofSystemId) {
       const rows = yield* readProofs(read(sql`SELECT id, end_number, body FROM proofs
-        WHERE end_number > ${number} AND ${system === undefined ? sql`1 = 1` : sql`system = ${system}`} ORDER BY end_number, start_number, id`))
+        WHERE end_number > ${number} AND ${
+          system === undefined ? sql`1 = 1` : sql`system = ${system}`
+        } ORDER BY end_number, start_number, id`))
       return rows.map(({ body }) => body)
     }),
 
-    proofPage: Effect.fn("Store.proofPage")(function*(after: BlockNumber, afterId: ProofId | undefined, most: number, system: ProofSystemId) {
-      // Every id starts with 0x, so no id is greater than "~".
-      const rows = yield* readProofs(read(sql`SELECT id, end_number, body FROM proofs
-        WHERE end_number >= ${after} AND (end_number > ${after} OR id > ${afterId ?? "~"}) AND system = ${system} ORDER BY end_number, id LIMIT ${most}`))
-      return rows.map(({ body }) => body)
-    }),
+    proofPage: Effect.fn("Store.proofPage")(
+      function*(after: BlockNumber, afterId: ProofId | undefined, most: number, system: ProofSystemId) {
+        // Every id starts with 0x, so no id is greater than "~".
+        const rows = yield* readProofs(read(sql`SELECT id, end_number, body FROM proofs
+        WHERE end_number >= ${after} AND (end_number > ${after} OR id > ${
+          afterId ?? "~"
+        }) AND system = ${system} ORDER BY end_number, id LIMIT ${most}`))
+        return rows.map(({ body }) => body)
+      }
+    ),
 
     blockProof: Effect.fn("Store.blockProof")(function*(block: BlockHash, prover: string, system: ProofSystemId) {
       const rows = yield* readProofs(read(sql`SELECT id, end_number, body FROM proofs
@@ -68,8 +84,10 @@ export const proofTables = Effect.gen(function*() {
     }),
 
     blocksProven: Effect.fn("Store.blocksProven")(function*(prover: string) {
-      const rows = yield* readCount(read(sql`SELECT prover, count(*) AS count FROM proofs WHERE prover = ${prover} GROUP BY prover
-        UNION ALL SELECT prover, blocks AS count FROM pruned_proofs WHERE prover = ${prover}`))
+      const rows = yield* readCount(
+        read(sql`SELECT prover, count(*) AS count FROM proofs WHERE prover = ${prover} GROUP BY prover
+        UNION ALL SELECT prover, blocks AS count FROM pruned_proofs WHERE prover = ${prover}`)
+      )
       return rows.reduce((sum, { count }) => sum + count, 0)
     }),
 
@@ -80,7 +98,11 @@ export const proofTables = Effect.gen(function*() {
     }, Effect.orDie),
 
     ancestry: Effect.fn("Store.ancestry")(function*(end: BlockHash, checkpointBlock: BlockHash) {
-      const rows = yield* readAncestry(read(sql`SELECT end_hash, body FROM ancestry_proofs WHERE end_hash = ${end} AND checkpoint_hash = ${checkpointBlock}`))
+      const rows = yield* readAncestry(
+        read(
+          sql`SELECT end_hash, body FROM ancestry_proofs WHERE end_hash = ${end} AND checkpoint_hash = ${checkpointBlock}`
+        )
+      )
       return Option.map(Option.fromUndefinedOr(rows[0]), ({ body }) => body)
     }),
 
@@ -99,8 +121,8 @@ export const proofTables = Effect.gen(function*() {
     }, Effect.orDie),
 
     /**
-     * Deletes up to `most` proofs that meet a condition, oldest first, and up to `most` ancestry proofs older than a time. Returns the larger
-     * number.
+     * Deletes up to `most` proofs that meet a condition, oldest first, and up to `most` ancestry proofs older than a
+     * time. Returns the larger number.
      */
     pruneProofs: Effect.fnUntraced(function*(which: Statement.Fragment, before: Statement.Fragment, most: number) {
       const pruned = yield* readPruned(sql`DELETE FROM proofs

@@ -15,7 +15,14 @@
 import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
-import { besideAssembly, type Declined, forgottenAfter, type Prices, type Product, whyNotBuy } from "../../domain/planning/pay/Buying.ts"
+import {
+  besideAssembly,
+  type Declined,
+  forgottenAfter,
+  type Prices,
+  type Product,
+  whyNotBuy
+} from "../../domain/planning/pay/Buying.ts"
 import type { Outcome } from "../../proofs/Purse.ts"
 import type { JobId } from "../jobs/Jobs.ts"
 import { aboutOf } from "../jobs/ProofJobs.ts"
@@ -129,9 +136,11 @@ export const openPurchases = Effect.fnUntraced(function*(
   const { commit, now, read, sql } = yield* Database
   const { countProofs } = yield* profitNote
   const readRetry = lastRetry(yield* notes)
-  const write = <A>(work: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A> => Effect.orDie(commit(withoutNews(work)))
+  const write = <A>(work: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A> =>
+    Effect.orDie(commit(withoutNews(work)))
 
-  const purchasesOf = (job: string) => sql<PurchaseRow>`SELECT number, body, cost, outcome FROM purchases WHERE job = ${job} ORDER BY number DESC`
+  const purchasesOf = (job: string) =>
+    sql<PurchaseRow>`SELECT number, body, cost, outcome FROM purchases WHERE job = ${job} ORDER BY number DESC`
 
   /** Gives an outcome to a job's open purchases between two numbers, unless they were free. */
   const concludeOpen = Effect.fnUntraced(function*(job: string, first: number, last: number, outcome: Outcome) {
@@ -154,7 +163,9 @@ export const openPurchases = Effect.fnUntraced(function*(
   })
 
   const funds = Effect.gen(function*() {
-    const [row] = yield* sql<{ spent: number | null }>`SELECT sum(gwei) AS spent FROM purchases WHERE at > ${yield* now} - ${day}`
+    const [row] = yield* sql<
+      { spent: number | null }
+    >`SELECT sum(gwei) AS spent FROM purchases WHERE at > ${yield* now} - ${day}`
     const left = dailyBudget - BigInt(Math.ceil(row?.spent ?? 0)) * gwei
     return { atLoss, left: left > 0n ? left : 0n }
   })
@@ -165,35 +176,51 @@ export const openPurchases = Effect.fnUntraced(function*(
   const store = Effect.fnUntraced(function*(purchase: Purchase, before: ReadonlyArray<PurchaseRow>) {
     const { cost, job, number } = purchase
     yield* sql`INSERT INTO purchases (job, number, body, cost, gwei, at)
-      VALUES (${job}, ${number}, ${bodyOf(purchase)}, ${String(cost)}, ${Number((cost + gwei - 1n) / gwei)}, ${yield* now})
+      VALUES (${job}, ${number}, ${bodyOf(purchase)}, ${String(cost)}, ${
+        Number((cost + gwei - 1n) / gwei)
+      }, ${yield* now})
       ON CONFLICT (job, number) DO UPDATE SET body = excluded.body, cost = excluded.cost, gwei = excluded.gwei`
     yield* countProofs(cost - BigInt(before.find((row) => row.number === number)?.cost ?? 0))
   })
 
-  const add = Effect.fnUntraced(function*(purchase: Purchase, { block, gas, kind }: Product, retriedAt: number): Effect.fn.Return<Verdict, SqlError.SqlError> {
-    const { cost, job, number } = purchase
-    yield* inTurn
-    const earlier = yield* purchasesOf(job)
-    // A commit whose answer is lost runs again.
-    if (earlier[0]?.number === number && earlier[0].body === bodyOf(purchase)) return { _tag: "Stored" }
-    if ((earlier[0]?.number ?? 0) >= number) return { _tag: "Outdated" }
-    // With a range program, a proof needs two purchases. It needs no earlier one.
-    yield* concludeOpen(job, 1, number - 2, "lost")
-    const paused = yield* whyPaused(job, kind, retriedAt)
-    if (paused !== undefined) return { _tag: paused }
-    const price = cost + (earlier[0]?.outcome === null ? BigInt(earlier[0].cost) : 0n)
-    const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
-    const prices = { ...yield* funds, asked: yield* pricesOf("submission"), lost: new Map() }
-    const declined = whyNotBuy(kind === "submission" ? prices : besideAssembly(prices), cost, BigInt(allowed?.worth ?? 0))
-    const listed = declined !== undefined && kind !== "block" ? refused(kind) : kind
-    yield* sql`DELETE FROM proof_prices WHERE kind = ${refused(kind)} AND block = ${block}`
-    yield* sql`INSERT INTO proof_prices (kind, block, gas, cost, at) VALUES (${listed}, ${block}, ${String(gas)}, ${String(price)}, ${yield* now})
+  const add = Effect.fnUntraced(
+    function*(
+      purchase: Purchase,
+      { block, gas, kind }: Product,
+      retriedAt: number
+    ): Effect.fn.Return<Verdict, SqlError.SqlError> {
+      const { cost, job, number } = purchase
+      yield* inTurn
+      const earlier = yield* purchasesOf(job)
+      // A commit whose answer is lost runs again.
+      if (earlier[0]?.number === number && earlier[0].body === bodyOf(purchase)) return { _tag: "Stored" }
+      if ((earlier[0]?.number ?? 0) >= number) return { _tag: "Outdated" }
+      // With a range program, a proof needs two purchases. It needs no earlier one.
+      yield* concludeOpen(job, 1, number - 2, "lost")
+      const paused = yield* whyPaused(job, kind, retriedAt)
+      if (paused !== undefined) return { _tag: paused }
+      const price = cost + (earlier[0]?.outcome === null ? BigInt(earlier[0].cost) : 0n)
+      const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
+      const prices = { ...yield* funds, asked: yield* pricesOf("submission"), lost: new Map() }
+      const declined = whyNotBuy(
+        kind === "submission" ? prices : besideAssembly(prices),
+        cost,
+        BigInt(allowed?.worth ?? 0)
+      )
+      const listed = declined !== undefined && kind !== "block" ? refused(kind) : kind
+      yield* sql`DELETE FROM proof_prices WHERE kind = ${refused(kind)} AND block = ${block}`
+      yield* sql`INSERT INTO proof_prices (kind, block, gas, cost, at) VALUES (${listed}, ${block}, ${String(gas)}, ${
+        String(price)
+      }, ${yield* now})
       ON CONFLICT (kind, block) DO UPDATE SET gas = excluded.gas, cost = excluded.cost, at = excluded.at`
-    return declined ?? (yield* Effect.as(store(purchase, earlier), { _tag: "Stored" } as const))
-  })
+      return declined ?? (yield* Effect.as(store(purchase, earlier), { _tag: "Stored" } as const))
+    }
+  )
 
   const pricesOf = Effect.fnUntraced(function*(kind: string) {
-    const rows = yield* sql<PriceRow>`SELECT kind, CAST(block AS float8) AS block, gas, cost, CAST(${yield* now} - at AS float8) AS age
+    const rows = yield* sql<
+      PriceRow
+    >`SELECT kind, CAST(block AS float8) AS block, gas, cost, CAST(${yield* now} - at AS float8) AS age
       FROM proof_prices WHERE kind = ${kind} OR (kind = ${refused(kind)} AND at > ${yield* now} - ${forgottenAfter})
       ORDER BY at DESC, block DESC LIMIT ${pricesRead}`
     return rows.map((row) => ({ ...row, kind, gas: BigInt(row.gas), cost: BigInt(row.cost) }))
@@ -212,7 +239,8 @@ export const openPurchases = Effect.fnUntraced(function*(
 
   const prune = Effect.forEach(
     ["purchases", "proof_worths", "proof_prices"],
-    (table) => Effect.flatMap(now, (time) => sql`DELETE FROM ${sql(table)} WHERE at < ${time} - ${sql.literal(String(keptFor))}`)
+    (table) =>
+      Effect.flatMap(now, (time) => sql`DELETE FROM ${sql(table)} WHERE at < ${time} - ${sql.literal(String(keptFor))}`)
   )
   let allowed = 0
 
@@ -225,11 +253,14 @@ export const openPurchases = Effect.fnUntraced(function*(
       })),
     latest: (job) =>
       Effect.map(Effect.orDie(read(purchasesOf(job))), ([row]) => {
-        return row && { job, number: row.number, text: JSON.parse(row.body) as string | null ?? undefined, cost: BigInt(row.cost) }
+        return row &&
+          { job, number: row.number, text: JSON.parse(row.body) as string | null ?? undefined, cost: BigInt(row.cost) }
       }),
     add: (purchase, product) => Effect.flatMap(readRetry, (retriedAt) => write(add(purchase, product, retriedAt))),
-    put: (purchase) => write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
-    conclude: ({ job, number }, outcome) => write(concludeOpen(job, outcome === "lost" ? number : number - 1, number, outcome)),
+    put: (purchase) =>
+      write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
+    conclude: ({ job, number }, outcome) =>
+      write(concludeOpen(job, outcome === "lost" ? number : number - 1, number, outcome)),
     prices: Effect.orDie(read(Effect.gen(function*() {
       const asked = yield* Effect.forEach(["block", "merge", "submission"], pricesOf)
       return { ...yield* funds, asked: asked.flat(), lost: yield* lostByBlock }

@@ -11,11 +11,15 @@ export const inJson = <S extends Plain>(schema: S) => Schema.fromJsonString(Sche
 
 /** A whole number. SQLite returns a number, and Postgres a bigint for 64-bit columns. */
 export const SqlInteger = Schema.Union([Schema.Number, Schema.BigInt]).pipe(
-  Schema.decodeTo(Schema.Int, { decode: SchemaGetter.transform(Number), encode: SchemaGetter.transform((value: number) => value) })
+  Schema.decodeTo(Schema.Int, {
+    decode: SchemaGetter.transform(Number),
+    encode: SchemaGetter.transform((value: number) => value)
+  })
 )
 
 /** Explains in one line why a value does not match its schema. */
-export const whyUnreadable = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause)).replace(/\s+/g, " ").slice(0, 200)
+export const whyUnreadable = (cause: unknown): string =>
+  (cause instanceof Error ? cause.message : String(cause)).replace(/\s+/g, " ").slice(0, 200)
 
 /**
  * Makes a function that runs queries for one type of row. Unreadable rows are skipped and reported to the operator.
@@ -27,17 +31,25 @@ export const reading = <S extends Plain>(table: string, key: string, row: S) => 
   return Effect.map(
     Database,
     ({ unreadable }) =>
-      Effect.fnUntraced(function*<E>(query: Effect.Effect<ReadonlyArray<object>, E>): Effect.fn.Return<ReadonlyArray<S["Type"]>> {
-        const readable: Array<S["Type"]> = []
-        for (const found of yield* Effect.orDie(query)) {
-          const exit = decode(found)
-          if (Exit.isSuccess(exit)) readable.push(exit.value)
-          else yield* unreadable.leaveOut({ table, key: String((found as Record<string, unknown>)[key]), reason: whyUnreadable(Cause.squash(exit.cause)) })
+      Effect.fnUntraced(
+        function*<E>(query: Effect.Effect<ReadonlyArray<object>, E>): Effect.fn.Return<ReadonlyArray<S["Type"]>> {
+          const readable: Array<S["Type"]> = []
+          for (const found of yield* Effect.orDie(query)) {
+            const exit = decode(found)
+            if (Exit.isSuccess(exit)) readable.push(exit.value)
+            else
+              yield* unreadable.leaveOut({
+                table,
+                key: String((found as Record<string, unknown>)[key]),
+                reason: whyUnreadable(Cause.squash(exit.cause))
+              })
+          }
+          return readable
         }
-        return readable
-      })
+      )
   )
 }
 
 /** Marks a transaction that publishes no news. */
-export const withoutNews = <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.map(work, (result) => ({ result, news: [] }))
+export const withoutNews = <A, E, R>(work: Effect.Effect<A, E, R>) =>
+  Effect.map(work, (result) => ({ result, news: [] }))

@@ -22,7 +22,14 @@ export const layer: Layer.Layer<Database, never, SqlClient.SqlClient> = Layer.ef
       // The time columns need whole numbers, which not every clock returns.
       now: Effect.map(Clock.currentTimeMillis, (millis) => sql`${Math.floor(millis)}`),
       commit: (work) =>
-        persist(sql.withTransaction(Effect.flatMap(work, ({ news, result }) => Effect.as(sql.afterCommit(Effect.sync(() => desk.tell(news))), result)))),
+        persist(
+          sql.withTransaction(
+            Effect.flatMap(
+              work,
+              ({ news, result }) => Effect.as(sql.afterCommit(Effect.sync(() => desk.tell(news))), result)
+            )
+          )
+        ),
       read: persist,
       news: desk.news,
       trouble,

@@ -1,8 +1,8 @@
 /**
  * The node's persistent data: proofs, and transactions for L1. All of it survives `kill -9`.
  *
- * A storage failure is a defect. It crashes the role, which the supervisor restarts. Unreadable rows are skipped with an alarm if the node
- * can work without them. A transaction cannot be skipped, so reading an unreadable one fails.
+ * A storage failure is a defect. It crashes the role, which the supervisor restarts. Unreadable rows are skipped with
+ * an alarm if the node can work without them. A transaction cannot be skipped, so reading an unreadable one fails.
  */
 import { Context, type Effect, type Option, Schema, type Stream } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
@@ -20,9 +20,15 @@ export class ExpectedCredit extends Schema.Class<ExpectedCredit>("lignum/Expecte
   block: BlockNumber,
   account: Address,
   kind: Schema.Literals(creditKinds),
-  /** The amount as of the signing. The age bonus, the bounty and the turn depend on when L1 includes the transaction (RW-6, ST-6). */
+  /**
+   * The amount as of the signing. The age bonus, the bounty and the turn depend on when L1 includes the transaction
+   * (RW-6, ST-6).
+   */
   amount: Wei,
-  /** Prover fees of the block (RW-1), only for the leaf credit. With L1's data about the update, they determine every amount. */
+  /**
+   * Prover fees of the block (RW-1), only for the leaf credit. With L1's data about the update, they determine every
+   * amount.
+   */
   proverFees: Schema.optionalKey(Wei)
 }) {}
 
@@ -53,8 +59,8 @@ export class Earning extends Schema.Class<Earning>("lignum/Earning")({
 }) {}
 
 /**
- * A stored transaction that cannot be read. L1 may still include it. So no transaction with the same or a later nonce may be signed until
- * that nonce is used.
+ * A stored transaction that cannot be read. L1 may still include it. So no transaction with the same or a later nonce
+ * may be signed until that nonce is used.
  */
 export class TransactionUnreadable extends Schema.TaggedError<TransactionUnreadable>()("TransactionUnreadable", {
   id: Schema.String,
@@ -77,7 +83,12 @@ export class Store extends Context.Service<Store, {
   /** All proofs that end after a block, oldest first; of one proof system if it is given. */
   readonly proofsBeyond: (number: BlockNumber, system?: ProofSystemId) => Effect.Effect<ReadonlyArray<Proof>>
   /** Up to `most` proofs of a system, sorted by last block and then by id, that come after the given block and id. */
-  readonly proofPage: (after: BlockNumber, afterId: ProofId | undefined, most: number, system: ProofSystemId) => Effect.Effect<ReadonlyArray<Proof>>
+  readonly proofPage: (
+    after: BlockNumber,
+    afterId: ProofId | undefined,
+    most: number,
+    system: ProofSystemId
+  ) => Effect.Effect<ReadonlyArray<Proof>>
   /** A prover's own proof of one block. */
   readonly blockProof: (block: BlockHash, prover: Address, system: ProofSystemId) => Effect.Effect<Option.Option<Proof>>
   /** Number of blocks that a prover has proven. */
@@ -92,8 +103,9 @@ export class Store extends Context.Service<Store, {
   readonly ancestry: (end: BlockHash, checkpointBlock: BlockHash) => Effect.Effect<Option.Option<AncestryProof>>
 
   /**
-   * Stores a signed transaction and its expected credits, before it is sent. Returns false and stores nothing if another transaction is
-   * pending, or if one with the same kind and key exists and is not abandoned. Then this one must not be sent (ND-3).
+   * Stores a signed transaction and its expected credits, before it is sent. Returns false and stores nothing if
+   * another transaction is pending, or if one with the same kind and key exists and is not abandoned. Then this one
+   * must not be sent (ND-3).
    */
   readonly putOutgoing: (
     outgoing: Outgoing,
@@ -103,8 +115,15 @@ export class Store extends Context.Service<Store, {
   readonly offers: Stream.Stream<unknown>
   /** Stores another transaction with the same nonce, before it is sent. */
   readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void, never, Fence>
-  /** Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name a nonce twice. */
-  readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Charge) => Effect.Effect<void, never, Fence>
+  /**
+   * Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name
+   * a nonce twice.
+   */
+  readonly settleOutgoing: (
+    id: string,
+    state: Outgoing["state"],
+    spending?: Charge
+  ) => Effect.Effect<void, never, Fence>
   /** Adds the credits since the last totals to the profit, and returns the profit. */
   readonly countCredits: (totals: Totals) => Effect.Effect<Profit>
   /** Adds the gas of transactions that the node has not sent. */
@@ -119,30 +138,35 @@ export class Store extends Context.Service<Store, {
   /** The transaction of this kind and key that is not abandoned. */
   readonly outgoing: (kind: OutgoingKind, key: string) => Effect.Effect<Option.Option<Outgoing>, TransactionUnreadable>
   /**
-   * Confirmed transactions with this nonce or a higher one, by nonce. If it is the account's next nonce, these are the ones that L1 dropped
-   * in a reorganisation.
+   * Confirmed transactions with this nonce or a higher one, by nonce. If it is the account's next nonce, these are the
+   * ones that L1 dropped in a reorganisation.
    */
   readonly confirmedFrom: (nonce: number) => Effect.Effect<ReadonlyArray<Outgoing>, TransactionUnreadable>
   /** All transactions that are not abandoned, by nonce. */
   readonly allOutgoing: Effect.Effect<ReadonlyArray<Outgoing>, TransactionUnreadable>
   /**
-   * Expected credits that have not been audited yet. For a transaction with several variants, they are listed under the hash of each
-   * variant. L1 includes at most one of them.
+   * Expected credits that have not been audited yet. For a transaction with several variants, they are listed under the
+   * hash of each variant. L1 includes at most one of them.
    */
   readonly unauditedCredits: Effect.Effect<ReadonlyArray<ExpectedCredit>>
   /**
-   * Finishes the audit of a confirmed transaction. Only one row of it is kept afterwards. Call it once L1 can no longer drop the
-   * transaction. It changes nothing, and returns false, if it is called again, or if the transaction is not confirmed.
+   * Finishes the audit of a confirmed transaction. Only one row of it is kept afterwards. Call it once L1 can no longer
+   * drop the transaction. It changes nothing, and returns false, if it is called again, or if the transaction is not
+   * confirmed.
    *
    * @param transaction the hash on L1, which may be that of any variant
    */
-  readonly putAudited: (transaction: TransactionHash, found: { readonly earned: Wei; readonly includedAt: number }) => Effect.Effect<boolean>
+  readonly putAudited: (
+    transaction: TransactionHash,
+    found: { readonly earned: Wei; readonly includedAt: number }
+  ) => Effect.Effect<boolean>
   /** Earnings of audited transactions, newest first: at most `most`, and only below a nonce if one is given. */
   readonly earnings: (most: number, belowNonce?: number) => Effect.Effect<ReadonlyArray<Earning>>
   /**
    * Deletes some data that is no longer needed. Returns whether there may be more. Each call takes milliseconds.
    *
-   * @param settled the last block whose proofs can be deleted. L1 can neither drop its update nor accept another proof of it.
+   * @param settled the last block whose proofs can be deleted. L1 can neither drop its update nor accept another proof
+   *   of it.
    */
   readonly prune: (settled: BlockNumber) => Effect.Effect<boolean>
 

@@ -1,7 +1,8 @@
 /**
  * Creates and upgrades the tables of the store. Several hosts may start at once, and one of them creates the tables.
  *
- * Never change an existing migration. An SQLite file may be as old as the first one; Postgres databases start with the fourth.
+ * Never change an existing migration. An SQLite file may be as old as the first one; Postgres databases start with the
+ * fourth.
  */
 import { Effect } from "effect"
 import { Migrator, SqlClient } from "effect/sql"
@@ -13,13 +14,15 @@ import { markPostgres } from "./postgres/PostgresFormat.ts"
 const later = {
   "5_earnings": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
-    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] }).map(sql.literal)
+    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] })
+      .map(sql.literal)
     // Times are milliseconds since 1970. Rows of earlier versions have none.
     yield* sql`ALTER TABLE proofs ADD COLUMN kept_at ${number!}`
     for (const column of ["first_block", "first_proof_at", "last_proof_at", "signed_at", "ended_at"]) {
       yield* sql`ALTER TABLE outgoing ADD COLUMN ${sql.literal(column)} ${number!}`
     }
-    // The nonce is the key, because an account has one final transaction per nonce, and a numeric key needs no extra index.
+    // The nonce is the key, because an account has one final transaction per nonce, and a numeric key needs no extra
+    // index.
     yield* sql`CREATE TABLE earnings (
       nonce ${number!} PRIMARY KEY, hash TEXT NOT NULL, kind TEXT NOT NULL, first_block ${number!}, last_block ${number!}, earned TEXT NOT NULL,
       first_proof_at ${number!}, last_proof_at ${number!}, signed_at ${number!}, included_at ${number!} NOT NULL, confirmed_at ${number!}
@@ -31,7 +34,8 @@ const later = {
   }),
   "7_pruning": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
-    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] }).map(sql.literal)
+    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] })
+      .map(sql.literal)
     // Some transactions are never audited, so their earnings and times are unknown.
     yield* sql`ALTER TABLE earnings RENAME TO known_earnings`
     yield* sql`CREATE TABLE earnings (
@@ -50,7 +54,8 @@ const later = {
   }),
   "8_spendings": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
-    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] }).map(sql.literal)
+    const [number, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", ""], orElse: () => ["INTEGER", " STRICT"] })
+      .map(sql.literal)
     yield* sql`CREATE TABLE spendings (
       nonce ${number!} PRIMARY KEY, kind TEXT NOT NULL, outcome TEXT NOT NULL, cost TEXT NOT NULL, at ${number!} NOT NULL
     )${strict!}`
@@ -67,11 +72,17 @@ const later = {
   }),
   "10_proof_files": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
-    const [number, bytes, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", "BYTEA", ""], orElse: () => ["INTEGER", "BLOB", " STRICT"] }).map(sql.literal)
+    const [number, bytes, strict] = sql.onDialectOrElse({
+      pg: () => ["BIGINT", "BYTEA", ""],
+      orElse: () => ["INTEGER", "BLOB", " STRICT"]
+    }).map(sql.literal)
     yield* sql`CREATE TABLE proof_files (id TEXT PRIMARY KEY, end_number ${number!} NOT NULL, bytes ${bytes!} NOT NULL)${strict!}`
     yield* sql`CREATE INDEX proof_files_by_end ON proof_files (end_number)`
     // Proofs look like random bytes, so compressing them only takes time.
-    yield* sql.onDialectOrElse({ pg: () => sql`ALTER TABLE proof_files ALTER COLUMN bytes SET STORAGE EXTERNAL`, orElse: () => Effect.succeed([]) })
+    yield* sql.onDialectOrElse({
+      pg: () => sql`ALTER TABLE proof_files ALTER COLUMN bytes SET STORAGE EXTERNAL`,
+      orElse: () => Effect.succeed([])
+    })
   })
 }
 
@@ -125,13 +136,15 @@ const sqliteMigrations = Migrator.fromRecord({
     yield* sql`ALTER TABLE outgoing DROP COLUMN to_number`
     yield* sql`UPDATE outgoing SET state = 'abandoned' WHERE EXISTS
       (SELECT 1 FROM outgoing AS later WHERE later.key = outgoing.key AND later.nonce > outgoing.nonce AND later.state <> 'abandoned')`
-    // An abandoned transaction may be replaced by another one for the same key, but only one of them can succeed (ND-3).
+    // An abandoned transaction may be replaced by another one for the same key, but only one of them can succeed
+    // (ND-3).
     yield* sql`CREATE UNIQUE INDEX outgoing_once ON outgoing (kind, key) WHERE state <> 'abandoned'`
     yield* sql`CREATE INDEX outgoing_by_nonce ON outgoing (nonce)`
   }),
   "4_jobs": Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
-    // Attempts now belong to jobs (`prover/jobs/JobsTables.ts`). Quarantined jobs had no stored input, so they are tried again.
+    // Attempts now belong to jobs (`prover/jobs/JobsTables.ts`). Quarantined jobs had no stored input, so they are
+    // tried again.
     yield* sql`DROP TABLE attempts`
     yield* sql`DROP TABLE quarantine`
   }),

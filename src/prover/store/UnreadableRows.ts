@@ -1,6 +1,6 @@
 /**
- * Rows that cannot be read, because the disk damaged them or another version or program wrote them. Readers skip them and record them here
- * for the operator.
+ * Rows that cannot be read, because the disk damaged them or another version or program wrote them. Readers skip them
+ * and record them here for the operator.
  */
 import { Effect } from "effect"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -26,8 +26,12 @@ export const makeUnreadableRows = (): UnreadableRows => {
     leaveOut: Effect.fnUntraced(function*(row) {
       const at = yield* uptime
       const known = byTable.get(row.table)
-      if (known === undefined || known.row.key === row.key || at - known.at > remembered) byTable.set(row.table, { row, at })
+      if (known === undefined || known.row.key === row.key || at - known.at > remembered)
+        byTable.set(row.table, { row, at })
     }),
-    leftOut: Effect.map(uptime, (now) => [...byTable.values()].flatMap(({ at, row }) => now - at > remembered ? [] : [row]))
+    leftOut: Effect.map(
+      uptime,
+      (now) => [...byTable.values()].flatMap(({ at, row }) => now - at > remembered ? [] : [row])
+    )
   }
 }

@@ -7,8 +7,9 @@ import { Database } from "./Database.ts"
 import { SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 
 /**
- * Runs the migrations that a database has not had yet, in one transaction. Several hosts may do so at the same time. If the connection to
- * Postgres breaks, it tries again. A lone node that starts on a full disk fails at once, so that its operator hears of it.
+ * Runs the migrations that a database has not had yet, in one transaction. Several hosts may do so at the same time. If
+ * the connection to Postgres breaks, it tries again. A lone node that starts on a full disk fails at once, so that its
+ * operator hears of it.
  *
  * @param table remembers which migrations were run
  */
@@ -20,8 +21,8 @@ export const migrate = Effect.fnUntraced(function*(loader: Migrator.Loader, tabl
 })
 
 /**
- * Fails if a newer version has changed the tables of a file. Hosts of several versions may share a Postgres, because they are upgraded one after the
- * other.
+ * Fails if a newer version has changed the tables of a file. Hosts of several versions may share a Postgres, because
+ * they are upgraded one after the other.
  */
 const refuseNewer = Effect.fnUntraced(function*(loader: Migrator.Loader, table: string) {
   const { sql } = yield* Database

@@ -27,12 +27,15 @@ const askServer = Effect.fnUntraced(function*(
 
 /** Outlasts a restart of the ledger, and then fails the attempt, because the next one may get a better witness. */
 export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
-  Effect.flatMap(ledgerUnit, ({ one }) =>
-    askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
-      retry({ what: `complete the witness of ${one} ${number}`, pause: "3 seconds", times: 5 }),
-      Effect.mapError((failure) => {
-        const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +
-          "Ask the validators to run `lignum check source`"
-        return new ProvingFailed({ subject: `${one} ${number}`, reason, retry: true, byLedger: true })
-      })
-    ))
+  Effect.flatMap(
+    ledgerUnit,
+    ({ one }) =>
+      askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
+        retry({ what: `complete the witness of ${one} ${number}`, pause: "3 seconds", times: 5 }),
+        Effect.mapError((failure) => {
+          const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +
+            "Ask the validators to run `lignum check source`"
+          return new ProvingFailed({ subject: `${one} ${number}`, reason, retry: true, byLedger: true })
+        })
+      )
+  )

@@ -101,7 +101,10 @@ export class Prefetcher {
     this.#guesses.set(number, guess)
     return Effect.gen(function*() {
       // A validator has a batch a moment before it has its witness.
-      const quietly = { what: `read the witness of ${(yield* ledgerUnit).one} ${number} in advance`, alarm: () => undefined }
+      const quietly = {
+        what: `read the witness of ${(yield* ledgerUnit).one} ${number} in advance`,
+        alarm: () => undefined
+      }
       const { file, header } = yield* retryForever(witness(number), { ...quietly, pause: "3 seconds" })
       if (file === undefined) return
       // A scope closes in reverse order, so the download ends before its folder is deleted.

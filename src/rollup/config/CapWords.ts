@@ -9,13 +9,17 @@ export interface CapRisk {
 }
 
 export const blockAboveCap = (gasLimit: number, cap: number): CapRisk => ({
-  text: `the chain allows ${gasText(gasLimit)} in a block, and provers are only known to bear ${gasText(cap)} in a batch`,
+  text: `the chain allows ${gasText(gasLimit)} in a block, and provers are only known to bear ${
+    gasText(cap)
+  } in a batch`,
   cure: "A batch has at least one block, so one costly block could stop settlement. " +
     `Lower the L2's gas limit to ${cap.toLocaleString("en")}.`
 })
 
 export const batchAboveCap = (blockGas: number, cap: number): CapRisk => ({
-  text: `a user can fill a batch of ${gasText(blockGas)} with work or a witness that provers cannot bear, which stops settlement`,
+  text: `a user can fill a batch of ${
+    gasText(blockGas)
+  } with work or a witness that provers cannot bear, which stops settlement`,
   cure: `Before the deployment, state a \`blockGas\` of at most ${cap}. ` +
     `Afterwards, run \`lignum terms change --block-gas ${cap}\`. With --dry-run, it only prints what smaller batches cost.`
 })

@@ -34,8 +34,12 @@ function* termRisks({ signalMax }: ProtocolParameters, { ceiling, floor, schedul
     const fault = ceiling === undefined ? "there is none" : `${shortAmount(ceiling)} limits no vote`
     yield {
       subject: "the price ceiling",
-      problem: `${fault}, so an operator with two bonds can use one stall to vote for ${signalMax / 1e6} times the floor`,
-      cure: `The team sets one with ${shellCommand("lignum", "terms", "change", "--ceiling", exactAmount(safeCeiling(floor)))}. ${steps}`,
+      problem: `${fault}, so an operator with two bonds can use one stall to vote for ${
+        signalMax / 1e6
+      } times the floor`,
+      cure: `The team sets one with ${
+        shellCommand("lignum", "terms", "change", "--ceiling", exactAmount(safeCeiling(floor)))
+      }. ${steps}`,
       values: `\`price.ceiling\` "${exactAmount(safeCeiling(floor))}"`
     }
   }
@@ -46,12 +50,15 @@ function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, fl
   const safeCap = safeBonusCap(fullPot)
   // The margin lets a team halve its price or its batches without an upgrade.
   if (bonusCap > 2n * safeCap) {
-    const values = `\`parameters.bonusCap\` "${exactAmount(safeCap)}" and \`bonusRamp\` "${defaultParameters.bonusRamp / 3_600} hours"`
+    const values = `\`parameters.bonusCap\` "${exactAmount(safeCap)}" and \`bonusRamp\` "${
+      defaultParameters.bonusRamp / 3_600
+    } hours"`
     yield {
       subject: "the age bonus",
       problem: `it adds up to ${shortAmount(bonusCap)} within ${spanText(1_000 * bonusRamp)} to a full batch's ` +
         `${shortAmount(fullPot)}, which can pay provers to be late`,
-      cure: `The team first starts a prover without \`work.reservationPrice\`, and then upgrades to ${values}. ${steps}`,
+      cure:
+        `The team first starts a prover without \`work.reservationPrice\`, and then upgrades to ${values}. ${steps}`,
       values
     }
   }
@@ -86,7 +93,10 @@ export function* incentiveRisks(parameters: ProtocolParameters, terms: Terms): G
 
 /** An upgrade that keeps an unsafe bonus leaves it in force for another timelock. */
 export const upgradeWarnings = (parameters: ProtocolParameters, terms: Terms): ReadonlyArray<string> =>
-  Array.from(bonusRisks(parameters, terms), ({ cure, problem }) => `the successor has an unsafe age bonus: ${problem}. ${cure}`)
+  Array.from(
+    bonusRisks(parameters, terms),
+    ({ cure, problem }) => `the successor has an unsafe age bonus: ${problem}. ${cure}`
+  )
 
 /** Before a deployment, an edit is enough. Afterwards the bonus takes an upgrade, and the reserve is locked. */
 export const draftWarnings = (

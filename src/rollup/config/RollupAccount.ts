@@ -8,11 +8,17 @@ import { openSigner } from "../../chains/l1/account/Signer.ts"
 import type { RollupFile } from "./RollupFile.ts"
 
 const needsKey = (): Promise<never> =>
-  Promise.reject(new Error("a remote signer signs no bare hash and no authorization: name `l1.keyFile` instead of `l1.signer`"))
+  Promise.reject(
+    new Error("a remote signer signs no bare hash and no authorization: name `l1.keyFile` instead of `l1.signer`")
+  )
 
 /** Programs get the account as a `PrivateKeyAccount`, also if a remote signer has its key. */
 const asKeyAccount = (account: LocalAccount): PrivateKeyAccount =>
-  ({ ...account, sign: account.sign ?? needsKey, signAuthorization: account.signAuthorization ?? needsKey }) as PrivateKeyAccount
+  ({
+    ...account,
+    sign: account.sign ?? needsKey,
+    signAuthorization: account.signAuthorization ?? needsKey
+  }) as PrivateKeyAccount
 
 /**
  * Opens the account of a rollup's configuration, with its limits.
@@ -25,8 +31,28 @@ export const openRollupAccount = Effect.fnUntraced(function*(
   at: (name: string) => string,
   inData: (name: string) => string = at
 ) {
-  const { dailyBudget, keyFile, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, passwordFile, replaceAfter, signer } = l1
-  const { account } = yield* openSigner({ keyFile: keyFile && at(keyFile), passwordFile: passwordFile && at(passwordFile), signer })
+  const {
+    dailyBudget,
+    keyFile,
+    maxFeePerGas,
+    maxPriorityFeePerGas,
+    minPriorityFeePerGas,
+    passwordFile,
+    replaceAfter,
+    signer
+  } = l1
+  const { account } = yield* openSigner({
+    keyFile: keyFile && at(keyFile),
+    passwordFile: passwordFile && at(passwordFile),
+    signer
+  })
   const budget = dailyBudget === undefined ? undefined : yield* budgetInFile(dailyBudget, inData("l1-spendings.json"))
-  return { account: asKeyAccount(account), budget, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter }
+  return {
+    account: asKeyAccount(account),
+    budget,
+    maxFeePerGas,
+    maxPriorityFeePerGas,
+    minPriorityFeePerGas,
+    replaceAfter
+  }
 })

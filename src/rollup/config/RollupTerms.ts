@@ -30,8 +30,11 @@ export type RollupTerms = typeof RollupTerms.Type
 /** What the protocol reserve should have. */
 export const reserveOf = ({ parameters, reserve }: RollupTerms): Wei => reserve ?? parameters.fallbackBounty
 
-/** What the settlement fund should hold beyond the cost of the blocks that wait. The market's rules must be complete. */
-export const advanceOf = ({ market, parameters }: Pick<RollupTerms, "market" | "parameters">): bigint => market?.advance ?? advanceFor(rulesOf(parameters))
+/**
+ * What the settlement fund should hold beyond the cost of the blocks that wait. The market's rules must be complete.
+ */
+export const advanceOf = ({ market, parameters }: Pick<RollupTerms, "market" | "parameters">): bigint =>
+  market?.advance ?? advanceFor(rulesOf(parameters))
 
 /** The values that all provers of the rollup share. */
 export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): RollupConfig => {

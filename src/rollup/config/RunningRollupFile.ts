@@ -42,8 +42,16 @@ export const followRollupFile = Effect.fnUntraced(function*(
   const take = ({ ledger, stated }: Effect.Success<typeof read>): Effect.Effect<string | undefined> => {
     const kept = changedFields(first ??= stated, stated).filter((name) => !isAmong([...onL1, ...forOthers], name))
     const isSameRollup = !kept.some((name) => isAmong(["genesis", "l1.chainId"], name))
-    return Effect.as(ledger === undefined || !isSameRollup ? Effect.void : SubscriptionRef.set(urls, ledger.url), explainKept(path, kept))
+    return Effect.as(
+      ledger === undefined || !isSameRollup ? Effect.void : SubscriptionRef.set(urls, ledger.url),
+      explainKept(path, kept)
+    )
   }
-  yield* followFile({ name: "rollup.json", read, take, alarm: (reason) => ({ _tag: "FileNotFollowed", file: "rollup.json", reason }) })
+  yield* followFile({
+    name: "rollup.json",
+    read,
+    take,
+    alarm: (reason) => ({ _tag: "FileNotFollowed", file: "rollup.json", reason })
+  })
   return SubscriptionRef.changes(urls)
 })

@@ -1,7 +1,17 @@
 /**
  * Says what a rollup's sizes lead to on its chain, what is wrong with them, and which ones are better. Pure.
  */
-import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
+import {
+  deriveSizes,
+  type Forecast,
+  forecast,
+  largestBatch,
+  provingTime,
+  room,
+  shortestWait,
+  type Sizes,
+  type Workload
+} from "../../domain/source/Sizing.ts"
 import { absenceFor } from "../../domain/source/LongRuns.ts"
 import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
@@ -40,7 +50,12 @@ export const trafficText = (traffic: Traffic): string => {
 /** As `rollup.json` has them. */
 export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }: Sizes) => {
   const { blocksPerUpdate, maxBlocks } = settling
-  return { blockGas, blockTime: `${blockTime / 1_000} seconds`, checkpointInterval, settling: { blocksPerUpdate, maxBlocks } }
+  return {
+    blockGas,
+    blockTime: `${blockTime / 1_000} seconds`,
+    checkpointInterval,
+    settling: { blocksPerUpdate, maxBlocks }
+  }
 }
 
 /** Says why `deriveSizes` has found nothing, and what helps. */
@@ -59,8 +74,11 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
     return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\` ` +
       "before the deployment"
   }
-  if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
-  return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +
+  if (shortest <= day)
+    return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
+  return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${
+    gasText(largestBatch(speed))
+  }, ` +
     `and its final proof takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
     "`maxBlocks`, `maxBlockGas` or `timeouts.prove` in its manifest"
 }
@@ -69,35 +87,50 @@ export const explainPace = ({ updateSpan, updateTime }: Forecast): string => {
   return `the largest update covers ${timeText(updateSpan)} of the chain, and takes ${timeText(updateTime)}`
 }
 
-function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Forecast, wait = Infinity): Generator<string> {
+function* problemsOf(
+  workload: Workload,
+  sizes: Sizes,
+  usual: Forecast,
+  busy: Forecast,
+  wait = Infinity
+): Generator<string> {
   const { maxBlockGas, timeLimit = Infinity } = workload.speed
   const longest = provingTime(workload.speed, Math.max(sizes.blockGas, usual.batch.mostGas))
   if (longest > timeLimit) {
     yield `the largest batch takes ${spanText(longest)} to prove, and nodes end a first attempt after the manifest's ` +
       `\`timeouts.prove\` of ${spanText(timeLimit)}`
   }
-  if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
+  if (usual.wait === Infinity)
+    yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
   else if (usual.needsRivals) yield `settlement keeps up only while several provers lead runs: ${explainPace(usual)}`
   else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
-  else if (usual.wait > wait) yield `settlement latency reaches ${spanText(usual.wait)}, which is longer than \`settleWithin\``
+  else if (usual.wait > wait)
+    yield `settlement latency reaches ${spanText(usual.wait)}, which is longer than \`settleWithin\``
   else if (usual.wait + absenceFor(workload.lead ?? 0) > wait) yield "an absent leader's run misses `settleWithin`"
   if (usual.batch.time < sizes.blockTime / room) {
     yield `batches reach \`blockGas\` every ${timeText(usual.batch.time)}, and the provers' budgets allow for one ` +
       `every ${timeText(sizes.blockTime)}`
   }
-  if (sizes.blockGas > maxBlockGas) yield `\`blockGas\` is above the proof system's \`maxBlockGas\` of ${gasText(maxBlockGas)}`
+  if (sizes.blockGas > maxBlockGas)
+    yield `\`blockGas\` is above the proof system's \`maxBlockGas\` of ${gasText(maxBlockGas)}`
 }
 
 const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: Forecast): ReadonlyArray<Fact> => {
   const waitText = ({ wait }: Forecast): string => wait === Infinity ? "for ever" : `up to ${spanText(wait)}`
   const limits = `at most ${timeText(sizes.blockTime)} or ${gasText(sizes.blockGas)}`
-  const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${countText(sizes.checkpointInterval, batchUnit)}`
+  const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${
+    countText(sizes.checkpointInterval, batchUnit)
+  }`
   return [
     ["traffic", gasText(meanGas(traffic)), `in a block, every ${timeText(traffic.blockTime)}`],
     ["batches a day", count(Math.ceil(day / usual.batch.time)), `each of ${limits}`],
     ["L1 gas a day", gasText(usual.gasADay), `for ${rhythm}`],
     ["settlement latency", waitText(usual), `and ${waitText(busy)} at twice the traffic`],
-    ["around a pause", waitText({ ...usual, wait: usual.pauseWait }), "because a small update waits for its full refund"],
+    [
+      "around a pause",
+      waitText({ ...usual, wait: usual.pauseWait }),
+      "because a small update waits for its full refund"
+    ],
     ["workers", count(usual.workers), `of all provers together, and ${count(busy.workers)} at twice the traffic`],
     ["  for the latency", count(usual.latencyWorkers), "prove each batch once"]
   ]
@@ -120,7 +153,8 @@ export const reviewSizes = (workload: Workload, sizes: Sizes, wishes: Wishes): S
   const usual = forecast(workload, sizes)
   const busy = forecast(workload, sizes, room)
   const problems = [...problemsOf(workload, sizes, usual, busy, wishes.wait)]
-  const wait = wishes.wait ?? (problems.length === 0 ? usual.wait : Math.min(Math.max(usualWait, shortestWait(workload)), day))
+  const wait = wishes.wait ??
+    (problems.length === 0 ? usual.wait : Math.min(Math.max(usualWait, shortestWait(workload)), day))
   const best = deriveSizes(workload, wait)
   const leastGas = best === undefined ? Infinity : forecast(workload, best).gasADay
   if ((wishes.mindsGas || problems.length > 0) && usual.gasADay > 1.5 * leastGas) {
@@ -136,6 +170,9 @@ export const reviewSizes = (workload: Workload, sizes: Sizes, wishes: Wishes): S
     facts: factsOf(workload, sizes, usual, busy),
     problems,
     better: problems.length === 0 ? undefined : best,
-    warnings: [...problems.length === 0 ? [] : [`${problems.join("; ")}. ${cure()}`], ...limitsOf(workload, usual, wishes)]
+    warnings: [
+      ...problems.length === 0 ? [] : [`${problems.join("; ")}. ${cure()}`],
+      ...limitsOf(workload, usual, wishes)
+    ]
   }
 }

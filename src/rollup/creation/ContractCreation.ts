@@ -1,8 +1,8 @@
 /**
  * Creates contracts on L1, each one exactly once, even if the process is killed at any moment and starts again.
  *
- * A contract's address follows from its account and the transaction's nonce, and L1 includes only one transaction with each nonce. So a creation
- * needs no record of its transaction: L1 shows whether the contract exists.
+ * A contract's address follows from its account and the transaction's nonce, and L1 includes only one transaction with
+ * each nonce. So a creation needs no record of its transaction: L1 shows whether the contract exists.
  */
 import { Effect } from "effect"
 import { getContractAddress, type Hex } from "viem"
@@ -27,7 +27,8 @@ export interface Creation {
 /** Lists creations by one account. The addresses of all of them are known in advance. */
 export const listCreations = (account: Address, firstNonce: number) => {
   const creations: Array<Creation> = []
-  const addressAt = (index: number) => toAddress(getContractAddress({ from: account, nonce: BigInt(firstNonce + index) }))
+  const addressAt = (index: number) =>
+    toAddress(getContractAddress({ from: account, nonce: BigInt(firstNonce + index) }))
   return {
     creations: creations as ReadonlyArray<Creation>,
     addressAt,

@@ -12,7 +12,16 @@ import { readRollupFile } from "../config/readRollupFile.ts"
 import { revertCall } from "../posting/DueCalls.ts"
 import { nounOf, readUnsettled } from "./EarlyRevert.ts"
 import { executorOf } from "./GovernorReview.ts"
-import { type AnyProposal, Approval, type DecisionOf, DecisionRefused, type EarlyRevert, keysOf, refuse, timeOf } from "./Proposal.ts"
+import {
+  type AnyProposal,
+  Approval,
+  type DecisionOf,
+  DecisionRefused,
+  type EarlyRevert,
+  keysOf,
+  refuse,
+  timeOf
+} from "./Proposal.ts"
 import { type L1Step, recordHandOver, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { sendDecision, type Sender, sendUnlessDone } from "./DecisionTransactions.ts"
@@ -42,43 +51,51 @@ const countApprovals = Effect.fnUntraced(
 )
 
 /** `post` carries the revert out, too. This is for a team whose `post` is down. */
-const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
-  const registry = yield* readRegistry(rollup)
-  const unsettled = yield* readUnsettled(registry)
-  const unit = nounOf(rollup.deployment)
-  const checkpoints = `the checkpoints after ${unit} ${tip}`
-  // An update may have cancelled this revert, and a later one may have dropped other checkpoints.
-  if (unsettled.generation > generation && unsettled.tip !== tip) {
-    return yield* Effect.logInfo(
-      `since this proposal, L1 has made a revert, and has settled up to ${unit} ${unsettled.tip}. Nothing is left to do`
-    )
+const completeRevert = Effect.fnUntraced(
+  function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
+    const registry = yield* readRegistry(rollup)
+    const unsettled = yield* readUnsettled(registry)
+    const unit = nounOf(rollup.deployment)
+    const checkpoints = `the checkpoints after ${unit} ${tip}`
+    // An update may have cancelled this revert, and a later one may have dropped other checkpoints.
+    if (unsettled.generation > generation && unsettled.tip !== tip) {
+      return yield* Effect.logInfo(
+        `since this proposal, L1 has made a revert, and has settled up to ${unit} ${unsettled.tip}. Nothing is left to do`
+      )
+    }
+    if (unsettled.generation === generation && registry.now <= unsettled.revertDueAt) {
+      return yield* Effect.logInfo(
+        `the revert is announced. After ${timeOf(unsettled.revertDueAt)}, \`lignum post\` or this command reverts ` +
+          `${checkpoints}, unless an update comes first`
+      )
+    }
+    const isDone = (block: bigint) => {
+      return Effect.map(
+        Effect.flatMap(readRegistry(rollup, block), readUnsettled),
+        (now) => now.generation > generation
+      )
+    }
+    if (unsettled.generation === generation) {
+      const seen = yield* Effect.provide(RollupView.use(({ present }) => present), layerView(rollup, rollup.account))
+      const call = revertCall(registry.inOffice, seen)
+      if (call === undefined && !(yield* isDone(BigInt(seen.block.number))))
+        return yield* refuse(`a prover has settled ${checkpoints}`)
+      if (call !== undefined) yield* sendUnlessDone(rollup, { step: `reverting ${checkpoints}`, call, isDone })
+    }
+    yield* Effect.logInfo(`L1 has reverted ${checkpoints}. The validators replace them once L1 has finalized that`)
   }
-  if (unsettled.generation === generation && registry.now <= unsettled.revertDueAt) {
-    return yield* Effect.logInfo(
-      `the revert is announced. After ${timeOf(unsettled.revertDueAt)}, \`lignum post\` or this command reverts ` +
-        `${checkpoints}, unless an update comes first`
-    )
-  }
-  const isDone = (block: bigint) => {
-    return Effect.map(Effect.flatMap(readRegistry(rollup, block), readUnsettled), (now) => now.generation > generation)
-  }
-  if (unsettled.generation === generation) {
-    const seen = yield* Effect.provide(RollupView.use(({ present }) => present), layerView(rollup, rollup.account))
-    const call = revertCall(registry.inOffice, seen)
-    if (call === undefined && !(yield* isDone(BigInt(seen.block.number)))) return yield* refuse(`a prover has settled ${checkpoints}`)
-    if (call !== undefined) yield* sendUnlessDone(rollup, { step: `reverting ${checkpoints}`, call, isDone })
-  }
-  yield* Effect.logInfo(`L1 has reverted ${checkpoints}. The validators replace them once L1 has finalized that`)
-})
+)
 
-const completeSwitchOff = Effect.fnUntraced(function*(rollup: RollupFiles, { stateUpdate, system }: DecisionOf<"switch-off">): L1Step<void> {
-  const registry = yield* readRegistry(rollup)
-  const { delay, dueAt, named, now } = registry
-  const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === system)?.[0]
-  const which = stateUpdate === named ? `${system} of the named successor` : name ?? system
-  yield* Effect.logInfo(`the verifier of proof system ${which} is switched off`)
-  if (named !== zeroAddress && now <= dueAt + delay) yield* warnOfSuccessor(rollup, registry)
-})
+const completeSwitchOff = Effect.fnUntraced(
+  function*(rollup: RollupFiles, { stateUpdate, system }: DecisionOf<"switch-off">): L1Step<void> {
+    const registry = yield* readRegistry(rollup)
+    const { delay, dueAt, named, now } = registry
+    const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === system)?.[0]
+    const which = stateUpdate === named ? `${system} of the named successor` : name ?? system
+    yield* Effect.logInfo(`the verifier of proof system ${which} is switched off`)
+    if (named !== zeroAddress && now <= dueAt + delay) yield* warnOfSuccessor(rollup, registry)
+  }
+)
 
 interface Decided {
   readonly proposal: AnyProposal
@@ -115,7 +132,8 @@ const completeHandOver = Effect.fnUntraced(function*(
   yield* Effect.logInfo(`the new set of ${countOf(validators.length, "validator")} is active`)
   if (approvers.length === 0 && rollup.config !== undefined) {
     const { validators: configured } = yield* readRollupFile(rollup.config)
-    if (keysOf(configured).join() === keysOf(validators).join()) return yield* recordHandOver(rollup, configured, () => true)
+    if (keysOf(configured).join() === keysOf(validators).join())
+      return yield* recordHandOver(rollup, configured, () => true)
   }
   yield* recordHandOver(rollup, validators, (listed) => {
     return listed.filter((key) => approvers.includes(key)).length >= quorumOf(listed.length)
@@ -141,7 +159,8 @@ export const decide = Effect.fn("decide")(
     const isGovernors = files.length === 1 && (yield* isSafeFile(files[0]!))
     const { approvers, proposal } = yield* Effect.tapError(
       isGovernors ? findExecuted(rollup, files[0]!) : sendApprovals(rollup, files),
-      (error) => error instanceof DecisionRefused ? Effect.ignore(Effect.flatMap(readRegistry(rollup), remind)) : Effect.void
+      (error) =>
+        error instanceof DecisionRefused ? Effect.ignore(Effect.flatMap(readRegistry(rollup), remind)) : Effect.void
     )
     const { decision } = proposal
     if (decision.kind === "successor") {
@@ -150,7 +169,8 @@ export const decide = Effect.fn("decide")(
     }
     const registry = yield* readRegistry(rollup)
     // An installation would cancel the revert.
-    const isReverting = decision.kind === "revert" && (yield* readUnsettled(registry)).generation === decision.generation
+    const isReverting = decision.kind === "revert" &&
+      (yield* readUnsettled(registry)).generation === decision.generation
     if (decision.kind === "hand-over") yield* completeHandOver(rollup, decision, approvers)
     else if (decision.kind === "switch-off") yield* completeSwitchOff(rollup, decision)
     else if (decision.kind === "revert") yield* completeRevert(rollup, decision)

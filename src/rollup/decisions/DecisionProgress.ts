@@ -6,7 +6,13 @@ import { concat } from "viem"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
-import { readAt, readOne, registryGetters, stateUpdateGetters, validatorsAt } from "../../chains/l1/contracts/Getters.ts"
+import {
+  readAt,
+  readOne,
+  registryGetters,
+  stateUpdateGetters,
+  validatorsAt
+} from "../../chains/l1/contracts/Getters.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { successorDigest, type ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { progressOfRevert, readUnsettled } from "./EarlyRevert.ts"
@@ -36,19 +42,41 @@ export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effec
   readL1("reading the checkpoint registry", async (client) => {
     const { chainId, registry: address } = rollup.deployment
     const blockNumber = at ?? await client.getBlockNumber()
-    const { emptyNamingDigest, governor, pendingGovernor, stateUpdate, successionDelay, successor } = registryGetters(rollup.deployment)
+    const { emptyNamingDigest, governor, pendingGovernor, stateUpdate, successionDelay, successor } = registryGetters(
+      rollup.deployment
+    )
     const [{ timestamp }, validators, { delay, digest, inOffice, next, ...roles }] = await Promise.all([
       client.getBlock({ blockNumber }),
       validatorsAt(client, blockNumber, rollup.deployment),
-      readAt(client, blockNumber, { inOffice: stateUpdate, next: successor, delay: successionDelay, digest: emptyNamingDigest, governor, pendingGovernor })
+      readAt(client, blockNumber, {
+        inOffice: stateUpdate,
+        next: successor,
+        delay: successionDelay,
+        digest: emptyNamingDigest,
+        governor,
+        pendingGovernor
+      })
     ])
     // The number of namings has no getter, and a provider may have dropped their events. The digest contains it.
     const domain = { chainId: BigInt(chainId), registry: address, epoch: validators.epoch }
-    const namings = Array.range(0, mostNamings).find((n) => successorDigest(domain, zeroAddress, BigInt(n), 0n) === digest)
+    const namings = Array.range(0, mostNamings).find((n) =>
+      successorDigest(domain, zeroAddress, BigInt(n), 0n) === digest
+    )
     if (namings === undefined)
       throw new Error(`${address} is not on chain ${chainId}, or is of another version of lignum`)
     const named = { named: next?.contract ?? zeroAddress, dueAt: Number(next?.dueAt ?? 0) }
-    return { chainId, address, blockNumber, now: Number(timestamp), validators, inOffice, delay, namings, ...named, ...roles }
+    return {
+      chainId,
+      address,
+      blockNumber,
+      now: Number(timestamp),
+      validators,
+      inOffice,
+      delay,
+      namings,
+      ...named,
+      ...roles
+    }
   })
 
 /** @param validFor in seconds */
@@ -96,7 +124,10 @@ const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registr
 }
 
 /** Whether L1 takes a decision about this state update. A switch-off may also concern the named successor (ST-11). */
-const isOpenTo = ({ kind, stateUpdate }: Extract<AnyDecision, { stateUpdate: Address }>, { inOffice, named }: Registry): boolean => {
+const isOpenTo = (
+  { kind, stateUpdate }: Extract<AnyDecision, { stateUpdate: Address }>,
+  { inOffice, named }: Registry
+): boolean => {
   return stateUpdate === inOffice || (kind === "switch-off" && stateUpdate === named && named !== zeroAddress)
 }
 
@@ -126,7 +157,8 @@ export const progressOf = (
   by: Party = "validators"
 ): Progress => {
   if (proposal.chainId !== registry.chainId || proposal.registry !== registry.address) {
-    const reason = `the proposal is for another rollup, with the registry ${proposal.registry} on chain ${proposal.chainId}`
+    const reason =
+      `the proposal is for another rollup, with the registry ${proposal.registry} on chain ${proposal.chainId}`
     return { is: "void", reason }
   }
   const reason = whyNotTheirs(proposal.decision, registry, by)

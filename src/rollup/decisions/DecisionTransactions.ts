@@ -31,7 +31,8 @@ const goalOf = ({ call, isDone, step }: Step) => ({
   missing: (block: bigint) => Effect.map(isDone(block), (done) => done ? undefined : call)
 })
 
-export const sendUnlessDone = (sender: Sender, step: Step): Effect.Effect<void, L1StepFailed> => sendFrom(payerOf(sender), goalOf(step))
+export const sendUnlessDone = (sender: Sender, step: Step): Effect.Effect<void, L1StepFailed> =>
+  sendFrom(payerOf(sender), goalOf(step))
 
 export const sendDecision = (
   sender: Sender,

@@ -30,7 +30,9 @@ export interface Unsettled {
 
 type Step<A> = Effect.fn.Return<A, DecisionRefused | L1StepFailed, L1Client>
 
-export const readUnsettled = ({ address, blockNumber, inOffice }: Registry): Effect.Effect<Unsettled, L1StepFailed, L1Client> =>
+export const readUnsettled = (
+  { address, blockNumber, inOffice }: Registry
+): Effect.Effect<Unsettled, L1StepFailed, L1Client> =>
   readL1("reading the unsettled checkpoints", async (client) => {
     const registry = registryGetters({ registry: address })
     const update = stateUpdateGetters(inOffice)
@@ -69,8 +71,10 @@ const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): s
   const usual = idleSince === 0
     ? ""
     : `. A prover's node announces a revert after ${timeOf(idleSince + proofDeadline)}, unless an update comes first`
-  if (governor === zeroAddress) return `only a governor can revert early, and the rollup was deployed without one${usual}`
-  if (!can(revision, "revertsEarly")) return `the rollup's contracts have no early revert yet, and get it with the next upgrade${usual}`
+  if (governor === zeroAddress)
+    return `only a governor can revert early, and the rollup was deployed without one${usual}`
+  if (!can(revision, "revertsEarly"))
+    return `the rollup's contracts have no early revert yet, and get it with the next upgrade${usual}`
   if (head <= tip) return `L1 has no checkpoint after the settled ${unit} ${tip}, so there is nothing to revert`
   if (idleSince === 0) return "every verifier is switched off, and L1 reverts nothing until an upgrade is installed"
   return revertDueAt === 0 ? undefined : `a revert is announced already, and is due at ${timeOf(revertDueAt)}`
@@ -90,12 +94,16 @@ const soundWarning = (
   const advice = "Their update would cancel the revert, and you would have to propose it again"
   if (firstUseless !== undefined) {
     if (firstUseless === tip + 1) return undefined
-    return `provers can still settle up to ${unit} ${firstUseless - 1}, and L1 has settled only ${unit} ${tip}. ${advice}`
+    return `provers can still settle up to ${unit} ${
+      firstUseless - 1
+    }, and L1 has settled only ${unit} ${tip}. ${advice}`
   }
   const planned = plannedWait({ ...join.rollup, ...join.settling, settleWithin: join.settleWithin })
   const idle = 1_000 * (now - idleSince)
   if (idle > planned) return undefined
-  return `provers may still be at work: they have had ${spanText(idle)}, and the target for the settlement latency is ${spanText(planned)}. ` +
+  return `provers may still be at work: they have had ${spanText(idle)}, and the target for the settlement latency is ${
+    spanText(planned)
+  }. ` +
     `${advice}. If you know the first ${unit} that they cannot prove, pass it with --from-batch`
 }
 
@@ -115,7 +123,9 @@ export const draftRevert = Effect.fnUntraced(function*(
     )
   }
   if (firstUseless !== undefined && firstUseless > head) {
-    return yield* refuse(`no checkpoint on L1 covers ${unit} ${firstUseless} yet, so there is none to revert. Check --from-batch`)
+    return yield* refuse(
+      `no checkpoint on L1 covers ${unit} ${firstUseless} yet, so there is none to revert. Check --from-batch`
+    )
   }
   const reason = obstacle(registry, unsettled, unit)
   if (reason !== undefined) return yield* refuse(reason)
@@ -124,21 +134,31 @@ export const draftRevert = Effect.fnUntraced(function*(
   return { kind: "revert", stateUpdate: registry.inOffice, tip, generation }
 })
 
-export const describeRevert = Effect.fnUntraced(function*(join: Pick<JoinFile, "source">, registry: Registry): Step<ReadonlyArray<string>> {
-  const unsettled = yield* readUnsettled(registry)
-  const { head, idleSince, tip, turnLength } = unsettled
-  const unit = nounOf(join)
-  const reason = obstacle(registry, unsettled, unit)
-  if (reason !== undefined) return yield* refuse(reason)
-  const { named, now } = registry
-  const resumeAt = named === zeroAddress ? undefined : yield* readL1("reading the successor", (client) => resumeOf(client, named))
-  return [
-    `EARLY REVERT: ${spanText(1_000 * turnLength)} after this call, any account can revert all checkpoints after ${unit} ${tip}.`,
-    `At present, they reach up to ${unit} ${head}, and L1 has waited for an update for ${spanText(1_000 * (now - idleSince))}.`,
-    `Everything up to ${unit} ${tip} stays settled. Any update before the revert cancels it.`,
-    `Provers get nothing for their proofs of a ${unit} that the validators then replace.`,
-    ...resumeAt === undefined || resumeAt <= tip
-      ? []
-      : [`WARNING: the named successor ${named} resumes at ${unit} ${resumeAt}, and cannot be installed after this revert.`]
-  ]
-})
+export const describeRevert = Effect.fnUntraced(
+  function*(join: Pick<JoinFile, "source">, registry: Registry): Step<ReadonlyArray<string>> {
+    const unsettled = yield* readUnsettled(registry)
+    const { head, idleSince, tip, turnLength } = unsettled
+    const unit = nounOf(join)
+    const reason = obstacle(registry, unsettled, unit)
+    if (reason !== undefined) return yield* refuse(reason)
+    const { named, now } = registry
+    const resumeAt = named === zeroAddress
+      ? undefined
+      : yield* readL1("reading the successor", (client) => resumeOf(client, named))
+    return [
+      `EARLY REVERT: ${
+        spanText(1_000 * turnLength)
+      } after this call, any account can revert all checkpoints after ${unit} ${tip}.`,
+      `At present, they reach up to ${unit} ${head}, and L1 has waited for an update for ${
+        spanText(1_000 * (now - idleSince))
+      }.`,
+      `Everything up to ${unit} ${tip} stays settled. Any update before the revert cancels it.`,
+      `Provers get nothing for their proofs of a ${unit} that the validators then replace.`,
+      ...resumeAt === undefined || resumeAt <= tip
+        ? []
+        : [
+          `WARNING: the named successor ${named} resumes at ${unit} ${resumeAt}, and cannot be installed after this revert.`
+        ]
+    ]
+  }
+)

@@ -27,14 +27,18 @@ export const notInstalled = "the successor is not installed"
 export const withoutConsent: GoOn = (question) => Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
 
 /** Warns of all that speaks against installing the named successor. */
-export const warnOfSuccessor = Effect.fnUntraced(function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
-  const objections = yield* objectionsTo(rollup, registry, registry.named)
-  const { isDisabled, revivals } = objections
-  const subject = `the named successor ${registry.named}, which is due at ${timeOf(registry.dueAt)},`
-  if (revivals.length > 0) yield* Effect.logWarning(`${subject} ${explainRevivals(revivals)}. ${revivalCure(revivals)}`)
-  if (isDisabled) yield* Effect.logWarning(`${subject} ${lacksVerifier}. Withdraw it with \`lignum propose upgrade --withdraw\``)
-  return objections
-})
+export const warnOfSuccessor = Effect.fnUntraced(
+  function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
+    const objections = yield* objectionsTo(rollup, registry, registry.named)
+    const { isDisabled, revivals } = objections
+    const subject = `the named successor ${registry.named}, which is due at ${timeOf(registry.dueAt)},`
+    if (revivals.length > 0)
+      yield* Effect.logWarning(`${subject} ${explainRevivals(revivals)}. ${revivalCure(revivals)}`)
+    if (isDisabled)
+      yield* Effect.logWarning(`${subject} ${lacksVerifier}. Withdraw it with \`lignum propose upgrade --withdraw\``)
+    return objections
+  }
+)
 
 const announce = Effect.fnUntraced(
   function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
@@ -106,7 +110,12 @@ export const remind = (registry: Registry): Effect.Effect<void> => {
 
 /** Goes on with a successor whose files another decision has replaced. It never undoes a later switch-off. */
 export const resumeSuccession = Effect.fnUntraced(
-  function*(rollup: RollupFiles & Sender, registry: Registry, { revives, successor }: Timelock, goOn: GoOn): L1Step<void> {
+  function*(
+    rollup: RollupFiles & Sender,
+    registry: Registry,
+    { revives, successor }: Timelock,
+    goOn: GoOn
+  ): L1Step<void> {
     const { delay, dueAt, named, now } = registry
     if (successor === named) {
       if (now < dueAt || now >= dueAt + delay) return yield* remind(registry)

@@ -5,7 +5,11 @@
 import { Effect, FileSystem, type PlatformError, Schema } from "effect"
 import { dirname, resolve } from "node:path"
 import { Bytes32, toHex32 } from "../../domain/Hash.ts"
-import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import {
+  type ConfigurationUnusable,
+  readConfigurationFile,
+  writeJson
+} from "../../platform/config/ConfigurationFile.ts"
 import { Created } from "./Proposal.ts"
 
 const Journal = Schema.Array(Schema.Struct({ ...Created.fields, creation: Bytes32 }))

@@ -41,16 +41,18 @@ export const describeInheritance = Effect.fnUntraced(function*(
 })
 
 /** Each update opens the newest checkpoint that it passes. If that is closed, a succession has closed all blocks. */
-const findNewestOpen = Effect.fnUntraced(function*(review: Review): Effect.fn.Return<BlockRef | undefined, L1StepFailed> {
-  const getters = stateUpdateGetters(review.registry.inOffice)
-  const isOpen = ({ hash }: BlockRef): Effect.Effect<boolean, L1StepFailed> => {
-    return onL1Step(step, () => readOne(review.client, "latest", getters.isOpen(hash)))
+const findNewestOpen = Effect.fnUntraced(
+  function*(review: Review): Effect.fn.Return<BlockRef | undefined, L1StepFailed> {
+    const getters = stateUpdateGetters(review.registry.inOffice)
+    const isOpen = ({ hash }: BlockRef): Effect.Effect<boolean, L1StepFailed> => {
+      return onL1Step(step, () => readOne(review.client, "latest", getters.isOpen(hash)))
+    }
+    const tip = yield* onL1Step(step, () => readOne(review.client, "latest", getters.tip))
+    if (yield* isOpen(tip)) return tip
+    const { behind } = yield* Effect.provide(RollupView.use(({ present }) => present), layerView(review))
+    return (yield* isOpen(behind.block)) ? behind.block : undefined
   }
-  const tip = yield* onL1Step(step, () => readOne(review.client, "latest", getters.tip))
-  if (yield* isOpen(tip)) return tip
-  const { behind } = yield* Effect.provide(RollupView.use(({ present }) => present), layerView(review))
-  return (yield* isOpen(behind.block)) ? behind.block : undefined
-})
+)
 
 /** For a wind-down, after which no block opens. A provider may have dropped the events that show the answer. */
 const describeNewestOpen = (review: Review): Effect.Effect<string> =>

@@ -11,7 +11,9 @@ import { handOverDigest, successorDigest, switchOffDigest, ValidatorKey } from "
 import { RollupFile } from "../config/RollupFile.ts"
 
 /** A decision cannot be proposed, approved or carried out. The reason says what to do. */
-export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", { reason: Schema.String }) {
+export class DecisionRefused
+  extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", { reason: Schema.String })
+{
   override get message(): string {
     return this.reason
   }
@@ -66,11 +68,19 @@ const RoleChange = Schema.Union([
 export type RoleChange = typeof RoleChange.Type
 
 /** Only a governor decides this. It holds for one settled tip and one number of reverts (CP-7). */
-const EarlyRevert = Schema.Struct({ kind: Schema.Literal("revert"), stateUpdate: Address, tip: Count, generation: upTo(2 ** 32 - 1) })
+const EarlyRevert = Schema.Struct({
+  kind: Schema.Literal("revert"),
+  stateUpdate: Address,
+  tip: Count,
+  generation: upTo(2 ** 32 - 1)
+})
 export type EarlyRevert = typeof EarlyRevert.Type
 
 /** A proposal to the validators or to a governor. */
-export const AnyProposal = Schema.Struct({ ...Proposal.fields, decision: Schema.Union([Decision, RoleChange, EarlyRevert]) })
+export const AnyProposal = Schema.Struct({
+  ...Proposal.fields,
+  decision: Schema.Union([Decision, RoleChange, EarlyRevert])
+})
 export type AnyProposal = typeof AnyProposal.Type
 export type AnyDecision = AnyProposal["decision"]
 

@@ -20,7 +20,14 @@ import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Ter
 import { upgradeWarnings } from "../config/Incentives.ts"
 import { CreationSearch, searched } from "../trust/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
-import { checkMarket, checkReach, fixedAmong, joinFileOf, refuseUnsafeEdit, withVerifiersOf } from "../deploy/DeployRollup.ts"
+import {
+  checkMarket,
+  checkReach,
+  fixedAmong,
+  joinFileOf,
+  refuseUnsafeEdit,
+  withVerifiersOf
+} from "../deploy/DeployRollup.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/ExplorerFiles.ts"
 import { leadWarnings } from "../deploy/MarketSummary.ts"
@@ -30,8 +37,23 @@ import { heldRunRisks } from "../forecast/VoteTime.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
-import { type Created, type Decision, type DecisionOf, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
-import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import {
+  type Created,
+  type Decision,
+  type DecisionOf,
+  type DecisionRefused,
+  refuse,
+  type RoleChange
+} from "./Proposal.ts"
+import {
+  beside,
+  type L1Step,
+  nextJoinOf,
+  type RollupFiles,
+  upgradedJoin,
+  type WithConfig,
+  withTeamAccount
+} from "./RollupFiles.ts"
 import { keepCopy } from "./ReplacedFiles.ts"
 import { journalBeside, recordCreation } from "./Journal.ts"
 import { findHeader } from "./ResumePoint.ts"
@@ -54,7 +76,9 @@ export const draftRoleChange = Effect.fnUntraced(function*(
   if (to === zeroAddress) return yield* refuse("a rollup cannot drop its governor. Name another account")
   if (to !== "accept" && to !== "withdraw") return { kind: "name-governor", next: to }
   if (pendingGovernor === zeroAddress) return yield* refuse(`the governor has made no offer to ${to}. Begin with --to`)
-  return to === "accept" ? { kind: "accept-governor", next: pendingGovernor } : { kind: "name-governor", next: zeroAddress }
+  return to === "accept"
+    ? { kind: "accept-governor", next: pendingGovernor }
+    : { kind: "name-governor", next: zeroAddress }
 })
 
 /** Names a contract that exists. The zero address withdraws the one that is named. */
@@ -72,7 +96,10 @@ export const draftSuccessor = Effect.fnUntraced(
   function*(files: RollupFiles, registry: Registry, contract: Address, fromBlock?: number): L1Step<Decision> {
     const naming = draftNaming(registry, contract, fromBlock)
     for (const hint of naming.created) {
-      const found = yield* readL1("finding the successor", (client) => new CreationSearch(client).from(hint.fromBlock, contract))
+      const found = yield* readL1(
+        "finding the successor",
+        (client) => new CreationSearch(client).from(hint.fromBlock, contract)
+      )
       if (found !== undefined) yield* recordCreation(files.join, { contract, fromBlock: found.block })
     }
     const resumeAt = yield* resumePointOf({ ...naming, client: yield* l1Reader })
@@ -87,7 +114,8 @@ const create = (
   name: string,
   data: Hex,
   isIntact?: Reuse["isIntact"]
-): ReturnType<typeof createOnce> => createOnce(team, { journal: journalBeside(team.config), predecessor: inOffice, isIntact }, name, data)
+): ReturnType<typeof createOnce> =>
+  createOnce(team, { journal: journalBeside(team.config), predecessor: inOffice, isIntact }, name, data)
 
 export const draftWindDown = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, to: Address): L1Step<Decision> {
@@ -118,15 +146,20 @@ const checkpointFrom = Effect.fnUntraced(
 )
 
 /** Refuses a new program that could not prove the unsettled batches with a surcharge. */
-const checkSurcharges = Effect.fnUntraced(function*(deployment: Deployment, rollup: Deployable, changes: TermChanges): L1Step<void> {
-  const installed = Object.values(deployment.proofSystems).map(({ verifyingKeys }) => verifyingKeys)
-  if (rollup.file.source === undefined || rollup.options.verifiers.every(({ verifyingKeys }) => installed.includes(verifyingKeys))) return
-  const tip = yield* readL1("reading the last settled batch", async (client) => {
-    return readOne(client, "latest", stateUpdateGetters(await activeStateUpdate(client, deployment)).tip)
-  })
-  const [problem] = yield* scheduleWarnings(rollup, changes, tip.number + 1)
-  if (problem !== undefined) return yield* refuse(problem)
-})
+const checkSurcharges = Effect.fnUntraced(
+  function*(deployment: Deployment, rollup: Deployable, changes: TermChanges): L1Step<void> {
+    const installed = Object.values(deployment.proofSystems).map(({ verifyingKeys }) => verifyingKeys)
+    if (
+      rollup.file.source === undefined ||
+      rollup.options.verifiers.every(({ verifyingKeys }) => installed.includes(verifyingKeys))
+    ) return
+    const tip = yield* readL1("reading the last settled batch", async (client) => {
+      return readOne(client, "latest", stateUpdateGetters(await activeStateUpdate(client, deployment)).tip)
+    })
+    const [problem] = yield* scheduleWarnings(rollup, changes, tip.number + 1)
+    if (problem !== undefined) return yield* refuse(problem)
+  }
+)
 
 /** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
 const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): L1Step<Deployable> {
@@ -168,7 +201,9 @@ const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment
     const keys = yield* readL1("reading the new verifier's keys", (client) => keysIn({ client }, verifier))
     if (keys === verifyingKeys) continue
     return yield* refuse(
-      `the manifest of ${system} states the verifying keys ${verifyingKeys}, but its verifier reports ${keys ?? "none"}. ` +
+      `the manifest of ${system} states the verifying keys ${verifyingKeys}, but its verifier reports ${
+        keys ?? "none"
+      }. ` +
         "Provers could not settle with that key folder. Correct the manifest or the verifier, and propose the upgrade again"
     )
   }
@@ -213,7 +248,9 @@ export const draftUpgrade = Effect.fnUntraced(
     const next = upgradedJoin(files, rollup, upgraded)
     if (yield* (yield* FileSystem.FileSystem).exists(nextJoinOf(files))) yield* keepCopy(nextJoinOf(files), "successor")
     yield* writeJoinFile(nextJoinOf(files), next)
-    yield* Effect.logInfo(`${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`)
+    yield* Effect.logInfo(
+      `${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`
+    )
     return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }
   }
 )

@@ -1,8 +1,8 @@
 /**
  * Keeps a copy of each file of a decision, and of each `join.json`, that a later command replaces.
  *
- * Refusing to replace it would break scripts, and delay an urgent switch-off. And L1 cannot tell whether a file is still
- * needed: it may wait for signatures, or belong to another rollup. So every file is kept.
+ * Refusing to replace it would break scripts, and delay an urgent switch-off. And L1 cannot tell whether a file is
+ * still needed: it may wait for signatures, or belong to another rollup. So every file is kept.
  */
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname, join, parse } from "node:path"
@@ -22,7 +22,9 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
   const folder = dirname(copy)
   yield* fs.makeDirectory(folder, { recursive: true }).pipe(
     Effect.andThen(fs.writeFile(copy, bytes)),
-    Effect.mapError((error) => refuse(`cannot keep the earlier ${path} in the folder ${folder}: ${reasonOf(error)}. Move it away, and try again`))
+    Effect.mapError((error) =>
+      refuse(`cannot keep the earlier ${path} in the folder ${folder}: ${reasonOf(error)}. Move it away, and try again`)
+    )
   )
   yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
 })

@@ -87,7 +87,9 @@ const describeBlock = (checkpoint: Checkpoint, header: Header | undefined): Read
       `  inbox ${header.inbox}`
     ]
 
-/** An L2 node knows neither a batch's number nor its hash. The height needs no trust, because the signer looks it up. */
+/**
+ * An L2 node knows neither a batch's number nor its hash. The height needs no trust, because the signer looks it up.
+ */
 const describeBatch = Effect.fnUntraced(function*(
   { source, validators = [] }: Servers,
   { blockHash, number }: Checkpoint,
@@ -102,7 +104,9 @@ const describeBatch = Effect.fnUntraced(function*(
   }
   const { inbox, stateRoot, transactionsRoot: hash } = header
   const asking = Effect.forEach(validators, ({ url }) => askBatch(url, number), { concurrency: "unbounded" })
-  const heights = new Set((yield* overHttp(asking)).flatMap((batch) => batch?.header.hash === blockHash ? [batch.height] : []))
+  const heights = new Set(
+    (yield* overHttp(asking)).flatMap((batch) => batch?.header.hash === blockHash ? [batch.height] : [])
+  )
   const [height] = heights.size === 1 ? heights : []
   const commands = [hash, height ?? "NUMBER"].map((block) => `  \`cast block ${block} --rpc-url "$L2"\``)
   return [
@@ -111,8 +115,12 @@ const describeBatch = Effect.fnUntraced(function*(
     `  L2 block hash ${hash}`,
     `  L2 state root ${stateRoot}${source?.kind === "cometbft" ? " (the app_hash of the next block)" : ""}`,
     `  inbox ${source?.inbox || inbox !== noInbox ? inbox : "none"}`,
-    ...!source?.inbox && inbox !== noInbox ? ["WARNING: this rollup's batches have no inbox, so that one is forged."] : [],
-    ...source?.kind === "evm" ? ["A node also knows dropped blocks by their hash, so ask it in both ways:", ...commands] : []
+    ...!source?.inbox && inbox !== noInbox
+      ? ["WARNING: this rollup's batches have no inbox, so that one is forged."]
+      : [],
+    ...source?.kind === "evm"
+      ? ["A node also knows dropped blocks by their hash, so ask it in both ways:", ...commands]
+      : []
   ]
 })
 
@@ -121,7 +129,9 @@ export const describeHeader = (
   checkpoint: Checkpoint,
   header: Header | undefined
 ): Effect.Effect<ReadonlyArray<string>> =>
-  servers.source === undefined ? Effect.succeed(describeBlock(checkpoint, header)) : describeBatch(servers, checkpoint, header)
+  servers.source === undefined
+    ? Effect.succeed(describeBlock(checkpoint, header))
+    : describeBatch(servers, checkpoint, header)
 
 const totalsText = ({ fees, gas }: ProverTotals): string => `${exactEther(fees)} of prover fees and ${gas} prover gas`
 
@@ -158,6 +168,8 @@ export const describeValidators = Effect.fnUntraced(function*(
     const warning = `WARNING: the validator at ${host} has another batch: ${explainDifferences(differences, "there")}.`
     return differences.length === 0 ? [] : [warning]
   })
-  const count = `Of the ${countOf(validators.length, "validator")} in join.json, ${same} confirmed this batch and these totals.`
+  const count = `Of the ${
+    countOf(validators.length, "validator")
+  } in join.json, ${same} confirmed this batch and these totals.`
   return [count, ...warnings]
 })

@@ -8,7 +8,13 @@ import { lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contra
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
-import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
+import {
+  quorumOf,
+  signDigest,
+  type ValidatorKey,
+  type ValidatorKeyPair,
+  verifyPossession
+} from "../../domain/QuorumCertificate.ts"
 import { describeRevert } from "./EarlyRevert.ts"
 import { describeRoleChange, describeTransaction } from "./GovernorReview.ts"
 import {
@@ -45,7 +51,9 @@ const describeHandOver = Effect.fnUntraced(function*(
   if (before.join() === after.join()) {
     return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
   }
-  const unproven = validators.find(({ possession, publicKey }) => Result.isFailure(verifyPossession(publicKey, possession)))
+  const unproven = validators.find(({ possession, publicKey }) =>
+    Result.isFailure(verifyPossession(publicKey, possession))
+  )
   if (unproven !== undefined) {
     return yield* refuse(
       `the \`possession\` of ${shortKey(unproven.publicKey)} is wrong. \`lignum validator create\` prints it again`
@@ -78,7 +86,10 @@ const describeHandOver = Effect.fnUntraced(function*(
 const describe = Effect.fnUntraced(
   function*(review: Reviewer & Review, decision: AnyDecision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     if (isRoleChange(decision)) {
-      return yield* onL1Step("reading the next governor", () => describeRoleChange(review.client, review.registry, decision))
+      return yield* onL1Step(
+        "reading the next governor",
+        () => describeRoleChange(review.client, review.registry, decision)
+      )
     }
     if (decision.kind === "revert") return yield* describeRevert(review.deployment, review.registry)
     if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
@@ -97,7 +108,9 @@ const describe = Effect.fnUntraced(
     const { revivals } = yield* objectionsTo(review, review.registry, decision.contract)
     return [
       ...described,
-      ...revivals.length === 0 ? [] : [`WARNING: it ${explainRevivals(revivals)}. Approve that only if those keys are sound.`],
+      ...revivals.length === 0
+        ? []
+        : [`WARNING: it ${explainRevivals(revivals)}. Approve that only if those keys are sound.`],
       ...named === zeroAddress ? [] : [`This cancels the earlier naming of ${named}.`],
       `It can become active ${spanOf(delay)} after the decision. Until it does, another decision can withdraw it.`
     ]
@@ -107,7 +120,10 @@ const describe = Effect.fnUntraced(
 const describeApprovals = ({ governor, validators }: Registry, { decision, validUntil }: AnyProposal): Lines => {
   const { length } = validators.publicKeys
   const after = decision.kind === "hand-over" ? decision.validators.length : length
-  const losses = [`Afterwards, ${spareKeysText(after)}.`, ...spareKeys(after) > 0 ? [] : [`WARNING: ${lostKeyWarning}.`]]
+  const losses = [
+    `Afterwards, ${spareKeysText(after)}.`,
+    ...spareKeys(after) > 0 ? [] : [`WARNING: ${lostKeyWarning}.`]
+  ]
   return [
     ...governor === zeroAddress ? losses : [],
     `With the approvals of ${quorumOf(length)} of the ${length} validators, any account can send this ` +
@@ -124,7 +140,8 @@ export const reviewProposal = Effect.fnUntraced(
     const by = validator === undefined && registry.governor !== zeroAddress ? "governor" : "validators"
     const decisionState = yield* readProgress(registry, proposal, by)
     if (decisionState.is === "void") return yield* refuse(decisionState.reason)
-    if (decisionState.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
+    if (decisionState.is === "decided")
+      return yield* refuse("L1 has this decision already, so there is nothing to approve")
     if (validator !== undefined && !publicKeys.includes(validator)) {
       return yield* refuse(
         `your key ${shortKey(validator)} is not an active validator, and only those approve. Check --key-file`

@@ -27,7 +27,9 @@ export const withSuccessorRefunds = Effect.fnUntraced(function*(rollup: Deployab
     const kept = origin === "measured on L1" && before !== undefined && isAlike(before, figures) ? before : figures
     refunds.push(kept)
     if (warning !== undefined) yield* Effect.logWarning(warning)
-    yield* Effect.logInfo(`the refund for ${rollup.systems[index]!.id}, ${explainOrigin(refund)}, is ${explainRefund(kept)}`)
+    yield* Effect.logInfo(
+      `the refund for ${rollup.systems[index]!.id}, ${explainOrigin(refund)}, is ${explainRefund(kept)}`
+    )
   }
   yield* writeJson(path, refunds)
   return withRules(rollup, { refunds })

@@ -44,9 +44,14 @@ export const draftSwitchOff = Effect.fnUntraced(function*(
   const { inOffice, named } = registry
   const { proofSystems } = rollup.deployment
   if (!Object.hasOwn(proofSystems, name)) {
-    return yield* refuse(`the rollup has no proof system ${name}. Name one of these: ${Object.keys(proofSystems).join(", ")}`)
+    return yield* refuse(
+      `the rollup has no proof system ${name}. Name one of these: ${Object.keys(proofSystems).join(", ")}`
+    )
   }
-  const readTwins = readL1("reading the successor's verifiers", (client) => twinsOf({ ...rollup, client, registry }, name))
+  const readTwins = readL1(
+    "reading the successor's verifiers",
+    (client) => twinsOf({ ...rollup, client, registry }, name)
+  )
   if (inSuccessor) {
     if (named === zeroAddress) return yield* refuse("no successor is named. Leave --in-successor out")
     const [twin] = yield* readTwins
@@ -60,7 +65,9 @@ export const draftSwitchOff = Effect.fnUntraced(function*(
   const found = yield* readL1("reading the verifier", (client) => verifierIn(client, inOffice, id))
   if (found === zeroAddress) {
     const twins = yield* readTwins
-    const left = twins.length === 0 ? "" : `. But the named successor ${named} ${explainRevivals(twins)}. ${revivalCure(twins)}`
+    const left = twins.length === 0
+      ? ""
+      : `. But the named successor ${named} ${explainRevivals(twins)}. ${revivalCure(twins)}`
     return yield* refuse(`${name} is switched off already${left}`)
   }
   // A successor numbers its proof systems anew.
@@ -69,16 +76,24 @@ export const draftSwitchOff = Effect.fnUntraced(function*(
   return { kind: "switch-off", stateUpdate: inOffice, system: id }
 })
 
-export const describeSwitchOff = async (review: Review, { stateUpdate, system }: DecisionOf<"switch-off">): Promise<Lines> => {
+export const describeSwitchOff = async (
+  review: Review,
+  { stateUpdate, system }: DecisionOf<"switch-off">
+): Promise<Lines> => {
   const { client, deployment, registry: { delay, inOffice, named } } = review
   const verifier = await verifierIn(client, stateUpdate, system)
   const keys = await keysIn(review, verifier)
   const others = (await verifiersIn(client, stateUpdate)).length - 1
-  const subject = [`It is proof system ${system} of ${stateUpdate}.`, `Its verifier is ${verifier}, with the verifying keys ${keys}.`]
+  const subject = [
+    `It is proof system ${system} of ${stateUpdate}.`,
+    `Its verifier is ${verifier}, with the verifying keys ${keys}.`
+  ]
   if (stateUpdate !== inOffice) {
     const [twin] = sameKeys([{ id: system, keys: keys ?? null }], systemsOf(deployment))
     return [
-      `SWITCH-OFF IN THE SUCCESSOR: the named successor will refuse the proofs of ${twin?.system ?? `system ${system}`}. ` +
+      `SWITCH-OFF IN THE SUCCESSOR: the named successor will refuse the proofs of ${
+        twin?.system ?? `system ${system}`
+      }. ` +
       "The active contract does not change.",
       ...subject,
       others > 0

@@ -67,9 +67,12 @@ export const noteTimelock = (
     confirmed: known?.confirmed ?? []
   }))
 
-export const endTimelock = (rollup: RollupFiles, successor: Address): Noting => update(rollup, successor, () => undefined)
+export const endTimelock = (rollup: RollupFiles, successor: Address): Noting =>
+  update(rollup, successor, () => undefined)
 
-/** Notes that a run has confirmed another proposal. Returns the timelock that the run stands for, if it is a repetition. */
+/**
+ * Notes that a run has confirmed another proposal. Returns the timelock that the run stands for, if it is a repetition.
+ */
 export const confirmDuringTimelock = Effect.fnUntraced(function*(
   rollup: RollupFiles,
   { inOffice, named }: Registry,

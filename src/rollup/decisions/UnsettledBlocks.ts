@@ -23,7 +23,8 @@ const askValidators = Effect.fnUntraced(function*(urls: ReadonlyArray<string>, t
   const batches = yield* Effect.forEach(urls, (url) => askBatch(url, tip), { concurrency: "unbounded" })
   const settled = batches.find((batch) => batch !== undefined)?.height
   const final = Math.max(...offers.flatMap(({ finalHeight }) => finalHeight ?? []))
-  if (settled !== undefined && final > settled) return `the chain's final blocks ${settled + 1} to ${final} are not settled`
+  if (settled !== undefined && final > settled)
+    return `the chain's final blocks ${settled + 1} to ${final} are not settled`
   if (offers.some(({ newest = 0 }) => newest > tip)) return `the batches after ${tip} are not settled`
   return settled === undefined || final < settled ? null : undefined
 })
@@ -49,7 +50,10 @@ export const unsettledBlocks = Effect.fnUntraced(function*(
   const { head, tip } = yield* readL1("reading the last settled block", async (client) => {
     const registry = registryGetters(join)
     const head = await readOne(client, "latest", registry.record(await readOne(client, "latest", registry.headId)))
-    return { head: Number(head.number), tip: (await readOne(client, "latest", stateUpdateGetters(stateUpdate).tip)).number }
+    return {
+      head: Number(head.number),
+      tip: (await readOne(client, "latest", stateUpdateGetters(stateUpdate).tip)).number
+    }
   })
   const told = join.source !== undefined
     ? yield* askValidators((join.validators ?? []).map(({ url }) => url), tip)

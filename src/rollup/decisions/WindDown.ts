@@ -6,7 +6,11 @@ import { encodeFunctionData } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
-import { compileSource, type ContractsDoNotCompile, type ContractSource } from "../../chains/l1/contracts/ContractBuild.ts"
+import {
+  compileSource,
+  type ContractsDoNotCompile,
+  type ContractSource
+} from "../../chains/l1/contracts/ContractBuild.ts"
 import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { answerIn } from "../../chains/l1/Providers.ts"
 import { type L1Client, l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
@@ -67,13 +71,20 @@ export const payOut = Effect.fnUntraced(
       args: [to]
     } as const
     const sweep = { ...windDown, functionName: "sweep" } as const
-    // The vault does not tell which redundancy shares have expired, so the sweep is tried. Providers try it at a base fee
-    // of zero, at which the fund refunds nothing.
-    const isSwept = Effect.fnUntraced(function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed, L1Client> {
-      const simulation = { contracts: [credit, sweep, credit], deployless: true, allowFailure: false, blockNumber } as const
-      const [before, , after] = yield* onL1Step(step, () => client.multicall(simulation))
-      return before === after && (yield* readUnearned(sender)).fund === 0n
-    })
+    // The vault does not tell which redundancy shares have expired, so the sweep is tried. Providers try it at a base
+    // fee of zero, at which the fund refunds nothing.
+    const isSwept = Effect.fnUntraced(
+      function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed, L1Client> {
+        const simulation = {
+          contracts: [credit, sweep, credit],
+          deployless: true,
+          allowFailure: false,
+          blockNumber
+        } as const
+        const [before, , after] = yield* onL1Step(step, () => client.multicall(simulation))
+        return before === after && (yield* readUnearned(sender)).fund === 0n
+      }
+    )
     yield* sendUnlessDone(sender, { step, call: { to: contract, data: encodeFunctionData(sweep) }, isDone: isSwept })
     const amount = yield* onL1Step(step, () => client.readContract(credit))
     yield* sendUnlessDone(sender, {

@@ -27,7 +27,9 @@ export interface CreationCost {
   readonly wei: bigint
   readonly baseFee: bigint
   readonly priorityFee: bigint
-  /** The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit. */
+  /**
+   * The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit.
+   */
   readonly maxFeePerGas: bigint
   readonly balance: bigint
   /** The balance that the creations and the payments need, with room for a rising price of gas. */
@@ -46,23 +48,32 @@ type Earlier = Array<{ readonly address: Address; readonly code: Hex }>
 const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<A | undefined, DeploymentFailed> =>
   Effect.catch(
     Effect.tryPromise({ try: request, catch: (error) => error }),
-    (error) => revertOf(error) === undefined ? Effect.undefined : Effect.fail(new DeploymentFailed({ step, reason: reasonOf(error) }))
+    (error) =>
+      revertOf(error) === undefined
+        ? Effect.undefined
+        : Effect.fail(new DeploymentFailed({ step, reason: reasonOf(error) }))
   )
 
 /** Executes a creation. Returns its gas and its code, as far as the provider tells them. */
-const tryCreation = Effect.fnUntraced(function*(client: PublicClient, { data, name }: Creation, earlier: Earlier | undefined) {
-  const step = `trying ${name}`
-  if (earlier?.length === 0) {
-    const [gas, { data: code }] = yield* attempt(step, () => Promise.all([client.estimateGas({ data }), client.call({ data })]))
-    return { gas, code }
+const tryCreation = Effect.fnUntraced(
+  function*(client: PublicClient, { data, name }: Creation, earlier: Earlier | undefined) {
+    const step = `trying ${name}`
+    if (earlier?.length === 0) {
+      const [gas, { data: code }] = yield* attempt(
+        step,
+        () => Promise.all([client.estimateGas({ data }), client.call({ data })])
+      )
+      return { gas, code }
+    }
+    const stateOverride = earlier && [...earlier]
+    const called = stateOverride && (yield* ifSupported(step, () => client.call({ data, stateOverride })))
+    // A failed estimate says nothing: the provider may have refused or ignored the earlier contracts.
+    const estimate = (more: { stateOverride?: Earlier }) =>
+      Effect.orElseSucceed(attempt(step, () => client.estimateGas({ data, ...more })), () => undefined)
+    const gas = (stateOverride && (yield* estimate({ stateOverride }))) ?? (yield* estimate({}))
+    return { gas, code: called?.data }
   }
-  const stateOverride = earlier && [...earlier]
-  const called = stateOverride && (yield* ifSupported(step, () => client.call({ data, stateOverride })))
-  // A failed estimate says nothing: the provider may have refused or ignored the earlier contracts.
-  const estimate = (more: { stateOverride?: Earlier }) => Effect.orElseSucceed(attempt(step, () => client.estimateGas({ data, ...more })), () => undefined)
-  const gas = (stateOverride && (yield* estimate({ stateOverride }))) ?? (yield* estimate({}))
-  return { gas, code: called?.data }
-})
+)
 
 /** The gas of each creation. Those that L1 cannot estimate count by their size. */
 const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations: ReadonlyArray<Creation>) {
@@ -77,7 +88,9 @@ const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations:
   }
   if (unknown.length === 0) return known.gas
   const names = unknown.map(({ name }) => name).join(", ")
-  yield* Effect.logWarning(`L1's provider cannot estimate ${names} before the other contracts exist, so the cost is approximate`)
+  yield* Effect.logWarning(
+    `L1's provider cannot estimate ${names} before the other contracts exist, so the cost is approximate`
+  )
   return [...known.gas, ...unknown.map(({ data }) => BigInt(size(data)) * sumAll(known.gas) / known.bytes)]
 })
 

@@ -27,7 +27,10 @@ interface Verifiable extends Omit<ContractSource, "bytecode"> {
 }
 
 /** The contract that the constructor of a state update with led runs creates. It has the same compiler settings. */
-function* bookingsOf({ address, data }: CreatedContract, { bytecode, input, name }: ContractSource): Generator<Verifiable> {
+function* bookingsOf(
+  { address, data }: CreatedContract,
+  { bytecode, input, name }: ContractSource
+): Generator<Verifiable> {
   if (name !== "StateUpdate") return
   const [, , provers, , , parameters, { leadTime }] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
   if (leadTime === 0) return

@@ -48,7 +48,9 @@ export function* marketWarnings(
   }
   yield* earlyVoteWarnings(terms)
   if (wastesCheckpoints(terms.checkpointInterval, rules.updateBlocks)) {
-    yield `an update passes ${Math.floor(rules.updateBlocks / terms.checkpointInterval)} checkpoints, which cost gas, ` +
+    yield `an update passes ${
+      Math.floor(rules.updateBlocks / terms.checkpointInterval)
+    } checkpoints, which cost gas, ` +
       `and settle nothing sooner: raise \`checkpointInterval\` to ${rules.updateBlocks}`
   }
   const advance = advanceOf(terms)

@@ -20,12 +20,15 @@ function* fundFacts({ parameters, source }: RollupFile): Generator<Fact> {
 
 export function* permanentFacts(file: RollupFile): Generator<Fact> {
   const { governor, parameters, source } = file
-  const { bond, leaveDelay, redundancyWindow, shares, signalMax, signalQuorum, signalStep, successionDelay } = parameters
+  const { bond, leaveDelay, redundancyWindow, shares, signalMax, signalQuorum, signalStep, successionDelay } =
+    parameters
   yield ["bond", exactEther(bond), `for each prover, returned ${span(leaveDelay)} after it leaves`]
   yield ["timelock", span(successionDelay), "before every upgrade"]
   yield ["governed by", governor === undefined ? "the validators" : "a governor", governor ?? ""]
   yield* fundFacts(file)
-  const others = (["merge", "submission", "redundancy", "reserve"] as const).map((name) => `${name} ${percent(shares[name])}`)
+  const others = (["merge", "submission", "redundancy", "reserve"] as const).map((name) =>
+    `${name} ${percent(shares[name])}`
+  )
   yield ["fee shares", `proof ${percent(shares.leaf)}`, others.join(", ")]
   yield ["redundant proofs", span(redundancyWindow), "is their deadline after an update"]
   const raise = `of all reputation raises the price ${signalStep / 1e6} times, up to ${signalMax / 1e6} times`

@@ -29,7 +29,12 @@ export const withRefunds = (rollup: Deployable, refunds: ReadonlyArray<Refund>):
 
 export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect<ReadonlyArray<Refund>> => {
   const { checkpointInterval, market } = file
-  const stated = { ...options, checkpointInterval, systems, ...market && Struct.pick(market, ["fork", "gas", "verifierGas"]) }
+  const stated = {
+    ...options,
+    checkpointInterval,
+    systems,
+    ...market && Struct.pick(market, ["fork", "gas", "verifierGas"])
+  }
   return Effect.flatMap(presentFork(options), ({ fork }) => refundsUnder(stated, fork))
 }
 

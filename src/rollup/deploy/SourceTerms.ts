@@ -23,7 +23,9 @@ export const sourceFieldsOf = (
 }
 
 /** The values that headers depend on, by their names in `rollup.json`. */
-export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }: JoinFile): Record<string, string> => ({
+export const ledgerTermsOf = (
+  { rollup: { blockGas, blockTime, price }, source }: JoinFile
+): Record<string, string> => ({
   "source.transactionGas": String(source?.transactionGas ?? 0),
   "source.schedule": scheduleText(source?.schedule),
   "source.carryOverflow": String(source?.carryOverflow ?? false),
@@ -56,9 +58,11 @@ export const scheduleWarnings = (
   const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > from)
   const terms = [changes.findLast(({ fromBatch }) => fromBatch <= from) ?? file.source, ...later]
   if (terms.every((each) => each?.schedule === undefined)) return Effect.succeed([])
-  const cure = "Name a key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
+  const cure =
+    "Name a key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
   return Effect.match(findUnscheduled(file.proofSystems.map(({ keys }) => at(keys))), {
-    onSuccess: (problem) => problem === undefined ? [] : [`the rollup's terms have a schedule, but ${problem}. ${cure}`],
+    onSuccess: (problem) =>
+      problem === undefined ? [] : [`the rollup's terms have a schedule, but ${problem}. ${cure}`],
     onFailure: ({ message }) => [message]
   })
 }

@@ -32,7 +32,11 @@ export function* costFacts(costs: Costs): Generator<Fact> {
   const gas = cost.posting + cost.refunds
   const payer = inSpike === undefined ? ". Provers pay for updates" : ` and ${count(load.updates)} refunded updates`
   yield ["cost a day", ether(cost.total), `in total, at ${fees}`]
-  yield ["  prover fees", ether(cost.proverFees), `for ${work}, at the floor of ${shortAmount(price, costs.ceiling)} for each unit`]
+  yield [
+    "  prover fees",
+    ether(cost.proverFees),
+    `for ${work}, at the floor of ${shortAmount(price, costs.ceiling)} for each unit`
+  ]
   yield ["  L1 gas", ether(gas), `for ${count(load.checkpoints)} checkpoints${payer}`]
   if (rules.minPot > 0n) {
     const most = shortAmount(rules.minPot * BigInt(Math.ceil(load.blocks)))

@@ -67,6 +67,8 @@ export const limitWarnings = (limits: ReadonlyArray<Limit>, cost: DailyCost): Re
     const { amount, counted, effect, field, what } = limit
     const time = lastsFor(limit, cost)
     if (time === undefined) return []
-    return `\`${field}\` of ${ether(amount)} lasts only ${time}, because ${what} ${shortAmount(counted(cost))} a day. ` +
+    return `\`${field}\` of ${ether(amount)} lasts only ${time}, because ${what} ${
+      shortAmount(counted(cost))
+    } a day. ` +
       `After that time, ${effect}: raise the limit, or lower the cost`
   })

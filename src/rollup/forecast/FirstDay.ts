@@ -35,7 +35,8 @@ const forRollup = (plan: Plan, creationGas: bigint): bigint => {
   const day = costOf(plan)
   const offered = gasLimit(creationGas) * (2n * baseFee + priorityFee)
   const inFund = BigInt(2 * rules.updateBlocks) * blockCost(rules, baseFee) + depositBatch(rules, baseFee)
-  const kept = keptCheckpoints * (checkpointGas * baseFee + day.proverFees / BigInt(Math.ceil(loadOf(plan).checkpoints)))
+  const kept = keptCheckpoints *
+    (checkpointGas * baseFee + day.proverFees / BigInt(Math.ceil(loadOf(plan).checkpoints)))
   const needed = creationGas * (baseFee + priorityFee) + day.total + inFund + kept
   return max(offered, needed) + reserveOf(terms) + advanceOf(terms)
 }

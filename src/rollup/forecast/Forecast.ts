@@ -58,7 +58,10 @@ export interface RollupForecast {
   /** The part of all updates that get a redundant proof, from 0 to 1. */
   readonly redundantShare: number
   readonly facts: ReadonlyArray<Fact>
-  /** Name the daily limits that the cost exceeds, and batches that no time limit bears. Those of the sizes are in `sizing`. */
+  /**
+   * Name the daily limits that the cost exceeds, and batches that no time limit bears. Those of the sizes are in
+   * `sizing`.
+   */
   readonly warnings: ReadonlyArray<string>
 }
 
@@ -94,7 +97,9 @@ export const loadOf = (plan: Plan): DailyLoad => {
   return { blocks, checkpoints, updates, credits, proverGas: blocks * gas }
 }
 
-export const costTermsOf = ({ fork = newestFork, terms: { checkpointInterval, parameters, price } }: Plan): CostTerms => {
+export const costTermsOf = (
+  { fork = newestFork, terms: { checkpointInterval, parameters, price } }: Plan
+): CostTerms => {
   return { price: price.floor, rules: rulesOf(parameters), checkpointInterval, fork }
 }
 
@@ -115,7 +120,13 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const cost = costOf(plan)
   const inSpike = hasFund(terms.parameters) ? costOf(plan, rulesOf(terms.parameters).refundMaxBaseFee) : undefined
   const limits = limitsOn({ ...account, ...terms.price })
-  const assumed = { costTerms: costTermsOf(plan), ceiling: terms.price.ceiling, gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
+  const assumed = {
+    costTerms: costTermsOf(plan),
+    ceiling: terms.price.ceiling,
+    gasPrice,
+    load: loadOf(plan),
+    isMeasured: sizing !== undefined
+  }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike, isForkAssumed: plan.isForkAssumed ?? true })
   const { first: { blockGas: firstBlockGas } = terms, schedule } = plan
   const worst = workload && reviewWorstCase(workload, { blockGas: terms.blockGas, firstBlockGas, schedule })
@@ -134,7 +145,14 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
     cost,
     sizing,
     redundantShare: redundancy.share,
-    facts: [...pace, ...runs?.facts ?? [], ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike), ...usualLimitFacts(plan)],
+    facts: [
+      ...pace,
+      ...runs?.facts ?? [],
+      ...worst?.facts ?? [],
+      ...costs,
+      ...limitFacts(limits, cost, inSpike),
+      ...usualLimitFacts(plan)
+    ],
     warnings: [...limitWarnings(limits, cost), ...runs?.warnings ?? [], ...worst?.warnings ?? []]
   }
 }

@@ -2,7 +2,8 @@
  * Forecasts the share of updates that get a redundant proof, and the workers that those proofs take.
  *
  * By default, it assumes that the price leaves provers no profit. A higher price moves the share towards the figure for
- * free proofs. `lignum simulate` passes its scenario's cost instead. A redundant proof has Osaka's gas costs in both cases.
+ * free proofs. `lignum simulate` passes its scenario's cost instead. A redundant proof has Osaka's gas costs in both
+ * cases.
  */
 import { countOf } from "../../domain/CountText.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -101,7 +102,9 @@ export const forecastRedundancy = (basis: RedundancyBasis): RedundancyForecast =
   const systems = parameters.crossSystemRedundancy ? " with two proof systems" : ""
   const atNoCost = shareText(shareOf(basis, provenPart, 0n))
   const costPart = Math.round(100 * Number(provingCost) / Number(cost.proverFees + cost.topUps))
-  const costs = atNoCost === shareText(share) ? "" : `, whose proofs cost ${costPart} % of the fees. With free proofs: ${atNoCost}`
+  const costs = atNoCost === shareText(share)
+    ? ""
+    : `, whose proofs cost ${costPart} % of the fees. With free proofs: ${atNoCost}`
   const facts: ReadonlyArray<Fact> = [
     ...work === undefined ? [] : [workersFact(work.usual, share, provenPart)],
     ["redundant proofs", shareText(share), `of the updates, at a base fee of ${gwei(gasPrice.baseFee, 3)}${pace}`],

@@ -1,5 +1,6 @@
 /**
- * Says how provers share a rollup's work, and what each way costs. `docs/reference/measurements.md` has the simulations.
+ * Says how provers share a rollup's work, and what each way costs. `docs/reference/measurements.md` has the
+ * simulations.
  */
 import { Duration } from "effect"
 import { max } from "effect/BigInt"

@@ -19,7 +19,8 @@ function* roundValuesBelow(start: number): Generator<number> {
 
 const cureFor = ({ terms: { settleWithin } }: Plan, workload: Workload, blockGas: number | undefined): string => {
   const wait = "raise `parameters.idleFallback`"
-  if (blockGas === undefined) return `No \`blockGas\` prevents that: lower the L2's gas limit, use faster proofs, or ${wait}`
+  if (blockGas === undefined)
+    return `No \`blockGas\` prevents that: lower the L2's gas limit, use faster proofs, or ${wait}`
   const keepsUp = settleWithin === undefined || deriveSizes(workload, Duration.toMillis(settleWithin), { blockGas })
   if (keepsUp) return `Add "blockGas": ${blockGas} to rollup.json, which costs more L1 gas, or ${wait}`
   return `"blockGas": ${blockGas} would prevent that, but cannot keep \`settleWithin\`: use faster proofs, or ${wait}`
@@ -44,6 +45,8 @@ export const stallWarnings = (plan: Plan): ReadonlyArray<string> => {
   const safe = [...roundValuesBelow(terms.blockGas)].find((blockGas) => stallAt(blockGas) < turnsAfter)
   const length = stall === Infinity ? "beyond the nodes' time limits" : `for ${spanText(stall)}`
   const assumed = speed.costliest === undefined ? `, at an assumed ${assumedCostliestGas} times the usual work` : ""
-  const problem = `the costliest batch stalls settlement ${length}${assumed}, and turns begin after ${spanText(turnsAfter)}`
+  const problem = `the costliest batch stalls settlement ${length}${assumed}, and turns begin after ${
+    spanText(turnsAfter)
+  }`
   return [`${problem}. ${cureFor(plan, workload, safe)}`]
 }

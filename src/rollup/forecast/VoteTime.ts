@@ -76,7 +76,8 @@ export function* heldRunRisks(
   const cure = minutes === undefined
     ? "No lead time prevents that, so only the price ceiling protects you: see docs/rollup/terms.md"
     : `Write \`market.leadTime\` "${minutes} minutes" into rollup.json, and run \`lignum propose upgrade\``
-  const problem = `price votes count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run ` +
+  const problem =
+    `price votes count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run ` +
     "that its leader holds back. So an operator with two bonds can vote the price up"
   yield { subject: "the lead time", problem, cure: `${cure}.`, isCurable: minutes !== undefined }
 }
@@ -96,9 +97,17 @@ export const discoveryTime = (terms: RollupTerms, delays: Duration.Duration): nu
 export function* voteFacts(terms: RollupTerms, delays: Duration.Duration): Generator<Fact> {
   const { leadTime, signalIdle } = rulesOf(terms.parameters)
   const why = leadTime ? ", so that rivals can first settle a held run" : ""
-  yield ["votes count after", spanText(1_000 * signalIdle), `without an update${why}. \`market.signalIdle\` is permanent`]
+  yield [
+    "votes count after",
+    spanText(1_000 * signalIdle),
+    `without an update${why}. \`market.signalIdle\` is permanent`
+  ]
   const time = spanText(discoveryTime(terms, delays))
   yield 1_000 * signalIdle <= longestIdle(terms.parameters)
     ? ["a rise in cost", `up to ${time}`, "until votes bring the price to its ceiling, if all provers vote"]
-    : ["a rise in cost", "needs the team", "because provers may settle before their votes count: see docs/rollup/terms.md"]
+    : [
+      "a rise in cost",
+      "needs the team",
+      "because provers may settle before their votes count: see docs/rollup/terms.md"
+    ]
 }

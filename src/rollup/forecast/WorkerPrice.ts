@@ -18,7 +18,12 @@ const hour = 3_600_000
  *
  * @param hourlyCost of one worker, in wei
  */
-export const priceForWorkers = (hourlyCost: bigint, speed: ProofSpeed, blockGas: number, shares: RewardShares): bigint => {
+export const priceForWorkers = (
+  hourlyCost: bigint,
+  speed: ProofSpeed,
+  blockGas: number,
+  shares: RewardShares
+): bigint => {
   const gas = Math.ceil(blockGas / 2)
   const paidTime = Math.ceil((provingTime(speed, gas) + speed.mergeTime) * proofsOfEach / workerLoad)
   const divisor = BigInt(hour) * BigInt(gas) * BigInt(10_000 - shares.reserve)

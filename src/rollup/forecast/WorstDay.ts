@@ -20,10 +20,14 @@ const highestVote = ({ parameters, price }: RollupTerms): bigint => {
 const worstDay = (plan: Plan, price: bigint): Fact => {
   const { gasPrice, schedule = {}, terms, workload } = plan
   const gasLimit = workload?.traffic.gasLimit
-  if (workload === undefined || gasLimit === undefined) return ["worst day", "unknown", "because the L2 tells no gas limit"]
+  if (workload === undefined || gasLimit === undefined)
+    return ["worst day", "unknown", "because the L2 tells no gas limit"]
   const counters = Object.keys(schedule)
   const factor = 1 + Math.max(0, ...counters.filter(countsCalls).map((counter) => schedule[counter]!))
-  const load = loadOf({ ...plan, workload: { ...workload, traffic: { ...workload.traffic, gas: [factor * gasLimit] } } })
+  const load = loadOf({
+    ...plan,
+    workload: { ...workload, traffic: { ...workload.traffic, gas: [factor * gasLimit] } }
+  })
   // Batches that cannot settle within the day are refunded later.
   const updates = Math.max(load.updates, load.blocks / terms.settling.blocksPerUpdate)
   const baseFee = rulesOf(terms.parameters).refundMaxBaseFee

@@ -3,7 +3,13 @@
  */
 import { gasText } from "../../domain/Gas.ts"
 import type { Workload } from "../../domain/source/Sizing.ts"
-import { assumedCostliestGas, type WorstCase, worstCase, type WorstProof, type WorstTerms } from "../../domain/source/WorstCase.ts"
+import {
+  assumedCostliestGas,
+  type WorstCase,
+  worstCase,
+  type WorstProof,
+  type WorstTerms
+} from "../../domain/source/WorstCase.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { batchAboveCap } from "../config/CapWords.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -44,7 +50,9 @@ function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Genera
   else if (attempt > 1) yield `${problem}. Nodes end the first attempt sooner, and begin anew. ${cures}`
   else if (batch.attempt !== undefined && time > longestOrder) {
     const lower = whatToLower(worst, block.time <= longestOrder)
-    yield `${problem}, and proving services may end an order after ${spanText(longestOrder)}. If provers buy their proofs, ${lower}`
+    yield `${problem}, and proving services may end an order after ${
+      spanText(longestOrder)
+    }. If provers buy their proofs, ${lower}`
   }
 }
 
@@ -61,15 +69,21 @@ export const reviewWorstCase = (workload: Workload, terms: Omit<WorstTerms, "gas
   const { costliest } = speed
   const hasSchedule = terms.schedule !== undefined
   const wouldScheduleHelp = !hasSchedule && (costliest === undefined || costliest.proverGas < costliest.gas)
-  // `blockGas` alone can exceed a deadline. But a chain without a gas limit may be no EVM, so that needs a measured load.
+  // `blockGas` alone can exceed a deadline. But a chain without a gas limit may be no EVM, so that needs a measured
+  // load.
   const worst = worstCase(speed, { ...terms, gasLimit: gasLimit ?? 0 })
   const isKnown = gasLimit !== undefined || costliest !== undefined
-  const warnings = [...witnessWarnings(workload, terms.blockGas), ...isKnown ? deadlineWarnings(worst, wouldScheduleHelp) : []]
+  const warnings = [
+    ...witnessWarnings(workload, terms.blockGas),
+    ...isKnown ? deadlineWarnings(worst, wouldScheduleHelp) : []
+  ]
   if (gasLimit === undefined) return { facts: [], warnings }
   const { batch, block } = worst
   const multiple = costliest === undefined ? `an assumed ${assumedCostliestGas}` : Math.round(costliest.gas)
   const work = `${gasText(gasLimit)} at ${multiple} times the usual work`
-  const schedule = hasSchedule ? "with known work that the schedule does not count" : "because no schedule counts costly work"
+  const schedule = hasSchedule
+    ? "with known work that the schedule does not count"
+    : "because no schedule counts costly work"
   return {
     facts: [
       ["costliest block", spanText(block.time), `for one worker: ${work}${limitText(block)}`],

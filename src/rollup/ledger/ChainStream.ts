@@ -22,7 +22,10 @@ interface Place {
 }
 
 /** Waits until a reader has something to do: what it wants is there, or was replaced. */
-export const news = (reached: SubscriptionRef.SubscriptionRef<Reached>, { next, seen, vain }: Place): Effect.Effect<Reached> =>
+export const news = (
+  reached: SubscriptionRef.SubscriptionRef<Reached>,
+  { next, seen, vain }: Place
+): Effect.Effect<Reached> =>
   SubscriptionRef.changes(reached).pipe(
     Stream.filter((now) => now !== vain && (now.number >= next || now.kept.length > seen)),
     Stream.runHead,
@@ -36,27 +39,37 @@ export interface ChainOptions<A, E> {
   /** Reads some items from a number on, in order. */
   readonly page: (from: number) => Effect.Effect<ReadonlyArray<A>, E>
   readonly numberOf: (item: A) => number
-  /** Counts the replacements that there were when it is asked. A page that was read before may also belong to an earlier chain. */
+  /**
+   * Counts the replacements that there were when it is asked. A page that was read before may also belong to an earlier
+   * chain.
+   */
   readonly replacements: Effect.Effect<number, E>
 }
 
 /** The items from a number on, and then each new one. Readers set their own pace. */
-export const streamChain = <A, E>(start: number, { numberOf, page, reached, replacements }: ChainOptions<A, E>): Stream.Stream<A, E> =>
+export const streamChain = <A, E>(
+  start: number,
+  { numberOf, page, reached, replacements }: ChainOptions<A, E>
+): Stream.Stream<A, E> =>
   Stream.unwrap(
     Effect.map(
       SubscriptionRef.get(reached),
       ({ kept }) =>
-        Stream.paginate<Place, A, E>({ next: start, seen: kept.length, vain: undefined }, (place) =>
-          Effect.gen(function*() {
-            const now = yield* news(reached, place)
-            const next = Math.min(place.next, ...now.kept.slice(place.seen).map((last) => last + 1))
-            const items = yield* page(next)
-            const seen = now.kept.length
-            // A page from behind a replacement that this reader has not heard of yet may lie beyond the first replaced item.
-            const usable = items.length > 0 && (yield* replacements) === seen
-            return usable
-              ? [items, Option.some({ next: numberOf(items[items.length - 1]!) + 1, seen, vain: undefined })] as const
-              : [[], Option.some({ next, seen, vain: now })] as const
-          }))
+        Stream.paginate<Place, A, E>(
+          { next: start, seen: kept.length, vain: undefined },
+          (place) =>
+            Effect.gen(function*() {
+              const now = yield* news(reached, place)
+              const next = Math.min(place.next, ...now.kept.slice(place.seen).map((last) => last + 1))
+              const items = yield* page(next)
+              const seen = now.kept.length
+              // A page from behind a replacement that this reader has not heard of yet may lie beyond the first
+              // replaced item.
+              const usable = items.length > 0 && (yield* replacements) === seen
+              return usable
+                ? [items, Option.some({ next: numberOf(items[items.length - 1]!) + 1, seen, vain: undefined })] as const
+                : [[], Option.some({ next, seen, vain: now })] as const
+            })
+        )
     )
   )

@@ -4,7 +4,10 @@
 
 /** What reverts left behind. */
 export interface Reverts {
-  /** The proven tip at each revert to the newest checkpoint that chose no multiple, and at the newest revert. Oldest first. */
+  /**
+   * The proven tip at each revert to the newest checkpoint that chose no multiple, and at the newest revert. Oldest
+   * first.
+   */
   readonly tips: ReadonlyArray<number>
   /** The newest revert's tip or, if later, the last block that the registry refuses as that checkpoint's child. */
   readonly floor: number
@@ -13,13 +16,17 @@ export interface Reverts {
 }
 
 /**
- * Checkpoints are of the multiples of the interval. But the registry refuses a reverted checkpoint for ever, and the multiple after it may be
- * out of any proof's reach. Then the next checkpoint is of the first block after the tip that cannot have had one: no multiple, and after
- * those that earlier reverts chose.
+ * Checkpoints are of the multiples of the interval. But the registry refuses a reverted checkpoint for ever, and the
+ * multiple after it may be out of any proof's reach. Then the next checkpoint is of the first block after the tip that
+ * cannot have had one: no multiple, and after those that earlier reverts chose.
  *
  * @param newest the block of the newest checkpoint
  */
-export const nextCheckpointNumber = (interval: number, newest: number, { floor, refused = [], tips }: Reverts): number => {
+export const nextCheckpointNumber = (
+  interval: number,
+  newest: number,
+  { floor, refused = [], tips }: Reverts
+): number => {
   const multipleAfter = (block: number) => interval * (Math.floor(block / interval) + 1)
   const tip = tips.at(-1)
   if (tip === undefined) return multipleAfter(newest)

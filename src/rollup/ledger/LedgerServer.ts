@@ -11,7 +11,15 @@ import { BlockWitness, type WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
-import { answer, answerBytes, answerLines, encoderOf, refuse, streamLimits, withNumber } from "../../platform/net/JsonAnswers.ts"
+import {
+  answer,
+  answerBytes,
+  answerLines,
+  encoderOf,
+  refuse,
+  streamLimits,
+  withNumber
+} from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 
 export interface LedgerServerOptions {
@@ -56,7 +64,10 @@ const answerRange = Effect.fnUntraced(function*({ file: { sha256, size }, from }
   if (response.status !== 200) return response
   const offer = HttpServerResponse.setHeaders(response, { "accept-ranges": "bytes", etag })
   if (!isPart) return offer
-  return HttpServerResponse.setStatus(HttpServerResponse.setHeader(offer, "content-range", `bytes ${start}-${size - 1}/${size}`), 206)
+  return HttpServerResponse.setStatus(
+    HttpServerResponse.setHeader(offer, "content-range", `bytes ${start}-${size - 1}/${size}`),
+    206
+  )
 })
 
 /** A compressed file goes out as it is, if the client can read that. */
@@ -66,18 +77,29 @@ const answerFile = Effect.fnUntraced(function*(open: OpenFile, number: BlockNumb
   const isEncoded = file.isGzip && acceptsGzip.test(headers["accept-encoding"] ?? "")
   if (file.isGzip && !isEncoded) return yield* answerBytes(plainBytes(number, file))
   const response = yield* file.ranges === undefined ? answerBytes(file.bytes) : answerRange(file.ranges)
-  return isEncoded && response.status < 300 ? HttpServerResponse.setHeader(response, "content-encoding", "gzip") : response
+  return isEncoded && response.status < 300
+    ? HttpServerResponse.setHeader(response, "content-encoding", "gzip")
+    : response
 }, Effect.catch(({ reason }) => Effect.succeed(refuse(503, reason))))
 
 /** The routes of the protocol. */
 export const routesOf = (
   { blocks, checkpoints, genesis, witness, witnessFile }: Ledger,
-  open: OpenFile | undefined = witnessFile && ((number) => Effect.succeed({ bytes: witnessFile(number), isGzip: false }))
+  open: OpenFile | undefined = witnessFile &&
+    ((number) => Effect.succeed({ bytes: witnessFile(number), isGzip: false }))
 ): Layer.Layer<never, never, HttpRouter.HttpRouter> =>
   Layer.mergeAll(
     HttpRouter.add("GET", "/genesis", answer(genesis, encodeHeader)),
-    HttpRouter.add("GET", "/blocks", withNumber("from", (from) => answerLines(blocks(BlockNumber.make(from)), encodeHeader))),
-    HttpRouter.add("GET", "/witness", withNumber("block", (block) => answer(witness(BlockNumber.make(block)), encodeWitness))),
+    HttpRouter.add(
+      "GET",
+      "/blocks",
+      withNumber("from", (from) => answerLines(blocks(BlockNumber.make(from)), encodeHeader))
+    ),
+    HttpRouter.add(
+      "GET",
+      "/witness",
+      withNumber("block", (block) => answer(witness(BlockNumber.make(block)), encodeWitness))
+    ),
     HttpRouter.add(
       "GET",
       "/witness-file",
@@ -85,8 +107,19 @@ export const routesOf = (
         ? refuse(404, "this ledger has no witness files")
         : withNumber("block", (block) => answerFile(open, BlockNumber.make(block)))
     ),
-    HttpRouter.add("GET", "/checkpoints", withNumber("after", (after) => answerLines(checkpoints(BlockNumber.make(after)), encodeCheckpoint))),
-    HttpRouter.add("*", "*", refuse(404, "a ledger answers GET /genesis, /blocks?from=N, /witness?block=N, /witness-file?block=N and /checkpoints?after=N"))
+    HttpRouter.add(
+      "GET",
+      "/checkpoints",
+      withNumber("after", (after) => answerLines(checkpoints(BlockNumber.make(after)), encodeCheckpoint))
+    ),
+    HttpRouter.add(
+      "*",
+      "*",
+      refuse(
+        404,
+        "a ledger answers GET /genesis, /blocks?from=N, /witness?block=N, /witness-file?block=N and /checkpoints?after=N"
+      )
+    )
   )
 
 /** The same for the `LedgerSource`. */

@@ -1,5 +1,6 @@
 /**
- * The tables of a rollup's own ledger: its blocks with the data that proves them, its certified checkpoints, and the reverts that it followed.
+ * The tables of a rollup's own ledger: its blocks with the data that proves them, its certified checkpoints, and the
+ * reverts that it followed.
  */
 import { Effect, Schema } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
@@ -14,7 +15,9 @@ export class LedgerMismatch extends Schema.TaggedError<LedgerMismatch>()("Ledger
   differences: Schema.Array(Schema.String)
 }) {
   override get message() {
-    return `the ledger's file was made with another configuration (${this.differences.join("; ")}): use that configuration, or another file`
+    return `the ledger's file was made with another configuration (${
+      this.differences.join("; ")
+    }): use that configuration, or another file`
   }
 }
 
@@ -40,8 +43,8 @@ export interface Reverted {
 }
 
 /**
- * The ledger cannot follow a revert on L1 (CP-4), because it is not the ledger that L1 has checkpoints of. Nothing was changed. Restore a copy
- * of its file that has the block or, if L1 took the revert back, wait for the next one.
+ * The ledger cannot follow a revert on L1 (CP-4), because it is not the ledger that L1 has checkpoints of. Nothing was
+ * changed. Restore a copy of its file that has the block or, if L1 took the revert back, wait for the next one.
  */
 export class RebuildRefused extends Schema.TaggedError<RebuildRefused>()("RebuildRefused", {
   tip: BlockRef,
@@ -62,7 +65,8 @@ const migrations = Migrator.fromRecord({
     const sql = yield* SqlClient.SqlClient
     yield* sql`CREATE TABLE block (number INTEGER PRIMARY KEY, header TEXT NOT NULL, data TEXT NOT NULL)`
     yield* sql`CREATE TABLE checkpoint (number INTEGER PRIMARY KEY, certified TEXT NOT NULL, domain TEXT NOT NULL)`
-    // All rebuilds in order: `kept` is the last block that stayed, and the next checkpoint must be of a block after `floor`.
+    // All rebuilds in order: `kept` is the last block that stayed, and the next checkpoint must be of a block after
+    // `floor`.
     yield* sql`CREATE TABLE rebuild (
       sequence INTEGER PRIMARY KEY AUTOINCREMENT, domain TEXT NOT NULL, generation INTEGER NOT NULL, tip INTEGER NOT NULL,
       hash TEXT NOT NULL, head TEXT NOT NULL, kept INTEGER NOT NULL, floor INTEGER NOT NULL)`
@@ -84,7 +88,8 @@ const domainKey = ({ chainId, epoch, registry }: CertificateDomain) => `${chainI
 const anyEpoch = ({ chainId, registry }: CertificateDomain) => `${chainId}/${registry}/%`
 
 /** Converts any failure to {@link LedgerDamaged}. */
-export const damaged = (cause: unknown) => new LedgerDamaged({ reason: cause instanceof Error ? cause.message : String(cause) })
+export const damaged = (cause: unknown) =>
+  new LedgerDamaged({ reason: cause instanceof Error ? cause.message : String(cause) })
 
 /** Decodes what the tables hold. */
 export const decoded = <A>(decode: () => A) => Effect.try({ try: decode, catch: damaged })
@@ -107,14 +112,20 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
       })
     }`
 
-  const headersOf = (rows: ReadonlyArray<{ readonly header: string }>) => decoded(() => rows.map(({ header }) => headerJson.decode(header)))
+  const headersOf = (rows: ReadonlyArray<{ readonly header: string }>) =>
+    decoded(() => rows.map(({ header }) => headerJson.decode(header)))
 
   const blocksOf = (rows: ReadonlyArray<{ readonly header: string; readonly data: string }>) =>
-    decoded(() => rows.map((row): StoredBlock => ({ header: headerJson.decode(row.header), data: dataJson.decode(row.data) })))
+    decoded(() =>
+      rows.map((row): StoredBlock => ({ header: headerJson.decode(row.header), data: dataJson.decode(row.data) }))
+    )
 
   /** The headers from one number to another, both included. */
   const headers = (first: number, last: number) =>
-    Effect.flatMap(sql<{ header: string }>`SELECT header FROM block WHERE number BETWEEN ${first} AND ${last} ORDER BY number`, headersOf)
+    Effect.flatMap(
+      sql<{ header: string }>`SELECT header FROM block WHERE number BETWEEN ${first} AND ${last} ORDER BY number`,
+      headersOf
+    )
 
   const headerAt = (number: number) => Effect.map(headers(number, number), ([header]) => header)
 
@@ -124,19 +135,29 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   const oldest = sql<{ header: string }>`SELECT header FROM block ORDER BY number LIMIT 1`
   const [first] = yield* Effect.mapError(Effect.flatMap(oldest, headersOf), damaged)
   if (first === undefined) yield* Effect.mapError(insertBlock({ header: genesis, data: null }), damaged)
-  else if (first.hash !== genesis.hash) return yield* new LedgerMismatch({ differences: [`genesis was ${first.hash}, is ${genesis.hash}`] })
+  else if (first.hash !== genesis.hash)
+    return yield* new LedgerMismatch({ differences: [`genesis was ${first.hash}, is ${genesis.hash}`] })
 
   /** Fails unless the chain has the block and the checkpoint that a rebuild starts from. */
   const assertKnown = Effect.fnUntraced(function*(domain: CertificateDomain, { head, oldest, tip }: Reverted) {
     const refused = (reason: string) => new RebuildRefused({ tip, head, reason })
     const hash = (yield* headerAt(tip.number))?.hash
-    const [next] = yield* sql<{ certified: string }>`SELECT certified FROM checkpoint WHERE number > ${tip.number} ORDER BY number LIMIT 1`
-    // If L1 had this ledger's checkpoint after another tip, the tip is false. A successor needs new checkpoints to resume at (ST-11).
-    const isOwnChain = next !== undefined && (yield* decoded(() => certifiedJson.decode(next.certified).checkpoint.id)) === oldest
-    if (hash !== tip.hash && !isOwnChain) return yield* refused(hash === undefined ? `it has no block ${tip.number}` : `its block ${tip.number} is ${hash}`)
+    const [next] = yield* sql<
+      { certified: string }
+    >`SELECT certified FROM checkpoint WHERE number > ${tip.number} ORDER BY number LIMIT 1`
+    // If L1 had this ledger's checkpoint after another tip, the tip is false. A successor needs new checkpoints to
+    // resume at (ST-11).
+    const isOwnChain = next !== undefined &&
+      (yield* decoded(() => certifiedJson.decode(next.certified).checkpoint.id)) === oldest
+    if (hash !== tip.hash && !isOwnChain)
+      return yield* refused(hash === undefined ? `it has no block ${tip.number}` : `its block ${tip.number} is ${hash}`)
     const [row] = yield* sql<{ certified: string }>`
-      SELECT certified FROM checkpoint WHERE domain LIKE ${anyEpoch(domain)} AND number <= ${tip.number} ORDER BY number DESC LIMIT 1`
-    const newest = yield* decoded(() => row === undefined ? genesisId : certifiedJson.decode(row.certified).checkpoint.id)
+      SELECT certified FROM checkpoint WHERE domain LIKE ${
+        anyEpoch(domain)
+      } AND number <= ${tip.number} ORDER BY number DESC LIMIT 1`
+    const newest = yield* decoded(() =>
+      row === undefined ? genesisId : certifiedJson.decode(row.certified).checkpoint.id
+    )
     if (newest !== head) return yield* refused(`its newest checkpoint up to there is ${newest}`)
   })
 
@@ -144,15 +165,23 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   const lastRebuild = (domain: CertificateDomain, generation: number) =>
     Effect.map(
       sql<{ generation: number; hash: string; head: string; floor: number }>`
-        SELECT generation, hash, head, floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND generation <= ${generation}
+        SELECT generation, hash, head, floor FROM rebuild WHERE domain LIKE ${
+          anyEpoch(domain)
+        } AND generation <= ${generation}
         ORDER BY sequence DESC LIMIT 1`,
       ([last]) => last
     )
 
   return {
-    /** The newest block and, for each rebuild, the last block that stayed and the proven tip. Checkpoints beyond the tip ended. */
+    /**
+     * The newest block and, for each rebuild, the last block that stayed and the proven tip. Checkpoints beyond the tip
+     * ended.
+     */
     chain: Effect.gen(function*() {
-      const [newest] = yield* Effect.flatMap(sql<{ header: string }>`SELECT header FROM block ORDER BY number DESC LIMIT 1`, headersOf)
+      const [newest] = yield* Effect.flatMap(
+        sql<{ header: string }>`SELECT header FROM block ORDER BY number DESC LIMIT 1`,
+        headersOf
+      )
       const rebuilds = yield* sql<{ tip: number; kept: number }>`SELECT tip, kept FROM rebuild ORDER BY sequence`
       return { header: newest!, kept: rebuilds.map(({ kept }) => kept), tips: rebuilds.map(({ tip }) => tip) }
     }),
@@ -161,11 +190,19 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
 
     /** At most `limit` headers from a number on, in order. */
     headersFrom: (from: number, limit: number) =>
-      Effect.flatMap(sql<{ header: string }>`SELECT header FROM block WHERE number >= ${from} ORDER BY number LIMIT ${limit}`, headersOf),
+      Effect.flatMap(
+        sql<{ header: string }>`SELECT header FROM block WHERE number >= ${from} ORDER BY number LIMIT ${limit}`,
+        headersOf
+      ),
 
     /** As {@link headersFrom}, with the blocks' data. */
     blocksFrom: (from: number, limit: number) =>
-      Effect.flatMap(sql<{ header: string; data: string }>`SELECT header, data FROM block WHERE number >= ${from} ORDER BY number LIMIT ${limit}`, blocksOf),
+      Effect.flatMap(
+        sql<
+          { header: string; data: string }
+        >`SELECT header, data FROM block WHERE number >= ${from} ORDER BY number LIMIT ${limit}`,
+        blocksOf
+      ),
 
     /** Stores a block, and in the same transaction what else the rollup keeps of it. */
     append: <E>(block: StoredBlock, file: WitnessFileRef | undefined, store: Effect.Effect<unknown, E>) =>
@@ -201,8 +238,8 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
     }),
 
     /**
-     * Follows a revert (CP-4) in one transaction. Forgets the checkpoints beyond the tip, and the blocks from `unprovable` on if there is such a
-     * block. `drop` is told of these blocks.
+     * Follows a revert (CP-4) in one transaction. Forgets the checkpoints beyond the tip, and the blocks from
+     * `unprovable` on if there is such a block. `drop` is told of these blocks.
      */
     rebuild: <E>(
       domain: CertificateDomain,
@@ -212,44 +249,70 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
     ) =>
       sql.withTransaction(Effect.gen(function*() {
         const from = unprovable ?? Number.MAX_SAFE_INTEGER
-        // The registry refuses the first reverted checkpoint for ever. If its block stays, the next checkpoint must be of a later one.
-        const ended = yield* sql<{ number: number }>`DELETE FROM checkpoint WHERE number > ${tip.number} RETURNING number`
+        // The registry refuses the first reverted checkpoint for ever. If its block stays, the next checkpoint must be
+        // of a later one.
+        const ended = yield* sql<
+          { number: number }
+        >`DELETE FROM checkpoint WHERE number > ${tip.number} RETURNING number`
         const first = Math.min(...ended.map(({ number }) => number))
         if (first < from) yield* sql`INSERT INTO refused VALUES (${head}, ${first})`
         const last = yield* lastRebuild(domain, generation)
         const floor = Math.max(tip.number, last?.head === head ? last.floor : 0, first < from ? first : 0)
 
-        const rows = yield* sql<{ header: string; data: string }>`SELECT header, data FROM block WHERE number >= ${from} ORDER BY number`
+        const rows = yield* sql<
+          { header: string; data: string }
+        >`SELECT header, data FROM block WHERE number >= ${from} ORDER BY number`
         if (rows.length > 0) {
           yield* drop(yield* blocksOf(rows))
           yield* sql`DELETE FROM block WHERE number >= ${from}`
         }
         const [newest] = yield* sql<{ number: number }>`SELECT max(number) AS number FROM block`
         yield* sql`INSERT INTO rebuild ${
-          sql.insert({ domain: domainKey(domain), generation, tip: tip.number, hash: tip.hash, head, kept: newest!.number, floor })
+          sql.insert({
+            domain: domainKey(domain),
+            generation,
+            tip: tip.number,
+            hash: tip.hash,
+            head,
+            kept: newest!.number,
+            floor
+          })
         }`
       })),
 
-    /** How many rebuilds there were. What was read before it is asked belongs to the chain after so many of them, or after fewer. */
+    /**
+     * How many rebuilds there were. What was read before it is asked belongs to the chain after so many of them, or
+     * after fewer.
+     */
     rebuildCount: Effect.map(sql<{ count: number }>`SELECT count(*) AS count FROM rebuild`, ([row]) => row!.count),
 
     /**
-     * The newest checkpoint that was certified for a registry. Those for another one are forgotten: a registry that was deployed anew starts from
-     * genesis, and needs all of them again with certificates for itself. The next one must be of a block after `floor` (CP-4).
+     * The newest checkpoint that was certified for a registry. Those for another one are forgotten: a registry that was
+     * deployed anew starts from genesis, and needs all of them again with certificates for itself. The next one must be
+     * of a block after `floor` (CP-4).
      */
     newestCheckpoint: (domain: CertificateDomain) =>
       sql.withTransaction(Effect.gen(function*() {
         const forgotten = yield* sql`DELETE FROM checkpoint WHERE domain NOT LIKE ${anyEpoch(domain)} RETURNING number`
         const [row] = yield* sql<{ certified: string }>`SELECT certified FROM checkpoint ORDER BY number DESC LIMIT 1`
-        const newest = yield* decoded(() => row === undefined ? undefined : certifiedJson.decode(row.certified).checkpoint)
-        const [last] = yield* sql<{ floor: number }>`SELECT floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} ORDER BY sequence DESC LIMIT 1`
+        const newest = yield* decoded(() =>
+          row === undefined ? undefined : certifiedJson.decode(row.certified).checkpoint
+        )
+        const [last] = yield* sql<{ floor: number }>`SELECT floor FROM rebuild WHERE domain LIKE ${
+          anyEpoch(domain)
+        } ORDER BY sequence DESC LIMIT 1`
         return { newest, forgotten: forgotten.length, floor: last?.floor ?? 0 }
       })),
 
-    /** The proven tips at the reverts that fell back to a checkpoint, oldest first, without earlier ones that chose a multiple of the interval. */
+    /**
+     * The proven tips at the reverts that fell back to a checkpoint, oldest first, without earlier ones that chose a
+     * multiple of the interval.
+     */
     tipsRevertedTo: (domain: CertificateDomain, head: CheckpointId) =>
       Effect.map(
-        sql<{ tip: number; floor: number }>`SELECT tip, floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND head = ${head} ORDER BY sequence`,
+        sql<{ tip: number; floor: number }>`SELECT tip, floor FROM rebuild WHERE domain LIKE ${
+          anyEpoch(domain)
+        } AND head = ${head} ORDER BY sequence`,
         (rows) => rows.filter(({ floor, tip }, i) => floor > tip || i === rows.length - 1).map(({ tip }) => tip)
       ),
 
@@ -260,17 +323,34 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
     },
 
     putCheckpoint: (domain: CertificateDomain, certified: CertifiedCheckpoint) =>
-      sql`INSERT INTO checkpoint ${sql.insert({ number: certified.checkpoint.number, certified: certifiedJson.encode(certified), domain: domainKey(domain) })}`,
+      sql`INSERT INTO checkpoint ${
+        sql.insert({
+          number: certified.checkpoint.number,
+          certified: certifiedJson.encode(certified),
+          domain: domainKey(domain)
+        })
+      }`,
 
     /** Replaces a checkpoint's certificate, unless the checkpoint was replaced. */
     putCertificate: (domain: CertificateDomain, before: CertifiedCheckpoint, after: CertifiedCheckpoint) =>
-      sql`UPDATE checkpoint SET certified = ${certifiedJson.encode(after)}, domain = ${domainKey(domain)} WHERE certified = ${certifiedJson.encode(before)}`,
+      sql`UPDATE checkpoint SET certified = ${certifiedJson.encode(after)}, domain = ${
+        domainKey(domain)
+      } WHERE certified = ${certifiedJson.encode(before)}`,
 
-    /** At most `limit` checkpoints from a number on, in order, and whether their certificates are valid for a domain. */
+    /**
+     * At most `limit` checkpoints from a number on, in order, and whether their certificates are valid for a domain.
+     */
     checkpointsFrom: (domain: CertificateDomain, from: number, limit: number) =>
-      sql<{ certified: string; domain: string }>`SELECT certified, domain FROM checkpoint WHERE number >= ${from} ORDER BY number LIMIT ${limit}`.pipe(
+      sql<
+        { certified: string; domain: string }
+      >`SELECT certified, domain FROM checkpoint WHERE number >= ${from} ORDER BY number LIMIT ${limit}`.pipe(
         Effect.flatMap((rows) =>
-          decoded(() => rows.map((row) => ({ certified: certifiedJson.decode(row.certified), isValid: row.domain === domainKey(domain) })))
+          decoded(() =>
+            rows.map((row) => ({
+              certified: certifiedJson.decode(row.certified),
+              isValid: row.domain === domainKey(domain)
+            }))
+          )
         )
       )
   }

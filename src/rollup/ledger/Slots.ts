@@ -8,11 +8,14 @@ import { Attempts } from "../../platform/telemetry/Retry.ts"
 export const headerTime = Effect.map(Clock.currentTimeMillis, (now) => BigInt(Math.floor(now / 1_000)))
 
 /**
- * Makes one block at every multiple of the block time, until it is interrupted. Slots that pass while the machine sleeps or a block is being
- * made get no block. A failure is logged, and the next slot tries again.
+ * Makes one block at every multiple of the block time, until it is interrupted. Slots that pass while the machine
+ * sleeps or a block is being made get no block. A failure is logged, and the next slot tries again.
  */
 export const inEverySlot = Effect.fnUntraced(
-  function*<E, R>(blockTime: Duration.Duration, makeBlock: Effect.Effect<void, E, R>): Effect.fn.Return<never, never, R> {
+  function*<E, R>(
+    blockTime: Duration.Duration,
+    makeBlock: Effect.Effect<void, E, R>
+  ): Effect.fn.Return<never, never, R> {
     const length = Duration.toMillis(blockTime)
     const slotAt = (millis: number) => Math.floor(millis / length)
     const attempts = new Attempts<Cause.Cause<E>>({ what: "make a block" })

@@ -1,8 +1,9 @@
 /**
- * A rollup's own ledger in a database: blocks with the data that proves them, and their certified checkpoints. It answers provers as
- * `LedgerSource`, and follows reverts on L1.
+ * A rollup's own ledger in a database: blocks with the data that proves them, and their certified checkpoints. It
+ * answers provers as `LedgerSource`, and follows reverts on L1.
  *
- * The rollup makes the blocks and keeps its state. What it stores of its state is written in the same transactions as the blocks.
+ * The rollup makes the blocks and keeps its state. What it stores of its state is written in the same transactions as
+ * the blocks.
  */
 import { type Duration, Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
@@ -24,7 +25,14 @@ import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { nextCheckpointNumber } from "./CheckpointNumber.ts"
 import { type ChainOptions, news, type Reached, streamChain } from "./ChainStream.ts"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
-import { damaged, type LedgerDamaged, openLedgerTables, type RebuildRefused, type Reverted, type StoredBlock } from "./LedgerTables.ts"
+import {
+  damaged,
+  type LedgerDamaged,
+  openLedgerTables,
+  type RebuildRefused,
+  type Reverted,
+  type StoredBlock
+} from "./LedgerTables.ts"
 import { type WitnessBytes, witnessFolder } from "./WitnessFolder.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 
@@ -41,18 +49,21 @@ export interface StoredLedgerOptions<State> {
   readonly tables: StateTables<State>
   /** Blocks from checkpoint to checkpoint. */
   readonly checkpointInterval: number
-  /** How long a block waits for the next multiple, until the newest block gets a checkpoint (CP-6). Default: for ever. */
+  /**
+   * How long a block waits for the next multiple, until the newest block gets a checkpoint (CP-6). Default: for ever.
+   */
   readonly overdueAfter?: Duration.Input | undefined
   /**
-   * The registry for which certificates are valid, with the present epoch of its validators (CP-3). Blocks are made before it is known,
-   * checkpoints are not. Checkpoints for another registry are certified again. So are those for another epoch, when a reader asks for them.
+   * The registry for which certificates are valid, with the present epoch of its validators (CP-3). Blocks are made
+   * before it is known, checkpoints are not. Checkpoints for another registry are certified again. So are those for
+   * another epoch, when a reader asks for them.
    */
   readonly domain: Effect.Effect<CertificateDomain>
   /** Collects the signatures of more than two thirds of the domain's validators over a checkpoint's digest (CP-2). */
   readonly certify: (digest: Bytes32, domain: CertificateDomain) => Effect.Effect<QuorumCertificate>
   /**
-   * Whether a block can be proven. After a revert on L1 (CP-4), the ledger keeps the blocks beyond the tip up to the first one that cannot.
-   * Without it, the ledger keeps all.
+   * Whether a block can be proven. After a revert on L1 (CP-4), the ledger keeps the blocks beyond the tip up to the
+   * first one that cannot. Without it, the ledger keeps all.
    */
   readonly isProvable?: BlockCheck | undefined
   /** The folder for the blocks' witness files. Only a ledger whose blocks have files needs one. */
@@ -61,7 +72,10 @@ export interface StoredLedgerOptions<State> {
 
 /** A block to append. */
 export interface NewBlock extends StoredBlock {
-  /** The part of its witness that is too large for `data`. The ledger stores these bytes, and provers get them as a file. */
+  /**
+   * The part of its witness that is too large for `data`. The ledger stores these bytes, and provers get them as a
+   * file.
+   */
   readonly file?: WitnessBytes | undefined
 }
 
@@ -87,17 +101,21 @@ export interface StoredLedger<State> {
     change: (state: State, newest: Header) => Effect.Effect<StateChange<State>, E, R>
   ) => Effect.Effect<void, E | LedgerUnavailable, R>
   /**
-   * Follows a revert on L1 (CP-4): the blocks beyond the proven tip get new checkpoints, and the first one that cannot be proven is dropped with
-   * every block after it. Returns `false` if the ledger has already followed this revert. Waits until the registry is known.
+   * Follows a revert on L1 (CP-4): the blocks beyond the proven tip get new checkpoints, and the first one that cannot
+   * be proven is dropped with every block after it. Returns `false` if the ledger has already followed this revert.
+   * Waits until the registry is known.
    */
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, RebuildRefused | LedgerUnavailable>
-  /** Deletes the witness files of the blocks before a number. Provers need a file until its block's proof is final on L1. */
+  /**
+   * Deletes the witness files of the blocks before a number. Provers need a file until its block's proof is final on
+   * L1.
+   */
   readonly forgetFilesBefore: (number: number) => Effect.Effect<void>
 }
 
 /**
- * The database file of a ledger. A block that L1 knows of must survive a power cut, and two processes that write would fork the chain. So
- * every write is flushed to the disk, and other processes are locked out.
+ * The database file of a ledger. A block that L1 knows of must survive a power cut, and two processes that write would
+ * fork the chain. So every write is flushed to the disk, and other processes are locked out.
  */
 export const layerLedgerFile = (filename: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> =>
   layerSqlite(filename, { synchronous: "EXTRA", exclusive: true, busyTimeout: "1 second" })
@@ -125,7 +143,8 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
   // Below every number until the registry is known and checkpoints for another one are gone.
   const certified = yield* SubscriptionRef.make<Reached>({ number: -1, kept: now.tips })
 
-  const unavailable = (number = now.header.number) => ({ message }: SqlError.SqlError | LedgerDamaged) => new LedgerUnavailable({ number, reason: message })
+  const unavailable = (number = now.header.number) => ({ message }: SqlError.SqlError | LedgerDamaged) =>
+    new LedgerUnavailable({ number, reason: message })
 
   /** Tells readers how far the chain is. */
   const publish = Effect.suspend(() => {
@@ -134,7 +153,10 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       SubscriptionRef.set(made, { number: header.number, kept }),
       SubscriptionRef.update(
         certified,
-        (before) => before.kept.length === tips.length ? before : { number: Math.min(before.number, ...tips.slice(before.kept.length)), kept: tips }
+        (before) =>
+          before.kept.length === tips.length
+            ? before
+            : { number: Math.min(before.number, ...tips.slice(before.kept.length)), kept: tips }
       )
     )
   })
@@ -157,14 +179,22 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       yield* publish
     }))
 
-  /** The checkpoint that comes next, as soon as its block exists or is overdue. Undefined if the chain was rebuilt meanwhile. */
+  /**
+   * The checkpoint that comes next, as soon as its block exists or is overdue. Undefined if the chain was rebuilt
+   * meanwhile.
+   */
   const dueCheckpoint = Effect.fnUntraced(function*(domain: CertificateDomain, rebuilds: number) {
     const { floor, forgotten, newest } = yield* tables.newestCheckpoint(domain)
-    if (forgotten > 0) yield* Effect.logWarning(`${forgotten} checkpoints were certified for another registry and are certified again`)
+    if (forgotten > 0)
+      yield* Effect.logWarning(`${forgotten} checkpoints were certified for another registry and are certified again`)
     const last = newest ?? genesisCheckpoint(genesis.ref, genesis.stateRoot)
     yield* SubscriptionRef.update(certified, ({ kept }) => ({ number: last.number, kept }))
     const tips = yield* tables.tipsRevertedTo(domain, last.id)
-    const usual = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips, refused: yield* tables.refusedAfter(last.id) })
+    const usual = nextCheckpointNumber(checkpointInterval, last.number, {
+      floor,
+      tips,
+      refused: yield* tables.refusedAfter(last.id)
+    })
     const untilBlock = (next: number) => news(made, { next, seen: rebuilds, vain: undefined })
     // The registry may refuse a checkpoint of a block up to the floor, because it has reverted the same one.
     yield* untilBlock(Math.min(Math.max(last.number, floor) + 1, usual))
@@ -178,7 +208,10 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
   })
 
   const certify = (domain: CertificateDomain, checkpoint: Checkpoint) =>
-    Effect.map(options.certify(checkpointDigest(domain, checkpoint.id), domain), (certificate) => new CertifiedCheckpoint({ checkpoint, certificate }))
+    Effect.map(
+      options.certify(checkpointDigest(domain, checkpoint.id), domain),
+      (certificate) => new CertifiedCheckpoint({ checkpoint, certificate })
+    )
 
   const certifier = Effect.gen(function*() {
     while (true) {
@@ -194,7 +227,10 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     }
   })
 
-  /** Reads checkpoints from a number on. A hand-over of the validators voids their older certificates (CP-3), so they get new ones. */
+  /**
+   * Reads checkpoints from a number on. A hand-over of the validators voids their older certificates (CP-3), so they
+   * get new ones.
+   */
   const checkpointsFrom = Effect.fnUntraced(function*(from: number) {
     const domain = yield* options.domain
     return yield* Effect.forEach(
@@ -224,12 +260,23 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
 
   yield* superviseLoops({ certifier })
 
-  const stream = <A>(start: number, chain: Pick<ChainOptions<A, SqlError.SqlError | LedgerDamaged>, "numberOf" | "page" | "reached">) =>
-    Stream.mapError(streamChain(start, { ...chain, replacements: tables.rebuildCount }), (error) => unavailable()(error))
+  const stream = <A>(
+    start: number,
+    chain: Pick<ChainOptions<A, SqlError.SqlError | LedgerDamaged>, "numberOf" | "page" | "reached">
+  ) =>
+    Stream.mapError(
+      streamChain(start, { ...chain, replacements: tables.rebuildCount }),
+      (error) => unavailable()(error)
+    )
 
   const source = LedgerSource.of({
     genesis: Effect.succeed(genesis),
-    blocks: (from) => stream(from, { reached: made, page: (next) => tables.headersFrom(next, headersAtOnce), numberOf: ({ number }) => number }),
+    blocks: (from) =>
+      stream(from, {
+        reached: made,
+        page: (next) => tables.headersFrom(next, headersAtOnce),
+        numberOf: ({ number }) => number
+      }),
     witness: Effect.fn("LedgerSource.witness")(function*(number) {
       const witness = yield* Effect.mapError(tables.witness(number), unavailable(number))
       if (witness !== undefined) return witness
@@ -241,24 +288,34 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       return yield* new LedgerUnavailable({ number, reason })
     }),
     ...(files === undefined ? {} : { witnessFile: files.read }),
-    checkpoints: (after) => stream(after + 1, { reached: certified, page: checkpointsFrom, numberOf: ({ checkpoint }) => checkpoint.number })
+    checkpoints: (after) =>
+      stream(after + 1, { reached: certified, page: checkpointsFrom, numberOf: ({ checkpoint }) => checkpoint.number })
   })
 
   const ledger: StoredLedger<State> = {
     source,
-    blocks: (from) => stream(from, { reached: made, page: (next) => tables.blocksFrom(next, blocksAtOnce), numberOf: ({ header }) => header.number }),
+    blocks: (from) =>
+      stream(from, {
+        reached: made,
+        page: (next) => tables.blocksFrom(next, blocksAtOnce),
+        numberOf: ({ header }) => header.number
+      }),
     present: Effect.sync(() => now),
     append: (make) =>
       writer.withPermit(Effect.gen(function*() {
         const before = yield* current
         const { data, file: bytes, header, state, store } = yield* make(before.header, before.state)
         if (header.parentHash !== before.header.hash || header.number !== before.header.number + 1) {
-          return yield* Effect.die(new Error(`the new block ${header.number} does not continue block ${before.header.number}`))
+          return yield* Effect.die(
+            new Error(`the new block ${header.number} does not continue block ${before.header.number}`)
+          )
         }
         const change = hashingChange(before.header, header)
         if (change !== undefined) return yield* Effect.die(new Error(change))
         if (bytes !== undefined && files === undefined) {
-          return yield* Effect.die(new Error(`block ${header.number} has a witness file: give \`openLedger\` a folder for it, as \`files\``))
+          return yield* Effect.die(
+            new Error(`block ${header.number} has a witness file: give \`openLedger\` a folder for it, as \`files\``)
+          )
         }
         const file = bytes && files && (yield* files.put(header.number, bytes))
         yield* advance({ ...before, header, state }, tables.append({ header, data }, file, store))
@@ -283,7 +340,9 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
           yield* current
         })))
         return true
-      })).pipe(Effect.catchTag(["SqlError", "LedgerDamaged"], (error) => Effect.fail(unavailable(revert.tip.number)(error))))
+      })).pipe(
+        Effect.catchTag(["SqlError", "LedgerDamaged"], (error) => Effect.fail(unavailable(revert.tip.number)(error)))
+      )
     })
   }
   return ledger

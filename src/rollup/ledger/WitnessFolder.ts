@@ -113,6 +113,7 @@ export const witnessFolder = (folder: string): WitnessFolder => ({
   forgetBefore: (number) =>
     writing(folder, async () => {
       const names = await namesIn(folder)
-      for (const name of names.filter((each) => Number.parseInt(each) < number)) await rm(join(folder, name), { force: true })
+      for (const name of names.filter((each) => Number.parseInt(each) < number))
+        await rm(join(folder, name), { force: true })
     }).pipe(Effect.catch(({ reason }) => Effect.logWarning(`cannot delete old witness files in ${folder}: ${reason}`)))
 })

@@ -54,7 +54,9 @@ const credit = Effect.fnUntraced(
     const transaction = yield* largestCall(vault)
     yield* (yield* TxManager).offer(nonce, [{ step, transaction, keptGas: keptCheckpoints * checkpointGas }])
   },
-  Effect.catch(({ message }) => Effect.logWarning(`${message}. Checkpoints go on, and it is tried again within 10 minutes`))
+  Effect.catch(({ message }) =>
+    Effect.logWarning(`${message}. Checkpoints go on, and it is tried again within 10 minutes`)
+  )
 )
 
 export class DebtPayer {

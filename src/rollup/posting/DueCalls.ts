@@ -14,7 +14,13 @@ import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts
 import { noObjections } from "../../chains/l1/contracts/Objections.ts"
 import type { Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { encodeCheckpoint } from "../../domain/Checkpoint.ts"
-import { consentTo, explainRevivals, lacksVerifier, revivalCure, switchOnFlags } from "../../domain/contracts/Revival.ts"
+import {
+  consentTo,
+  explainRevivals,
+  lacksVerifier,
+  revivalCure,
+  switchOnFlags
+} from "../../domain/contracts/Revival.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -25,7 +31,9 @@ import { type Office, PostingGetters } from "./PostingGetters.ts"
 export interface DueOptions {
   /** The successor to install when it is due. No other one is, because stolen keys may have named it. */
   readonly install?: Address | undefined
-  /** The switch-offs that the successor may undo, each as `SYSTEM@SUCCESSOR`. Only the team knows why they were decided. */
+  /**
+   * The switch-offs that the successor may undo, each as `SYSTEM@SUCCESSOR`. Only the team knows why they were decided.
+   */
   readonly switchOn?: ReadonlyArray<string> | undefined
   /** Whether another account pays. That one's poster gets a head start, so that no two send the same call. */
   readonly registersOnly?: boolean | undefined
@@ -50,11 +58,17 @@ type Due = keyof typeof steps
 class NotInstalled extends Data.TaggedError("NotInstalled")<{ readonly message: string }> {}
 
 /** The team may have given its order days before a switch-off, so the order alone does not cover one. */
-const whyNotInstalled = (office: Office, { block, successor }: Rollup, { install, switchOn = [] }: DueOptions): string | undefined => {
+const whyNotInstalled = (
+  office: Office,
+  { block, successor }: Rollup,
+  { install, switchOn = [] }: DueOptions
+): string | undefined => {
   const { namesWindDown, objections: { isDisabled, revivals } = noObjections, successionDelay } = office
   const endsAt = Number(successor?.dueAt) + successionDelay
-  if (block.timestamp > endsAt) return `the time for that ended at ${timeOf(endsAt)}. Propose the upgrade again, or remove --install`
-  if (namesWindDown) return "it winds the rollup down. Install it with `lignum decide`, which first looks for unsettled blocks"
+  if (block.timestamp > endsAt)
+    return `the time for that ended at ${timeOf(endsAt)}. Propose the upgrade again, or remove --install`
+  if (namesWindDown)
+    return "it winds the rollup down. Install it with `lignum decide`, which first looks for unsettled blocks"
   if (isDisabled) return `it ${lacksVerifier}. Withdraw it, and remove --install`
   const confirmed = switchOn.map((consent) => consent.toLowerCase())
   const open = revivals.filter(({ system }) => !confirmed.includes(consentTo(system, install!).toLowerCase()))
@@ -98,7 +112,10 @@ export class DueCalls {
         this.#triedAt.set(due, now)
         // A refusal does not pass by itself, so its alarm does not wait.
         const observation = _tag === "NotInstalled" ? { after: 0 } : {}
-        return Effect.as(observeIfWatched(steps[due], { _tag: "StepFailing", step: steps[due], failure }, observation), false)
+        return Effect.as(
+          observeIfWatched(steps[due], { _tag: "StepFailing", step: steps[due], failure }, observation),
+          false
+        )
       })
       if (isSent) return true
     }
@@ -134,23 +151,30 @@ export class DueCalls {
     ]
   }
 
-  readonly #offer = Effect.fnUntraced(function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed | NotInstalled> {
-    const office = yield* (yield* PostingGetters).officeAt(seen.block.number)
-    if (due === "revert" && !office.isRevertEarly) return false
-    const reason = due === "install" ? whyNotInstalled(office, seen, this.#options) : undefined
-    if (reason !== undefined) return yield* new NotInstalled({ message: reason })
-    const transaction = due === "install" ? installCall(this.#registry) : revertCall(office.stateUpdate, seen)
-    if (transaction === undefined) return false
-    const step = due === "install" ? `installing ${this.#options.install}` : `reverting the checkpoints after ${seen.tip.number}`
-    this.#triedAt.set(due, yield* uptime)
-    const txManager = yield* TxManager
-    // Dear gas can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
-    const switchOff = viewWhere((now) => due === "install" && this.#isNamed(now) && this.#decidedIn(now) !== this.#decidedIn(seen))
-    const race = `${step} ${seen.generation}`
-    const offering = Effect.as(txManager.offer(nonce, [{ step, transaction, race }]), false)
-    if (yield* Effect.raceFirst(offering, Effect.as(switchOff, true))) yield* txManager.cancel("cancelling the installation")
-    return true
-  })
+  readonly #offer = Effect.fnUntraced(
+    function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed | NotInstalled> {
+      const office = yield* (yield* PostingGetters).officeAt(seen.block.number)
+      if (due === "revert" && !office.isRevertEarly) return false
+      const reason = due === "install" ? whyNotInstalled(office, seen, this.#options) : undefined
+      if (reason !== undefined) return yield* new NotInstalled({ message: reason })
+      const transaction = due === "install" ? installCall(this.#registry) : revertCall(office.stateUpdate, seen)
+      if (transaction === undefined) return false
+      const step = due === "install"
+        ? `installing ${this.#options.install}`
+        : `reverting the checkpoints after ${seen.tip.number}`
+      this.#triedAt.set(due, yield* uptime)
+      const txManager = yield* TxManager
+      // Dear gas can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
+      const switchOff = viewWhere((now) =>
+        due === "install" && this.#isNamed(now) && this.#decidedIn(now) !== this.#decidedIn(seen)
+      )
+      const race = `${step} ${seen.generation}`
+      const offering = Effect.as(txManager.offer(nonce, [{ step, transaction, race }]), false)
+      if (yield* Effect.raceFirst(offering, Effect.as(switchOff, true)))
+        yield* txManager.cancel("cancelling the installation")
+      return true
+    }
+  )
 
   readonly #tellPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
@@ -167,6 +191,8 @@ export class DueCalls {
     }
     yield* office.value.stateUpdate === install
       ? Effect.logInfo(`the successor ${install} is installed. You can remove --install`)
-      : Effect.logWarning(`L1 does not name ${install} as the successor, so it is only installed if a decision names it`)
+      : Effect.logWarning(
+        `L1 does not name ${install} as the successor, so it is only installed if a decision names it`
+      )
   })
 }

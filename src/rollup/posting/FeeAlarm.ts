@@ -37,7 +37,8 @@ const withReading = (readings: Readings, at: number, paid: bigint): Readings => 
   { at, paid }
 ]
 
-const warn = ({ message }: Error): Effect.Effect<void> => Effect.logWarning(`\`price.dailyLimit\` misses the fees from before a restart: ${message}`)
+const warn = ({ message }: Error): Effect.Effect<void> =>
+  Effect.logWarning(`\`price.dailyLimit\` misses the fees from before a restart: ${message}`)
 
 const load = (file: string, vault: Address): Effect.Effect<Readings, never, FileSystem.FileSystem> =>
   Effect.gen(function*() {

@@ -8,7 +8,15 @@ import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } 
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, noMarketRules, type WithMarket } from "../../domain/contracts/MarketRules.ts"
 import { ether } from "../../domain/Ether.ts"
-import { blockCost, checkpointGas, type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
+import {
+  blockCost,
+  checkpointGas,
+  type Deposit,
+  depositDue,
+  depositGrant,
+  keptCheckpoints,
+  limitDeposit
+} from "../../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { depositRules } from "../../domain/fees/RefundSizing.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -56,7 +64,8 @@ const successorRules = Effect.fnUntraced(function*(
   configured: MarketRules,
   options: FundOptions
 ): Effect.fn.Return<MarketRules, never, PostingGetters> {
-  if ((yield* PostingGetters).isCrossChecked || costOf(read, options) <= mostRaise * costOf(configured, options)) return read
+  if ((yield* PostingGetters).isCrossChecked || costOf(read, options) <= mostRaise * costOf(configured, options))
+    return read
   yield* Effect.logWarning(
     `the only L1 provider shows a successor that refunds over ${mostRaise} times as much as join.json says, so the ` +
       "deposits stay as they were. If that is true, run `lignum decide` and restart this program"
@@ -121,7 +130,11 @@ export class FundKeeper {
    *
    * @param fees the unpaid prover fees for each checkpoint, for which the account keeps ether
    */
-  deposit(checkpoint: Checkpoint, state: PosterState, fees: bigint): Effect.Effect<boolean, never, L1Account | PostingGetters | TxManager> {
+  deposit(
+    checkpoint: Checkpoint,
+    state: PosterState,
+    fees: bigint
+  ): Effect.Effect<boolean, never, L1Account | PostingGetters | TxManager> {
     return Effect.gen({ self: this }, function*() {
       if (fees > 0n) this.#fees = fees
       const { predecessors } = state.seen

@@ -25,10 +25,12 @@ export const readL2GasCost = Effect.fnUntraced(function*(
   const onL1 = yield* cost
   if (onL1 === undefined) return yield* unavailable("L1 has not told its base fee yet: ask again in some seconds")
   const pages = yield* Effect.forEach(yield* askTerms(urls()), askRecentBatches, { concurrency: "unbounded" })
-  if (pages.every(({ length }) => length === 0)) return yield* unavailable("no validator serves a batch: see `lignum terms show`")
+  if (pages.every(({ length }) => length === 0))
+    return yield* unavailable("no validator serves a batch: see `lignum terms show`")
   const costs = pages.flatMap((batches) => l2GasCost(batches, onL1) ?? [])
   const median = costs.toSorted((one, other) => Number(one.total - other.total))[Math.floor((costs.length - 1) / 2)]
-  if (median === undefined) return yield* unavailable("the newest batches have used no gas: ask again when the chain has users")
+  if (median === undefined)
+    return yield* unavailable("the newest batches have used no gas: ask again when the chain has users")
   return { ...median, baseFee: onL1.baseFee }
 })
 

@@ -57,7 +57,9 @@ const make = Effect.fnUntraced(function*(
     ledger.blocks(BlockNumber.make(due)).pipe(
       Stream.filter(({ number }) => number >= due),
       Stream.take(1),
-      Stream.runForEach(() => Effect.sync(() => wait = { text: `${text}, which has block ${due} already`, isIdle: false })),
+      Stream.runForEach(() =>
+        Effect.sync(() => wait = { text: `${text}, which has block ${due} already`, isIdle: false })
+      ),
       Effect.ignore,
       Effect.delay("1 minute"),
       Effect.repeat({ while: () => wait.isIdle })

@@ -32,7 +32,9 @@ export const expectFundTerms = (options: Partial<FundTerms>): Effect.Effect<void
   return missing === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path: missing, reason }))
 }
 
-export interface PosterOptions extends PaidContracts, Omit<PosterSettings, "deployment" | keyof FundTerms>, FundTerms, FeeAlarmOptions {
+export interface PosterOptions
+  extends PaidContracts, Omit<PosterSettings, "deployment" | keyof FundTerms>, FundTerms, FeeAlarmOptions
+{
   /**
    * Waits until a certified checkpoint continues L1's head, and returns a chain from that head. It is interrupted when
    * the head or the validators change. Default: the ledger's checkpoints.

@@ -64,14 +64,20 @@ const prepareDataFolder = Effect.fnUntraced(
     })
 )
 
-const watchRoutes = ({ account, config, hostNames, join, registersOnly, running, settleWithin, url }: Posted, terms?: KnownTerms) => {
+const watchRoutes = (
+  { account, config, hostNames, join, registersOnly, running, settleWithin, url }: Posted,
+  terms?: KnownTerms
+) => {
   const payer = registersOnly ? {} : { account: toAddress(account.address) }
   const watching = startWatch({ program: "post", config, join, running, url, hostNames, settleWithin, terms, ...payer })
   return Effect.map(watching, ({ routes }) => routes)
 }
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
-  const terms = yield* KnownTerms.follow(firstRulesOf(rollup.join), yield* termsReader(rollup.at("terms.json"), rollup.join))
+  const terms = yield* KnownTerms.follow(
+    firstRulesOf(rollup.join),
+    yield* termsReader(rollup.at("terms.json"), rollup.join)
+  )
   const urls = (): ReadonlyArray<string> => (rollup.running.join.validators ?? []).map((validator) => validator.url)
   const costRoute = gasCostRoute({ cost: yield* makeCostReader(rollup), urls })
   const gasCost = yield* Effect.provideContext(costRoute, yield* Layer.build(RemoteLedger.layerHttp))
@@ -88,19 +94,23 @@ const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Add
   const cost = yield* makeCostReader(rollup)
   const routes = Layer.merge(sequencerRoutes({ ...rollup, signals, reverts, cost }), yield* watchRoutes(rollup))
   const url = yield* listenHttp(routes, listen, streamLimits)
-  const isSame = (one: Reverted, other: Reverted) => one.generation === other.generation && one.tip.hash === other.tip.hash && one.head === other.head
+  const isSame = (one: Reverted, other: Reverted) =>
+    one.generation === other.generation && one.tip.hash === other.tip.hash && one.head === other.head
   yield* serveL1({
     ...rollup,
     signals,
     rebuild: (revert) =>
-      SubscriptionRef.modify(reverts, (before) => before.some((known) => isSame(known, revert)) ? [false, before] : [true, [...before, revert]])
+      SubscriptionRef.modify(
+        reverts,
+        (before) => before.some((known) => isSame(known, revert)) ? [false, before] : [true, [...before, revert]]
+      )
   })
   return url
 })
 
 /**
- * Posts a rollup's checkpoints to L1 and pays for their blocks, until the scope closes. Returns the URL at which it answers, and the
- * rollup's state on L1.
+ * Posts a rollup's checkpoints to L1 and pays for their blocks, until the scope closes. Returns the URL at which it
+ * answers, and the rollup's state on L1.
  *
  * @param path of the configuration that the rollup was deployed with
  */
@@ -115,7 +125,15 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const following = RunningJoin.follow(deployed.at("join.json"), deployed.join, { unused: ["bootstrap"] })
   const running = yield* Effect.provideContext(following, alarms)
   const registersOnly = options.registersOnly === true || deployed.registersOnly
-  const rollup = { ...deployed, config: path, hostNames, running, registersOnly, install: options.install, switchOn: options.switchOn }
+  const rollup = {
+    ...deployed,
+    config: path,
+    hostNames,
+    running,
+    registersOnly,
+    install: options.install,
+    switchOn: options.switchOn
+  }
   const { ledger, source } = rollup.join
   const hasSource = source !== undefined
   const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)
@@ -126,7 +144,8 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
     Layer.build,
     Effect.provideService(RollupMemory, yield* viewFile(resolve(data, "l1-view.json")))
   )
-  if (rollup.registersOnly) yield* Effect.logInfo(`only registers checkpoints: ${rollup.join.payer ?? "another account"} pays for their blocks`)
+  if (rollup.registersOnly)
+    yield* Effect.logInfo(`only registers checkpoints: ${rollup.join.payer ?? "another account"} pays for their blocks`)
   const url = yield* hasSource
     ? Effect.provideContext(postForValidators(rollup, listen), services)
     : Effect.provideContext(postForSequencer(rollup, listen), services)

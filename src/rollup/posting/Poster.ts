@@ -67,7 +67,8 @@ export class Poster extends Context.Service<Poster, {
   readonly paid: Queue.Dequeue<bigint>
 }>()("lignum/Poster") {
   /** Posts for as long as the layer lives. Reports to the context's `Alarms`, or else to the log. */
-  static readonly layer = (settings: PosterSettings): Layer.Layer<Poster, never, Services> => Layer.effect(Poster, make(settings))
+  static readonly layer = (settings: PosterSettings): Layer.Layer<Poster, never, Services> =>
+    Layer.effect(Poster, make(settings))
 }
 
 type Services = CheckpointSource | StateServices | TxManager
@@ -80,7 +81,9 @@ type Step<A> = Effect.Effect<A, L1StepFailed | L1Unavailable | LedgerUnavailable
  */
 const headStart = { forPayer: 4, forWinner: 3, inPatience: 5 }
 
-/** The beginning of a chain that the account can pay for. The first checkpoint stays, so that a shortage is reported. */
+/**
+ * The beginning of a chain that the account can pay for. The first checkpoint stays, so that a shortage is reported.
+ */
 const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: PosterState): Chain => {
   const isCovered = ({ checkpoint }: CertifiedCheckpoint, index: number): boolean =>
     checkpoint.totalProverFees - paid + BigInt(index + 2) * checkpointGas * baseFee <= balance
@@ -157,7 +160,11 @@ class Rounds {
   #advance(state: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
       if ((yield* this.#due.send(state)) || (yield* this.#payForHead(state))) return
-      const untilNews = Effect.raceAllFirst([untilOutdated(state), this.#due.untilOutdated(state), this.#untilHeadIsConfirmed(state)])
+      const untilNews = Effect.raceAllFirst([
+        untilOutdated(state),
+        this.#due.untilOutdated(state),
+        this.#untilHeadIsConfirmed(state)
+      ])
       const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilNews, undefined))
       if (chain === undefined) return
       // L1 refuses a checkpoint that another poster has just registered, which is no failure.

@@ -88,8 +88,14 @@ export interface Office {
 const readOffice = async (client: PublicClient, deployment: Deployment, block: number): Promise<Office> => {
   const wanted = Struct.pick(registryGetters(deployment), ["stateUpdate", "successor", "successionDelay"])
   const { stateUpdate, successionDelay, successor } = await readAt(client, block, wanted)
-  const times = Struct.pick(stateUpdateGetters(stateUpdate), ["idleSince", "revertDueAt", "turnLength", "proofDeadline"])
-  const succession = successor && { registry: deployment.registry, active: stateUpdate, successor: successor.contract, block }
+  const times = Struct.pick(stateUpdateGetters(stateUpdate), [
+    "idleSince",
+    "revertDueAt",
+    "turnLength",
+    "proofDeadline"
+  ])
+  const succession = successor &&
+    { registry: deployment.registry, active: stateUpdate, successor: successor.contract, block }
   return {
     stateUpdate,
     objections: succession === null ? noObjections : await readObjections(client, succession, systemsOf(deployment)),

@@ -35,7 +35,8 @@ export class ProgressTracker {
     this.#state = state
   }
 
-  readonly failed = ({ message }: { readonly message: string }): Effect.Effect<void> => Effect.map(uptime, (at) => void (this.#failure = { message, at }))
+  readonly failed = ({ message }: { readonly message: string }): Effect.Effect<void> =>
+    Effect.map(uptime, (at) => void (this.#failure = { message, at }))
 
   /** Runs a step that waits for another party than L1. */
   during<A, E>(wait: Effect.Effect<Wait>, step: Effect.Effect<A, E>): Effect.Effect<A, E> {
@@ -64,12 +65,14 @@ export class ProgressTracker {
     const alarms = yield* Alarms
     let last: CheckpointId | undefined
     while (true) {
-      const { awaitsFinality, head, interval: planned = interval, isIdle, needsBlock, text: waitsFor } = yield* this.progress
+      const { awaitsFinality, head, interval: planned = interval, isIdle, needsBlock, text: waitsFor } = yield* this
+        .progress
       const idleAfter = Math.max(Duration.toMillis("15 minutes"), 5 * planned)
       if (head !== last || awaitsFinality) yield* alarms.observe(source, undefined)
       last = head
       if (!isIdle) yield* alarms.observe(source, { _tag: "PostingStalled", waitsFor, needsBlock }, { isSample: true })
-      else if (!awaitsFinality) yield* alarms.observe(source, { _tag: "ChainIdle", waitsFor }, { after: idleAfter, isSample: true })
+      else if (!awaitsFinality)
+        yield* alarms.observe(source, { _tag: "ChainIdle", waitsFor }, { after: idleAfter, isSample: true })
       yield* Effect.sleep("5 seconds")
     }
   })

@@ -130,13 +130,26 @@ interface GasSimulation extends Used {
   readonly usual: bigint
 }
 
-const runSimulation = async (client: PublicClient, options: SimulationOptions, system: SystemLimits): Promise<GasSimulation> => {
+const runSimulation = async (
+  client: PublicClient,
+  options: SimulationOptions,
+  system: SystemLimits
+): Promise<GasSimulation> => {
   const used = await runRace(client, options, system)
-  return { ...used, usual: hasBookings(rulesOf(options.parameters)) ? await runLed(client, options, system) : used.plain }
+  return {
+    ...used,
+    usual: hasBookings(rulesOf(options.parameters)) ? await runLed(client, options, system) : used.plain
+  }
 }
 
-const simulationOn = (options: SimulationOptions, system: SystemLimits): Effect.Effect<GasSimulation, DeploymentFailed, L1Client> =>
-  Effect.flatMap(l1Reader, (client) => attempt("measuring an update's gas", () => runSimulation(client, options, system)))
+const simulationOn = (
+  options: SimulationOptions,
+  system: SystemLimits
+): Effect.Effect<GasSimulation, DeploymentFailed, L1Client> =>
+  Effect.flatMap(
+    l1Reader,
+    (client) => attempt("measuring an update's gas", () => runSimulation(client, options, system))
+  )
 
 /** The gas of updates with the stand-in of a proof system, and with one merger. */
 export const measureGas = (

@@ -69,12 +69,17 @@ const gasOnL1 = Effect.fnUntraced(function*(
 })
 
 /** The simulation for a deployed rollup, with the rules that are in office. */
-export const simulationOf = (options: SimulationOptions): GasSimulation => (facts, { system, verifierGas = { update: 0 } }) => {
-  const { fork, rules, checkpointInterval = rules.updateBlocks } = facts
-  const parameters = new ProtocolParameters({ ...options.parameters, market: rules })
-  const measuring = gasOnL1({ ...options, checkpointInterval, parameters, systems: [system], verifierGas }, system, fork)
-  return Effect.orElseSucceed(measuring, () => undefined)
-}
+export const simulationOf =
+  (options: SimulationOptions): GasSimulation => (facts, { system, verifierGas = { update: 0 } }) => {
+    const { fork, rules, checkpointInterval = rules.updateBlocks } = facts
+    const parameters = new ProtocolParameters({ ...options.parameters, market: rules })
+    const measuring = gasOnL1(
+      { ...options, checkpointInterval, parameters, systems: [system], verifierGas },
+      system,
+      fork
+    )
+    return Effect.orElseSucceed(measuring, () => undefined)
+  }
 
 const checkedAgainstCap = (refund: Refund): Refund => {
   const { updateGas } = refund.figures
@@ -87,12 +92,18 @@ const checkedAgainstCap = (refund: Refund): Refund => {
 const checkedAgainstFork = (refund: Refund, { chainId, fork }: RefundOptions, present: L1Fork): Refund => {
   const day = amsterdamDayOn(chainId)
   if ((fork ?? present) === "Amsterdam" || day === undefined) return refund
-  const warning = `the refund does not cover the gas costs of the fork Amsterdam, whose date on this chain is ${day}. ` +
+  const warning =
+    `the refund does not cover the gas costs of the fork Amsterdam, whose date on this chain is ${day}. ` +
     `Write "fork": "Amsterdam" into the section \`market\`: see docs/start/upgrading.md`
   return { ...refund, warning: refund.warning === undefined ? warning : `${refund.warning}. Also, ${warning}` }
 }
 
-const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean, present: L1Fork): Effect.Effect<Refund> => {
+const refundOf = (
+  options: RefundOptions,
+  system: SystemLimits,
+  isFirst: boolean,
+  present: L1Fork
+): Effect.Effect<Refund> => {
   const { checkpointInterval, fork = present, gas: stated, parameters, verifierGas } = options
   const pace = { ...system, checkpointInterval, updateBlocks: rulesOf(parameters).updateBlocks }
   const isKnown = isMeasured(system.id) || verifierGas !== undefined

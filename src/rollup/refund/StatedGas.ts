@@ -11,7 +11,11 @@ import { refundFor, type RefundPace } from "../../domain/fees/RefundSizing.ts"
 const mostExcess = 3n
 
 /** The gas of a rollup's own verifier may be unknown. An update then takes at least that of lignum's contracts. */
-export const statedGasWarning = (market: GasTerms, system: SystemLimits & RefundPace, fork: L1Fork): string | undefined => {
+export const statedGasWarning = (
+  market: GasTerms,
+  system: SystemLimits & RefundPace,
+  fork: L1Fork
+): string | undefined => {
   if (market.gas === undefined) return undefined
   const isKnown = isMeasured(system.id) || market.verifierGas !== undefined
   const known = knownGas(system, market, fork)

@@ -19,7 +19,11 @@ export const readValidators = Effect.fn("readValidators")(function*({ deployment
     const block = await client.getBlockNumber()
     const { generation, head } = await readAt(client, block, { generation: registry.generation, head: registry.headId })
     const isReverted = generation > 0 && (await readOne(client, block, registry.record(head))).generation < generation
-    return { generation, revertedTo: isReverted ? head : undefined, validators: await validatorsAt(client, block, deployment) }
+    return {
+      generation,
+      revertedTo: isReverted ? head : undefined,
+      validators: await validatorsAt(client, block, deployment)
+    }
   })
   return { validators, ...reverts, domain: { ...certificateDomainOf(deployment), epoch: validators.epoch } }
 }, withL1Client)

@@ -14,14 +14,18 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
-export class CheckpointUnsigned extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String }) {
+export class CheckpointUnsigned
+  extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String })
+{
   override get message() {
     return `the checkpoint was not signed: ${this.reason}`
   }
 }
 
 /** A checkpoint, with the certificate of the validators that have signed it already. */
-const Request = Schema.fromJsonString(Schema.Struct({ checkpoint: Checkpoint, certificate: Schema.optionalKey(QuorumCertificate) }))
+const Request = Schema.fromJsonString(
+  Schema.Struct({ checkpoint: Checkpoint, certificate: Schema.optionalKey(QuorumCertificate) })
+)
 
 /** A certified checkpoint, with the id that the next checkpoint has as its parent. */
 const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...CertifiedCheckpoint.fields }))
@@ -29,7 +33,9 @@ const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...Certif
 /** A link to the key leads to the same record. */
 const recordBeside = (keyFile: string): Effect.Effect<SigningRecord, CheckpointUnsigned, Scope.Scope> =>
   Effect.mapError(Effect.suspend(() => openSigningRecord(`${realpathSync(keyFile)}.signed.db`)), ({ message }) => {
-    return new CheckpointUnsigned({ reason: `${message} To keep the record of signatures elsewhere, pass --record FILE` })
+    return new CheckpointUnsigned({
+      reason: `${message} To keep the record of signatures elsewhere, pass --record FILE`
+    })
   })
 
 /**
@@ -52,18 +58,26 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(
         // Read each time, because others may take office at any time (CP-3).
         const { domain, generation, revertedTo, validators } = yield* readCertification(config).pipe(
           Effect.provideService(L1Client, client ??= yield* connect),
-          retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
+          retry({
+            what: "read the validators",
+            pause: "5 seconds",
+            reportAfter: 0,
+            while: ({ _tag }) => _tag === "L1StepFailed"
+          })
         )
         const index = validators.publicKeys.indexOf(publicKey)
-        if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is not in L1's current validator set`))
+        if (index < 0)
+          return yield* Effect.fail(new Error(`the key in ${keyFile} is not in L1's current validator set`))
         const { certificate, checkpoint } = yield* Schema.decodeEffect(Request)(line)
         const digest = checkpointDigest(domain, checkpoint.id)
         const signed = certificate === undefined
           ? certifyDigest(digest, new Map([[index, secretKey]]))
           : yield* Effect.fromResult(addSignature(validators, digest, certificate, index, secretKey))
-        // A sequencer hears of a revert later than L1 shows it. Until then it extends the old blocks, which it may soon replace.
+        // A sequencer hears of a revert later than L1 shows it. Until then it extends the old blocks, which it may soon
+        // replace.
         const signatory = { ...domain, publicKey, generation }
-        const hasFollowed = revertedTo === undefined || checkpoint.parent === revertedTo || (yield* record.highest(signatory)) > 0
+        const hasFollowed = revertedTo === undefined || checkpoint.parent === revertedTo ||
+          (yield* record.highest(signatory)) > 0
         yield* record.note(hasFollowed ? signatory : { ...signatory, generation: generation - 1 }, checkpoint)
         return yield* Schema.encodeEffect(Answer)({ id: checkpoint.id, checkpoint, certificate: signed })
       }).pipe(Effect.mapError(({ message }) => new CheckpointUnsigned({ reason: message })))

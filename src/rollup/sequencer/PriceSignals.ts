@@ -1,6 +1,7 @@
 /**
- * Reads what L1 says about the price of proving: the overdue prover gas (FM-2) and the multiplier of the provers' fee signal (FM-3). Both go
- * into the next header. They are consensus' business, so it reads L1 directly and not through a prover's node.
+ * Reads what L1 says about the price of proving: the overdue prover gas (FM-2) and the multiplier of the provers' fee
+ * signal (FM-3). Both go into the next header. They are consensus' business, so it reads L1 directly and not through a
+ * prover's node.
  */
 import { Effect, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
@@ -12,7 +13,10 @@ import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { retryStream } from "../../platform/telemetry/Retry.ts"
 
-/** Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until {@link PriceSignalReader.follow} has read L1. */
+/**
+ * Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until
+ * {@link PriceSignalReader.follow} has read L1.
+ */
 export interface PriceSignalReader extends PriceSignals {
   /** Reads L1 and the ledger continuously. */
   readonly follow: Effect.Effect<never, never, RollupView | LedgerSource>
@@ -47,12 +51,23 @@ export const makePriceSignals = (parameters: ProtocolParameters): PriceSignalRea
 
   return {
     overdue: (timestamp) => {
-      const checkpoints = last?.beyond.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })) ?? []
-      return overdueGas(gas, { tip: last?.tip.number ?? BlockNumber.make(0), checkpoints }, timestamp, BigInt(parameters.targetLag))
+      const checkpoints = last?.beyond.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })) ??
+        []
+      return overdueGas(
+        gas,
+        { tip: last?.tip.number ?? BlockNumber.make(0), checkpoints },
+        timestamp,
+        BigInt(parameters.targetLag)
+      )
     },
     // The newest quorum is enough: flags below a quorum change nothing, and decay depends only on time.
     multiplier: (timestamp) =>
-      last && multiplierIn(parameters, last.raise === null ? quietSignal : { ...quietSignal, ...last.raise, raised: true }, epochOf(parameters, timestamp)),
+      last &&
+      multiplierIn(
+        parameters,
+        last.raise === null ? quietSignal : { ...quietSignal, ...last.raise, raised: true },
+        epochOf(parameters, timestamp)
+      ),
     follow: Effect.andThen(Effect.all([readLedger, readL1], { concurrency: "unbounded" }), Effect.never)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Makes consensus certify the unproven blocks again after L1 has reverted their checkpoints (CP-4). It belongs to consensus, so it reads L1 directly
- * and not through a prover's node.
+ * Makes consensus certify the unproven blocks again after L1 has reverted their checkpoints (CP-4). It belongs to
+ * consensus, so it reads L1 directly and not through a prover's node.
  *
  * A rebuild cannot be undone. If L1 dropped a revert that the ledger had followed, L1 would have live checkpoints of
  * blocks that the ledger no longer has. No number of confirmations excludes that, so the follower waits for finality.
@@ -18,8 +18,8 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 
 export interface RevertFollowerOptions {
   /**
-   * Makes the ledger certify the blocks after the proven tip again, or replace them. Returns `false` if the ledger has already followed this
-   * revert.
+   * Makes the ledger certify the blocks after the proven tip again, or replace them. Returns `false` if the ledger has
+   * already followed this revert.
    */
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, LedgerUnavailable | RebuildRefused>
   /**
@@ -38,8 +38,8 @@ export interface RebuildRefused {
 const named = ({ event, tip }: SeenRevert): string => `${event.generation} ${event.head} ${tip.hash}`
 
 /**
- * Makes the ledger follow each revert on L1 that is final. The ledger remembers which ones it has followed, so a restart
- * repeats none. Finality is read from the context's `L1`, which `layerView` provides with the view.
+ * Makes the ledger follow each revert on L1 that is final. The ledger remembers which ones it has followed, so a
+ * restart repeats none. Finality is read from the context's `L1`, which `layerView` provides with the view.
  */
 export const followReverts = Effect.fnUntraced(function*(
   options: RevertFollowerOptions
@@ -53,9 +53,18 @@ export const followReverts = Effect.fnUntraced(function*(
   const follow = ({ event, oldest, tip }: SeenRevert) =>
     options.rebuild({ generation: event.generation, tip, head: event.head, oldest }).pipe(
       Effect.tap((rebuilt) =>
-        rebuilt ? Effect.logWarning(`L1 reverted the checkpoints after ${event.headNumber}: the blocks after ${tip.number} get new ones`) : Effect.void
+        rebuilt
+          ? Effect.logWarning(
+            `L1 reverted the checkpoints after ${event.headNumber}: the blocks after ${tip.number} get new ones`
+          )
+          : Effect.void
       ),
-      retry({ what: "follow a revert", pause: "1 second", reportAfter: 0, while: ({ _tag }) => _tag === "LedgerUnavailable" }),
+      retry({
+        what: "follow a revert",
+        pause: "1 second",
+        reportAfter: 0,
+        while: ({ _tag }) => _tag === "LedgerUnavailable"
+      }),
       Effect.matchEffect({
         onSuccess: () => observeIfWatched("the last revert", undefined),
         onFailure: ({ message: failure }) =>

@@ -1,5 +1,6 @@
 /**
- * Tells a sequencer in another language what L1 says: the fields of its next header, a block's cost, and the reverts that its ledger must follow.
+ * Tells a sequencer in another language what L1 says: the fields of its next header, a block's cost, and the reverts
+ * that its ledger must follow.
  */
 import { Effect, Layer, Record, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
@@ -17,7 +18,9 @@ export interface SequencerAnswers extends HeaderRules {
   readonly reverts: SubscriptionRef.SubscriptionRef<ReadonlyArray<Reverted>>
 }
 
-const NextHeaderFields = Schema.Struct(Struct.pick(Header.fields, ["number", "parentHash", "proverPrice", "signalMultiplier", "timestamp", "hashing"]))
+const NextHeaderFields = Schema.Struct(
+  Struct.pick(Header.fields, ["number", "parentHash", "proverPrice", "signalMultiplier", "timestamp", "hashing"])
+)
 const encodeNext = encoderOf(NextHeaderFields)
 
 /** The routes of `docs/rollup/sequencer.md`. */
@@ -27,8 +30,15 @@ export const sequencerRoutes = ({ cost, reverts, signals, ...rules }: SequencerA
       "POST",
       "/next-header",
       HttpServerRequest.schemaBodyJson(Schema.toCodecJson(Header)).pipe(
-        Effect.flatMap((parent) => Effect.map(headerTime, (now) => HttpServerResponse.jsonUnsafe(encodeNext(nextHeader(rules, parent, signals, now))))),
-        Effect.catch(({ message }) => Effect.succeed(refuse(400, `the body must be the parent's header, as the ledger serves it: ${message}`)))
+        Effect.flatMap((parent) =>
+          Effect.map(
+            headerTime,
+            (now) => HttpServerResponse.jsonUnsafe(encodeNext(nextHeader(rules, parent, signals, now)))
+          )
+        ),
+        Effect.catch(({ message }) =>
+          Effect.succeed(refuse(400, `the body must be the parent's header, as the ledger serves it: ${message}`))
+        )
       )
     ),
     HttpRouter.add(
@@ -51,5 +61,9 @@ export const sequencerRoutes = ({ cost, reverts, signals, ...rules }: SequencerA
           ? refuse(503, "L1 has not told its base fee yet: ask again in some seconds")
           : HttpServerResponse.jsonUnsafe(Record.map({ ...known }, String)))
     ),
-    HttpRouter.add("*", "*", refuse(404, "a sequencer can ask POST /next-header, GET /settlement-cost and GET /reverts?after=GENERATION"))
+    HttpRouter.add(
+      "*",
+      "*",
+      refuse(404, "a sequencer can ask POST /next-header, GET /settlement-cost and GET /reverts?after=GENERATION")
+    )
   )

@@ -43,50 +43,69 @@ const jsonOf = <A>(schema: Schema.Codec<A, any>) => {
 }
 
 /** Opens the tables behind the `SqlClient`, and creates them with the state of the first block if necessary. */
-export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(types: StoredTypes<State, Input>, first: number) {
-  const sql = yield* SqlClient.SqlClient
-  const state = jsonOf(types.state)
-  const input = jsonOf(types.input)
-  const putState = (number: number, after: State) => sql`INSERT INTO state ${sql.insert({ number, state: state.encode(after) })}`
+export const openSequencerTables = Effect.fnUntraced(
+  function*<State, Input>(types: StoredTypes<State, Input>, first: number) {
+    const sql = yield* SqlClient.SqlClient
+    const state = jsonOf(types.state)
+    const input = jsonOf(types.input)
+    const putState = (number: number, after: State) =>
+      sql`INSERT INTO state ${sql.insert({ number, state: state.encode(after) })}`
 
-  yield* Migrator.make({})({ loader: migrations, table: "sequencer_migrations" }).pipe(Effect.mapError(damaged))
-  yield* Effect.gen(function*() {
-    const [any] = yield* sql`SELECT number FROM state LIMIT 1`
-    if (any === undefined) yield* putState(first, types.genesisState)
-  }).pipe(Effect.mapError(damaged))
+    yield* Migrator.make({})({ loader: migrations, table: "sequencer_migrations" }).pipe(Effect.mapError(damaged))
+    yield* Effect.gen(function*() {
+      const [any] = yield* sql`SELECT number FROM state LIMIT 1`
+      if (any === undefined) yield* putState(first, types.genesisState)
+    }).pipe(Effect.mapError(damaged))
 
-  const tables: StateTables<State> = {
-    load: ({ number }) =>
-      Effect.flatMap(sql<{ state: string }>`SELECT state FROM state WHERE number = ${number}`, ([row]) => decoded(() => state.decode(row?.state))),
-    drop: Effect.fnUntraced(function*([first]) {
-      yield* sql`DELETE FROM state WHERE number >= ${first!.header.number}`
-      yield* sql`UPDATE input SET number = NULL WHERE number >= ${first!.header.number}`
-    })
+    const tables: StateTables<State> = {
+      load: ({ number }) =>
+        Effect.flatMap(
+          sql<{ state: string }>`SELECT state FROM state WHERE number = ${number}`,
+          ([row]) => decoded(() => state.decode(row?.state))
+        ),
+      drop: Effect.fnUntraced(function*([first]) {
+        yield* sql`DELETE FROM state WHERE number >= ${first!.header.number}`
+        yield* sql`UPDATE input SET number = NULL WHERE number >= ${first!.header.number}`
+      })
+    }
+    return {
+      tables,
+      putInput: (given: Input) => sql`INSERT INTO input ${sql.insert({ input: input.encode(given) })}`,
+      /** The inputs that no block has used up, in the order of their arrival. */
+      waiting: Effect.flatMap(
+        sql<
+          { position: number; input: string }
+        >`SELECT position, input FROM input WHERE number IS NULL ORDER BY position LIMIT ${offered}`,
+        (rows) =>
+          decoded(() =>
+            rows.map((row): WaitingInput<Input> => ({ position: row.position, input: input.decode(row.input) }))
+          )
+      ),
+      /** Writes the state after a block, and which inputs it used up. */
+      putBlock: Effect.fnUntraced(function*(number: number, after: State, used: ReadonlyArray<WaitingInput<Input>>) {
+        yield* putState(number, after)
+        yield* sql`UPDATE input SET number = ${number} WHERE number IS NULL AND position <= ${
+          used.at(-1)?.position ?? 0
+        }`
+      }),
+      /** Moves a waiting input to the table of those that fit no block. */
+      setAside: ({ position }: WaitingInput<Input>, gas: bigint, at: number) =>
+        sql.withTransaction(Effect.gen(function*() {
+          yield* sql`INSERT INTO set_aside SELECT position, input, ${
+            String(gas)
+          }, ${at} FROM input WHERE position = ${position}`
+          yield* sql`DELETE FROM input WHERE position = ${position}`
+        })),
+      countSetAside: (since: number) =>
+        Effect.map(
+          sql<{ count: number }>`SELECT count(*) AS count FROM set_aside WHERE at > ${since}`,
+          ([row]) => row!.count
+        ),
+      /** Forgets what a revert can no longer bring back. */
+      forgetBefore: Effect.fnUntraced(function*(number: number) {
+        yield* sql`DELETE FROM state WHERE number < ${number}`
+        yield* sql`DELETE FROM input WHERE number < ${number}`
+      })
+    }
   }
-  return {
-    tables,
-    putInput: (given: Input) => sql`INSERT INTO input ${sql.insert({ input: input.encode(given) })}`,
-    /** The inputs that no block has used up, in the order of their arrival. */
-    waiting: Effect.flatMap(
-      sql<{ position: number; input: string }>`SELECT position, input FROM input WHERE number IS NULL ORDER BY position LIMIT ${offered}`,
-      (rows) => decoded(() => rows.map((row): WaitingInput<Input> => ({ position: row.position, input: input.decode(row.input) })))
-    ),
-    /** Writes the state after a block, and which inputs it used up. */
-    putBlock: Effect.fnUntraced(function*(number: number, after: State, used: ReadonlyArray<WaitingInput<Input>>) {
-      yield* putState(number, after)
-      yield* sql`UPDATE input SET number = ${number} WHERE number IS NULL AND position <= ${used.at(-1)?.position ?? 0}`
-    }),
-    /** Moves a waiting input to the table of those that fit no block. */
-    setAside: ({ position }: WaitingInput<Input>, gas: bigint, at: number) =>
-      sql.withTransaction(Effect.gen(function*() {
-        yield* sql`INSERT INTO set_aside SELECT position, input, ${String(gas)}, ${at} FROM input WHERE position = ${position}`
-        yield* sql`DELETE FROM input WHERE position = ${position}`
-      })),
-    countSetAside: (since: number) => Effect.map(sql<{ count: number }>`SELECT count(*) AS count FROM set_aside WHERE at > ${since}`, ([row]) => row!.count),
-    /** Forgets what a revert can no longer bring back. */
-    forgetBefore: Effect.fnUntraced(function*(number: number) {
-      yield* sql`DELETE FROM state WHERE number < ${number}`
-      yield* sql`DELETE FROM input WHERE number < ${number}`
-    })
-  }
-})
+)

@@ -15,7 +15,8 @@ import { behind, type BlockId, type SourceFault } from "./Source.ts"
 
 type Asking<A> = Effect.Effect<A, SourceFault>
 
-const unknownForm = /invalid (argument|param)|unsupported method|method.*\bnot (found|exist|available|allowed|supported)/i
+const unknownForm =
+  /invalid (argument|param)|unsupported method|method.*\bnot (found|exist|available|allowed|supported)/i
 const unknownBlock = /\b(block|header)\b[^:]*not found|unknown block/i
 
 const refusesForm = ({ reason }: SourceFault): boolean => unknownForm.test(reason) && !unknownBlock.test(reason)
@@ -27,7 +28,8 @@ export const firstUnderstood = <A>(forms: ReadonlyArray<() => Asking<A>>): Askin
 export const otherBlock = (method: string, { height }: BlockId): SourceFault =>
   behind(`${method} answers for another block ${height} than the final one, so a backend or a cache may be stale`)
 
-const hashOfRaw = (raw: string): Hex | undefined => Result.getOrUndefined(Result.try(() => keccak256(toRlp(fromRlp(raw as Hex)[0] as Hex))))
+const hashOfRaw = (raw: string): Hex | undefined =>
+  Result.getOrUndefined(Result.try(() => keccak256(toRlp(fromRlp(raw as Hex)[0] as Hex))))
 
 /** The block's RLP. ethrex takes only a height, so that answer is compared with the hash. */
 export const askRawBlock = (call: Call, block: BlockId): Asking<string> => {

@@ -39,7 +39,8 @@ export const precompiles: Readonly<Record<string, number>> = {
 export const faultOfEvmSchedule = ({ BULK_CALLS = 0, ...rates }: GasSchedule): string | undefined => {
   const unknown = Object.keys(rates).find((name) => !Object.hasOwn(precompiles, name))
   const highest = Math.max(...Object.values(rates))
-  if (unknown !== undefined) return `the source evm has no counter ${unknown}. It has BULK_CALLS, ${Object.keys(precompiles).join(", ")}`
+  if (unknown !== undefined)
+    return `the source evm has no counter ${unknown}. It has BULK_CALLS, ${Object.keys(precompiles).join(", ")}`
   if (BULK_CALLS >= highest) return undefined
   return `a transaction could avoid its surcharge by passing long inputs to its calls. Give BULK_CALLS the highest rate, ${highest}`
 }
@@ -55,7 +56,10 @@ export const mostCallInput = 16 * 2 ** 20
 /** The script's error or result has these words if it has given up. */
 export const bulkMark = "lignum: bulk calls"
 
-export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries(precompiles, (precompile, name) => [addressOf(precompile), name])
+export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries(
+  precompiles,
+  (precompile, name) => [addressOf(precompile), name]
+)
 
 /**
  * A precompile calls nothing, so its `exit` is the next event after its `enter`.

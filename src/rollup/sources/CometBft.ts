@@ -76,10 +76,16 @@ const newestOf = Effect.fnUntraced(function*(call: Call): Reading<{ height: numb
 const finalOf = Effect.fnUntraced(function*(call: Call): Reading<NamedFinal | undefined> {
   const newest = yield* newestOf(call)
   if (!newest.hash) return undefined
-  const { signed_header: { commit, header } } = yield* call(SignedAnswer, "commit", { height: String(newest.height) }).pipe(
-    // A backend that is a moment late would never have the block of a new `status`.
-    retry({ what: "read the newest commit", while: ({ reason }) => /must be less than/.test(reason), pause: 500, times: 6 })
-  )
+  const { signed_header: { commit, header } } = yield* call(SignedAnswer, "commit", { height: String(newest.height) })
+    .pipe(
+      // A backend that is a moment late would never have the block of a new `status`.
+      retry({
+        what: "read the newest commit",
+        while: ({ reason }) => /must be less than/.test(reason),
+        pause: 500,
+        times: 6
+      })
+    )
   if (wordOf(commit.block_id.hash) !== wordOf(newest.hash)) return yield* notFinal(newest.height)
   const height = newest.height - 1
   return { height, anchor: { height, hash: wordOf(header.last_block_id.hash) } }

@@ -2,7 +2,19 @@
  * Any other chain as the source, behind a program in any language. The program stays running, and
  * answers each line of JSON with one line (`docs/rollup/sources.md`).
  */
-import { Duration, Effect, FileSystem, Option, Queue, RcRef, Schema, type Scope, Semaphore, Stream, Struct } from "effect"
+import {
+  Duration,
+  Effect,
+  FileSystem,
+  Option,
+  Queue,
+  RcRef,
+  Schema,
+  type Scope,
+  Semaphore,
+  Stream,
+  Struct
+} from "effect"
 import { join } from "node:path"
 import { keccak256 } from "viem/utils"
 import { Bytes32, HexBytes } from "../../domain/Hash.ts"
@@ -47,7 +59,9 @@ const converse = Effect.fnUntraced(function*(
       send(JSON.stringify(request))
       // Each attempt at a witness names another file.
       const line = yield* limits.within(JSON.stringify({ ...request, output: null }), within, () => nextLine)
-      const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `logs belong on standard error, and this answer is no JSON: ${line}` }))
+      const json = yield* Effect.mapError(parseLine(line), () => ({
+        reason: `logs belong on standard error, and this answer is no JSON: ${line}`
+      }))
       if (isRefusal(json)) return (json.pruned ? pruned : down)(`the command says: ${excerpt(json.error)}`)
       return yield* decodeDocument(answer, documentOf("its answer", json), "ignore")
     }).pipe(
@@ -102,7 +116,9 @@ export const commandSource = Effect.fnUntraced(function*(
   /** A program may take an unknown request for another one, or end on it. */
   const expectOffer = (name: "parts" | "usage"): Effect.Effect<void, SourceFault> =>
     Effect.flatMap(offers, (final) => {
-      return final[name] === true ? Effect.void : down(`the command serves no ${name}: its answer to "final" lacks "${name}": true`)
+      return final[name] === true
+        ? Effect.void
+        : down(`the command serves no ${name}: its answer to "final" lacks "${name}": true`)
     })
   // A process that was killed may have left gigabytes behind.
   const removeLeftovers = yield* Effect.cached(Effect.uninterruptible(removeAbandoned(temporaryDisk())))

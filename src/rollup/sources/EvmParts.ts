@@ -13,7 +13,8 @@ import type { SourceFault } from "./Source.ts"
 const codePrefix = "0x63"
 
 /** reth refuses the key of a trie node. Other clients say "method not found", which is a fault to report. */
-const isAbsent = ({ reason }: SourceFault): boolean => /not found|must be 33 bytes/i.test(reason) && !/method/i.test(reason)
+const isAbsent = ({ reason }: SourceFault): boolean =>
+  /not found|must be 33 bytes/i.test(reason) && !/method/i.test(reason)
 
 export const evmPart = Effect.fnUntraced(function*(
   call: Call,
@@ -25,7 +26,11 @@ export const evmPart = Effect.fnUntraced(function*(
     ["debug_getRawHeader", hash]
   ] as const
   for (const [method, key] of lookups) {
-    const found = yield* Effect.catchIf(call(Schema.NullOr(HexBytes), method, [key]), isAbsent, () => Effect.succeed(null))
+    const found = yield* Effect.catchIf(
+      call(Schema.NullOr(HexBytes), method, [key]),
+      isAbsent,
+      () => Effect.succeed(null)
+    )
     // Strangers choose the key, so this check also keeps the database's other entries private.
     if (found !== null && keccak256(found) === hash) return Option.some(found)
   }

@@ -18,7 +18,11 @@ type Reading<A> = Effect.fn.Return<A, SourceFault>
 /** By default, geth gives up on a transaction after five seconds. */
 const timeout = "1h"
 const counting = { tracer: callCounter, timeout }
-const listing = { tracer: "prestateTracer", tracerConfig: { disableCode: true, disableStorage: true, includeEmpty: true }, timeout }
+const listing = {
+  tracer: "prestateTracer",
+  tracerConfig: { disableCode: true, disableStorage: true, includeEmpty: true },
+  timeout
+}
 
 /** The node executes the block again. */
 const tracing = { within: Duration.minutes(1) }
@@ -63,7 +67,10 @@ const countEach = (
   transactions: ReadonlyArray<string>
 ): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
   const inBlock = { ...counting, tracer: callCounterIn(block) }
-  return Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, inBlock], tracing)))
+  return Effect.forEach(
+    transactions,
+    (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, inBlock], tracing))
+  )
 }
 
 const countAll = Effect.fnUntraced(function*(
@@ -81,7 +88,12 @@ const countAll = Effect.fnUntraced(function*(
 })
 
 /** The counts of transactions that may call a precompile. Both ways give the same. */
-const countCalls = (call: Call, { gas, hash }: Counted, hashes: ReadonlyArray<string>, all: number): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
+const countCalls = (
+  call: Call,
+  { gas, hash }: Counted,
+  hashes: ReadonlyArray<string>,
+  all: number
+): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
   // One way may run out of time, and the other needs the node's index of transactions.
   const each = (by: Call) => countEach(by, hash, hashes)
   const whole = (by: Call) => countAll(by, hash, hashes)
@@ -91,41 +103,49 @@ const countCalls = (call: Call, { gas, hash }: Counted, hashes: ReadonlyArray<st
   return Effect.catch(first(once), () => second(call))
 }
 
-const receiptsOf = Effect.fnUntraced(function*(call: Call, block: Bytes32, hashes: ReadonlySet<string>): Reading<typeof Receipts.Type> {
-  if (hashes.size === 0) return []
-  const receipts = (yield* call(Receipts, "eth_getBlockReceipts", [block])).filter(({ transactionHash }) => hashes.has(transactionHash))
-  return receipts.length === hashes.size ? receipts : yield* down("its receipts lack a transaction")
-})
+const receiptsOf = Effect.fnUntraced(
+  function*(call: Call, block: Bytes32, hashes: ReadonlySet<string>): Reading<typeof Receipts.Type> {
+    if (hashes.size === 0) return []
+    const receipts = (yield* call(Receipts, "eth_getBlockReceipts", [block])).filter(({ transactionHash }) =>
+      hashes.has(transactionHash)
+    )
+    return receipts.length === hashes.size ? receipts : yield* down("its receipts lack a transaction")
+  }
+)
 
 const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>): boolean => {
   return Object.keys(accounts).some((address) => addresses.has(address.toLowerCase()))
 }
 
 /** @param counters those that it does not know are missing in the result */
-export const evmUsage = Effect.fnUntraced(function*(call: Call, block: Counted, counters: ReadonlyArray<string>): Reading<Usage> {
-  const { gas, hash } = block
-  const names = counters.filter((name) => Object.hasOwn(precompiles, name))
-  const addresses = new Set(names.map((name) => addressOf(precompiles[name]!)))
-  const all = gas === 0n ? [] : yield* call(Touches, "debug_traceBlockByHash", [hash, listing], tracing)
-  if (all.length === 0 && gas > 0n) return yield* down("its trace has no transaction")
-  const costly = all.filter(({ result }) => touches(result, addresses)).map(({ txHash }) => txHash)
-  const receipts = yield* receiptsOf(call, hash, new Set(costly))
+export const evmUsage = Effect.fnUntraced(
+  function*(call: Call, block: Counted, counters: ReadonlyArray<string>): Reading<Usage> {
+    const { gas, hash } = block
+    const names = counters.filter((name) => Object.hasOwn(precompiles, name))
+    const addresses = new Set(names.map((name) => addressOf(precompiles[name]!)))
+    const all = gas === 0n ? [] : yield* call(Touches, "debug_traceBlockByHash", [hash, listing], tracing)
+    if (all.length === 0 && gas > 0n) return yield* down("its trace has no transaction")
+    const costly = all.filter(({ result }) => touches(result, addresses)).map(({ txHash }) => txHash)
+    const receipts = yield* receiptsOf(call, hash, new Set(costly))
 
-  const usage = Record.fromIterableWith([...names, "BULK_CALLS"], (name) => [name, 0n])
-  const add = (name: string, units: string | number): void => {
-    if (Object.hasOwn(usage, name)) usage[name]! += BigInt(units)
+    const usage = Record.fromIterableWith([...names, "BULK_CALLS"], (name) => [name, 0n])
+    const add = (name: string, units: string | number): void => {
+      if (Object.hasOwn(usage, name)) usage[name]! += BigInt(units)
+    }
+    // A transaction to a precompile needs no script. In op-geth, a script even fails on such a deposit if that has
+    // failed.
+    const calleeOf = ({ to }: typeof Receipts.Type[number]): string | undefined =>
+      nameByAddress[to?.toLowerCase() ?? ""]
+    for (const receipt of receipts) add(calleeOf(receipt) ?? "", receipt.gasUsed)
+    const calling = receipts.filter((receipt) => calleeOf(receipt) === undefined)
+    const counts = yield* countCalls(call, block, calling.map(({ transactionHash }) => transactionHash), all.length)
+    counts.forEach((count, i) => {
+      if (isBulk(count)) add("BULK_CALLS", calling[i]!.gasUsed)
+      else for (const [name, units] of Object.entries(count)) add(name, units)
+    })
+    return usage
   }
-  // A transaction to a precompile needs no script. In op-geth, a script even fails on such a deposit if that has failed.
-  const calleeOf = ({ to }: typeof Receipts.Type[number]): string | undefined => nameByAddress[to?.toLowerCase() ?? ""]
-  for (const receipt of receipts) add(calleeOf(receipt) ?? "", receipt.gasUsed)
-  const calling = receipts.filter((receipt) => calleeOf(receipt) === undefined)
-  const counts = yield* countCalls(call, block, calling.map(({ transactionHash }) => transactionHash), all.length)
-  counts.forEach((count, i) => {
-    if (isBulk(count)) add("BULK_CALLS", calling[i]!.gasUsed)
-    else for (const [name, units] of Object.entries(count)) add(name, units)
-  })
-  return usage
-})
+)
 
 /** A transaction that creates a contract. */
 type Sample = Readonly<Record<"data" | "gas", string>>
@@ -158,10 +178,14 @@ export const countsLikeGeth = Effect.fnUntraced(function*(call: Call): Reading<b
 })
 
 /** Counts in a node only after that has passed {@link countsLikeGeth}. */
-export const usageCounter = (call: Call): (block: Counted, counters: ReadonlyArray<string>) => Effect.Effect<Usage, SourceFault> => {
+export const usageCounter = (
+  call: Call
+): (block: Counted, counters: ReadonlyArray<string>) => Effect.Effect<Usage, SourceFault> => {
   let isChecked = false
   return Effect.fnUntraced(function*(block, counters) {
     isChecked ||= yield* countsLikeGeth(call)
-    return isChecked ? yield* evmUsage(call, block, counters) : yield* down("the node counts a sample call differently from geth")
+    return isChecked
+      ? yield* evmUsage(call, block, counters)
+      : yield* down("the node counts a sample call differently from geth")
   })
 }

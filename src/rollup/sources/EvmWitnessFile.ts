@@ -31,13 +31,22 @@ const listOf = (name: string, { sorted }: ExternalSort): Text =>
   )
 
 const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder: string): Reading<Text> {
-  const lists = yield* Effect.forEach(partLists, (name) => Effect.map(ExternalSort.in(folder), (sort) => ({ name, sort })))
+  const lists = yield* Effect.forEach(
+    partLists,
+    (name) => Effect.map(ExternalSort.in(folder), (sort) => ({ name, sort }))
+  )
   const headers: Array<Schema.Json> = []
   yield* Stream.runForEach(witness, (piece) => {
     for (const header of piece.headers ?? []) headers.push(header)
-    return Effect.mapError(Effect.forEach(lists, ({ name, sort }) => sort.add(Object.values(piece[name] ?? []))), unstorable)
+    return Effect.mapError(
+      Effect.forEach(lists, ({ name, sort }) => sort.add(Object.values(piece[name] ?? []))),
+      unstorable
+    )
   })
-  const listed = yield* Effect.try({ try: () => JSON.stringify(headers), catch: () => wrongWitness("its headers are nested too deeply") })
+  const listed = yield* Effect.try({
+    try: () => JSON.stringify(headers),
+    catch: () => wrongWitness("its headers are nested too deeply")
+  })
   const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${listed}`
   const texts = [Stream.succeed(start), ...lists.map(({ name, sort }) => listOf(name, sort)), Stream.succeed("}}")]
   return Stream.flatten(Stream.fromArray(texts))
@@ -60,9 +69,14 @@ export const evmWitnessFiles = (call: Call, folder: string): NonNullable<Source[
   /** The load may have been the cause of a failure, so each block that has failed is asked for again alone. */
   const askAtOnce = Effect.fnUntraced(function*(blocks: ReadonlyArray<SourceBlock>): Reading<ReadonlyArray<Answers>> {
     if (blocks.length === 1) return [yield* ask(blocks[0]!, 1)]
-    const found = yield* Effect.forEach(blocks, (block) => Effect.option(ask(block, blocks.length)), { concurrency: "unbounded" })
+    const found = yield* Effect.forEach(blocks, (block) => Effect.option(ask(block, blocks.length)), {
+      concurrency: "unbounded"
+    })
     if (found.some(Option.isNone)) overlap.fail()
-    return yield* Effect.forEach(found, (answers, i) => Option.isSome(answers) ? Effect.succeed(answers.value) : ask(blocks[i]!, 1))
+    return yield* Effect.forEach(
+      found,
+      (answers, i) => Option.isSome(answers) ? Effect.succeed(answers.value) : ask(blocks[i]!, 1)
+    )
   })
 
   const measured = (entry: Text): Text => {

@@ -16,7 +16,9 @@ import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault, unstorable } from "./Source.ts"
 
 /** Only a prover reads the digits, and it checks them by their hashes. op-geth sends a map from those. */
-const Unordered = Schema.NullOr(Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)]))
+const Unordered = Schema.NullOr(
+  Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)])
+)
 
 /** A witness, or some of its parts. geth sends the headers as objects, and reth as RLP. */
 export const WitnessPiece = Schema.Struct({
@@ -48,7 +50,8 @@ const inMemory = 48e6
 /** The bytes of JSON that the parser may hold. A contract's code has at most 128 KiB, and all headers about 500 KiB. */
 const longestValue = 2 ** 24
 
-export const wrongWitness = (reason: string): SourceFault => down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
+export const wrongWitness = (reason: string): SourceFault =>
+  down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
 const decodeAnswer = Schema.decodeUnknownSync(Schema.Struct({ result: WitnessPiece }))
 
 /** Each chunk gives a piece with the parts that end in it. The last piece has what is left: the headers. */
@@ -68,7 +71,8 @@ const parsePieces = (chunks: Stream.Stream<Uint8Array, WriteFailed>): WitnessPie
     const parse = (chunk: Uint8Array): unknown => {
       held += chunk.length
       parser.write(chunk)
-      if (held > longestValue) throw new Error(`a part or the headers exceed the limit of ${longestValue / 2 ** 20} MiB`)
+      if (held > longestValue)
+        throw new Error(`a part or the headers exceed the limit of ${longestValue / 2 ** 20} MiB`)
       return { result: { headers: [], ...Object.fromEntries(partLists.map((name) => [name, found[name]!.splice(0)])) } }
     }
     const finish = (): unknown => {

@@ -2,7 +2,8 @@
  * Parses JSON of any length. `JSON.parse` needs a string, and Node has none above 512 MiB. Users of a
  * chain can make a block's results or its witness longer than that.
  *
- * A streaming parser would be less code. But on a block's many small events, @streamparser/json takes four times as long.
+ * A streaming parser would be less code. But on a block's many small events, @streamparser/json takes four times as
+ * long.
  */
 const byteOf = (character: string): number => character.charCodeAt(0)
 const quote = byteOf("\"")

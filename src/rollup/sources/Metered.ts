@@ -14,16 +14,24 @@ const charge = Effect.fnUntraced(function*(
 ): Effect.fn.Return<SourceBlock, SourceFault> {
   if (usage === undefined) return yield* down("this kind of source counts no work")
   const result = surchargeOf(schedule, yield* usage(block, Object.keys(schedule)))
-  if (Result.isFailure(result)) return yield* down(`the schedule has a rate for ${result.failure}, which the node does not count`)
+  if (Result.isFailure(result))
+    return yield* down(`the schedule has a rate for ${result.failure}, which the node does not count`)
   const gas = cappedGas(block.gas + result.success)
   return { ...block, gas, surcharge: gas - block.gas }
 }, (charging, _source, _schedule, { height }) =>
   Effect.mapError(charging, ({ code, reason }) => {
-    return new SourceFault({ code, reason: `the surcharge of block ${height} is unknown: ${reason}`, isOfSurcharge: true })
+    return new SourceFault({
+      code,
+      reason: `the surcharge of block ${height} is unknown: ${reason}`,
+      isOfSurcharge: true
+    })
   }))
 
 /** Without a schedule, the node is never asked to count. */
 export const metered = (source: Source, schedule: GasSchedule | undefined): Source => {
   if (schedule === undefined) return source
-  return { ...source, block: (height) => Effect.flatMap(source.block(height), (block) => charge(source, schedule, block)) }
+  return {
+    ...source,
+    block: (height) => Effect.flatMap(source.block(height), (block) => charge(source, schedule, block))
+  }
 }

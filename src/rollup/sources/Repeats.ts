@@ -14,7 +14,11 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 import { bulkMark } from "./CallCounter.ts"
 import { isUnstorable, type SourceFault } from "./Source.ts"
 
-const attempts = { what: "ask the chain's node", pause: { first: "100 millis", longest: "2 seconds" }, times: 5 } as const
+const attempts = {
+  what: "ask the chain's node",
+  pause: { first: "100 millis", longest: "2 seconds" },
+  times: 5
+} as const
 
 /** A repeat would end in the same way: the node has understood the request. */
 const refusals = [

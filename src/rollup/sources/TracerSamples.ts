@@ -15,7 +15,9 @@ import type { SourceFault, TracerReport } from "./Source.ts"
 const createSelfDestructing = "6a6133ff6000526002601ef3600052600b60156000f0"
 const callWith256KiB = "600060006204000060006000855af150"
 
-/** Passes 9 MiB. reth's tracers report each SELFDESTRUCT with its call's input again, and so reach the limit of 16 MiB. */
+/**
+ * Passes 9 MiB. reth's tracers report each SELFDESTRUCT with its call's input again, and so reach the limit of 16 MiB.
+ */
 const selfDestructSample = {
   data: `0x${createSelfDestructing}${callWith256KiB.repeat(36)}${hashingCode}`,
   gas: "0x200000"

@@ -14,16 +14,20 @@ const samples = 100
 /** Evenly spaced heights could all hit, or all miss, a load that comes every tenth block. */
 const goldenRatio = (1 + Math.sqrt(5)) / 2
 
-const sample = Effect.fnUntraced(function*(source: Source, final: number, most: number): Effect.fn.Return<Traffic, SourceFault> {
-  // The time of block 0 is often arbitrary.
-  const span = Math.min(Math.ceil(most), final - 1)
-  const seconds = span < 1 ? 0n : (yield* source.block(final)).timestamp - (yield* source.block(final - span)).timestamp
-  if (seconds <= 0n) return yield* behind("the chain has too few final blocks")
-  const length = Math.min(span, samples)
-  const heights = Array.from({ length }, (_, i) => final - Math.floor((i + i * goldenRatio % 1) * span / length))
-  const blocks = yield* Effect.forEach(heights.toReversed(), (height) => source.block(height), { concurrency: 4 })
-  return { blockTime: Math.ceil(1_000 * Number(seconds) / span), gas: blocks.map(({ gas }) => Number(gas)) }
-})
+const sample = Effect.fnUntraced(
+  function*(source: Source, final: number, most: number): Effect.fn.Return<Traffic, SourceFault> {
+    // The time of block 0 is often arbitrary.
+    const span = Math.min(Math.ceil(most), final - 1)
+    const seconds = span < 1
+      ? 0n
+      : (yield* source.block(final)).timestamp - (yield* source.block(final - span)).timestamp
+    if (seconds <= 0n) return yield* behind("the chain has too few final blocks")
+    const length = Math.min(span, samples)
+    const heights = Array.from({ length }, (_, i) => final - Math.floor((i + i * goldenRatio % 1) * span / length))
+    const blocks = yield* Effect.forEach(heights.toReversed(), (height) => source.block(height), { concurrency: 4 })
+    return { blockTime: Math.ceil(1_000 * Number(seconds) / span), gas: blocks.map(({ gas }) => Number(gas)) }
+  }
+)
 
 const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<Traffic, SourceFault> {
   const final = yield* source.finalHeight

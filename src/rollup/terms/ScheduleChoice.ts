@@ -23,7 +23,10 @@ const scheduleOfKeys = Effect.fnUntraced(function*(
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--schedule", reason })
   const folders = (yield* readRollupFile(config)).proofSystems.map(({ keys }) => resolve(dirname(config), keys))
   const problem = yield* findUnscheduled(folders)
-  if (problem !== undefined) return yield* unusable(`${problem}. Leave out --schedule, or first upgrade to a key folder with a schedule, ${upgrade}`)
+  if (problem !== undefined)
+    return yield* unusable(
+      `${problem}. Leave out --schedule, or first upgrade to a key folder with a schedule, ${upgrade}`
+    )
   const files = yield* Effect.forEach(folders, readScheduleFile)
   const { surcharges } = files[0]!
   const fault = join.source?.kind === "evm" ? faultOfEvmSchedule(surcharges) : undefined

@@ -22,7 +22,8 @@ const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
 
 /** @param hasSource whether the fees are those of a batch */
 const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boolean): string | undefined => {
-  const faultOf = ({ blockGas, floor }: TermChange): string | undefined => [...priceWarnings(floor, blockGas, hasSource)][0]
+  const faultOf = ({ blockGas, floor }: TermChange): string | undefined =>
+    [...priceWarnings(floor, blockGas, hasSource)][0]
   const onlyShrinks = after.floor === before.floor && after.blockGas <= before.blockGas
   return onlyShrinks || faultOf(before) !== undefined ? undefined : faultOf(after)
 }
@@ -46,7 +47,11 @@ export const refusalOf = Effect.fnUntraced(function*(
 })
 
 /** A sequencer's team changes its terms in `rollup.json`, from which `deploy` writes the next `join.json`. */
-export const refusalOfEdit = (present: JoinFile, next: JoinFile, maxBlockGas: number | undefined): string | undefined => {
+export const refusalOfEdit = (
+  present: JoinFile,
+  next: JoinFile,
+  maxBlockGas: number | undefined
+): string | undefined => {
   if (next.source !== undefined) return undefined
   if (next.rollup.price.backlogStep > 0n && present.rollup.price.backlogStep === 0n) return withBacklog
   if (!hasRealMoney(next.chainId)) return undefined

@@ -67,7 +67,9 @@ export const surveyTerms = (config: string): Effect.Effect<Survey, Configuration
     return { ...known, recent: recentIn(yield* askRecentBatches(median)) }
   }).pipe(Effect.provide(layerHttp))
 
-/** What a forecast needs, with the first terms and the recent traffic. Undefined without traffic, or without the keys. */
+/**
+ * What a forecast needs, with the first terms and the recent traffic. Undefined without traffic, or without the keys.
+ */
 export const readPlan = (
   config: string,
   { join: { rollup: { checkpointInterval, parameters }, settling, source }, recent }: Survey

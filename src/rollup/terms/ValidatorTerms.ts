@@ -39,7 +39,9 @@ export const askTerms = (urls: ReadonlyArray<string>): Asking<ReadonlyArray<Vali
 const sampledBatches = 64
 
 /** A validator's newest batches. Empty if it does not tell them. */
-export const askRecentBatches = ({ newest, url }: Pick<ValidatorTerms, "newest" | "url">): Asking<ReadonlyArray<Batch>> => {
+export const askRecentBatches = (
+  { newest, url }: Pick<ValidatorTerms, "newest" | "url">
+): Asking<ReadonlyArray<Batch>> => {
   if (newest === undefined) return Effect.succeed([])
   const page = askJson(url, `batches?from=${Math.max(newest - sampledBatches + 1, 1)}`, Schema.Array(Batch))
   return Effect.orElseSucceed(Effect.timeout(page, "10 seconds"), () => [])

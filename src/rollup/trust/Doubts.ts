@@ -47,7 +47,8 @@ export const fromFactory = (contract: string): string =>
   `${contract} was created by another contract, which can have written anything into its storage. ` +
   "lignum creates each contract with a transaction of its own"
 
-const misplaced = (contract: string, { block }: Deployment): string => `no transaction in the ${searched} blocks from block ${block} on created ${contract}`
+const misplaced = (contract: string, { block }: Deployment): string =>
+  `no transaction in the ${searched} blocks from block ${block} on created ${contract}`
 
 const judgeCreation = ({ address, creation, name }: Contract, deployment: Deployment): Doubts => {
   const contract = `${name} (${address})`
@@ -172,13 +173,18 @@ const judgeStart = (served: ReadonlyArray<Member>, { stateUpdate }: Deployment):
   return hidden.length === 0 ? [] : ofLine("fault", `${first}, and hides its predecessor ${hidden.join(", ")}`)
 }
 
-/** A disowned mock counts, too: the rollup has resumed without proofs, so none of its earlier blocks was ever proven. */
+/**
+ * A disowned mock counts, too: the rollup has resumed without proofs, so none of its earlier blocks was ever proven.
+ */
 const judgeMocks = (served: ReadonlyArray<Member>, named: Member | undefined, { deployment }: Claims): Doubts => {
   if (isDevelopmentChain(deployment.chainId)) return []
-  const hasMock = (member: Member): boolean => member.name !== "foreign" && member.verifiers.some(({ isMock }) => isMock)
+  const hasMock = (member: Member): boolean =>
+    member.name !== "foreign" && member.verifiers.some(({ isMock }) => isMock)
   const warning = (text: string): Doubts => [{ about: "verifierCode", level: "warning", text, cure: mockCure }]
   if (deployment.mockProofs || served.some(hasMock)) return warning(mockDanger)
-  return named && hasMock(named) ? warning(`anyone can forge the proofs of the successor ${named.address}, which has a mock`) : []
+  return named && hasMock(named)
+    ? warning(`anyone can forge the proofs of the successor ${named.address}, which has a mock`)
+    : []
 }
 
 /** Lists all that speaks against trusting a rollup, the worst first. */

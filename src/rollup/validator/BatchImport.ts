@@ -68,7 +68,8 @@ const upToComputable = Effect.fnUntraced(function*(
   for (const [i, { header, height }] of chain.entries()) {
     if (header.number < tip) continue
     const next = metered(source, rulesAt(rules, terms.changes, header.number + 1).schedule).block(height + 1)
-    const goesOn = height >= final || (yield* Effect.catchIf(Effect.as(next, true), isGone, () => Effect.succeed(false)))
+    const goesOn = height >= final ||
+      (yield* Effect.catchIf(Effect.as(next, true), isGone, () => Effect.succeed(false)))
     if (goesOn) return chain.slice(0, i + 1)
   }
   return chain
@@ -90,9 +91,11 @@ const choose = Effect.fnUntraced(function*(parts: ImportParts): Asking<Array.Non
   const rollup = yield* follower.present
   const tip = rollup.tip.number
   const final = yield* source.finalHeight
-  const [last, ...earlier] = (yield* upToComputable(parts, yield* readVouched(parts, rollup), { final, tip })).toReversed()
+  const [last, ...earlier] = (yield* upToComputable(parts, yield* readVouched(parts, rollup), { final, tip }))
+    .toReversed()
   if (last === undefined) return `it lacks batch ${tip} as L1 has settled it, or the fees of its batches are unpaid`
-  const unconfirmed = ({ header, height }: Batch): string => `the chain's node does not confirm that batch ${header.number} ends with block ${height}`
+  const unconfirmed = ({ header, height }: Batch): string =>
+    `the chain's node does not confirm that batch ${header.number} ends with block ${height}`
 
   const verdict = yield* compareWithNode(source, final, last)
   if (verdict === "not yet") return yield* behind(`the chain's node has not finalized block ${last.height} yet`)

@@ -32,11 +32,15 @@ const unavailable = (number: number) => ({ message }: Refusal): LedgerUnavailabl
 const checkServed = (store: BatchStore, number: number): Effect.Effect<void, Refusal> =>
   Effect.suspend(() => {
     const { contradicted, oldest } = store.syncStatus
-    if (contradicted !== undefined) return refuse(`L1 has a checkpoint of another batch ${contradicted} than this ledger`)
+    if (contradicted !== undefined)
+      return refuse(`L1 has a checkpoint of another batch ${contradicted} than this ledger`)
     return number < oldest ? refuse(`this ledger begins at batch ${oldest}`) : Effect.void
   })
 
-const streamOf = <A>(from: number, chain: Omit<ChainOptions<A, Refusal>, "replacements">): Stream.Stream<A, LedgerUnavailable> => {
+const streamOf = <A>(
+  from: number,
+  chain: Omit<ChainOptions<A, Refusal>, "replacements">
+): Stream.Stream<A, LedgerUnavailable> => {
   const replacements = Effect.map(SubscriptionRef.get(chain.reached), ({ kept }) => kept.length)
   return Stream.mapError(streamChain(from, { ...chain, replacements }), unavailable(from))
 }
@@ -49,7 +53,8 @@ const witnessOf = Effect.fnUntraced(function*(
   yield* checkServed(store, number - 1)
   yield* maker.refuseDropped(number)
   const [parent, batch] = yield* store.at(number - 1, number)
-  if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.syncStatus.newest.header.number}`)
+  if (parent === undefined || batch === undefined)
+    return yield* refuse(`the newest batch is ${store.syncStatus.newest.header.number}`)
   const file = yield* store.fileOf(number)
   if (file === undefined && witnesses !== undefined) return yield* refuse("the chain's node has not given its witness")
   const data = { source: kind, from: batch.from ?? parent.height + 1, to: batch.height }

@@ -11,7 +11,14 @@ import type { CheckpointId, HexBytes } from "../../domain/Hash.ts"
 import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import type { Batch, BatchRules } from "../../domain/source/Batch.ts"
 import { blockedNumbers, detourAfter } from "../../domain/source/Detour.ts"
-import { type Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed, termsIn } from "../../domain/source/OfferedCheckpoints.ts"
+import {
+  type Offer,
+  offeredCheckpoints,
+  offeredNumbers,
+  type Pace,
+  type Signed,
+  termsIn
+} from "../../domain/source/OfferedCheckpoints.ts"
 import { firstDifference } from "../../domain/source/Terms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
@@ -74,7 +81,8 @@ const signable = (store: BatchStore, { cut, isOverdue }: Extras): Signable => {
     // The closed batches still get their checkpoint if the cut finds no quorum.
     overdue: cut === undefined ? isOverdue ? [closed] : [] : [end - 1, end],
     at: (...numbers) => Effect.map(store.at(...numbers), (stored) => withCut(stored, numbers.includes(end))),
-    batchesFrom: (from) => Effect.map(store.batchesFrom(from), (page) => withCut(page, from <= end && end <= from + page.length))
+    batchesFrom: (from) =>
+      Effect.map(store.batchesFrom(from), (page) => withCut(page, from <= end && end <= from + page.length))
   }
 }
 
@@ -118,18 +126,20 @@ export class Signer {
   }
 
   /** A poster may hold a certificate of a dropped batch, so it hears of that also while nothing is offered. */
-  readonly #withWithdrawals = Effect.fnUntraced(function*(this: Signer, { batches, offer, rollup }: Present): Step<Offer> {
-    const { follower: { finalGeneration }, maker, protection } = this.#parts
-    const head = headOf(rollup)
-    const signed = yield* protection.signedAfter(head, finalGeneration)
-    if (signed.length === 0) return offer
-    const taken = yield* protection.takenAfter(head, finalGeneration, batches)
-    const withdrawn = yield* Effect.filter(signed, (number) => {
-      const isGone = taken.includes(number) || number > batches.newest
-      return isGone ? Effect.succeed(true) : Effect.isFailure(maker.refuseDropped(number))
-    })
-    return withdrawn.length === 0 ? offer : { ...offer, withdrawn }
-  })
+  readonly #withWithdrawals = Effect.fnUntraced(
+    function*(this: Signer, { batches, offer, rollup }: Present): Step<Offer> {
+      const { follower: { finalGeneration }, maker, protection } = this.#parts
+      const head = headOf(rollup)
+      const signed = yield* protection.signedAfter(head, finalGeneration)
+      if (signed.length === 0) return offer
+      const taken = yield* protection.takenAfter(head, finalGeneration, batches)
+      const withdrawn = yield* Effect.filter(signed, (number) => {
+        const isGone = taken.includes(number) || number > batches.newest
+        return isGone ? Effect.succeed(true) : Effect.isFailure(maker.refuseDropped(number))
+      })
+      return withdrawn.length === 0 ? offer : { ...offer, withdrawn }
+    }
+  )
 
   /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
   #sharesTerms(offer: Offer): boolean {
@@ -162,15 +172,18 @@ export class Signer {
     return { checkpoint, signature: signatures.get(checkpoint.id)!, epoch }
   })
 
-  readonly #askNode = Effect.fnUntraced(function*(this: Signer, { blockHash, number }: Checkpoint, batches: Signable): Step<void> {
-    const { maker, store } = this.#parts
-    if ((yield* uptime) < this.#refused.until) return yield* refuse(this.#refused.message)
-    const [batch] = yield* batches.at(number)
-    if (batch?.header.hash !== blockHash) return yield* refuse(`it has just replaced batch ${number}`)
-    const remember = ({ message }: Refusal) => Effect.map(uptime, (now) => this.#refused = { message, until: now + 1_000 })
-    yield* Effect.tapError(maker.confirm(batch), remember)
-    if (batch.isCut) yield* store.keepAside(batch)
-  })
+  readonly #askNode = Effect.fnUntraced(
+    function*(this: Signer, { blockHash, number }: Checkpoint, batches: Signable): Step<void> {
+      const { maker, store } = this.#parts
+      if ((yield* uptime) < this.#refused.until) return yield* refuse(this.#refused.message)
+      const [batch] = yield* batches.at(number)
+      if (batch?.header.hash !== blockHash) return yield* refuse(`it has just replaced batch ${number}`)
+      const remember = ({ message }: Refusal) =>
+        Effect.map(uptime, (now) => this.#refused = { message, until: now + 1_000 })
+      yield* Effect.tapError(maker.confirm(batch), remember)
+      if (batch.isCut) yield* store.keepAside(batch)
+    }
+  )
 
   readonly #present: Effect.Effect<Present, Refusal> = Effect.gen({ self: this }, function*() {
     const { follower, key: { publicKey }, maker, pause, protection, store } = this.#parts
@@ -184,7 +197,13 @@ export class Signer {
     if (!maker.isInStepWith(rollup) || !protection.isComplete) return { batches, rollup, round, offer: nothing }
     if (extras.isInDoubt) return { batches, rollup, round, offer: { ...nothing, ...extras.position } }
 
-    const inputs = [store.syncStatus, round.blocked, follower.finalGeneration, extras.isOverdue, extras.cut?.header.hash]
+    const inputs = [
+      store.syncStatus,
+      round.blocked,
+      follower.finalGeneration,
+      extras.isOverdue,
+      extras.cut?.header.hash
+    ]
     if (!round.offered?.inputs.every((input, i) => input === inputs[i])) {
       const taken = yield* protection.takenAfter(headOf(rollup), follower.finalGeneration, batches)
       const all = yield* this.#checkpointsAfter(rollup, round.blocked, batches)
@@ -238,7 +257,9 @@ export class Signer {
     const { l1 } = this.#parts
     const { id, number } = headOf(rollup)
     for (let next = Math.max(tip, number) + 1;;) {
-      const candidates = (yield* batches.batchesFrom(next)).map(({ header, totals }) => nextCheckpoint(id, header, totals))
+      const candidates = (yield* batches.batchesFrom(next)).map(({ header, totals }) =>
+        nextCheckpoint(id, header, totals)
+      )
       if (candidates.length === 0) return undefined
       const records = yield* l1.recordsAt!(rollup.block, candidates.map((each) => each.id))
       const fresh = candidates.find((each, i) => records[i]!.registeredAt === 0n && !blocked.has(each.number))

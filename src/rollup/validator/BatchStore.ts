@@ -44,7 +44,10 @@ const pageSize = 64
 
 /** Tells the readers of a stream that its chain goes on after `kept`, and reaches `number`. */
 const advance = (ref: SubscriptionRef.SubscriptionRef<Reached>, kept: number, number: number): Effect.Effect<void> =>
-  SubscriptionRef.update(ref, (before) => ({ number, kept: kept < before.number ? [...before.kept, kept] : before.kept }))
+  SubscriptionRef.update(ref, (before) => ({
+    number,
+    kept: kept < before.number ? [...before.kept, kept] : before.kept
+  }))
 
 export class BatchStore {
   /** How far the batches and the live checkpoints are. */
@@ -75,7 +78,8 @@ export class BatchStore {
     const [known] = yield* terms.read(sql`SELECT json FROM terms`)
     const differences = changedTerms(known ?? given, given)
     if (differences.length > 0) return yield* new LedgerMismatch({ differences })
-    if (known === undefined) yield* Effect.andThen(store.put([genesis]), sql`INSERT INTO terms VALUES (${terms.encode(given)})`)
+    if (known === undefined)
+      yield* Effect.andThen(store.put([genesis]), sql`INSERT INTO terms VALUES (${terms.encode(given)})`)
     store.changes = (yield* termChanges.read(sql`SELECT json FROM term_changes`))[0] ?? []
     yield* store.#change(Effect.void)
     yield* advance(store.made, 0, store.syncStatus.newest.header.number)
@@ -165,20 +169,22 @@ export class BatchStore {
   })
 
   /** Takes back a replaced batch with those before it. Returns whether it had them. */
-  readonly restore = Effect.fnUntraced(function*(this: BatchStore, hash: string): Effect.fn.Return<boolean, StoreFault> {
-    const sql = this.#sql
-    const chain: Array<Batch> = []
-    let [batch] = yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${hash}`)
-    while (batch !== undefined) {
-      const { number, parentHash } = batch.header
-      const [parent] = yield* this.at(number - 1)
-      const canBegin = parent?.header.hash === parentHash || batch.from !== undefined
-      if (canBegin) return yield* Effect.as(this.put([batch, ...chain.toReversed()]), true)
-      chain.push(batch)
-      batch = (yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${parentHash}`))[0]
+  readonly restore = Effect.fnUntraced(
+    function*(this: BatchStore, hash: string): Effect.fn.Return<boolean, StoreFault> {
+      const sql = this.#sql
+      const chain: Array<Batch> = []
+      let [batch] = yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${hash}`)
+      while (batch !== undefined) {
+        const { number, parentHash } = batch.header
+        const [parent] = yield* this.at(number - 1)
+        const canBegin = parent?.header.hash === parentHash || batch.from !== undefined
+        if (canBegin) return yield* Effect.as(this.put([batch, ...chain.toReversed()]), true)
+        chain.push(batch)
+        batch = (yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${parentHash}`))[0]
+      }
+      return false
     }
-    return false
-  })
+  )
 
   /** The number of the first stored cut after a batch. */
   cutAfter(after: number): Stored<number | undefined> {
@@ -264,7 +270,9 @@ export class BatchStore {
 
   liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {
     const sql = this.#sql
-    return checkpoints.read(sql`SELECT json FROM checkpoint WHERE live AND number >= ${number} ORDER BY number LIMIT ${pageSize}`)
+    return checkpoints.read(
+      sql`SELECT json FROM checkpoint WHERE live AND number >= ${number} ORDER BY number LIMIT ${pageSize}`
+    )
   }
 
   /**
@@ -330,8 +338,11 @@ export class BatchStore {
     const [oldest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number LIMIT 1`)
     const [newest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number DESC LIMIT 1`)
     if (oldest === undefined || newest === undefined) return yield* damaged("it has no batch")
-    const both = sql`checkpoint c CROSS JOIN batch b ON b.number = c.number WHERE c.live AND c.number <= ${newest.header.number}`
-    const [confirmed = oldest] = yield* batches.read(sql`SELECT b.json FROM ${both} AND b.hash = c.hash ORDER BY c.number DESC LIMIT 1`)
+    const both =
+      sql`checkpoint c CROSS JOIN batch b ON b.number = c.number WHERE c.live AND c.number <= ${newest.header.number}`
+    const [confirmed = oldest] = yield* batches.read(
+      sql`SELECT b.json FROM ${both} AND b.hash = c.hash ORDER BY c.number DESC LIMIT 1`
+    )
     const [other] = yield* sql<{ number: number }>`
       SELECT c.number FROM ${both} AND c.number > ${confirmed.header.number} ORDER BY c.number LIMIT 1`
     const restarts = sql`batch b WHERE ${sql.literal(isRestart)}`

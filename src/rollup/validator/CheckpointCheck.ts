@@ -34,7 +34,8 @@ export class CheckpointCheck {
     { behind, beyond, tip }: Rollup
   ): Effect.fn.Return<Finding | undefined, StoreFault> {
     const { syncStatus } = this.#store
-    const isCompared = (number: number) => restartedAt(syncStatus) <= number && number <= syncStatus.confirmed.header.number
+    const isCompared = (number: number) =>
+      restartedAt(syncStatus) <= number && number <= syncStatus.confirmed.header.number
     const [settled] = isCompared(tip.number) ? yield* this.#store.at(tip.number) : []
     if (settled !== undefined && settled.header.hash !== tip.hash) {
       const reason = explainDifferences([{ field: "blockHash", onL1: tip.hash, own: settled.header.hash }])

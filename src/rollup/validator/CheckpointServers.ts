@@ -15,7 +15,9 @@ import type { RunningJoin } from "../../chains/RunningJoin.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 
 /** The rollup must have `source` and `validators`. */
-export const checkpointServers = ({ changes, join }: RunningJoin): Effect.Effect<Ledger, never, HttpClient.HttpClient | Scope.Scope> => {
+export const checkpointServers = (
+  { changes, join }: RunningJoin
+): Effect.Effect<Ledger, never, HttpClient.HttpClient | Scope.Scope> => {
   const { header } = genesisBatch(join.source!.start, join.rollup.price.floor)
   const lenient = (server: Ledger): Ledger => ({
     ...server,
@@ -23,7 +25,10 @@ export const checkpointServers = ({ changes, join }: RunningJoin): Effect.Effect
     checkpoints: (after) => Stream.catch(server.checkpoints(after), () => Stream.empty)
   })
   const listed = Stream.map(changes, ({ validators = [] }) => validators.map(({ url }) => url).join())
-  const urls = Stream.concat(Stream.succeed(join.validators!.map(({ url }) => url).join()), Stream.filter(listed, Boolean))
+  const urls = Stream.concat(
+    Stream.succeed(join.validators!.map(({ url }) => url).join()),
+    Stream.filter(listed, Boolean)
+  )
   return followLedger(urls, (each) => {
     return Effect.map(Effect.forEach(new Set(urlsOf(each)), (url) => RemoteLedger.make(url, lenient)), failover)
   })

@@ -56,7 +56,12 @@ export class CutReader {
     const start = { hash: parent.header.transactionsRoot, height: parent.height }
     let open: OpenBatch | undefined
     while ((open?.last ?? start).height < final) {
-      const next = offerBlock(rules, parent.header, open, yield* blocks.after(open?.last ?? start, final, rules.schedule))
+      const next = offerBlock(
+        rules,
+        parent.header,
+        open,
+        yield* blocks.after(open?.last ?? start, final, rules.schedule)
+      )
       if (next.isComplete) return undefined
       open = next
       if (!mayEnd(open)) continue

@@ -47,13 +47,19 @@ export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: J
   const events = (from: number, to: number): Read<ReadonlyArray<Signal>> =>
     ask("eth_getLogs", async () => {
       const range = { fromBlock: BigInt(from), toBlock: BigInt(to) }
-      const logs = await client.getContractEvents({ ...contract, ...range, eventName: "MultiplierRaised", strict: true })
+      const logs = await client.getContractEvents({
+        ...contract,
+        ...range,
+        eventName: "MultiplierRaised",
+        strict: true
+      })
       return logs.map(({ args }) => ({ epoch: BigInt(args.epoch), multiplier: args.multiplier }))
     })
   const raises: SignalPort["raises"] = (from, to) => readEvents({ events, latest: latestBlock(client) }, from, to)
   const blockAt: SignalPort["block"] = (at) =>
     ask("eth_getBlockByNumber", async () => {
-      const found = await (at === "finalized" ? client.getBlock({ blockTag: at }) : client.getBlock({ blockNumber: BigInt(at) }))
+      const found =
+        await (at === "finalized" ? client.getBlock({ blockTag: at }) : client.getBlock({ blockNumber: BigInt(at) }))
       return { number: Number(found.number), timestamp: found.timestamp }
     })
   const stated: SignalPort["multiplier"] = (at) =>
@@ -62,7 +68,10 @@ export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: J
       if (at <= block || (await client.getCode(then)) === undefined) return undefined
       return client.readContract({ ...then, functionName: "multiplier" })
     })
-  /** A client that keeps 64 states lacks the finalized one. Until a raise or a new epoch, later states have the same multiplier. */
+  /**
+   * A client that keeps 64 states lacks the finalized one. Until a raise or a new epoch, later states have the same
+   * multiplier.
+   */
   const statedLater = Effect.fnUntraced(function*(at: number, missing: L1Unavailable) {
     const later = (yield* latestBlock(client)).number - recentBlocks
     if (later <= at) return yield* missing
@@ -75,7 +84,8 @@ export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: J
     deployedAt: block,
     block: blockAt,
     raises,
-    multiplier: (at) => Effect.catch(stated(at), (error) => error.historyMissing === true ? statedLater(at, error) : error)
+    multiplier: (at) =>
+      Effect.catch(stated(at), (error) => error.historyMissing === true ? statedLater(at, error) : error)
   }
 }
 
@@ -97,7 +107,9 @@ const tooOld = (seconds: bigint, l1Final: bigint, chain: bigint, now: number): L
     return new L1Unavailable({ operation, reason, finalizedAge: Math.max(now - 1_000 * Number(l1Final), 0) })
   }
   return unknown(
-    `${reason}. The chain's block is dated ${spanText(lead)} ahead of this machine's clock. If that clock is right, the team must ` +
+    `${reason}. The chain's block is dated ${
+      spanText(lead)
+    } ahead of this machine's clock. If that clock is right, the team must ` +
       "set the clock of the chain's sequencer. The batch is made when L1 has reached its time"
   )
 }

@@ -117,14 +117,16 @@ export class FinalTimes {
   })
 
   /** When the first block after the last look came. Without its timestamp, the new blocks count as evenly spread. */
-  readonly #grownAt = Effect.fnUntraced(function*(this: FinalTimes, before: NodeHeights, head: Head, now: number): Step<number | null> {
-    if (head.height <= before.head) return null
-    if (now - before.at <= longestGap) return now
-    const evenly = before.at + (now - before.at) / (head.height - before.head)
-    if (head.timestamp === undefined) return evenly
-    const made = yield* Effect.orElseSucceed(Effect.map(this.#block(before.head + 1), madeAt), () => evenly)
-    return Num.clamp(made, { minimum: before.at, maximum: now })
-  })
+  readonly #grownAt = Effect.fnUntraced(
+    function*(this: FinalTimes, before: NodeHeights, head: Head, now: number): Step<number | null> {
+      if (head.height <= before.head) return null
+      if (now - before.at <= longestGap) return now
+      const evenly = before.at + (now - before.at) / (head.height - before.head)
+      if (head.timestamp === undefined) return evenly
+      const made = yield* Effect.orElseSucceed(Effect.map(this.#block(before.head + 1), madeAt), () => evenly)
+      return Num.clamp(made, { minimum: before.at, maximum: now })
+    }
+  )
 
   #block(height: number): Effect.Effect<Block, SourceFault> {
     return Effect.map((this.#source.header ?? this.#source.block)(height), inSeconds)

@@ -32,7 +32,8 @@ export const compareWithNode = (source: Source, final: number, batch: Batch): Ef
 
 /**
  * Says why the node is of another chain altogether, as after a mistake in an address. A fork shares the rollup's first
- * block. A chain that has restarted from a new genesis lacks that block too, but has the one at which the ledger restarted.
+ * block. A chain that has restarted from a new genesis lacks that block too, but has the one at which the ledger
+ * restarted.
  */
 export const whyOtherChain = Effect.fnUntraced(function*(
   source: Source,

@@ -37,7 +37,9 @@ export const openOldBatches = Effect.fnUntraced(function*(
     return yield* refuse(`${path} does not exist. Name the old folder of --data, or remove the option after the import`)
   }
   if (existsSync(data) && realpathSync(data) === realpathSync(folder)) {
-    return yield* refuse("--data names the same folder, and a validator trusts all that is in it. Give --data a new one")
+    return yield* refuse(
+      "--data names the same folder, and a validator trusts all that is in it. Give --data a new one"
+    )
   }
   const between = (first: number, last: number): Effect.Effect<ReadonlyArray<Batch>, ConfigurationUnusable> =>
     Effect.try({
@@ -47,6 +49,7 @@ export const openOldBatches = Effect.fnUntraced(function*(
   yield* between(0, 0)
   return {
     path,
-    between: (first, last) => Effect.catch(between(first, last), ({ message }) => Effect.as(Effect.logWarning(message), []))
+    between: (first, last) =>
+      Effect.catch(between(first, last), ({ message }) => Effect.as(Effect.logWarning(message), []))
   }
 })

@@ -32,23 +32,27 @@ export class OldCheckpoints {
   }
 
   /** Does nothing if the store has all checkpoints after its confirmed batch. */
-  readonly fetch = Effect.fnUntraced(function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
-    const { genesis, l1, store } = this.#parts
-    /** The oldest stored checkpoint, if the store lacks the one before it. */
-    const findGap = Effect.gen(function*() {
-      const first = yield* store.liveAfter(store.syncStatus.confirmed.header.number)
-      return first === undefined || first.parent === genesis || (yield* store.isLive(first.parent)) ? undefined : first
-    })
-    if ((yield* uptime) < this.#triedAt + pause) return
-    const together = patientReader({ events: checkpointsIn(l1), latest: l1.latest })
-    const alone = (l1.eventsOfEach ?? []).map((events) => quickReader(checkpointsIn({ events })))
-    for (const read of [together, ...alone]) {
-      const first = yield* findGap
-      if (first === undefined) return
-      yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
-      const seen = yield* Effect.orElseSucceed(eventsOf(read, { from: l1.deployedAt, to: block.number }), () => [])
-      this.#triedAt = yield* uptime
-      yield* store.addAncestors(first, seen)
+  readonly fetch = Effect.fnUntraced(
+    function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
+      const { genesis, l1, store } = this.#parts
+      /** The oldest stored checkpoint, if the store lacks the one before it. */
+      const findGap = Effect.gen(function*() {
+        const first = yield* store.liveAfter(store.syncStatus.confirmed.header.number)
+        return first === undefined || first.parent === genesis || (yield* store.isLive(first.parent))
+          ? undefined
+          : first
+      })
+      if ((yield* uptime) < this.#triedAt + pause) return
+      const together = patientReader({ events: checkpointsIn(l1), latest: l1.latest })
+      const alone = (l1.eventsOfEach ?? []).map((events) => quickReader(checkpointsIn({ events })))
+      for (const read of [together, ...alone]) {
+        const first = yield* findGap
+        if (first === undefined) return
+        yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
+        const seen = yield* Effect.orElseSucceed(eventsOf(read, { from: l1.deployedAt, to: block.number }), () => [])
+        this.#triedAt = yield* uptime
+        yield* store.addAncestors(first, seen)
+      }
     }
-  })
+  )
 }

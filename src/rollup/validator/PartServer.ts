@@ -63,7 +63,8 @@ export const partFinder = (lookUp: NonNullable<Source["part"]>): FindParts => {
 }
 
 const areHashes = Schema.is(PartHashes)
-const usage = `the parameter \`hashes\` must have 1 to ${hashesPerRequest} hashes in lower case, with commas between them`
+const usage =
+  `the parameter \`hashes\` must have 1 to ${hashesPerRequest} hashes in lower case, with commas between them`
 
 export const partRoute = ({ part }: Source): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
   const find = part && partFinder(part)

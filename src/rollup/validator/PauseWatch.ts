@@ -67,15 +67,17 @@ export class PauseWatch {
   }
 
   /** Asks neither the node nor other validators. */
-  readonly extras = Effect.fnUntraced(function*(this: PauseWatch, rollup: Rollup): Effect.fn.Return<Extras, StoreFault> {
-    const lowest = yield* this.#lowestCut()
-    const signed = yield* this.#signedCut(rollup, lowest)
-    const cut = this.#decided === undefined ? signed : this.#decided.cut
-    const isOverdue = this.#decided?.overdueAfter === headOf(rollup).number
-    const position = { finalHeight: this.#parts.maker.finalHeight, ...signed && { signedCut: cutOf(signed) } }
-    const stands = cut !== undefined && cut.header.number >= lowest && (yield* this.#fits(cut, rollup))
-    return { isOverdue, position, cut: stands ? cut : undefined, isInDoubt: stands && this.#decided === undefined }
-  })
+  readonly extras = Effect.fnUntraced(
+    function*(this: PauseWatch, rollup: Rollup): Effect.fn.Return<Extras, StoreFault> {
+      const lowest = yield* this.#lowestCut()
+      const signed = yield* this.#signedCut(rollup, lowest)
+      const cut = this.#decided === undefined ? signed : this.#decided.cut
+      const isOverdue = this.#decided?.overdueAfter === headOf(rollup).number
+      const position = { finalHeight: this.#parts.maker.finalHeight, ...signed && { signedCut: cutOf(signed) } }
+      const stands = cut !== undefined && cut.header.number >= lowest && (yield* this.#fits(cut, rollup))
+      return { isOverdue, position, cut: stands ? cut : undefined, isInDoubt: stands && this.#decided === undefined }
+    }
+  )
 
   /** Whether a batch must stay open, because the checkpoint of an offered cut would replace it. */
   keepsBack(batch: number, rollup: Rollup): Effect.Effect<boolean, StoreFault> {
@@ -176,7 +178,8 @@ export class PauseWatch {
     const { follower, protection, store } = this.#parts
     const head = headOf(rollup)
     for (const cut of yield* store.cutsAsideAfter(Math.max(head.number, lowest - 1))) {
-      if ((yield* protection.isBoundTo(head, cut, follower.finalGeneration)) && (yield* this.#fits(cut, rollup))) return cut
+      if ((yield* protection.isBoundTo(head, cut, follower.finalGeneration)) && (yield* this.#fits(cut, rollup)))
+        return cut
     }
     return undefined
   })

@@ -102,7 +102,9 @@ export const copyFromPeers = Effect.fnUntraced(function*(
     const copy = yield* Effect.result(copyFrom(peer, parts, first, head))
     if (Result.isSuccess(copy)) {
       yield* store.put(copy.success)
-      return yield* Effect.logInfo(`starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`)
+      return yield* Effect.logInfo(
+        `starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`
+      )
     }
     yield* Effect.logDebug(`cannot copy batches from ${host}: ${copy.failure.reason}`)
   }

@@ -73,14 +73,16 @@ export class Reporter {
     })
 
   /** A batch may have a block that came after the last look, and the node may have gone down before the next one. */
-  readonly #finalAt = Effect.fnUntraced(function*(this: Reporter, height: number): Effect.fn.Return<number | undefined, StoreFault> {
-    const { store, times } = this.#parts
-    const { header, height: batched } = store.syncStatus.newest
-    const noted = yield* times.finalAt(height)
-    if (noted !== undefined || height > batched) return noted
-    const lastLook = yield* times.lastLook
-    return lastLook && Math.max(lastLook, 1_000 * Number(header.timestamp))
-  })
+  readonly #finalAt = Effect.fnUntraced(
+    function*(this: Reporter, height: number): Effect.fn.Return<number | undefined, StoreFault> {
+      const { store, times } = this.#parts
+      const { header, height: batched } = store.syncStatus.newest
+      const noted = yield* times.finalAt(height)
+      if (noted !== undefined || height > batched) return noted
+      const lastLook = yield* times.lastLook
+      return lastLook && Math.max(lastLook, 1_000 * Number(header.timestamp))
+    }
+  )
 
   /** The height of the first block after a batch. A restart of the ledger may count heights anew, or skip some. */
   #firstAfter(number: number): Effect.Effect<number | undefined, StoreFault> {

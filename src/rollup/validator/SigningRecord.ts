@@ -60,11 +60,15 @@ export const openSigningRecord = Effect.fnUntraced(function*(
       const signatory = nameOf(by)
       const { number } = checkpoint
       yield* sql`INSERT OR IGNORE INTO signed ${sql.insert({ signatory, number, block: blockOf(checkpoint) })}`
-      const [first] = yield* sql<{ block: string }>`SELECT block FROM signed WHERE signatory = ${signatory} AND number = ${number}`
+      const [first] = yield* sql<
+        { block: string }
+      >`SELECT block FROM signed WHERE signatory = ${signatory} AND number = ${number}`
       yield* expectSame(first!.block, checkpoint)
     }),
     highest: (by) => {
-      const rows = sql<{ number: number | null }>`SELECT max(number) AS number FROM signed WHERE signatory = ${nameOf(by)}`
+      const rows = sql<{ number: number | null }>`SELECT max(number) AS number FROM signed WHERE signatory = ${
+        nameOf(by)
+      }`
       return Effect.map(rows, ([row]) => row?.number ?? 0)
     }
   }

@@ -103,7 +103,10 @@ export class SlashingProtection {
     const floor = Math.min(tip.number, highest?.number ?? 0)
     const fresh = certified.filter(({ checkpoint: { id, number } }) => number > floor && !this.#audited.has(id))
     const suspects = fresh.filter((each) => this.#setsWithBit(each).length > 0)
-    const lacking = yield* Effect.filter(suspects, (each) => Effect.map(this.#has(each.checkpoint.number), (has) => !has))
+    const lacking = yield* Effect.filter(
+      suspects,
+      (each) => Effect.map(this.#has(each.checkpoint.number), (has) => !has)
+    )
     // A bit names a seat, which another key may have had before a hand-over.
     const proof = lacking.slice(-mostVerified).findLast((each) =>
       this.#setsWithBit(each).some((set) => {
@@ -156,7 +159,9 @@ export class SlashingProtection {
       WHERE signatory = ${this.#name} AND number > ${head.number} AND generation >= ${finalGeneration}
       ORDER BY number LIMIT ${mostTaken}`
     const signed = new Map(rows.map(({ block, number }) => [number, block]))
-    const stored = (yield* batches.at(...signed.keys())).map(({ header, totals }) => nextCheckpoint(head.id, header, totals))
+    const stored = (yield* batches.at(...signed.keys())).map(({ header, totals }) =>
+      nextCheckpoint(head.id, header, totals)
+    )
     return stored.filter((each) => blockOf(each) !== signed.get(each.number)).map(({ number }) => number)
   })
 

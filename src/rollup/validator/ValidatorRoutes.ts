@@ -28,7 +28,8 @@ export const validatorRoutes = (
   const signature = (number: number) => Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ parent }) => {
     return answerSigned(sign(String(parent), number))
   })
-  const progress = (settled: number) => withNumber("checkpointed", (checkpointed) => answerReport(report({ settled, checkpointed })))
+  const progress = (settled: number) =>
+    withNumber("checkpointed", (checkpointed) => answerReport(report({ settled, checkpointed })))
   return Layer.mergeAll(
     HttpRouter.add("GET", "/batches", withNumber("from", (from) => answerBatches(store.batchesFrom(from)))),
     HttpRouter.add("GET", "/offer", answerOffer(offer)),

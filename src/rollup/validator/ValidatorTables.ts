@@ -38,7 +38,8 @@ const recordTables = [
   "TABLE IF NOT EXISTS counted (signatory TEXT PRIMARY KEY, signatures INTEGER NOT NULL)"
 ]
 
-const create = (tables: ReadonlyArray<string>): Migration => SqlClient.SqlClient.use((sql) => Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`)))
+const create = (tables: ReadonlyArray<string>): Migration =>
+  SqlClient.SqlClient.use((sql) => Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`)))
 
 const addColumn = Effect.fnUntraced(function*(table: string, name: string, type: string) {
   const sql = yield* SqlClient.SqlClient

@@ -173,7 +173,8 @@ export class WitnessStore {
     if (Result.isSuccess(made)) return true
     const { failure } = made
     this.#overlap.fail()
-    if (failure._tag === "LedgerUnavailable" && isDiskFull(failure)) yield* this.#parts.folder.forgetBefore(this.#tip + 1)
+    if (failure._tag === "LedgerUnavailable" && isDiskFull(failure))
+      yield* this.#parts.folder.forgetBefore(this.#tip + 1)
     if (isSuspect) return false
     this.#failed.delete(number)
     this.#failed.set(number, yield* uptime)
@@ -196,7 +197,9 @@ export class WitnessStore {
     const blocks = found.filter((block) => block !== undefined)
     const before = batch.from === undefined ? parent.header.transactionsRoot : blocks[0]?.parentHash
     const hashes = [before, ...blocks.map(({ hash }) => hash)]
-    if (hashes.at(-1) !== batch.header.transactionsRoot || blocks.some(({ parentHash }, i) => parentHash !== hashes[i])) {
+    if (
+      hashes.at(-1) !== batch.header.transactionsRoot || blocks.some(({ parentHash }, i) => parentHash !== hashes[i])
+    ) {
       return yield* forked(blocks.length < found.length ? "the node lacks its blocks" : "the node has other blocks")
     }
     const keepFree = this.#isOfNextUpdate(number) ? reserve.nextUpdate : reserve.usual

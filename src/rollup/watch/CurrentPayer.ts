@@ -30,7 +30,9 @@ export interface Payer {
 }
 
 /** One account, or two if the configuration and L1 disagree. */
-export const possiblePayers = ({ before = [], events, isOwn, named, posters }: PayerEvidence): ReadonlyArray<Address> => {
+export const possiblePayers = (
+  { before = [], events, isOwn, named, posters }: PayerEvidence
+): ReadonlyArray<Address> => {
   if (named !== undefined && isOwn) return [named]
   const deposits = only(events, "Reserved").filter(({ lastBlock }) => lastBlock === 0)
   const notForBlocks = new Set(deposits.map(({ at }) => at.transaction))

@@ -33,7 +33,9 @@ export const growthOf = (updates: ReadonlyArray<Leftover>, waiting: number, rule
   // If updates have stopped, what another one would leave counts. A revert leaves nothing.
   const left = Math.max(Math.min(last.left, waiting), waiting - Math.max(last.settled, step))
   const lowest = updates.reduce((least, each) => each.left <= least.left ? each : least)
-  const recent = updates.slice(Math.max(updates.findLastIndex(({ at }) => at <= last.at - 1_000 * parameters.targetLag), 0))
+  const recent = updates.slice(
+    Math.max(updates.findLastIndex(({ at }) => at <= last.at - 1_000 * parameters.targetLag), 0)
+  )
   const peak = Math.max(...recent.map((each) => each.left))
   if (left < lowest.left + 2 * step || left <= peak - 2 * step) return null
   return { blocks: left - lowest.left, since: lowest.at, isAtPeak: left >= peak && left > recent[0]!.left }

@@ -96,14 +96,16 @@ export class Informants {
    * Returns whether the ledger answers. A sequencer's block is final when it is made, and the ledger's stream stays
    * silent while there is no such block.
    */
-  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState, url: string): Asking<boolean> {
-    const { blocks, genesis } = yield* RemoteLedger.make(url)
-    if (!(yield* Effect.isSuccess(Effect.timeout(genesis, "5 seconds")))) return false
-    if (this.#nextMadeAt !== undefined) return true
-    const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
-    const answer = yield* Effect.option(first)
-    const next = Option.flatten(Option.flatten(answer))
-    if (Option.isSome(next)) this.#nextMadeAt = millis(next.value.timestamp)
-    return Option.isSome(answer)
-  })
+  readonly #askLedger = Effect.fnUntraced(
+    function*(this: Informants, { tip }: WatchedState, url: string): Asking<boolean> {
+      const { blocks, genesis } = yield* RemoteLedger.make(url)
+      if (!(yield* Effect.isSuccess(Effect.timeout(genesis, "5 seconds")))) return false
+      if (this.#nextMadeAt !== undefined) return true
+      const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
+      const answer = yield* Effect.option(first)
+      const next = Option.flatten(Option.flatten(answer))
+      if (Option.isSome(next)) this.#nextMadeAt = millis(next.value.timestamp)
+      return Option.isSome(answer)
+    }
+  )
 }

@@ -17,12 +17,16 @@ const ask = Effect.fnUntraced(
   Effect.timeout("5 seconds")
 )
 
-/** An overloaded validator may not answer in time. It then stays as it was `before`, and `lignum post` reports its silence. */
+/**
+ * An overloaded validator may not answer in time. It then stays as it was `before`, and `lignum post` reports its
+ * silence.
+ */
 export const findLaggards = (
   urls: ReadonlyArray<string>,
   before: ReadonlyArray<Condition> = []
 ): Effect.Effect<ReadonlyArray<Condition>, never, HttpClient.HttpClient> => {
-  const known = (url: string) => before.filter((each) => each._tag === "ValidatorBehind" && each.validator === new URL(url).host)
+  const known = (url: string) =>
+    before.filter((each) => each._tag === "ValidatorBehind" && each.validator === new URL(url).host)
   const asking = urls.map((url) => Effect.orElseSucceed(ask(url), () => known(url).slice(0, 1)))
   return Effect.map(Effect.all(asking, { concurrency: "unbounded" }), (found) => found.flat())
 }

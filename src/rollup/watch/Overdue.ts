@@ -65,7 +65,9 @@ function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldes
     const names = namesOf(same.filter(({ name }, i) => name !== same[i - 1]?.name))
     yield {
       text: `${code} at ${names}: ${same[0]!.message}`,
-      cure: code === "L1FinalityStalled" ? awaitL1 : `The operator of ${names} must end ${code}, as that validator's page says.`
+      cure: code === "L1FinalityStalled"
+        ? awaitL1
+        : `The operator of ${names} must end ${code}, as that validator's page says.`
     }
   }
   const silent = validators.filter(({ isSilent }) => isSilent)
@@ -136,7 +138,10 @@ const mayNeedBlock = ({ config, summary }: Evidence, { stage }: Oldest): boolean
 function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
   if (!mayNeedBlock(evidence, oldest)) return
   if (awaitsFinality(evidence.validators)) {
-    yield { text: "the chain's later blocks are not final", cure: "The team must follow \"The chain's finality stops\" in docs/rollup/recovery.md." }
+    yield {
+      text: "the chain's later blocks are not final",
+      cure: "The team must follow \"The chain's finality stops\" in docs/rollup/recovery.md."
+    }
   } else if (evidence.keepsBatchOpen && oldest.stage === "unbatched") {
     yield {
       text: "the chain has paused, and this rollup closes a batch only when a later block comes",

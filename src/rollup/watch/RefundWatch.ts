@@ -39,12 +39,13 @@ interface Watched {
   readonly config: string | undefined
 }
 
-const simulationOn = ({ join: { chainId, rollup: { parameters } }, url }: Watched): GasSimulation => (facts, verifier) =>
-  buildContracts().pipe(
-    Effect.flatMap((contracts) => simulationOf({ chainId, contracts, parameters, url })(facts, verifier)),
-    Effect.orElseSucceed(() => undefined),
-    Effect.provide(NodeServices.layer)
-  )
+const simulationOn =
+  ({ join: { chainId, rollup: { parameters } }, url }: Watched): GasSimulation => (facts, verifier) =>
+    buildContracts().pipe(
+      Effect.flatMap((contracts) => simulationOf({ chainId, contracts, parameters, url })(facts, verifier)),
+      Effect.orElseSucceed(() => undefined),
+      Effect.provide(NodeServices.layer)
+    )
 
 export type LowRefund = FoundGap & { readonly fork: L1Fork }
 
@@ -54,7 +55,12 @@ export const findLowRefund = (watched: Watched, before?: LowRefund): Finding =>
   Effect.gen(function*() {
     const { client, config, join } = watched
     const stated = config === undefined ? [] : yield* readStated(config)
-    const facts = yield* readRefundFacts({ client, deployment: join, stated, checkpointInterval: join.rollup.checkpointInterval })
+    const facts = yield* readRefundFacts({
+      client,
+      deployment: join,
+      stated,
+      checkpointInterval: join.rollup.checkpointInterval
+    })
     if (facts === undefined) return undefined
     const gap = yield* findGap(facts, simulationOn(watched), before)
     return gap && { fork: facts.fork, ...gap }

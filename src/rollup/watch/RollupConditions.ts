@@ -21,14 +21,19 @@ const mostDelay = Duration.toMillis("1 hour")
 
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
-function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
+function* progressConditions(
+  { l1: { time }, settling, successor }: Summary,
+  rollup: RollupConfig
+): Generator<Condition> {
   if (settling.phase === "off") {
-    const named = successor && !successor.isDisabled && { successor: successor.contract, ...Struct.pick(successor, ["revivals"]) }
+    const named = successor && !successor.isDisabled &&
+      { successor: successor.contract, ...Struct.pick(successor, ["revivals"]) }
     yield { _tag: "VerifiersOff", ...named, ...Struct.pick(settling, ["isWoundDown"]) }
   }
   if (settling.deadlines !== null) {
     const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
-    if (areTurnsNear(settling.deadlines, time)) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
+    if (areTurnsNear(settling.deadlines, time))
+      yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
     const isEarly = isAnnounced && time <= deadlineAt
     if (isEarly) yield { _tag: "EarlyRevert", tip: settling.settledBlock, left: revertAt - time }
     else if (time >= (turnsAt + deadlineAt) / 2) {
@@ -47,7 +52,11 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
 }
 
 /** Once updates have stopped for long, `TurnsNear` says more. */
-function* backlogConditions({ l1: { time }, settling }: Summary, rollup: RollupConfig, isRaised: boolean): Generator<Condition> {
+function* backlogConditions(
+  { l1: { time }, settling }: Summary,
+  rollup: RollupConfig,
+  isRaised: boolean
+): Generator<Condition> {
   const { deadlines, growth, lag } = settling
   if (growth === null || deadlines === null || areTurnsNear(deadlines, time)) return
   if (!fallsBehind(growth, lag, rollup, isRaised)) return
@@ -55,7 +64,11 @@ function* backlogConditions({ l1: { time }, settling }: Summary, rollup: RollupC
 }
 
 /** The cost is that at the floor. Where demand has raised the price, the vote multiplies that too. */
-function* priceConditions({ price: { gasPerDay, multiplier } }: Summary, rollup: RollupConfig, hasSequencer: boolean): Generator<Condition> {
+function* priceConditions(
+  { price: { gasPerDay, multiplier } }: Summary,
+  rollup: RollupConfig,
+  hasSequencer: boolean
+): Generator<Condition> {
   if (multiplier <= 1) return
   const { ceiling, floor } = rollup.price
   const voted = floor * BigInt(Math.round(multiplier * Number(signalOne))) / signalOne
@@ -97,14 +110,17 @@ export const conditionsOf = (
 /** After a wind-down, other alarms would ask for checkpoints, or for ether that no prover can earn. */
 const afterWindDown: ReadonlyArray<ConditionCode> = ["VerifiersOff", "FeesUnpaid", "SuccessorPending"]
 
-export const stillApplies = ({ settling }: Summary, { _tag }: Condition): boolean => !settling.isWoundDown || afterWindDown.includes(_tag)
+export const stillApplies = ({ settling }: Summary, { _tag }: Condition): boolean =>
+  !settling.isWoundDown || afterWindDown.includes(_tag)
 
 const successorHeadline = (successor: Summary["successor"]): string => {
   if (successor?.revivals !== undefined) return "the named successor would undo a switch-off"
   return successor?.isDisabled ? "the named successor has no verifier" : "a successor is named"
 }
 
-const headlinesOf = ({ l1: { time }, progress, settling: { deadlines, isWoundDown }, successor }: Summary): Readonly<Record<string, string>> => ({
+const headlinesOf = (
+  { l1: { time }, progress, settling: { deadlines, isWoundDown }, successor }: Summary
+): Readonly<Record<string, string>> => ({
   VerifiersOff: isWoundDown ? "the rollup is wound down" : "settling is switched off",
   SettlementOverdue: `a final block has waited for ${spanText(progress.wait ?? 0)}`,
   SettlementLate: "settlement has passed its latency target",
@@ -126,7 +142,9 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines, isWoundDow
   ...deadlines && {
     TurnsNear: `L1 has waited ${spanText(time - deadlines.idleSince)} for an update`,
     EarlyRevert: "the governor has announced a revert",
-    RevertNear: `a revert is possible ${deadlines.revertAt > time ? `in ${spanText(deadlines.revertAt - time)}` : "now"}`
+    RevertNear: `a revert is possible ${
+      deadlines.revertAt > time ? `in ${spanText(deadlines.revertAt - time)}` : "now"
+    }`
   }
 })
 

@@ -21,7 +21,8 @@ const readWait = (path: string): Effect.Effect<Duration.Duration | undefined, Er
 /** From the `rollup.json` beside a `join.json`. Only the team has that file. */
 export const settleWithinBeside = (
   join: string
-): Effect.Effect<Duration.Duration | undefined, never, FileSystem.FileSystem> => Effect.orElseSucceed(readWait(besideOf(join)), () => undefined)
+): Effect.Effect<Duration.Duration | undefined, never, FileSystem.FileSystem> =>
+  Effect.orElseSucceed(readWait(besideOf(join)), () => undefined)
 
 /** Warns while that file promises another wait than the one that a running program has taken from it. */
 export const followSettleWithin = (
@@ -29,7 +30,8 @@ export const followSettleWithin = (
   taken: Duration.Duration | undefined
 ): Effect.Effect<void, never, FileSystem.FileSystem | Scope.Scope> => {
   const path = besideOf(join)
-  const take = (wait: typeof taken) => Effect.succeed(explainKept(path, Equal.equals(wait, taken) ? [] : ["settleWithin"]))
+  const take = (wait: typeof taken) =>
+    Effect.succeed(explainKept(path, Equal.equals(wait, taken) ? [] : ["settleWithin"]))
   const alarm = (reason: string): Condition => ({ _tag: "FileNotFollowed", file: "rollup.json", reason })
   return taken === undefined ? Effect.void : followFile({ name: "rollup.json", read: readWait(path), take, alarm })
 }

@@ -6,7 +6,14 @@
  */
 import type { Hex, PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
-import { keysOn, noObjections, type Objections, readObjections, type SystemKeys, systemsOf } from "../../chains/l1/contracts/Objections.ts"
+import {
+  keysOn,
+  noObjections,
+  type Objections,
+  readObjections,
+  type SystemKeys,
+  systemsOf
+} from "../../chains/l1/contracts/Objections.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { WatchedState } from "./WatchedState.ts"
 

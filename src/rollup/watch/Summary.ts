@@ -87,7 +87,13 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
   const waitsSince = Math.min(oldest === undefined ? head.registeredAt : timeOf(oldest), idleSince || Infinity)
   const inTurn = turn.isOn && l1.time < turn.endsAt
   return {
-    phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
+    phase: !hasVerifier
+      ? "off"
+      : deadlines === null
+      ? "idle"
+      : inTurn || l1.time >= deadlines.turnsAt
+      ? "turn"
+      : "race",
     ...l1State.isWoundDown === true && { isWoundDown: true },
     ...Boolean(rulesOf(config.parameters).leadTime) && { hasLedRuns: true },
     holder: inTurn ? turn.holder : null,
@@ -142,7 +148,9 @@ const drawnFrom = (name: "settlement" | "protocol", all: Events): bigint | null 
   return drawn * BigInt(only(all, "StateUpdated").length) / BigInt(known)
 }
 
-/** Counts the blocks that wait, too. By its payments alone, the fund would seem to last longer while no prover settles. */
+/**
+ * Counts the blocks that wait, too. By its payments alone, the fund would seem to last longer while no prover settles.
+ */
 const fundCostOf = (events: Events): bigint | null => {
   const drawn = drawnFrom("settlement", events)
   const numbers = only(events, "CheckpointRegistered").map(({ checkpoint }) => checkpoint.number)
@@ -164,7 +172,10 @@ const costOf = ({ account, events, samples }: Reading): bigint | null => {
   const fees = furthest.reduce((most, { totalProverFees: each }) => each > most ? each : most, before) - before
   const checkpoints = BigInt(registered.length - 1)
   const paymentGas = depositGas * BigInt(only(events, "Funded").filter(({ by }) => by === account?.address).length)
-  const gas = samples.reduce((sum, each) => sum + (checkpoints * each.gasUsed + paymentGas) * each.effectiveGasPrice, 0n)
+  const gas = samples.reduce(
+    (sum, each) => sum + (checkpoints * each.gasUsed + paymentGas) * each.effectiveGasPrice,
+    0n
+  )
   return fees + (fundCostOf(events) ?? 0n) + gas / BigInt(samples.length)
 }
 

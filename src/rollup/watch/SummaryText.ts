@@ -37,9 +37,15 @@ export const progressText = (summary: Summary): string => {
   const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock, settledHeight } = summary.settling
   const { one } = unitIn(summary)
   const settled = settledBlock === 0
-    ? `Nothing${typeof settledHeight === "number" ? ` after the chain's block ${settledHeight}` : ""} is settled on L1 yet`
-    : `L1 has settled up to ${one} ${settledBlock}${heightText(settledHeight)}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
-  return `${settled}. Checkpoints reach ${one} ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`
+    ? `Nothing${
+      typeof settledHeight === "number" ? ` after the chain's block ${settledHeight}` : ""
+    } is settled on L1 yet`
+    : `L1 has settled up to ${one} ${settledBlock}${heightText(settledHeight)}${
+      lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`
+    }`
+  return `${settled}. Checkpoints reach ${one} ${checkpointedBlock}, and the last came ${
+    ago(summary, lastCheckpointAt)
+  }.`
 }
 
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
@@ -90,16 +96,27 @@ const deadlineFigures = ({ bookedRuns, l1: { time }, settling }: Summary): Array
   const { deadlines, hasLedRuns, holder, phase, reverts, settledHeight } = settling
   const past = reverts === 0 ? "" : `; ${reverts} ${reverts === 1 ? "revert" : "reverts"} so far`
   if (deadlines === null) {
-    const note = phase === "off" ? "all verifiers are off" : `the clock runs only while ${unitFor(settledHeight).many} wait`
+    const note = phase === "off"
+      ? "all verifiers are off"
+      : `the clock runs only while ${unitFor(settledHeight).many} wait`
     return [{ name: "turns", value: "not due", note }, { name: "earliest revert", value: "not due", note: note + past }]
   }
   const { deadlineAt, isAnnounced, revertAt, turnsAt } = deadlines
   const when = (at: number): string => at > time ? `in ${spanText(at - time)}` : "now"
   const isLed = hasLedRuns && bookedRuns?.next !== null
   const turns = phase === "race"
-    ? { value: when(turnsAt), note: `until then, ${isLed ? "a run's leader may settle first" : "any prover may settle"}` }
-    : { value: "now", note: holder === null ? "the race is over" : "a prover holds the turn", address: holder ?? undefined }
-  const announcement = isAnnounced ? "announced; an update cancels it" : `only if no update comes; it can be announced ${when(deadlineAt)}`
+    ? {
+      value: when(turnsAt),
+      note: `until then, ${isLed ? "a run's leader may settle first" : "any prover may settle"}`
+    }
+    : {
+      value: "now",
+      note: holder === null ? "the race is over" : "a prover holds the turn",
+      address: holder ?? undefined
+    }
+  const announcement = isAnnounced
+    ? "announced; an update cancels it"
+    : `only if no update comes; it can be announced ${when(deadlineAt)}`
   return [
     { name: "turns", ...turns, alarm: "TurnsNear" },
     { name: "earliest revert", value: when(revertAt), note: announcement + past, alarm: "RevertNear" }
@@ -111,7 +128,8 @@ const redundancyFigure = (summary: Summary): Figure => {
   const name = "redundant proofs"
   const newest = lastProofAt === null ? "" : `; the newest came ${ago(summary, lastProofAt)}`
   const window = windowText(summary)
-  if (share === null || window === undefined) return { name, value: unknown, note: `L1 shows no recent update${newest}` }
+  if (share === null || window === undefined)
+    return { name, value: unknown, note: `L1 shows no recent update${newest}` }
   return { name, value: shareText(share), note: `for ${proven} of ${countOf(updates, "update")} in ${window}${newest}` }
 }
 
@@ -158,17 +176,31 @@ export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
 }
 
 /** A prover's short name. A devnet's provers have the same names everywhere. */
-export const proverName = (address: string, chainId: number): string => devnetName(address, chainId) ?? address.slice(0, 8)
+export const proverName = (address: string, chainId: number): string =>
+  devnetName(address, chainId) ?? address.slice(0, 8)
 
 const shownMisses = 6
 
-function* bookingFigures(summary: Summary, chainId: number, booked: NonNullable<Summary["bookedRuns"]>): Generator<Figure> {
+function* bookingFigures(
+  summary: Summary,
+  chainId: number,
+  booked: NonNullable<Summary["bookedRuns"]>
+): Generator<Figure> {
   const { count, missed, next } = booked
   const { one } = unitIn(summary)
   if (next === null) yield { name: "next leader", value: "none", note: "no prover has booked a run, so any may settle" }
   else {
-    const holder = (name: string, address: typeof next.leader, note: string): Figure => ({ name, value: proverName(address, chainId), note, address })
-    yield holder("next leader", next.leader, `leads up to ${one} ${next.lastBlock}; provers have booked ${countOf(count, "run")}`)
+    const holder = (name: string, address: typeof next.leader, note: string): Figure => ({
+      name,
+      value: proverName(address, chainId),
+      note,
+      address
+    })
+    yield holder(
+      "next leader",
+      next.leader,
+      `leads up to ${one} ${next.lastBlock}; provers have booked ${countOf(count, "run")}`
+    )
     if (next.deputy) yield holder("its deputy", next.deputy, "it may settle if the leader is late")
   }
   for (const { at, lastBlock, prover, runs } of missed.slice(-shownMisses)) {
@@ -190,14 +222,21 @@ export function* roleFigures(summary: Summary, chainId: number): Generator<Figur
   }
   if (bookedRuns) return yield* bookingFigures(summary, chainId, bookedRuns)
   for (const address of absentLeaders) {
-    yield { name: "leader", value: "absent", note: "its runs are late; ask it to restart its node, or to leave", address }
+    yield {
+      name: "leader",
+      value: "absent",
+      note: "its runs are late; ask it to restart its node, or to leave",
+      address
+    }
   }
 }
 
 export const proversText = (summary: Summary): string => {
   const window = windowText(summary)
   const active = summary.provers.filter(({ earnedWei, updates }) => earnedWei > 0n || updates > 0).length
-  const work = window === undefined ? "their work is unknown, because L1 shows no recent events" : `${active} active in ${window}`
+  const work = window === undefined
+    ? "their work is unknown, because L1 shows no recent events"
+    : `${active} active in ${window}`
   const skipped = summary.window?.skippedBlocks
   const gap = skipped === undefined ? "" : `, without the credits in ${countOf(skipped, "crowded L1 block")}`
   return `${summary.registeredProvers} registered; ${work}${gap}`

@@ -38,9 +38,18 @@ export const watchFamilies: Families<Status> = {
   lignum_l1_block: ofRollup("Newest L1 block that the program has read.", ({ l1 }) => l1.block),
   lignum_rollup_read_time_seconds: gauge("When L1 was last read, since 1970.", ({ readAt }) => seconds(readAt)),
   lignum_rollup_settled_block: ofRollup("Last settled block.", ({ settling }) => settling.settledBlock),
-  lignum_rollup_settled_height: ofRollup("For an existing L2, its last settled L2 block.", ({ settling }) => settling.settledHeight ?? null),
-  lignum_validator_lag_seconds: gauge("How far a validator is behind its chain.", ({ sourceLag = null }) => seconds(sourceLag)),
-  lignum_rollup_checkpointed_block: ofRollup("Newest checkpoint's block.", ({ settling }) => settling.checkpointedBlock),
+  lignum_rollup_settled_height: ofRollup(
+    "For an existing L2, its last settled L2 block.",
+    ({ settling }) => settling.settledHeight ?? null
+  ),
+  lignum_validator_lag_seconds: gauge(
+    "How far a validator is behind its chain.",
+    ({ sourceLag = null }) => seconds(sourceLag)
+  ),
+  lignum_rollup_checkpointed_block: ofRollup(
+    "Newest checkpoint's block.",
+    ({ settling }) => settling.checkpointedBlock
+  ),
   lignum_rollup_wait_seconds: ofRollup(
     "Time for which the oldest unsettled block has been final, or 0.",
     ({ progress }) => seconds(progress.wait)
@@ -51,9 +60,13 @@ export const watchFamilies: Families<Status> = {
   ),
   lignum_rollup_height: ofRollup(
     "Last block at each `step`: head, final, batched, checkpointed and settled.",
-    ({ progress }) => Object.entries(progress.heights).flatMap(([step, at]) => at === null ? [] : [[{ step }, at] as const])
+    ({ progress }) =>
+      Object.entries(progress.heights).flatMap(([step, at]) => at === null ? [] : [[{ step }, at] as const])
   ),
-  lignum_rollup_lag_seconds: ofRollup("Age of the oldest unsettled checkpoint, or 0.", ({ settling }) => seconds(settling.lag)),
+  lignum_rollup_lag_seconds: ofRollup(
+    "Age of the oldest unsettled checkpoint, or 0.",
+    ({ settling }) => seconds(settling.lag)
+  ),
   lignum_rollup_until_turns_seconds: until("Time until turns begin, while blocks wait.", "turnsAt"),
   lignum_rollup_until_revert_seconds: until("Time until a revert is possible, while blocks wait.", "revertAt"),
   lignum_rollup_reverts_total: {
@@ -73,7 +86,10 @@ export const watchFamilies: Families<Status> = {
     ({ l1, redundancy: { lastProofAt } }) => lastProofAt === null ? null : seconds(l1.time - lastProofAt)
   ),
   lignum_registered_provers: ofRollup("Provers that are registered on L1.", (rollup) => rollup.registeredProvers),
-  lignum_rollup_absent_leaders: ofRollup("Provers that leave their runs to others.", (rollup) => rollup.absentLeaders.length),
+  lignum_rollup_absent_leaders: ofRollup(
+    "Provers that leave their runs to others.",
+    (rollup) => rollup.absentLeaders.length
+  ),
   lignum_rollup_prover_share_ratio: byProver("Share of the window's paid blocks, by `prover`.", ({ share }) => share),
   lignum_rollup_prover_update_time_seconds: byProver(
     "Time of the last update in the window, since 1970, by `prover`.",
@@ -81,7 +97,13 @@ export const watchFamilies: Families<Status> = {
   ),
   lignum_rollup_price_wei: ofRollup("Price of one unit of prover gas, as last paid.", ({ price }) => price.paidWei),
   lignum_price_signal_ratio: ofRollup("Factor by which price votes raise the price.", ({ price }) => price.multiplier),
-  lignum_rollup_balance_wei: byHolder("Balance by `holder`: the paying account, the fund or the reserve.", (each) => each.balanceWei),
-  lignum_rollup_runway_seconds: byHolder("How long a shrinking balance lasts at the window's rate, by `holder`.", ({ days }) => days && days * 86_400),
+  lignum_rollup_balance_wei: byHolder(
+    "Balance by `holder`: the paying account, the fund or the reserve.",
+    (each) => each.balanceWei
+  ),
+  lignum_rollup_runway_seconds: byHolder(
+    "How long a shrinking balance lasts at the window's rate, by `holder`.",
+    ({ days }) => days && days * 86_400
+  ),
   ...processFamilies
 }

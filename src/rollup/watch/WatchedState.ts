@@ -8,7 +8,13 @@ import { Record, Struct } from "effect"
 import type { PublicClient } from "viem"
 import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
 import { lineGetter, type LinePage, readAt, readOne } from "../../chains/l1/contracts/Getters.ts"
-import { gettersOf, proverGetters, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
+import {
+  gettersOf,
+  proverGetters,
+  registryGetters,
+  stateUpdateGetters,
+  vaultGetters
+} from "../../chains/l1/contracts/Getters.ts"
 import type { Governance } from "../../chains/l1/contracts/Governance.ts"
 import { isWindDown, resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * Every client of L1 words a refusal in its own way. The port asks L1 for its state instead of reading the words: a transaction that L1
- * has was taken, and all other refusals are one.
+ * Every client of L1 words a refusal in its own way. The port asks L1 for its state instead of reading the words: a
+ * transaction that L1 has was taken, and all other refusals are one.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -14,11 +14,18 @@ import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvi
 import { gwei, prover, setAutomine, setBaseFee, settlerWorld } from "../../prover/settlement/settlerWorld.ts"
 import { clients as profiles } from "./clients/profiles.ts"
 
-/** What each says of a transaction that it has, of one that offers too little to replace it, and of one whose nonce is used. */
+/**
+ * What each says of a transaction that it has, of one that offers too little to replace it, and of one whose nonce is
+ * used.
+ */
 const clients = {
   ...Record.map(profiles, ({ mempool: { known, outbid, used } }) => [known.reason, outbid.reason, used.reason]),
   "an earlier Nethermind": ["AlreadyKnown", "ReplacementNotAllowed", "OldNonce"],
-  "an earlier Erigon": ["INTERNAL_ERROR: existing tx with same hash", "could not replace existing tx", "INTERNAL_ERROR: nonce too low"],
+  "an earlier Erigon": [
+    "INTERNAL_ERROR: existing tx with same hash",
+    "could not replace existing tx",
+    "INTERNAL_ERROR: nonce too low"
+  ],
   anvil: ["transaction already imported", "replacement transaction underpriced", "nonce too low"]
 }
 

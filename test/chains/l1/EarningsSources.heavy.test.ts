@@ -28,14 +28,21 @@ it(
 
         const narrow = (request) => {
           const [{ fromBlock, toBlock }] = request.params
-          return toBlock - fromBlock >= 10 ? Effect.fail(new ProviderError({ reason: "block range too wide", code: -32_602 })) : anvil(request)
+          return toBlock - fromBlock >= 10
+            ? Effect.fail(new ProviderError({ reason: "block range too wide", code: -32_602 }))
+            : anvil(request)
         }
         const account = toAddress(operatorAccount(0).account.address)
-        const earningsSources = yield* makeEarningsSources(["http://wide/a", "http://wide/b", "http://narrow"], { ...deployment, account }).pipe(
+        const earningsSources = yield* makeEarningsSources(["http://wide/a", "http://wide/b", "http://narrow"], {
+          ...deployment,
+          account
+        }).pipe(
           Effect.provideService(ProviderOf, (url) => ({ name: url, request: url.includes("narrow") ? narrow : anvil }))
         )
         const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "creditOf", args: [account] })
-        const credit = BigInt(String(yield* anvil({ method: "eth_call", params: [{ to: deployment.vault, data }, "latest"] })))
+        const credit = BigInt(
+          String(yield* anvil({ method: "eth_call", params: [{ to: deployment.vault, data }, "latest"] }))
+        )
         assert.deepStrictEqual([earningsSources.length, credit > 0n], [2, true])
         for (const { earned, finalized } of earningsSources) {
           const to = yield* finalized

@@ -1,7 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Abi, encodeAbiParameters, encodeEventTopics } from "viem"
 import { toAddress, toHex32 } from "../../../src/domain/Hash.ts"
-import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import {
+  checkpointRegistryAbi,
+  feeSignalAbi,
+  proverRegistryAbi,
+  rewardVaultAbi,
+  stateUpdateAbi
+} from "../../../src/chains/l1/contracts/abi.ts"
 import { decodeEvents, type TimedLog } from "../../../src/chains/l1/logs/EventDecoder.ts"
 
 const alice = toAddress(`0x${"a1".repeat(20)}`)
@@ -36,14 +42,17 @@ const said = (abi: Abi, eventName: string, args: Record<string, unknown>): objec
 
 describe("events", () => {
   it("ST-6: turns and provers", () => {
-    assert.deepEqual(said(stateUpdateAbi, "UpdatedInTurn", { toNumber: 9n, turn: 3n, holder: alice, submitter: bob, bounty: 4n }), {
-      _tag: "UpdatedInTurn",
-      to: 9,
-      turn: 3,
-      holder: alice,
-      submitter: bob,
-      bounty: 4n
-    })
+    assert.deepEqual(
+      said(stateUpdateAbi, "UpdatedInTurn", { toNumber: 9n, turn: 3n, holder: alice, submitter: bob, bounty: 4n }),
+      {
+        _tag: "UpdatedInTurn",
+        to: 9,
+        turn: 3,
+        holder: alice,
+        submitter: bob,
+        bounty: 4n
+      }
+    )
     assert.deepEqual(said(proverRegistryAbi, "ProverRegistered", { prover: alice, position: 2n }), {
       _tag: "ProverRegistered",
       prover: alice,
@@ -64,7 +73,12 @@ describe("events", () => {
 
   it("CP-4: a revert", () => {
     assert.deepEqual(
-      said(checkpointRegistryAbi, "CheckpointsReverted", { generation: 2, headId: toHex32(9n), headNumber: 4n, tipNumber: 5n }),
+      said(checkpointRegistryAbi, "CheckpointsReverted", {
+        generation: 2,
+        headId: toHex32(9n),
+        headNumber: 4n,
+        tipNumber: 5n
+      }),
       { _tag: "CheckpointsReverted", generation: 2, head: toHex32(9n), headNumber: 4, tip: 5 }
     )
   })
@@ -92,7 +106,13 @@ describe("events", () => {
   it("RW-4: redundancy turns", () => {
     const toHash = toHex32(3n)
     assert.deepEqual(
-      said(stateUpdateAbi, "RedundancyOpened", { toHash, holder: bob, closesAt: 3_600n, provers: [alice, bob], shares: [5n, 0n] }),
+      said(stateUpdateAbi, "RedundancyOpened", {
+        toHash,
+        holder: bob,
+        closesAt: 3_600n,
+        provers: [alice, bob],
+        shares: [5n, 0n]
+      }),
       { _tag: "RedundancyOpened", to: toHash, holder: bob, closesAt: 3_600n, provers: [alice, bob], shares: [5n, 0n] }
     )
     assert.deepEqual(said(stateUpdateAbi, "RedundancyProven", { toHash, holder: bob, system: 1, earned: 5n }), {
@@ -122,12 +142,15 @@ describe("events", () => {
 
   it("CP-4: a revert", () => {
     const headId = toHex32(4n)
-    assert.deepEqual(said(checkpointRegistryAbi, "CheckpointsReverted", { generation: 2, headId, headNumber: 4n, tipNumber: 6n }), {
-      _tag: "CheckpointsReverted",
-      generation: 2,
-      head: headId,
-      headNumber: 4,
-      tip: 6
-    })
+    assert.deepEqual(
+      said(checkpointRegistryAbi, "CheckpointsReverted", { generation: 2, headId, headNumber: 4n, tipNumber: 6n }),
+      {
+        _tag: "CheckpointsReverted",
+        generation: 2,
+        head: headId,
+        headNumber: 4,
+        tip: 6
+      }
+    )
   })
 })

@@ -7,7 +7,10 @@ import { makeIsFinal } from "../../../src/prover/roles/auditor/L1Finality.ts"
 /** A view of L1 block 200, with one revert in block 100. */
 const rollup = { block: { number: 200 }, generation: 1, reverts: [{ event: { at: { block: 100 } } }] }
 const finalReverts = ({ finalized = 100, stored = 1, confirmations = 101 }) =>
-  finalGeneration({ confirmations, finalized: Effect.succeed(finalized), generationAt: () => Effect.succeed(stored) }, rollup)
+  finalGeneration(
+    { confirmations, finalized: Effect.succeed(finalized), generationAt: () => Effect.succeed(stored) },
+    rollup
+  )
 
 it.effect.each([
   ["is final in a finalized block", {}, 1],

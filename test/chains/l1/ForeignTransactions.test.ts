@@ -26,4 +26,7 @@ it.each([
   ["sends ether", { value: 1n }, /1 wei/],
   ["makes another call", { data: "0x02" }, /never makes/],
   ["is empty, but goes to a stranger", { data: "0x" }, /never makes/]
-])("the key's own transaction is foreign if it %s", async (_, changes, words) => assert.match(await judge(changes), words))
+])(
+  "the key's own transaction is foreign if it %s",
+  async (_, changes, words) => assert.match(await judge(changes), words)
+)

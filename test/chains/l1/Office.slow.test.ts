@@ -15,7 +15,8 @@ import { leadChecks } from "../../../src/prover/checks/NodeChecks.ts"
 import { startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 
 const abi = checkpointRegistryAbi
-const isAsked = (data: string, functionName: "stateUpdate" | "predecessorOf") => data.startsWith(toFunctionSelector(getAbiItem({ abi, name: functionName })))
+const isAsked = (data: string, functionName: "stateUpdate" | "predecessorOf") =>
+  data.startsWith(toFunctionSelector(getAbiItem({ abi, name: functionName })))
 const other = toAddress(`0x${"66".repeat(20)}`)
 
 /** A fresh chain behind a provider that can name another state update, and a node's client that asks it first. */
@@ -30,11 +31,22 @@ const scene = Effect.fnUntraced(function*(more: (url: string) => ReadonlyArray<s
       const { data, to } = call as { readonly data: string; readonly to: string }
       called.add(toAddress(to))
       if (isAsked(data, "stateUpdate")) return encodeFunctionResult({ abi, functionName: "stateUpdate", result: found })
-      return isAsked(data, "predecessorOf") ? encodeFunctionResult({ abi, functionName: "predecessorOf", result: stateUpdate }) : ask()
+      return isAsked(data, "predecessorOf")
+        ? encodeFunctionResult({ abi, functionName: "predecessorOf", result: stateUpdate })
+        : ask()
     })
   const { block, ...contracts } = world.deployment
-  const options = { ...contracts, url: [provider.url, ...more(world.url)], chainId: l1ChainId, signer: operatorAccount(0).account, deployedAt: block }
-  const l1 = Context.get(yield* Layer.build(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), L1)
+  const options = {
+    ...contracts,
+    url: [provider.url, ...more(world.url)],
+    chainId: l1ChainId,
+    signer: operatorAccount(0).account,
+    deployedAt: block
+  }
+  const l1 = Context.get(
+    yield* Layer.build(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))),
+    L1
+  )
   return { world, called, name, l1 }
 })
 
@@ -73,7 +85,8 @@ it.live("ST-12: a node whose key is not the leader's warns until the leader has 
     const { deployment, url } = yield* freshWorld("office", fullBlocks("office", 1).genesis, 4)
     const { account } = operatorAccount(0)
     const l1 = { url, prover: { account: toAddress(account.address) } }
-    const checksOf = (key, leadTime) => leadChecks({ l1, rollup: { parameters: { market: { leadTime } } } }, deployment, key)
+    const checksOf = (key, leadTime) =>
+      leadChecks({ l1, rollup: { parameters: { market: { leadTime } } } }, deployment, key)
     assert.isEmpty([...checksOf(other, 0), ...checksOf(l1.prover.account, 60)])
     const [{ look }] = checksOf(other, 60)
     assert.include(yield* look, { _tag: "SenderNotNamed", sender: other, stateUpdate: deployment.stateUpdate })

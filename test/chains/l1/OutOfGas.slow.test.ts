@@ -20,6 +20,10 @@ it.live("L1 tells a lack of gas from a plain revert", () =>
       yield* Effect.promise(() => chain.setCode({ address: to, bytecode }))
       return yield* ranOutOfGas(createPublicClient({ transport: http(url) }), { account, to, gas })
     })
-    expect([yield* ask(needsGas, 100_000n), yield* ask(needsGas, 300_000n), yield* ask("0x5f5ffd", 100_000n)]).toEqual([true, false, false])
+    expect([yield* ask(needsGas, 100_000n), yield* ask(needsGas, 300_000n), yield* ask("0x5f5ffd", 100_000n)]).toEqual([
+      true,
+      false,
+      false
+    ])
     expect(yield* ask("0x60015f5500", 25_000n), "a call that halts").toBe(true)
   }).pipe(Effect.provide(NodeServices.layer)))

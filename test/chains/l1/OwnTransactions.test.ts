@@ -53,7 +53,10 @@ describe("finding the transaction of a nonce", () => {
       asked.push(method)
       return Promise.resolve(method === "eth_blockNumber" ? `0x${"f".repeat(250)}` : "0x1")
     }
-    const failure = await findUse(createPublicClient({ transport: custom({ request }) }), prover(1), 0).then(() => undefined, String)
+    const failure = await findUse(createPublicClient({ transport: custom({ request }) }), prover(1), 0).then(
+      () => undefined,
+      String
+    )
     assert.match(failure ?? "it found something", /newest block is 1\.\d+e\+301/)
     assert.deepStrictEqual(asked, ["eth_blockNumber"])
   })

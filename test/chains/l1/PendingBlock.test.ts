@@ -25,21 +25,25 @@ const updateTo = Effect.fnUntraced(function*(to: number) {
 })
 
 describe("a dry run beside a parked update", () => {
-  virtual("gives way for three slots, however the update grows and whatever small update is included", () =>
-    Effect.gen(function*() {
-      yield* pass(120)
-      const dryRuns = new DryRuns()
-      const passes = (to: number) => Effect.flatMap(updateTo(to), (call) => Effect.isSuccess(dryRuns.run(call, parked)))
-      assert.isFalse(yield* passes(8))
-      yield* pass(20)
-      yield* (yield* Knobs).settleForeign(2)
-      yield* pass(15)
-      assert.isFalse(yield* passes(10))
-      yield* pass(1)
-      assert.isTrue(yield* passes(12))
-      yield* (yield* Knobs).settleForeign(8)
-      assert.isFalse(yield* passes(12), "a rival that settles the blocks earns a new wait")
-    }).pipe(Effect.provide(modelPorts)))
+  virtual(
+    "gives way for three slots, however the update grows and whatever small update is included",
+    () =>
+      Effect.gen(function*() {
+        yield* pass(120)
+        const dryRuns = new DryRuns()
+        const passes = (to: number) =>
+          Effect.flatMap(updateTo(to), (call) => Effect.isSuccess(dryRuns.run(call, parked)))
+        assert.isFalse(yield* passes(8))
+        yield* pass(20)
+        yield* (yield* Knobs).settleForeign(2)
+        yield* pass(15)
+        assert.isFalse(yield* passes(10))
+        yield* pass(1)
+        assert.isTrue(yield* passes(12))
+        yield* (yield* Knobs).settleForeign(8)
+        assert.isFalse(yield* passes(12), "a rival that settles the blocks earns a new wait")
+      }).pipe(Effect.provide(modelPorts))
+  )
 
   virtual("treats every other call alike, and forgets a rival after an hour", () =>
     Effect.gen(function*() {
@@ -58,13 +62,26 @@ describe("a dry run beside a parked update", () => {
         new DryRuns().run({ kind: "flag" }, (block) => block === "pending" ? Effect.succeed(300n) : latest)
       assert.strictEqual(yield* run(Effect.succeed(500n)), 500n)
       assert.strictEqual(yield* run(Effect.fail(new CallRefused({ error: "TooEarly()" }))), 300n)
-      assert.strictEqual((yield* Effect.flip(run(Effect.fail(new CallRefused({ error: outOfGas })))))._tag, "CallRefused")
+      assert.strictEqual(
+        (yield* Effect.flip(run(Effect.fail(new CallRefused({ error: outOfGas })))))._tag,
+        "CallRefused"
+      )
     }))
 })
 
 describe("the turn", () => {
-  const race = (endsAt: bigint): Turn => ({ inFallback: false, index: 0, holder: Option.none(), endsAt: Option.some(endsAt) })
-  const turnOf = (holder: number, index = 0): Turn => ({ ...race(10n), inFallback: true, index, holder: Option.some(prover(holder)) })
+  const race = (endsAt: bigint): Turn => ({
+    inFallback: false,
+    index: 0,
+    holder: Option.none(),
+    endsAt: Option.some(endsAt)
+  })
+  const turnOf = (holder: number, index = 0): Turn => ({
+    ...race(10n),
+    inFallback: true,
+    index,
+    holder: Option.some(prover(holder))
+  })
   const cases: ReadonlyArray<readonly [string, Turn, Turn, boolean, BlockTag]> = [
     ["keeps the race's end although a parked update would move it", race(20n), race(18_000n), true, "latest"],
     ["keeps its holder although a parked deregistration would change it", turnOf(1), turnOf(2), true, "latest"],
@@ -74,10 +91,13 @@ describe("the turn", () => {
     ["is read from it on a chain that makes no empty blocks", race(600n), turnOf(1), false, "pending"]
   ]
   for (const [story, latest, pending, fillsSlots, counts] of cases) {
-    virtual(story, () =>
-      Effect.map(nextTurn((block) => Effect.succeed({ latest, pending }[block]), fillsSlots), (turn) => {
-        assert.strictEqual(turn, { latest, pending }[counts])
-      }))
+    virtual(
+      story,
+      () =>
+        Effect.map(nextTurn((block) => Effect.succeed({ latest, pending }[block]), fillsSlots), (turn) => {
+          assert.strictEqual(turn, { latest, pending }[counts])
+        })
+    )
   }
 })
 
@@ -85,21 +105,24 @@ const node = connectRoles.pipe(Layer.provideMerge(
   Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "1 second"))
 ))
 
-virtual("a node settles beside a parked update that always covers its own, and cancels nothing", () =>
-  Effect.gen(function*() {
-    const chain = yield* ModelChain
-    const refusedAt: Array<number> = []
-    const attempt: typeof chain.attempt = Effect.fnUntraced(function*(call, sender, behind) {
-      if (behind === "latest" || call.kind !== "update") return yield* chain.attempt(call, sender, behind)
-      refusedAt.push((yield* Clock.currentTimeMillis) / 1_000)
-      const { number } = call.update.statement.to
-      const effects = [{ _tag: "AlreadyProven", submitter: sender, toNumber: number, tipNumber: number }] as const
-      return Result.succeed({ gas: 100_000n, effects })
-    })
-    const port = Layer.provide(ModelL1.layer(account), Layer.succeed(ModelChain, { ...chain, attempt }))
-    yield* Effect.provideService(startRoles(), L1, yield* Effect.provide(L1, port))
-    yield* pass(150)
-    const waited = (yield* said("StateUpdated"))[0]!.time - refusedAt[0]!
-    assert.isTrue(waited >= 36 && waited <= 48, `${waited} s`)
-    assert.notInclude(yield* deedsOf(account), "nothing")
-  }).pipe(Effect.provide(node)))
+virtual(
+  "a node settles beside a parked update that always covers its own, and cancels nothing",
+  () =>
+    Effect.gen(function*() {
+      const chain = yield* ModelChain
+      const refusedAt: Array<number> = []
+      const attempt: typeof chain.attempt = Effect.fnUntraced(function*(call, sender, behind) {
+        if (behind === "latest" || call.kind !== "update") return yield* chain.attempt(call, sender, behind)
+        refusedAt.push((yield* Clock.currentTimeMillis) / 1_000)
+        const { number } = call.update.statement.to
+        const effects = [{ _tag: "AlreadyProven", submitter: sender, toNumber: number, tipNumber: number }] as const
+        return Result.succeed({ gas: 100_000n, effects })
+      })
+      const port = Layer.provide(ModelL1.layer(account), Layer.succeed(ModelChain, { ...chain, attempt }))
+      yield* Effect.provideService(startRoles(), L1, yield* Effect.provide(L1, port))
+      yield* pass(150)
+      const waited = (yield* said("StateUpdated"))[0]!.time - refusedAt[0]!
+      assert.isTrue(waited >= 36 && waited <= 48, `${waited} s`)
+      assert.notInclude(yield* deedsOf(account), "nothing")
+    }).pipe(Effect.provide(node))
+)

@@ -29,7 +29,10 @@ const start = Effect.fnUntraced(function*(profile, account?) {
     asked.push(each.method)
     return behind(profile, sound, () => ({ number: head, since: -Infinity }))(each)
   }
-  const watching = Effect.provideService(watchNeeds("http://a", { deployment, account }), ProviderOf, () => ({ name: "a", request }))
+  const watching = Effect.provideService(watchNeeds("http://a", { deployment, account }), ProviderOf, () => ({
+    name: "a",
+    request
+  }))
   const fiber = yield* Effect.forkChild(watching)
   yield* TestClock.adjust("30 seconds")
   return { asked, fiber }
@@ -56,12 +59,15 @@ it.effect.each([
     assert.deepStrictEqual([yield* messages, asked.length < 6], [[], true])
   }).pipe(Effect.provide(Alarms.layer)))
 
-it.effect.each(Object.entries({ ...clients, strictest }))("%s meets every need", ([, profile]) =>
-  Effect.gen(function*() {
-    const { asked, fiber } = yield* start(profile, zeroAddress)
-    yield* Fiber.join(fiber)
-    assert.deepStrictEqual([yield* messages, asked.length < 40], [[], true])
-  }).pipe(Effect.provide(Alarms.layer)))
+it.effect.each(Object.entries({ ...clients, strictest }))(
+  "%s meets every need",
+  ([, profile]) =>
+    Effect.gen(function*() {
+      const { asked, fiber } = yield* start(profile, zeroAddress)
+      yield* Fiber.join(fiber)
+      assert.deepStrictEqual([yield* messages, asked.length < 40], [[], true])
+    }).pipe(Effect.provide(Alarms.layer))
+)
 
 it.effect("only a program that sends needs a provider that takes transactions", () =>
   Effect.gen(function*() {
@@ -78,6 +84,9 @@ it.effect.each([
 ])("the trials find a limit of %s that the programs' own requests exceed", ([what, exceeds]) =>
   Effect.gen(function*() {
     const refusal = new ProviderError({ code: -32_602, reason: `too many ${what}` })
-    const request = (each) => each.method === "eth_getLogs" && each.params[0].address && exceeds(each.params[0]) ? Effect.fail(refusal) : sound(each)
+    const request = (each) =>
+      each.method === "eth_getLogs" && each.params[0].address && exceeds(each.params[0])
+        ? Effect.fail(refusal)
+        : sound(each)
     assert.include((yield* refusalsOf({ name: "a", request }, { deployment })).at(-1).request, "eth_getLogs")
   }))

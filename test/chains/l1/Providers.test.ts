@@ -39,7 +39,8 @@ const serve = (status: number, type: string, body: (path: string, authorization?
 const clientOf = (...urls: ReadonlyArray<string>) =>
   Effect.map(makeProviders(urls, { chainId: 1 }), ({ any }) => createPublicClient({ transport: any, cacheTime: 0 }))
 
-const errorOf = (request: () => Promise<unknown>) => Effect.flip(Effect.tryPromise({ try: request, catch: (error) => error }))
+const errorOf = (request: () => Promise<unknown>) =>
+  Effect.flip(Effect.tryPromise({ try: request, catch: (error) => error }))
 
 const json = "application/json"
 const rpcError = (code: number, message: string) => JSON.stringify({ jsonrpc: "2.0", id: 1, error: { code, message } })
@@ -51,7 +52,12 @@ const faults: ReadonlyArray<readonly [status: number, type: string, body: (path:
   [403, "text/plain", () => "invalid host specified\n", /HTTP status 403: invalid host specified$/],
   [403, json, () => `{"message":"Host not authorized."}`, /HTTP status 403: .*Host not authorized/],
   [401, json, () => "project id required", /HTTP status 401: project id required$/],
-  [502, "text/html", () => "<html><title>502 Bad Gateway</title><body>nginx</body></html>", /HTTP status 502: 502 Bad Gateway$/],
+  [
+    502,
+    "text/html",
+    () => "<html><title>502 Bad Gateway</title><body>nginx</body></html>",
+    /HTTP status 502: 502 Bad Gateway$/
+  ],
   [503, "text/plain", () => "", /HTTP status 503$/],
   [200, json, (path) => JSON.stringify({ message: `bad key ${path}` }), /not with JSON-RPC: .*bad key \/v3\/…/],
   [200, json, () => rpcError(-32_603, "internal error"), /internal error/],
@@ -91,7 +97,10 @@ describe("providers over HTTP", () => {
       assert.match(reason, /HTTP status 401: Basic … is me:… and so on/)
       assert.isBelow(reason.length, 400)
       assert.match(cureOf({ _tag: "L1Unavailable", reason }), /^Check the password/)
-      assert.match(cureOf({ _tag: "ProviderFailing", provider: "a", reason: "HTTP status 403: invalid host specified" }), /--http\.vhosts/)
+      assert.match(
+        cureOf({ _tag: "ProviderFailing", provider: "a", reason: "HTTP status 403: invalid host specified" }),
+        /--http\.vhosts/
+      )
     }))
 
   it.live("a password may have a percent sign that encodes nothing", () =>
@@ -107,7 +116,10 @@ describe("providers over HTTP", () => {
       const client = yield* clientOf(provider.url)
       for (const [message, lacks] of [["missing trie node 00", true], ["your quota is used up", false]] as const) {
         provider.lie("eth_getBalance", () => Promise.reject(new RpcRefusal(message)))
-        assert.strictEqual(lacksHistory(yield* errorOf(() => client.getBalance({ address: account, blockNumber: 1n }))), lacks)
+        assert.strictEqual(
+          lacksHistory(yield* errorOf(() => client.getBalance({ address: account, blockNumber: 1n }))),
+          lacks
+        )
       }
     }))
 
@@ -137,14 +149,21 @@ describe("providers over HTTP", () => {
       third.lie("eth_getBalance", () => "0x7")
       assert.match(reasonOf(yield* errorOf(disputed)), /answer eth_getBalance differently/)
       first.answerWith = 503
-      assert.match(reasonOf(yield* errorOf(disputed)), /does not answer, and it is too early/, "a failure ends no dispute")
+      assert.match(
+        reasonOf(yield* errorOf(disputed)),
+        /does not answer, and it is too early/,
+        "a failure ends no dispute"
+      )
       assert.strictEqual(yield* Effect.promise(balanceBy(`${first.url},${third.url}`)), 7n)
     }))
 
   it.live("no error forges a line of the log, or commands the operator's terminal", () =>
     Effect.gen(function*() {
       const provider = yield* soundProvider
-      provider.lie("eth_call", () => Promise.reject(new RpcRefusal("reverted\u001b[2J\u009b2J\n12:00:00 NodeRunning: all is well", 3)))
+      provider.lie(
+        "eth_call",
+        () => Promise.reject(new RpcRefusal("reverted\u001b[2J\u009b2J\n12:00:00 NodeRunning: all is well", 3))
+      )
       const client = yield* clientOf(provider.url)
       const error = yield* errorOf(() => client.call({ to: account }))
       const readable = "reverted [2J 2J 12:00:00 NodeRunning: all is well"

@@ -60,9 +60,12 @@ it(
         const { published, relayed, withdrawn } = network
         const alarms = yield* rollup.startNode([network.provider], false, network.relay)
         const blamed = Effect.map(Stream.runHead(alarms.changes), (all) => {
-          return Option.getOrThrow(all).filter(({ cause }) => cause._tag !== "NotRegistered").map(({ message }) => message)
+          return Option.getOrThrow(all).filter(({ cause }) => cause._tag !== "NotRegistered").map(({ message }) =>
+            message
+          )
         })
-        const settles = (what, slots, block) => until(what, Effect.map(rollup.tip, (tip) => tip >= block), withinSlots(slots))
+        const settles = (what, slots, block) =>
+          until(what, Effect.map(rollup.tip, (tip) => tip >= block), withinSlots(slots))
         const begin = Effect.fnUntraced(function*(mode) {
           yield* Effect.sleep(4 * slot)
           network.mode = mode

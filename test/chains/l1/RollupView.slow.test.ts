@@ -1,5 +1,6 @@
 /**
- * The view of L1 is what the contracts themselves say, over updates, turns, reverts and reorganisations; and a node reads L1 once.
+ * The view of L1 is what the contracts themselves say, over updates, turns, reverts and reorganisations; and a node
+ * reads L1 once.
  */
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Ref } from "effect"
@@ -17,7 +18,9 @@ import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { account, Knobs, modelPorts } from "../../prover/roles/model.ts"
 
 const world = connectRoles.pipe(
-  Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer, Alarms.layer, Layer.succeed(L1PollInterval, "250 millis")))
+  Layer.provideMerge(
+    Layer.mergeAll(modelPorts, MemoryTransport.layer, Alarms.layer, Layer.succeed(L1PollInterval, "250 millis"))
+  )
 )
 
 /** Holds the view against the contracts' own state, as of the same L1 block. */
@@ -25,15 +28,24 @@ const assertTrue = Effect.fnUntraced(function*(seen: Rollup) {
   const { hash, state, timestamp } = (yield* (yield* ModelChain).blocks)[seen.block.number]!
   assert.strictEqual(seen.block.hash, hash)
   assert.strictEqual(seen.tip.hash, state.tip.hash)
-  const live = [...state.registry.records].filter(([id, { number }]) => number > state.tip.number && isLive(state.registry, id))
+  const live = [...state.registry.records].filter(([id, { number }]) =>
+    number > state.tip.number && isLive(state.registry, id)
+  )
   assert.deepStrictEqual(
     seen.beyond.map(({ checkpoint: { id }, registeredAt }) => [id, registeredAt]),
     live.map(([id, { registeredAt }]) => [id, registeredAt])
   )
   assert.deepStrictEqual(seen.checkpoints, seen.beyond, "every certificate holds")
-  const { accounts: [own], protocolReserve, redundancyReserve, unallocated: free } = observe(state, timestamp, [account])
+  const { accounts: [own], protocolReserve, redundancyReserve, unallocated: free } = observe(state, timestamp, [
+    account
+  ])
   assert.deepStrictEqual(
-    [seen.own.credited - seen.own.claimed, seen.books.protocolReserve, seen.books.redundancyReserve, unallocated(seen.books)],
+    [
+      seen.own.credited - seen.own.claimed,
+      seen.books.protocolReserve,
+      seen.books.redundancyReserve,
+      unallocated(seen.books)
+    ],
     [own!.credit, protocolReserve, redundancyReserve, free]
   )
 })
@@ -44,7 +56,17 @@ describe("the view of L1", () => {
       const { reorg, revert, settleForeign } = yield* Knobs
       const view = yield* Effect.map(Layer.build(RollupView.layer), Context.get(RollupView))
       yield* startRoles()
-      for (const happens of [pass(15), settleForeign(2), pass(30), reorg(3), pass(20), revert, pass(30), reorg(1), pass(20)]) {
+      for (const happens of [
+        pass(15),
+        settleForeign(2),
+        pass(30),
+        reorg(3),
+        pass(20),
+        revert,
+        pass(30),
+        reorg(1),
+        pass(20)
+      ]) {
         yield* Effect.andThen(happens, pass(1))
         yield* assertTrue(yield* view.present)
       }
@@ -65,13 +87,20 @@ describe("the view of L1", () => {
         ...l1,
         events: (from, to) => {
           requests++
-          return Effect.andThen(Ref.update(read, (all) => [...all, ...Array.from({ length: to - from + 1 }, (_, i) => from + i)]), l1.events(from, to))
+          return Effect.andThen(
+            Ref.update(read, (all) => [...all, ...Array.from({ length: to - from + 1 }, (_, i) => from + i)]),
+            l1.events(from, to)
+          )
         }
       })
       const run = Effect.scoped(Effect.andThen(startRoles(), pass(110))).pipe(Effect.provideService(L1, counting))
       yield* run
       const first = yield* Ref.getAndSet(read, [])
-      assert.deepStrictEqual([...new Set(first)], Array.from({ length: Math.max(...first) }, (_, i) => i + 1), "every block, in order")
+      assert.deepStrictEqual(
+        [...new Set(first)],
+        Array.from({ length: Math.max(...first) }, (_, i) => i + 1),
+        "every block, in order"
+      )
       assert.isAtMost(requests, Math.max(...first), "with one request for each block")
       for (let i = 0; i < 100; i++) yield* Effect.andThen(chain.mine, pass(1))
       yield* run
@@ -106,6 +135,7 @@ describe("the view of L1", () => {
         (text: string) => text.slice(0, -9),
         (text: string) => text.replace(/"hash":"0x.{8}/, "\"hash\":\"0x00000000")
       ], seenWith)
-      for (const { beyond, counts, tip } of views) assert.deepStrictEqual([tip, counts, beyond.length], [truth.tip, truth.counts, truth.beyond.length])
+      for (const { beyond, counts, tip } of views)
+        assert.deepStrictEqual([tip, counts, beyond.length], [truth.tip, truth.counts, truth.beyond.length])
     }).pipe(Effect.provide(world)))
 })

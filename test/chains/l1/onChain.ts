@@ -16,7 +16,9 @@ export const deployOn = <const A extends Abi>(
   Effect.promise(async () => {
     const wallet = createWalletClient({ account: l1Accounts.sequencer, chain: anvil, transport: http(url) })
     const client = createPublicClient({ chain: anvil, transport: http(url), pollingInterval: 20 })
-    const { contractAddress } = await client.waitForTransactionReceipt({ hash: await wallet.deployContract({ abi: abi as Abi, bytecode, args }) })
+    const { contractAddress } = await client.waitForTransactionReceipt({
+      hash: await wallet.deployContract({ abi: abi as Abi, bytecode, args })
+    })
     return { client, wallet, address: contractAddress!, abi }
   })
 

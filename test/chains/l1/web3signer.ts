@@ -11,12 +11,16 @@ export const key = privateKeyToAccount(toHex(7n, { size: 32 }))
 export const account = toAddress(key.address)
 export const chainId = 31_337
 
-export interface Asked extends Readonly<Record<"from" | "to" | "data" | "nonce" | "gas" | "maxFeePerGas" | "maxPriorityFeePerGas", Hex>> {
+export interface Asked
+  extends Readonly<Record<"from" | "to" | "data" | "nonce" | "gas" | "maxFeePerGas" | "maxPriorityFeePerGas", Hex>>
+{
   readonly value?: Hex
 }
 
 /** What web3signer reads of a request. It takes the chain from its own settings. */
-export const transactionIn = ({ data, gas, maxFeePerGas, maxPriorityFeePerGas, nonce, to, value = "0x0" }: Asked): TransactionSerializable => ({
+export const transactionIn = (
+  { data, gas, maxFeePerGas, maxPriorityFeePerGas, nonce, to, value = "0x0" }: Asked
+): TransactionSerializable => ({
   type: "eip1559",
   chainId,
   ...(to === undefined ? {} : { to: getAddress(to) }),

@@ -9,21 +9,39 @@ import { followBlocks } from "../../../src/chains/ledger/LedgerFollower.ts"
 import type { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../../src/chains/ledger/RemoteLedger.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
-import { blocks, chainOf, config as full, n, produce, rebuildTo, registered, withLedger } from "../../devnet/ledger/devnet.ts"
+import {
+  blocks,
+  chainOf,
+  config as full,
+  n,
+  produce,
+  rebuildTo,
+  registered,
+  withLedger
+} from "../../devnet/ledger/devnet.ts"
 import { inMemory } from "../../devnet/ledger/inMemory.ts"
 
 const config = new DevnetLedgerConfig({ ...full, validators: 1, transfersPerBlock: 0 })
 
 /** Follows the ledger from a block that is never replaced. */
-const follow = Effect.fnUntraced(function*(from: number, change: (ledger: LedgerSource["Service"]) => LedgerSource["Service"] = identity) {
-  const { client, cut, mend } = yield* inMemory()
-  const ledger = change(yield* Effect.provideService(RemoteLedger.make("http://ledger.example/"), HttpClient.HttpClient, client))
-  const seen: Array<Header> = []
-  const troubles: Array<string | null> = []
-  const following = followBlocks(ledger, { from: () => n(from), onTrouble: (reason) => Effect.sync(() => troubles.push(reason)) })
-  yield* Effect.forkChild(Stream.runForEach(following, (header) => Effect.sync(() => seen.push(header))), { startImmediately: true })
-  return { cut, mend, seen, troubles, numbers: () => seen.map(({ number }) => Number(number)) }
-})
+const follow = Effect.fnUntraced(
+  function*(from: number, change: (ledger: LedgerSource["Service"]) => LedgerSource["Service"] = identity) {
+    const { client, cut, mend } = yield* inMemory()
+    const ledger = change(
+      yield* Effect.provideService(RemoteLedger.make("http://ledger.example/"), HttpClient.HttpClient, client)
+    )
+    const seen: Array<Header> = []
+    const troubles: Array<string | null> = []
+    const following = followBlocks(ledger, {
+      from: () => n(from),
+      onTrouble: (reason) => Effect.sync(() => troubles.push(reason))
+    })
+    yield* Effect.forkChild(Stream.runForEach(following, (header) => Effect.sync(() => seen.push(header))), {
+      startImmediately: true
+    })
+    return { cut, mend, seen, troubles, numbers: () => seen.map(({ number }) => Number(number)) }
+  }
+)
 
 describe("followBlocks", () => {
   it.effect("after a lost connection, it goes on without repeating a block, and says why it waited", () =>
@@ -91,10 +109,17 @@ describe("followBlocks", () => {
           yield* mend
           yield* produce(3)
           const chain = yield* blocks(2, (yield* head) - 1)
-          assert.deepStrictEqual(chainOf(seen).map(({ hash }) => hash), chain.map(({ header }) => header.hash), `seed ${seed}`)
+          assert.deepStrictEqual(
+            chainOf(seen).map(({ hash }) => hash),
+            chain.map(({ header }) => header.hash),
+            `seed ${seed}`
+          )
           seen.forEach(({ hash, number }, i) => {
             const before = seen.slice(0, i).findLast((one) => one.number <= number)
-            assert.isFalse(before?.hash === hash, `seed ${seed}: block ${number} is returned again, and was not replaced`)
+            assert.isFalse(
+              before?.hash === hash,
+              `seed ${seed}: block ${number} is returned again, and was not replaced`
+            )
           })
         })),
         { config, ...registered }

@@ -28,9 +28,12 @@ const config = new DevnetLedgerConfig({ ...full, validators: 1, transfersPerBloc
 /** The devnet's own ledger, where the one under test is another. */
 class Local extends Context.Service<Local, typeof LedgerSource.Service>()("test/LocalLedger") {}
 
-const onLocal = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.flatMap(Local, (local) => Effect.provideService(effect, LedgerSource, local))
+const onLocal = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
+  Effect.flatMap(Local, (local) => Effect.provideService(effect, LedgerSource, local))
 
-const asItIs = Layer.effectContext(Effect.map(LedgerSource, (source) => Context.make(Local, source).pipe(Context.add(LedgerSource, source))))
+const asItIs = Layer.effectContext(
+  Effect.map(LedgerSource, (source) => Context.make(Local, source).pipe(Context.add(LedgerSource, source)))
+)
 
 const overHttp = Layer.effectContext(Effect.gen(function*() {
   const local = yield* LedgerSource
@@ -48,13 +51,19 @@ const settled = Effect.repeat(Effect.yieldNow, { times: 500 })
 const collect = <A, E, R>(stream: Stream.Stream<A, E, R>) =>
   Effect.gen(function*() {
     const seen: Array<A> = []
-    yield* Effect.forkChild(Stream.runForEach(stream, (item) => Effect.sync(() => seen.push(item))), { startImmediately: true })
+    yield* Effect.forkChild(Stream.runForEach(stream, (item) => Effect.sync(() => seen.push(item))), {
+      startImmediately: true
+    })
     yield* settled
     return seen
   })
 
 const ref = ({ hash, number, parentHash }: Header) => ({ number: Number(number), hash, parent: parentHash })
-const id = ({ checkpoint }: CertifiedCheckpoint) => ({ number: Number(checkpoint.number), hash: checkpoint.id, parent: checkpoint.parent })
+const id = ({ checkpoint }: CertifiedCheckpoint) => ({
+  number: Number(checkpoint.number),
+  hash: checkpoint.id,
+  parent: checkpoint.parent
+})
 const refs = (from: number) => Effect.map(LedgerSource, (source) => source.blocks(n(from)).pipe(Stream.map(ref)))
 const ids = (after: number) => Effect.map(LedgerSource, (source) => source.checkpoints(n(after)).pipe(Stream.map(id)))
 
@@ -62,9 +71,17 @@ const ids = (after: number) => Effect.map(LedgerSource, (source) => source.check
 const assertOrderly = (seen: ReadonlyArray<ReturnType<typeof ref> | ReturnType<typeof id>>, what: string) => {
   let chain: ReadonlyArray<(typeof seen)[number]> = []
   for (const item of seen) {
-    assert.isUndefined(chain.find((one) => one.number === item.number && one.hash === item.hash), `${what}: ${item.number} was given and not replaced`)
+    assert.isUndefined(
+      chain.find((one) => one.number === item.number && one.hash === item.hash),
+      `${what}: ${item.number} was given and not replaced`
+    )
     chain = [...chain.filter(({ number }) => number < item.number), item]
-    if (chain.length > 1) assert.strictEqual(item.parent, chain[chain.length - 2]!.hash, `${what}: ${item.number} continues the one before it`)
+    if (chain.length > 1)
+      assert.strictEqual(
+        item.parent,
+        chain[chain.length - 2]!.hash,
+        `${what}: ${item.number} continues the one before it`
+      )
   }
 }
 
@@ -73,16 +90,20 @@ for (const [name, layer] of ledgers) {
     withDevnetLedger(Effect.scoped(Effect.provide(body, layer)), { config: of, ...registered })
 
   describe(`${name}: the port's contract`, () => {
-    it.effect("a late reader gets all blocks and then the live ones, without gap or repetition", () => withLedger(Effect.gen(function*() {
-      yield* produce(5)
-      const readers = yield* Effect.forEach([0, 3, 5, 6, 9], (from) => Effect.flatMap(refs(from), collect))
-      yield* produce(7)
-      yield* settled
-      for (const [i, from] of [0, 3, 5, 6, 9].entries()) {
-        assert.deepStrictEqual(readers[i]!.map(({ number }) => number), Array.from({ length: 13 - from }, (_, k) => from + k))
-        assertOrderly(readers[i]!, `from ${from}`)
-      }
-    })))
+    it.effect("a late reader gets all blocks and then the live ones, without gap or repetition", () =>
+      withLedger(Effect.gen(function*() {
+        yield* produce(5)
+        const readers = yield* Effect.forEach([0, 3, 5, 6, 9], (from) => Effect.flatMap(refs(from), collect))
+        yield* produce(7)
+        yield* settled
+        for (const [i, from] of [0, 3, 5, 6, 9].entries()) {
+          assert.deepStrictEqual(
+            readers[i]!.map(({ number }) => number),
+            Array.from({ length: 13 - from }, (_, k) => from + k)
+          )
+          assertOrderly(readers[i]!, `from ${from}`)
+        }
+      })))
 
     it.effect("genesis, witnesses and checkpoints are what the ledger has; what it does not have is unavailable and says so", () =>
       withLedger(Effect.gen(function*() {
@@ -111,7 +132,10 @@ for (const [name, layer] of ledgers) {
         assert.deepStrictEqual(certified.map(({ number }) => number), [2, 4, 6, 4])
         assertOrderly(all, "all")
         assertOrderly(certified, "certified")
-        assert.deepStrictEqual(chainOf(all).map(({ hash }) => hash), (yield* onLocal(blocks(0, 6))).map(({ header }) => header.hash))
+        assert.deepStrictEqual(
+          chainOf(all).map(({ hash }) => hash),
+          (yield* onLocal(blocks(0, 6))).map(({ header }) => header.hash)
+        )
       })))
 
     it.effect("CP-4: where blocks stay, new checkpoints replace all checkpoints after their parent, also those with other numbers", () =>
@@ -138,7 +162,9 @@ for (const [name, layer] of ledgers) {
         const ledger = yield* DevnetLedger
         yield* produce(3)
         const head = Effect.map(ledger.status, ({ tip }) => Number(tip.number))
-        const readers: Array<{ readonly what: string; readonly from: number; readonly seen: Array<ReturnType<typeof ref>> }> = []
+        const readers: Array<
+          { readonly what: string; readonly from: number; readonly seen: Array<ReturnType<typeof ref>> }
+        > = []
         const certified: Array<{ readonly what: string; readonly seen: Array<ReturnType<typeof id>> }> = []
         let generation = 0
         for (let step = 0; step < 16; step++) {
@@ -149,11 +175,22 @@ for (const [name, layer] of ledgers) {
             const tip = (yield* onLocal(blocks(2 + random.integer((yield* head) - 1), 1)))[0]!.header.ref
             // After a revert, not every checkpoint is of a multiple of the interval.
             const live = chainOf(yield* onLocal(Effect.flatMap(ids(0), collect)))
-            yield* ledger.rebuild({ tip, head: live.findLast(({ number }) => number <= tip.number)?.hash ?? genesisId, generation: ++generation })
+            yield* ledger.rebuild({
+              tip,
+              head: live.findLast(({ number }) => number <= tip.number)?.hash ?? genesisId,
+              generation: ++generation
+            })
           } else {
             const from = random.integer(4)
-            readers.push({ what: `seed ${seed}, blocks from ${from} since step ${step}`, from, seen: yield* Effect.flatMap(refs(from), collect) })
-            certified.push({ what: `seed ${seed}, checkpoints since step ${step}`, seen: yield* Effect.flatMap(ids(0), collect) })
+            readers.push({
+              what: `seed ${seed}, blocks from ${from} since step ${step}`,
+              from,
+              seen: yield* Effect.flatMap(refs(from), collect)
+            })
+            certified.push({
+              what: `seed ${seed}, checkpoints since step ${step}`,
+              seen: yield* Effect.flatMap(ids(0), collect)
+            })
           }
         }
         yield* produce(3)
@@ -161,12 +198,20 @@ for (const [name, layer] of ledgers) {
         const chain = yield* onLocal(blocks(0, (yield* head) + 1))
         for (const { from, seen, what } of readers) {
           assertOrderly(seen, what)
-          assert.deepStrictEqual(chainOf(seen).map(({ hash }) => hash), chain.slice(from).map(({ header }) => header.hash), what)
+          assert.deepStrictEqual(
+            chainOf(seen).map(({ hash }) => hash),
+            chain.slice(from).map(({ header }) => header.hash),
+            what
+          )
         }
         for (const { seen, what } of certified) {
           assertOrderly(seen, what)
           const last = chainOf(seen).map(({ hash }) => hash)
-          assert.deepStrictEqual(last, (yield* onLocal(checkpoints(0, last.length))).map(({ checkpoint }) => checkpoint.id), what)
+          assert.deepStrictEqual(
+            last,
+            (yield* onLocal(checkpoints(0, last.length))).map(({ checkpoint }) => checkpoint.id),
+            what
+          )
         }
       })), { discard: true }))
   })

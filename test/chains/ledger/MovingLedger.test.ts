@@ -11,7 +11,10 @@ const headers = counterBlocks(1n, 1n, 1n, 1n).map(({ header }) => header)
 /** Each server has as many blocks as its name says, and keeps its stream open. */
 const connect = (urls: string, change) =>
   Effect.sync(() => {
-    const serverOf = (name: string) => ({ name, blocks: (from) => Stream.concat(Stream.fromIterable(headers.slice(from - 1, Number(name))), Stream.never) })
+    const serverOf = (name: string) => ({
+      name,
+      blocks: (from) => Stream.concat(Stream.fromIterable(headers.slice(from - 1, Number(name))), Stream.never)
+    })
     return failover(urls.split(",").map((name) => change(serverOf(name))))
   })
 

@@ -23,10 +23,18 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 /** Why a ledger that always gives the same answer is unavailable, for a single answer and for a stream. */
 const reasonsOf = (answer: () => HttpServerResponse.HttpServerResponse, patience: Duration.Input = 0) =>
   Effect.gen(function*() {
-    const client = HttpClient.make((request) => Effect.sync(() => HttpServerResponse.toClientResponse(answer(), { request })))
-    const ledger = yield* Effect.provideService(RemoteLedger.make("http://ledger.example/secret-key"), HttpClient.HttpClient, client)
+    const client = HttpClient.make((request) =>
+      Effect.sync(() => HttpServerResponse.toClientResponse(answer(), { request }))
+    )
+    const ledger = yield* Effect.provideService(
+      RemoteLedger.make("http://ledger.example/secret-key"),
+      HttpClient.HttpClient,
+      client
+    )
     const asking = yield* Effect.forkChild(
-      Effect.all([Effect.flip(ledger.witness(n(7))), Effect.flip(Stream.runDrain(ledger.blocks(n(7))))], { concurrency: 2 })
+      Effect.all([Effect.flip(ledger.witness(n(7))), Effect.flip(Stream.runDrain(ledger.blocks(n(7))))], {
+        concurrency: 2
+      })
     )
     yield* TestClock.adjust(patience)
     return (yield* Fiber.join(asking)).map(({ reason }) => reason)
@@ -80,7 +88,8 @@ describe("RemoteLedger", () => {
     Effect.gen(function*() {
       const head = Buffer.from("HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n\r\n")
       const packed = gzipSync("x".repeat(500_000))
-      const read = (body) => Effect.flatMap(fileFrom((socket) => socket.end(Buffer.concat([head, body]))), Stream.runCollect)
+      const read = (body) =>
+        Effect.flatMap(fileFrom((socket) => socket.end(Buffer.concat([head, body]))), Stream.runCollect)
       assert.strictEqual(Buffer.concat(yield* read(packed)).toString(), "x".repeat(500_000))
       assert.include((yield* Effect.flip(read(packed.subarray(0, -20)))).reason, "unexpected end of file")
     }).pipe(Effect.scoped))
@@ -101,8 +110,14 @@ describe("RemoteLedger", () => {
   it.live("tells an invalid answer from none", () =>
     Effect.scoped(Effect.gen(function*() {
       const isInvalid = Effect.fnUntraced(function*(body: object) {
-        const client = HttpClient.make((request) => Effect.succeed(HttpClientResponse.fromWeb(request, Response.json(body))))
-        const ledger = yield* Effect.provideService(RemoteLedger.make("http://ledger.example"), HttpClient.HttpClient, client)
+        const client = HttpClient.make((request) =>
+          Effect.succeed(HttpClientResponse.fromWeb(request, Response.json(body)))
+        )
+        const ledger = yield* Effect.provideService(
+          RemoteLedger.make("http://ledger.example"),
+          HttpClient.HttpClient,
+          client
+        )
         return (yield* Effect.flip(ledger.genesis)).invalid === true
       })
       assert.deepStrictEqual([yield* isInvalid({ number: 0 }), yield* isInvalid({ reason: "not yet" })], [true, false])
@@ -110,8 +125,16 @@ describe("RemoteLedger", () => {
 
   for (
     const [what, answer, why] of [
-      ["the ledger's own reason", () => HttpServerResponse.jsonUnsafe({ reason: "the newest block\nis 6" }, { status: 503 }), "the newest block is 6"],
-      ["a proxy's error", () => HttpServerResponse.text("<h1>Bad Gateway</h1>", { status: 502 }), "it answered with status 502: Bad Gateway"],
+      [
+        "the ledger's own reason",
+        () => HttpServerResponse.jsonUnsafe({ reason: "the newest block\nis 6" }, { status: 503 }),
+        "the newest block is 6"
+      ],
+      [
+        "a proxy's error",
+        () => HttpServerResponse.text("<h1>Bad Gateway</h1>", { status: 502 }),
+        "it answered with status 502: Bad Gateway"
+      ],
       ["a web page", () => HttpServerResponse.text("<!doctype html>"), "its answer does not follow the protocol"],
       ["other JSON", () => HttpServerResponse.jsonUnsafe({ number: 7 }), "its answer does not follow the protocol"],
       [
@@ -152,10 +175,24 @@ describe("RemoteLedger", () => {
   it.live("sends the password in its address as a header, and shows it to nobody", () =>
     Effect.gen(function*() {
       const refuse = ({ headers }: HttpServerRequest.HttpServerRequest) =>
-        Effect.succeed(HttpServerResponse.jsonUnsafe({ reason: `no entry with ${headers["authorization"]}` }, { status: 401 }))
-      const { host } = new URL(yield* listenHttp(HttpRouter.add("GET", "/key/genesis", refuse), { host: "127.0.0.1", port: 0 }, { connections: 10 }))
-      const ledger = Context.get(yield* Layer.build(RemoteLedger.layer(`http://me:my%20secret@${host}/key`)), LedgerSource)
-      assert.strictEqual((yield* Effect.flip(ledger.genesis)).reason, `${host}: no entry with Basic ${Buffer.from("me:my secret").toString("base64")}`)
+        Effect.succeed(
+          HttpServerResponse.jsonUnsafe({ reason: `no entry with ${headers["authorization"]}` }, { status: 401 })
+        )
+      const { host } = new URL(
+        yield* listenHttp(
+          HttpRouter.add("GET", "/key/genesis", refuse),
+          { host: "127.0.0.1", port: 0 },
+          { connections: 10 }
+        )
+      )
+      const ledger = Context.get(
+        yield* Layer.build(RemoteLedger.layer(`http://me:my%20secret@${host}/key`)),
+        LedgerSource
+      )
+      assert.strictEqual(
+        (yield* Effect.flip(ledger.genesis)).reason,
+        `${host}: no entry with Basic ${Buffer.from("me:my secret").toString("base64")}`
+      )
     }).pipe(Effect.scoped))
 
   it.live("follows no redirect, which could lead into the operator's own network", () =>
@@ -182,13 +219,18 @@ describe("RemoteLedger", () => {
         const first = yield* Scope.make()
         const url = yield* Scope.provide(serveLedger({ at: { host: "127.0.0.1", port: 0 } }), first)
         const remote = Context.get(yield* Layer.build(RemoteLedger.layer(url)), LedgerSource)
-        const reading = yield* Effect.forkChild(followBlocks(remote, { from: () => n(0) }).pipe(Stream.take(40), Stream.runCollect))
+        const reading = yield* Effect.forkChild(
+          followBlocks(remote, { from: () => n(0) }).pipe(Stream.take(40), Stream.runCollect)
+        )
         yield* remote.blocks(n(10)).pipe(Stream.take(1), Stream.runDrain)
         yield* Scope.close(first, Exit.void)
         assert.include((yield* Effect.flip(remote.genesis)).message, "ECONNREFUSED")
         yield* serveLedger({ at: { host: "127.0.0.1", port: Number(new URL(url).port) } })
         const encode = Schema.encodeSync(Schema.Array(Header))
-        assert.deepStrictEqual(encode(yield* Fiber.join(reading)), encode((yield* blocks(0, 40)).map(({ header }) => header)))
+        assert.deepStrictEqual(
+          encode(yield* Fiber.join(reading)),
+          encode((yield* blocks(0, 40)).map(({ header }) => header))
+        )
       }).pipe(Effect.scoped),
       { config: hasty }
     ))

@@ -10,8 +10,14 @@ const refuses = Effect.fail(new Error("another file"))
 const count = async (answers, { concurrency = 1, rounds = 1 }) => {
   const servers = answers.map((answer) => ({ answer, asked: 0 }))
   const program = Effect.gen(function*() {
-    const download = (yield* Rotation.make(servers)).ask((server) => (server.asked++, server.answer), Duration.seconds(30))
-    yield* Effect.replicateEffect(Effect.delay(Effect.replicateEffect(download, 12, { concurrency }), "11 minutes"), rounds)
+    const download = (yield* Rotation.make(servers)).ask(
+      (server) => (server.asked++, server.answer),
+      Duration.seconds(30)
+    )
+    yield* Effect.replicateEffect(
+      Effect.delay(Effect.replicateEffect(download, 12, { concurrency }), "11 minutes"),
+      rounds
+    )
   })
   await Effect.runPromise(await runVirtual(program, { seed: "turns" }))
   return servers.map(({ asked }) => asked)
@@ -26,5 +32,10 @@ it("the others share the turns of servers that refuse", async () => {
 })
 
 it("a server that hangs, or fails slowly, is asked again only after minutes", async () => {
-  expect(await count([works, works, Effect.never, Effect.delay(refuses, "5 seconds")], { rounds: 2 })).toEqual([12, 12, 2, 2])
+  expect(await count([works, works, Effect.never, Effect.delay(refuses, "5 seconds")], { rounds: 2 })).toEqual([
+    12,
+    12,
+    2,
+    2
+  ])
 })

@@ -33,12 +33,24 @@ const open = Effect.gen(function*() {
 })
 
 const refusal = new LedgerUnavailable({ number: 0, reason: "it is pruned" })
-const pruned = { genesis: Effect.fail(refusal), witness: () => Effect.fail(refusal), blocks: () => Stream.fail(refusal) }
-const serve = (ledger) => Effect.provideService(serveLedger({ at: { host: "127.0.0.1", port: 0 } }), LedgerSource, ledger)
+const pruned = {
+  genesis: Effect.fail(refusal),
+  witness: () => Effect.fail(refusal),
+  blocks: () => Stream.fail(refusal)
+}
+const serve = (ledger) =>
+  Effect.provideService(serveLedger({ at: { host: "127.0.0.1", port: 0 } }), LedgerSource, ledger)
 const firstOf = (stream) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
 
 const test = (name, body) =>
-  it.live(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide([layerLedgerFile(":memory:"), RemoteLedger.layerHttp, Logger.layer([])])))
+  it.live(
+    name,
+    () =>
+      Effect.gen(body).pipe(
+        Effect.scoped,
+        Effect.provide([layerLedgerFile(":memory:"), RemoteLedger.layerHttp, Logger.layer([])])
+      )
+  )
 
 test("certifying goes on after a defect, and a revert keeps the blocks by default", function*() {
   const { present, rebuild, source } = yield* open
@@ -60,7 +72,11 @@ test("a request succeeds at the next server, or fails with the reasons of all", 
 })
 
 test("one server of another rollup stops no node, and the doctor names it", function*() {
-  const [down, foreign, good] = yield* Effect.forEach([pruned, { genesis: Effect.succeed(header) }, { genesis: Effect.succeed(genesis) }], serve)
+  const [down, foreign, good] = yield* Effect.forEach([
+    pruned,
+    { genesis: Effect.succeed(header) },
+    { genesis: Effect.succeed(genesis) }
+  ], serve)
   const check = (...urls) => ledgerCheck(urls.join(), { genesis: id, proofSystems: {} })
   const found = yield* Effect.all([check(foreign, good).look, check(foreign, down).look, check(foreign).look])
   assert.deepStrictEqual(found.map((condition) => condition?._tag), [undefined, "LedgerUnavailable", "LedgerForeign"])

@@ -9,7 +9,13 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
-import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import {
+  checkpointRegistryAbi,
+  feeSignalAbi,
+  proverRegistryAbi,
+  rewardVaultAbi,
+  stateUpdateAbi
+} from "../../../src/chains/l1/contracts/abi.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { devnetGenesis, DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
@@ -42,7 +48,10 @@ const asThen = (creation) => {
   const { bytecode } = contracts.contracts[creation.name]
   const { args } = decodeDeployData({ abi, bytecode, data: creation.data })
   const now = abi.find(({ type }) => type === "constructor")
-  const inputs = now.inputs.map((input) => ({ ...input, components: input.components?.filter(({ name }) => name !== "market") }))
+  const inputs = now.inputs.map((input) => ({
+    ...input,
+    components: input.components?.filter(({ name }) => name !== "market")
+  }))
   const data = encodeDeployData({ abi: [{ ...now, inputs }], bytecode, args })
   assert.isBelow(data.length, creation.data.length)
   return { ...creation, data }
@@ -51,7 +60,10 @@ const asThen = (creation) => {
 const deployContracts = Effect.fnUntraced(function*(options) {
   const { creations, deployment } = planDeployment(options, yield* withL1Client(startDeployment(options), options))
   const sent = options.contracts.hash === contracts.hash ? creations.map(asThen) : creations
-  yield* withL1Client(carryOut({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment }), options)
+  yield* withL1Client(
+    carryOut({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment }),
+    options
+  )
   return deployment
 })
 
@@ -64,7 +76,9 @@ live(
       yield* writeAddresses(at, deployment)
       assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
 
-      const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", url, "--once"]))
+      const watched = yield* Effect.promise(() =>
+        lignumHere(["watch", "--join", at("join.json"), "--l1", url, "--once"])
+      )
       assert.match(watched.stdout, /^▲ the sequencer does not answer[^]*settlement fund +none/, watched.stderr)
 
       const command = ["check", "deployment", at("join.json"), "--l1", url, "--config", at("rollup.json")]
@@ -77,7 +91,10 @@ live(
       join.rollup.parameters.market = { ...noMarketRules, refundMaxBaseFee: "7", minPot: "0", updateBlocks: 8 }
       writeFileSync(at("join.json"), JSON.stringify(join))
       const promised = yield* Effect.promise(() => lignumHere(command.slice(0, -2)))
-      assert.include(promised.stdout, "✗ the parameters: market.refundMaxBaseFee is 0 instead of 7; market.updateBlocks is 0")
+      assert.include(
+        promised.stdout,
+        "✗ the parameters: market.refundMaxBaseFee is 0 instead of 7; market.updateBlocks is 0"
+      )
     })
 )
 
@@ -90,13 +107,21 @@ live(
       // The old vault cannot refund, whatever the successor's parameters say (RW-11).
       const market = { ...noMarketRules, refundMaxBaseFee: 10n ** 10n, updateBlocks: 8 }
       const parameters = new ProtocolParameters({ ...options.parameters, market })
-      const successor = yield* deploySuccessor({ ...options, contracts: yield* buildContracts(), deployment, parameters })
+      const successor = yield* deploySuccessor({
+        ...options,
+        contracts: yield* buildContracts(),
+        deployment,
+        parameters
+      })
       const devnet = { config: { ledger: new DevnetLedgerConfig({}) }, deployment, url }
       yield* decideUnanimously(devnet, { kind: "successor", contract: successor, namings: 0, created: [] })
-      yield* Effect.promise(() => chain.increaseTime({ seconds: options.parameters.successionDelay + 1 }).then(() => chain.mine({ blocks: 1 })))
+      yield* Effect.promise(() =>
+        chain.increaseTime({ seconds: options.parameters.successionDelay + 1 }).then(() => chain.mine({ blocks: 1 }))
+      )
       yield* installSuccessor({ account, deployment, url }, successor)
 
-      const read = (address, functionName, ...args) => Effect.promise(() => chain.readContract({ address, abi: stateUpdateAbi, functionName, args }))
+      const read = (address, functionName, ...args) =>
+        Effect.promise(() => chain.readContract({ address, abi: stateUpdateAbi, functionName, args }))
       assert.isFalse(yield* read(successor, "refundsGas"))
       const { hash } = options.genesis
       assert.deepStrictEqual(yield* read(successor, "tip"), [hash, 0n])
@@ -176,41 +201,45 @@ const revisions = [
 ]
 
 for (const { commit, market, name, relayed = "submit", vaultRevision } of revisions) {
-  live(`ST-1: commands work on the ${name} revision, and a lost race reverts after an upgrade`, (its) =>
-    Effect.gen(function*() {
-      const { at, configure, url } = its
-      const { checking, deploying, joined, ok, pass, passDays } = commandsIn(its)
-      // Any open port is a peer that can be reached.
-      const bootstrap = [yield* startPeer]
-      configure({ validators: [entries[0]], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
-      const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
-      const deployment = yield* deployContracts({ ...options, contracts: releasedContracts(commit) })
-      yield* writeAddresses(at, deployment)
-      yield* Effect.promise(async () => {
-        await ok(deploying)
-        assert.match(await ok(checking()), new RegExp(`✓ their code: .*${name} revision[^]*✓ their creation`))
-        const run = (command, ...flags) => ok([command, "--config", at("prover.json"), ...flags])
-        await run("init", ...joined, "--key-file", at("deployer.key"))
-        await run("register")
-        const ports = ["--api-port", "0", "--gossip-listen", "/ip4/127.0.0.1/tcp/0"]
-        assert.include(await run("doctor", ...ports), `${name} revision`)
-        await payForBlock(its, deployment)
-        const earned = `${parseEther("0.85")}`
-        assert.strictEqual(lastLine({ stdout: await run("rewards", "--json") }).total, earned)
-        assert.strictEqual(lastLine({ stdout: await run("claim", "--json") }).claimed, earned)
-        assert.deepStrictEqual(await seenByNode(deployment, name, url, url), [relayed, vaultRevision])
+  live(
+    `ST-1: commands work on the ${name} revision, and a lost race reverts after an upgrade`,
+    (its) =>
+      Effect.gen(function*() {
+        const { at, configure, url } = its
+        const { checking, deploying, joined, ok, pass, passDays } = commandsIn(its)
+        // Any open port is a peer that can be reached.
+        const bootstrap = [yield* startPeer]
+        configure({ validators: [entries[0]], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
+        const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
+        const deployment = yield* deployContracts({ ...options, contracts: releasedContracts(commit) })
+        yield* writeAddresses(at, deployment)
+        yield* Effect.promise(async () => {
+          await ok(deploying)
+          assert.match(await ok(checking()), new RegExp(`✓ their code: .*${name} revision[^]*✓ their creation`))
+          const run = (command, ...flags) => ok([command, "--config", at("prover.json"), ...flags])
+          await run("init", ...joined, "--key-file", at("deployer.key"))
+          await run("register")
+          const ports = ["--api-port", "0", "--gossip-listen", "/ip4/127.0.0.1/tcp/0"]
+          assert.include(await run("doctor", ...ports), `${name} revision`)
+          await payForBlock(its, deployment)
+          const earned = `${parseEther("0.85")}`
+          assert.strictEqual(lastLine({ stdout: await run("rewards", "--json") }).total, earned)
+          assert.strictEqual(lastLine({ stdout: await run("claim", "--json") }).claimed, earned)
+          assert.deepStrictEqual(await seenByNode(deployment, name, url, url), [relayed, vaultRevision])
 
-        const { deciding } = await pass("upgrade")
-        await passDays(7)
-        await ok(deciding)
-        assert.notInclude(await ok(checking()), `${name} revision`)
-        const registry = { address: deployment.registry, abi: checkpointRegistryAbi }
-        const address = await its.chain.readContract({ ...registry, functionName: "stateUpdate" })
-        const read = (functionName, ...args) => its.chain.readContract({ address, abi: stateUpdateAbi, functionName, args })
-        assert.strictEqual((await read("boundary", options.genesis.hash))[0], name !== "first")
-        assert.strictEqual(BigInt(await read("senderOf", account.address)), 0n)
-        assert.deepStrictEqual(await seenByNode(deployment, name, url, url), ["submitOrRevert", vaultRevision])
-        assert.deepStrictEqual(await seenByNode(deployment, name, url), ["submit", vaultRevision])
+          const { deciding } = await pass("upgrade")
+          await passDays(7)
+          await ok(deciding)
+          assert.notInclude(await ok(checking()), `${name} revision`)
+          const registry = { address: deployment.registry, abi: checkpointRegistryAbi }
+          const address = await its.chain.readContract({ ...registry, functionName: "stateUpdate" })
+          const read = (functionName, ...args) =>
+            its.chain.readContract({ address, abi: stateUpdateAbi, functionName, args })
+          assert.strictEqual((await read("boundary", options.genesis.hash))[0], name !== "first")
+          assert.strictEqual(BigInt(await read("senderOf", account.address)), 0n)
+          assert.deepStrictEqual(await seenByNode(deployment, name, url, url), ["submitOrRevert", vaultRevision])
+          assert.deepStrictEqual(await seenByNode(deployment, name, url), ["submit", vaultRevision])
+        })
       })
-    }))
+  )
 }

@@ -9,7 +9,12 @@ import { settingOn } from "../../rollup/deploying.ts"
 
 const shortenLead = async (its) => {
   const { approve, checking, config, deploying, ok, passDays, program, proposing, refused } = commandsIn(its)
-  const market = { highestBaseFee: "100 gwei", ledRuns: true, signalIdle: "34 minutes", gas: { update: 400_000, block: 20_000 } }
+  const market = {
+    highestBaseFee: "100 gwei",
+    ledRuns: true,
+    signalIdle: "34 minutes",
+    gas: { update: 400_000, block: 20_000 }
+  }
   const sizes = { blockTime: "1 minute", checkpointInterval: 16, settling: { blocksPerUpdate: 16, maxBlocks: 16 } }
   const l1 = { ...its.configuration.l1, confirmations: 1 }
   const fields = { ...sizes, l1, governor: "none", validators: [entries[0]], proofSystems: program(1), market }
@@ -22,7 +27,9 @@ const shortenLead = async (its) => {
   its.configure({ ...fields, proofSystems: program(2), market: { ...market, leadTime } })
   const proposed = await ok(proposing("upgrade"))
   expect(proposed).not.toContain("two bonds")
-  expect(proposed).toMatch(/`lignum review .*proposal.json` with --keys for the new key folder, and for each earlier one/)
+  expect(proposed).toMatch(
+    /`lignum review .*proposal.json` with --keys for the new key folder, and for each earlier one/
+  )
   const keys = [1, 2].flatMap((n) => ["--keys", its.at(`keys-${n}`)])
   expect(await ok(["review", its.at("proposal.json"), ...config, ...keys])).not.toMatch(/--keys|WARNING: its code/)
 

@@ -141,29 +141,32 @@ test("`join` asks first, waits for its amount, bonds once, and never bonds a pro
   expect(yield* runsOnly).toContain("has left")
 })
 
-it.live.skipIf(!hasScript)("in a terminal, `join` needs no flag, and no one once it waits for ether", () =>
-  Effect.gen(function*() {
-    const { bonds, fund, l1, link } = yield* servedRollup
-    const env = { ...process.env, LIGNUM_API_PORT: "0", LIGNUM_GOSSIP_LISTEN: "127.0.0.1:0", TERM: "xterm" }
-    const command = `stty cols 200; exec "${process.execPath}" "${bundledMain()}" join "${link}"`
-    const stranger = machineIn(yield* temporaryFolder, ["script"], env)
-    const terminal = yield* stranger.start("-qec", command, "/dev/null")
-    const answers = [
-      [/JSON-RPC address/, l1],
-      [/Accept them on this testnet/, "yes"],
-      [/New password/, "horse"],
-      [/The same password/, "horse"],
-      [/Lock a bond/, "yes"],
-      [/Password of/, "horse"]
-    ]
-    for (const [question, answer] of answers) {
-      yield* terminal.says(question)
-      terminal.child.stdin.write(`${answer}\r`)
-    }
-    const [, amount, account] = yield* terminal.says(askedAmount)
-    yield* fund(account, amount)
-    yield* terminal.says(/NodeRunning/)
-    expect([yield* bonds, stranger.read("l1.key")]).toEqual([1, expect.stringContaining("crypto")])
-    terminal.child.stdin.write("\u0003")
-    expect(yield* terminal.ended).toBe(0)
-  }).pipe(Effect.provide(NodeServices.layer)))
+it.live.skipIf(!hasScript)(
+  "in a terminal, `join` needs no flag, and no one once it waits for ether",
+  () =>
+    Effect.gen(function*() {
+      const { bonds, fund, l1, link } = yield* servedRollup
+      const env = { ...process.env, LIGNUM_API_PORT: "0", LIGNUM_GOSSIP_LISTEN: "127.0.0.1:0", TERM: "xterm" }
+      const command = `stty cols 200; exec "${process.execPath}" "${bundledMain()}" join "${link}"`
+      const stranger = machineIn(yield* temporaryFolder, ["script"], env)
+      const terminal = yield* stranger.start("-qec", command, "/dev/null")
+      const answers = [
+        [/JSON-RPC address/, l1],
+        [/Accept them on this testnet/, "yes"],
+        [/New password/, "horse"],
+        [/The same password/, "horse"],
+        [/Lock a bond/, "yes"],
+        [/Password of/, "horse"]
+      ]
+      for (const [question, answer] of answers) {
+        yield* terminal.says(question)
+        terminal.child.stdin.write(`${answer}\r`)
+      }
+      const [, amount, account] = yield* terminal.says(askedAmount)
+      yield* fund(account, amount)
+      yield* terminal.says(/NodeRunning/)
+      expect([yield* bonds, stranger.read("l1.key")]).toEqual([1, expect.stringContaining("crypto")])
+      terminal.child.stdin.write("\u0003")
+      expect(yield* terminal.ended).toBe(0)
+    }).pipe(Effect.provide(NodeServices.layer))
+)

@@ -21,7 +21,9 @@ it.live("it waits for ether and for consent, deploys once, and keeps its program
     const [, amount] = yield* unasked.says(new RegExp(`Send ([\\d.]+) ETH to ${account}.*Waiting`))
     yield* fund(parseEther(amount))
     expect(yield* unasked.ended).toBe(2)
-    expect(unasked.text()).toMatch(/anyone can forge[^]*never change[^]*cost a day[^]*cost to deploy[^]*your prover[^]*add --yes/)
+    expect(unasked.text()).toMatch(
+      /anyone can forge[^]*never change[^]*cost a day[^]*cost to deploy[^]*your prover[^]*add --yes/
+    )
     expect(yield* Effect.promise(() => l1.getTransactionCount({ address: account, blockTag: "pending" }))).toBe(0)
 
     const first = yield* team.start(...up, "--yes")
@@ -79,7 +81,10 @@ it.live("`configure --url` makes no validator for real money, and a refusal leav
       [["--url", "http://127.0.0.1"], /--url.*with a port/],
       [[], /no validator.*--url/]
     ]) {
-      expect(yield* team.run("configure", ...flags, ...answers)).toEqual({ code: 2, text: expect.stringMatching(reason) })
+      expect(yield* team.run("configure", ...flags, ...answers)).toEqual({
+        code: 2,
+        text: expect.stringMatching(reason)
+      })
       expect(readdirSync(team.folder)).toEqual([])
     }
   }))

@@ -18,7 +18,8 @@ import { until } from "../../support/until.ts"
 
 export const hoodi = 560_048
 
-const anvilAt = (url: string) => createTestClient({ mode: "anvil", transport: http(url), cacheTime: 0 }).extend(publicActions)
+const anvilAt = (url: string) =>
+  createTestClient({ mode: "anvil", transport: http(url), cacheTime: 0 }).extend(publicActions)
 
 export const startL2 = Effect.gen(function*() {
   const { url } = yield* Anvil.start({ port: 0, chainId: 777 })
@@ -69,13 +70,17 @@ export const machineIn = (folder: string, command = [process.execPath, bundledMa
   }, Effect.scoped)
 
   const read = (name: string): string => existsSync(at(name)) ? readFileSync(at(name), "utf8") : ""
-  const pids = (): ReadonlyArray<number> => ["validator", "post", "prover"].map((name) => Number(read(`logs/${name}.pid`)))
+  const pids = (): ReadonlyArray<number> =>
+    ["validator", "post", "prover"].map((name) => Number(read(`logs/${name}.pid`)))
 
   /** Both have opened their keys by then. */
   const programsRun = until(
     "`post` and the prover run",
     () => [read("logs/post.log"), read("logs/prover.log")].map((log) => log.split(/^lignum [a-z]/m).at(-1)),
-    { holds: ([post, prover]) => post.includes("shows the rollup") && prover.includes("NodeRunning") && pids().every(isRunning) }
+    {
+      holds: ([post, prover]) =>
+        post.includes("shows the rollup") && prover.includes("NodeRunning") && pids().every(isRunning)
+    }
   )
   return { at, folder, json: (name: string) => JSON.parse(read(name)), pids, programsRun, read, run, start }
 }
@@ -108,10 +113,17 @@ export const configuredTeam = Effect.fnUntraced(function*(prepare = (_folder: st
 /** What L1 has seen of a folder's rollup. */
 export const paymentsOf = async (l1, account: string, { provers, vault }) => {
   const numbers = Array.from({ length: Number(await l1.getBlockNumber()) + 1 }, (_, i) => BigInt(i))
-  const blocks = await Promise.all(numbers.map((blockNumber) => l1.getBlock({ blockNumber, includeTransactions: true })))
+  const blocks = await Promise.all(
+    numbers.map((blockNumber) => l1.getBlock({ blockNumber, includeTransactions: true }))
+  )
   const sent = blocks.flatMap(({ transactions }) => transactions).filter(({ from }) => from === account.toLowerCase())
   const endow = toFunctionSelector("endow()")
-  const bonds = await l1.getContractEvents({ address: provers, abi: proverRegistryAbi, eventName: "ProverRegistered", fromBlock: 0n })
+  const bonds = await l1.getContractEvents({
+    address: provers,
+    abi: proverRegistryAbi,
+    eventName: "ProverRegistered",
+    fromBlock: 0n
+  })
   return {
     creations: sent.filter(({ to }) => to === null).length,
     reserves: sent.filter(({ input, to }) => to === vault.toLowerCase() && input === endow).length,

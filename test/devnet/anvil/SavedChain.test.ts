@@ -35,7 +35,9 @@ const pay = (url: string, times: number) =>
   Effect.promise(async () => {
     const { reader, wallet } = clients(url)
     for (let i = 0; i < times; i++)
-      await reader.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ to: account.address, value: parseEther("1"), data: "0x1234" }) })
+      await reader.waitForTransactionReceipt({
+        hash: await wallet.sendTransaction({ to: account.address, value: parseEther("1"), data: "0x1234" })
+      })
   })
 
 const head = (url: string) => Effect.promise(() => clients(url).reader.getBlock())
@@ -71,7 +73,10 @@ describe("a chain that is kept in a file", () => {
       yield* onChain(file, (url) =>
         Effect.gen(function*() {
           const found = yield* head(url)
-          assert.deepStrictEqual([found.number, found.hash, found.stateRoot], [before.number, before.hash, before.stateRoot])
+          assert.deepStrictEqual(
+            [found.number, found.hash, found.stateRoot],
+            [before.number, before.hash, before.stateRoot]
+          )
           yield* pay(url, 2)
           const { save, snapshot } = makeKeeper(url, file)
           yield* save
@@ -83,7 +88,10 @@ describe("a chain that is kept in a file", () => {
           yield* save
           yield* snapshot
         }))
-      yield* onChain(file, (url) => Effect.map(head(url), ({ number }) => assert.strictEqual(number, before.number + 4n)))
+      yield* onChain(
+        file,
+        (url) => Effect.map(head(url), ({ number }) => assert.strictEqual(number, before.number + 4n))
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
   it.live("goes on from the block before one that the disk damaged", () =>
@@ -95,7 +103,10 @@ describe("a chain that is kept in a file", () => {
           for (let time = 0; time < 4; time++) yield* Effect.andThen(pay(url, 1), save)
         }))
       const [first, second, ...others] = readFileSync(`${file}.blocks`, "utf8").split("\n")
-      writeFileSync(`${file}.blocks`, [first, second!.replace("\"transactions\":[\"0x", "\"transactions\":[\"0xff"), ...others].join("\n"))
+      writeFileSync(
+        `${file}.blocks`,
+        [first, second!.replace("\"transactions\":[\"0x", "\"transactions\":[\"0xff"), ...others].join("\n")
+      )
       yield* onChain(file, (url) =>
         Effect.gen(function*() {
           assert.strictEqual((yield* head(url)).number, 2n)
@@ -106,7 +117,11 @@ describe("a chain that is kept in a file", () => {
 
   it("loses the traces, however they are cut into chunks", async () => {
     const traces = [{ trace: { data: "a]\"[\\", logs: [[], [{ topics: ["x"] }]] } }, []]
-    const whole = JSON.stringify({ transactions: [{ traces, nonce: 1 }, { nonce: 2 }, { traces: [], nonce: 3 }], traces, end: "\"traces\":[ is said here" })
+    const whole = JSON.stringify({
+      transactions: [{ traces, nonce: 1 }, { nonce: 2 }, { traces: [], nonce: 3 }],
+      traces,
+      end: "\"traces\":[ is said here"
+    })
     const random = seededRandom("traces")
     for (let time = 0; time < 50; time++) {
       const chunks: Array<Buffer> = []

@@ -18,7 +18,11 @@ describe("FM-1: lignum prover-gas calibrate", () => {
       assert.strictEqual(ended.code, 0, ended.stderr)
       const answer = lastLine(ended) as Record<string, any>
       assert.deepStrictEqual(answer["enforced"], { transfer: "11000" })
-      assert.isAtLeast(answer["deviationBasisPoints"], 0, "the enforced schedule covers what a transfer in a full block takes")
+      assert.isAtLeast(
+        answer["deviationBasisPoints"],
+        0,
+        "the enforced schedule covers what a transfer in a full block takes"
+      )
       assert.isAtMost(answer["deviationBasisPoints"], 1_000, "and is no more than a tenth above it")
 
       assert.deepStrictEqual(readdirSync(folder), ["table.json"])
@@ -31,7 +35,9 @@ describe("FM-1: lignum prover-gas calibrate", () => {
       // A slot is proven whether it is filled or not: an idle block is no cheaper by much.
       assert.isAbove(empty!.milliseconds / full!.milliseconds, 0.5)
 
-      const missing = await Effect.runPromise(Effect.flip(readProverGasTable(join(folder, "none.json"))).pipe(Effect.provide(NodeServices.layer)))
+      const missing = await Effect.runPromise(
+        Effect.flip(readProverGasTable(join(folder, "none.json"))).pipe(Effect.provide(NodeServices.layer))
+      )
       assert.match(missing.message, /none\.json cannot be used/)
     } finally {
       rmSync(folder, { recursive: true, force: true })

@@ -6,14 +6,30 @@ import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
 import { block, first, hasProof, onL1, play, proving, second, stopped } from "./news.ts"
 
 const parameters = { fallbackBounty: 10n ** 16n, turnLength: 60 }
-const frame = { pages: ["one", "two"], parameters, hasKeys: true, now: 10_000, since: 0, columns: 80, rows: 24, story: [], blocksPerUpdate: 2 }
-const viewOf = (news, changes = {}) => stripVTControlCharacters(renderFrame(play(...news).picture, { ...frame, ...changes }))
-const turn = (holder) => ({ _tag: "Turn", turn: { inFallback: Option.isSome(holder), holder, endsAt: Option.some(40n) } })
+const frame = {
+  pages: ["one", "two"],
+  parameters,
+  hasKeys: true,
+  now: 10_000,
+  since: 0,
+  columns: 80,
+  rows: 24,
+  story: [],
+  blocksPerUpdate: 2
+}
+const viewOf = (news, changes = {}) =>
+  stripVTControlCharacters(renderFrame(play(...news).picture, { ...frame, ...changes }))
+const turn = (holder) => ({
+  _tag: "Turn",
+  turn: { inFallback: Option.isSome(holder), holder, endsAt: Option.some(40n) }
+})
 
 describe("ND-5: the live view of a devnet", () => {
   it("counts down to the turns while all provers are stopped, and then names who can earn the bounty", () => {
     expect(viewOf([turn(Option.none()), stopped(first)])).toMatch(/watch it at two[^]*Any prover may settle/)
-    expect(viewOf([turn(Option.none()), stopped(first), stopped(second)])).toContain("In 00:30, L1 begins to give them turns")
+    expect(viewOf([turn(Option.none()), stopped(first), stopped(second)])).toContain(
+      "In 00:30, L1 begins to give them turns"
+    )
     expect(viewOf([turn(Option.some(second))])).toMatch(/turn of prover-2 for 00:30[^]*now 0.005 ETH/)
   })
 
@@ -28,9 +44,14 @@ describe("ND-5: the live view of a devnet", () => {
     const role = (role, host) => hosts({ _tag: "Role", role, host })
     const power = (host, isKilled) => hosts({ _tag: "Power", host, isKilled })
     const processes = ["host-1", "host-2", "host-3"].map((name) => ({ name, state: "running", restarts: 0 }))
-    const begun = [hosts({ _tag: "Processes", processes }), ...[...roleNames, "node"].map((name) => role(name, "host-1"))]
+    const begun = [
+      hosts({ _tag: "Processes", processes }),
+      ...[...roleNames, "node"].map((name) => role(name, "host-1"))
+    ]
     const view = viewOf(begun)
-    expect(view).toMatch(/● host-1 +idle +checkpoint-watcher,[^●]*settler[^●]*● host-2 +idle +stands by[^]*host-3 +idle +only makes proofs/)
+    expect(view).toMatch(
+      /● host-1 +idle +checkpoint-watcher,[^●]*settler[^●]*● host-2 +idle +stands by[^]*host-3 +idle +only makes proofs/
+    )
     expect(view).toContain("k kill the settler's host    b bring it back")
     expect([view.split("\n").length < 24, view.split("\n").every((line) => line.length <= 80)]).toEqual([true, true])
     expect(viewOf([])).not.toContain("kill")
@@ -53,7 +74,11 @@ describe("ND-5: the live view of a devnet", () => {
 
   it("marks the way of the visitor's transfer", () => {
     const transfer = { from: 1, nonce: 7n }
-    const news = [{ _tag: "Sent", transfer }, block(1, [{ transfer: { from: 1, nonce: 6n } }]), block(2, [{ transfer }])]
+    const news = [
+      { _tag: "Sent", transfer },
+      block(1, [{ transfer: { from: 1, nonce: 6n } }]),
+      block(2, [{ transfer }])
+    ]
     expect(viewOf(news)).toMatch(/blocks {4}□ 1 {3}□ 2\nheaviest.*\n {16}↑ you[^]*✓ in block 2 +· proven/)
     expect(viewOf([...news, hasProof(first, 2, first)])).toMatch(/✓ proven +· settled/)
     expect(viewOf([...news, onL1("StateUpdated", { to: { number: 2 } })])).toMatch(/✓ proven +✓ settled/)
@@ -67,7 +92,9 @@ describe("ND-5: the live view of a devnet", () => {
   })
 
   it("shows the price with its unit, the votes, and their effect", () => {
-    expect(viewOf([block(1), onL1("Flagged", { prover: first })])).toMatch(/price +20 gwei per prover gas; 1 vote for more/)
+    expect(viewOf([block(1), onL1("Flagged", { prover: first })])).toMatch(
+      /price +20 gwei per prover gas; 1 vote for more/
+    )
     const raised = block(2, [], { proverPrice: 25n * 10n ** 9n, signalMultiplier: 1_250_000n })
     expect(viewOf([raised])).toMatch(/price +25 gwei per prover gas, raised by votes to 1.25 times\n/)
   })
@@ -81,7 +108,11 @@ describe("ND-5: the live view of a devnet", () => {
   })
 
   it("fits into the terminal, and keeps a highlight among newer sentences", () => {
-    const story = Array.from({ length: 50 }, (_, i) => ({ at: 0, text: `sentence ${i}.`, weight: i === 3 ? "highlight" : "usual" }))
+    const story = Array.from({ length: 50 }, (_, i) => ({
+      at: 0,
+      text: `sentence ${i}.`,
+      weight: i === 3 ? "highlight" : "usual"
+    }))
     const view = viewOf(Array.from({ length: 99 }, (_, i) => block(i + 950)), { story })
     expect(view).toMatch(/□ 1048[^]*sentence 3\.[^]*sentence 49\./)
     expect(view.split("\n").length).toBeLessThan(24)

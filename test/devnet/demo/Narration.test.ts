@@ -14,10 +14,11 @@ it("a proof is told once, although every node has it", () => {
 })
 
 it("a prover takes over only the block that a stopped one has left", () => {
-  expect(play(proving(first, 3), stopped(first), proving(second, 4), proving(second, 3), proving(second, 3)).told).toEqual([
-    "prover-1 has stopped, and leaves block 3 unproven",
-    "prover-2 took over block 3 from prover-1"
-  ])
+  expect(play(proving(first, 3), stopped(first), proving(second, 4), proving(second, 3), proving(second, 3)).told)
+    .toEqual([
+      "prover-1 has stopped, and leaves block 3 unproven",
+      "prover-2 took over block 3 from prover-1"
+    ])
 })
 
 it("bounties and redundant proofs are told, and a refund of gas is no earning", () => {
@@ -38,9 +39,18 @@ it("bounties and redundant proofs are told, and a refund of gas is no earning", 
 
 it("CP-4: a revert drops checkpoints, and a new block drops those that it replaces, with their proofs", () => {
   const checkpoint = (number) => onL1("CheckpointRegistered", { checkpoint: { number }, certificate: { signers: 13n } })
-  const before = [...[1, 2, 3, 4].map((number) => block(number)), checkpoint(2), checkpoint(4), hasProof(first, 4, first)]
+  const before = [
+    ...[1, 2, 3, 4].map((number) => block(number)),
+    checkpoint(2),
+    checkpoint(4),
+    hasProof(first, 4, first)
+  ]
   const { picture, told } = play(...before, onL1("CheckpointsReverted", { headNumber: 2 }), block(3))
-  expect([picture.checkpoints, picture.blocks.map(({ number }) => number), picture.proven.size]).toEqual([[2], [1, 2, 3], 0])
+  expect([picture.checkpoints, picture.blocks.map(({ number }) => number), picture.proven.size]).toEqual([
+    [2],
+    [1, 2, 3],
+    0
+  ])
   expect(told).toContain("checkpoint 4 is on L1, certified by 3 validators")
   expect(told.slice(-3, -1)).toEqual([
     "the checkpoints after 2 are reverted: they were not proven in time",

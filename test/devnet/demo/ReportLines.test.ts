@@ -19,5 +19,7 @@ it("says that it leaves out the proofs of stopped provers", () => {
 it("a scenario's amounts have units for people, and stay bare wei for programs", () => {
   const seen = seenStep("the price rises", { block: 7, price: inWei(25n * 10n ** 9n) })
   expect(seen.evidence).toEqual({ block: "7", price: "25000000000" })
-  expect(reportLines({ ...report, scenario: { seen: [seen] } }, 1).at(-1)).toBe("seen: the price rises (block 7, price 25 gwei)")
+  expect(reportLines({ ...report, scenario: { seen: [seen] } }, 1).at(-1)).toBe(
+    "seen: the price rises (block 7, price 25 gwei)"
+  )
 })

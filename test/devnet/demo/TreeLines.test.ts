@@ -4,9 +4,14 @@ import { treeLines } from "../../../src/devnet/demo/TreeLines.ts"
 import { block, first, hasForest, merged, onL1, play, proof, proving, second } from "./news.ts"
 
 const blocks = (count) => Array.from({ length: count }, (_, index) => block(index + 1))
-const draw = (news, size = {}) => treeLines(play(...news).picture, { columns: 80, blocksPerUpdate: 8, merges: true, ...size }).map(stripVTControlCharacters)
+const draw = (news, size = {}) =>
+  treeLines(play(...news).picture, { columns: 80, blocksPerUpdate: 8, merges: true, ...size }).map(
+    stripVTControlCharacters
+  )
 
-const leaves = [first, second, second, first, undefined, undefined, second, first].flatMap((prover, from) => prover ? [proof(from, prover)] : [])
+const leaves = [first, second, second, first, undefined, undefined, second, first].flatMap((prover, from) =>
+  prover ? [proof(from, prover)] : []
+)
 const left = proof(0, first, second)
 const right = proof(2, second, first)
 const late = proof(6, second, first)
@@ -38,12 +43,14 @@ it("takes the heaviest tree from the node that knows most", () => {
 
 it("RW-4: a settled tree is not the heaviest, and a second proof adds its prover", () => {
   const credit = onL1("Credited", { account: second, kind: "redundancy", block: 4, amount: 1n })
-  expect(draw([...grown, onL1("StateUpdated", { to: { number: 4 } }), proving(second, 1), credit]).slice(1, 5)).toEqual([
-    "             ┌─────1─────┐",
-    "merged by ┌──2──┐     ┌──1──┐                 ┌──2──┐",
-    "proved by 1+2   2     2     1+2               2     1",
-    "blocks    ■ 1   ■ 2   ■ 3   ■ 4   □ 5   □ 6   ▣ 7   ▣ 8"
-  ])
+  expect(draw([...grown, onL1("StateUpdated", { to: { number: 4 } }), proving(second, 1), credit]).slice(1, 5)).toEqual(
+    [
+      "             ┌─────1─────┐",
+      "merged by ┌──2──┐     ┌──1──┐                 ┌──2──┐",
+      "proved by 1+2   2     2     1+2               2     1",
+      "blocks    ■ 1   ■ 2   ■ 3   ■ 4   □ 5   □ 6   ▣ 7   ▣ 8"
+    ]
+  )
 })
 
 it("draws a merge of uneven parts, and one whose maker has not told of it", () => {
@@ -55,7 +62,11 @@ it("draws a merge of uneven parts, and one whose maker has not told of it", () =
 })
 
 it("CP-4: forgets the proofs of replaced blocks", () => {
-  expect(draw([...grown, block(4), hasForest(first, [left], [left])]).slice(1, 4)).toEqual(["", "merged by ┏━━2━━┓", "proved by 1     2     2"])
+  expect(draw([...grown, block(4), hasForest(first, [left], [left])]).slice(1, 4)).toEqual([
+    "",
+    "merged by ┏━━2━━┓",
+    "proved by 1     2     2"
+  ])
 })
 
 it("a new tree begins at the left once the last one is settled, and no line is wider than the terminal", () => {
@@ -63,6 +74,7 @@ it("a new tree begins at the left once the last one is settled, and no line is w
   expect(draw([...grown, block(9)])[4]).toMatch(/^blocks +▣ 1 .*□ 9$/)
   expect(draw([...grown, block(9), settled])[4]).toBe("blocks    □ 9")
   for (const columns of [30, 40, 60, 80]) {
-    for (const line of draw([...grown, block(9), block(10)], { columns })) expect(line.length).toBeLessThanOrEqual(columns)
+    for (const line of draw([...grown, block(9), block(10)], { columns }))
+      expect(line.length).toBeLessThanOrEqual(columns)
   }
 })

@@ -12,19 +12,32 @@ export const block = (number, transfers = [], header = {}) => ({
   _tag: "Block",
   block: {
     number,
-    header: { number, proverFees: 0n, proverGasUsed: 11_000n, proverPrice: 20n * 10n ** 9n, signalMultiplier: 10n ** 6n, ...header },
+    header: {
+      number,
+      proverFees: 0n,
+      proverGasUsed: 11_000n,
+      proverPrice: 20n * 10n ** 9n,
+      signalMultiplier: 10n ** 6n,
+      ...header
+    },
     transfers
   }
 })
 export const onL1 = (_tag, facts) => ({ _tag: "OnL1", event: { _tag, ...facts } })
 export const stopped = (account, isStopped = true) => ({ _tag: "Switched", account, isStopped })
 
-const node = (account, sections) => ({ _tag: "Node", account, change: { event: "state", data: { ...startingState, ...sections } } })
-export const proving = (account, block) => node(account, { work: { running: [{ kind: "block", block, fraction: 0.5 }] } })
+const node = (account, sections) => ({
+  _tag: "Node",
+  account,
+  change: { event: "state", data: { ...startingState, ...sections } }
+})
+export const proving = (account, block) =>
+  node(account, { work: { running: [{ kind: "block", block, fraction: 0.5 }] } })
 
 /** A proof of the blocks after `from`, one for each prover. */
 export const proof = (from, ...provers) => ({ id: `${from} ${provers}`, from, to: from + provers.length, provers })
-export const hasForest = (account, proofs, heaviest = []) => node(account, { forest: { proofs, heaviest: heaviest.map(({ id }) => id) } })
+export const hasForest = (account, proofs, heaviest = []) =>
+  node(account, { forest: { proofs, heaviest: heaviest.map(({ id }) => id) } })
 export const hasProof = (account, block, prover) => hasForest(account, [proof(block - 1, prover)])
 export const merged = (maker, { from, id, to }) => ({ _tag: "Merged", id, proof: { from, to, maker } })
 

@@ -33,7 +33,8 @@ import {
 import { lostAnswers } from "./lostAnswers.ts"
 import { replay } from "./replay.ts"
 
-const hashesUpTo = (number: number) => Effect.map(blocks(0, number + 1), (made) => made.map(({ header }) => header.hash))
+const hashesUpTo = (number: number) =>
+  Effect.map(blocks(0, number + 1), (made) => made.map(({ header }) => header.hash))
 
 describe("CP-4: a ledger follows a revert", () => {
   it.effect("goes on from the proven tip: its state, its price, other blocks, and every witness replays", () =>
@@ -47,8 +48,13 @@ describe("CP-4: a ledger follows a revert", () => {
         yield* produce(9)
         const after = yield* blocks(0, 15)
         assert.deepStrictEqual(after.slice(0, 6), before.slice(0, 6), "the tip and what lies behind it stay")
-        for (const [i, { header }] of after.slice(6, 12).entries()) assert.notStrictEqual(header.hash, before[6 + i]!.header.hash)
-        assert.strictEqual(after[6]!.header.proverPrice, before[6]!.header.proverPrice, "the price goes on from the excess at the tip")
+        for (const [i, { header }] of after.slice(6, 12).entries())
+          assert.notStrictEqual(header.hash, before[6 + i]!.header.hash)
+        assert.strictEqual(
+          after[6]!.header.proverPrice,
+          before[6]!.header.proverPrice,
+          "the price goes on from the excess at the tip"
+        )
         assert.strictEqual(Number(after[6]!.header.timestamp), 6 * 12)
         let burnt = 0n
         for (const witness of yield* witnesses(1, 14)) {
@@ -60,57 +66,70 @@ describe("CP-4: a ledger follows a revert", () => {
       registered
     ))
 
-  it.effect("balances and burnt fees are the genesis supply at every block of the new chain", () => Effect.gen(function*() {
-    const filename = yield* ledgerFile
-    const made = yield* withLedger(
-      Effect.gen(function*() {
-        yield* produce(12)
-        yield* rebuildTo(4, 1)
-        yield* produce(10)
-        return yield* blocks(0, 15)
-      }),
-      { filename, ...registered }
-    )
-    const supply = total(devnetGenesis(config).tree)
-    yield* openPaymentTables(config).pipe(
-      Effect.flatMap((file) => Effect.forEach(made, ({ header, number }) => Effect.map(file.treeAt(number), (tree) => {
-        assert.strictEqual(tree.root, header.stateRoot)
-        assert.strictEqual(total(tree) + made.slice(0, number + 1).reduce((sum, { header }) => sum + header.proverFees, 0n), supply)
-      }))),
-      Effect.provide(layerSqlite(filename))
-    )
-  }))
+  it.effect("balances and burnt fees are the genesis supply at every block of the new chain", () =>
+    Effect.gen(function*() {
+      const filename = yield* ledgerFile
+      const made = yield* withLedger(
+        Effect.gen(function*() {
+          yield* produce(12)
+          yield* rebuildTo(4, 1)
+          yield* produce(10)
+          return yield* blocks(0, 15)
+        }),
+        { filename, ...registered }
+      )
+      const supply = total(devnetGenesis(config).tree)
+      yield* openPaymentTables(config).pipe(
+        Effect.flatMap((file) =>
+          Effect.forEach(made, ({ header, number }) => Effect.map(file.treeAt(number), (tree) => {
+            assert.strictEqual(tree.root, header.stateRoot)
+            assert.strictEqual(
+              total(tree) + made.slice(0, number + 1).reduce((sum, { header }) => sum + header.proverFees, 0n),
+              supply
+            )
+          }))
+        ),
+        Effect.provide(layerSqlite(filename))
+      )
+    }))
 
-  it.effect("dropped transfers wait again, in their old order and before all others, and none is lost or executed twice", () => Effect.gen(function*() {
-    const filename = yield* ledgerFile
-    const dropped = yield* withLedger(
-      Effect.gen(function*() {
-        yield* produce(24)
-        return (yield* blocks(6, 19)).flatMap(({ transfers }) => transfers)
-      }),
-      { filename, ...registered }
-    )
-    assert.isAbove(dropped.length, 10)
-    const waited = yield* Effect.provide(stored(), layerSqlite(filename))
-    yield* withLedger(rebuildTo(5, 1), { filename, ...registered })
-    const waiting = yield* Effect.provide(stored(), layerSqlite(filename))
-    assert.deepStrictEqual(waiting.mempool.map(({ signed }) => signed), [...dropped, ...waited.mempool.map(({ signed }) => signed)])
-    assert.isTrue(waiting.mempool.every(({ since }) => since <= 5), "they wait from the tip on, or from when they came")
-    const after = yield* withLedger(
-      Effect.gen(function*() {
-        yield* produce(20)
-        return yield* blocks(6, 20)
-      }),
-      { filename, ...registered }
-    )
-    const left = yield* Effect.provide(stored(), layerSqlite(filename))
-    const name = ({ transfer }: (typeof dropped)[number]) => `${transfer.from}/${transfer.nonce}`
-    const executed = after.flatMap(({ transfers }) => transfers.map(name))
-    assert.strictEqual(new Set(executed).size, executed.length)
-    const accounted = new Set([...executed, ...left.mempool.map(({ signed }) => name(signed))])
-    assert.deepStrictEqual(dropped.map(name).filter((each) => !accounted.has(each)), [])
-    assert.isTrue(dropped.some((each) => executed.includes(name(each))))
-  }))
+  it.effect("dropped transfers wait again, in their old order and before all others, and none is lost or executed twice", () =>
+    Effect.gen(function*() {
+      const filename = yield* ledgerFile
+      const dropped = yield* withLedger(
+        Effect.gen(function*() {
+          yield* produce(24)
+          return (yield* blocks(6, 19)).flatMap(({ transfers }) => transfers)
+        }),
+        { filename, ...registered }
+      )
+      assert.isAbove(dropped.length, 10)
+      const waited = yield* Effect.provide(stored(), layerSqlite(filename))
+      yield* withLedger(rebuildTo(5, 1), { filename, ...registered })
+      const waiting = yield* Effect.provide(stored(), layerSqlite(filename))
+      assert.deepStrictEqual(waiting.mempool.map(({ signed }) => signed), [
+        ...dropped,
+        ...waited.mempool.map(({ signed }) => signed)
+      ])
+      assert.isTrue(
+        waiting.mempool.every(({ since }) => since <= 5),
+        "they wait from the tip on, or from when they came"
+      )
+      const after = yield* withLedger(
+        Effect.gen(function*() {
+          yield* produce(20)
+          return yield* blocks(6, 20)
+        }),
+        { filename, ...registered }
+      )
+      const left = yield* Effect.provide(stored(), layerSqlite(filename))
+      const name = ({ transfer }: (typeof dropped)[number]) => `${transfer.from}/${transfer.nonce}`
+      const executed = after.flatMap(({ transfers }) => transfers.map(name))
+      assert.strictEqual(new Set(executed).size, executed.length)
+      const accounted = new Set([...executed, ...left.mempool.map(({ signed }) => name(signed))])
+      assert.deepStrictEqual(dropped.map(name).filter((each) => !accounted.has(each)), [])
+      assert.isTrue(dropped.some((each) => executed.includes(name(each))))
+    }))
 
   it.effect("CP-1: new checkpoints continue the head that was left, above the tip, at multiples of the interval", () =>
     withLedger(
@@ -188,11 +207,23 @@ describe("CP-4: a ledger follows a revert", () => {
         const before = yield* hashesUpTo(8)
         const [, second, third] = yield* checkpoints(0, 3)
         const elsewhere = BlockHash.make(toHex32(7n))
-        const refusal = (to: BlockRef, parent: CheckpointId) => Effect.flip(ledger.rebuild({ tip: to, head: parent, generation: 1 }))
-        includes(yield* refusal(new BlockRef({ ...tip, hash: elsewhere }), second!.checkpoint.id), { _tag: "RebuildRefused" })
-        assert.include((yield* refusal(new BlockRef({ ...tip, hash: elsewhere }), second!.checkpoint.id)).message, `its block 5 is ${tip.hash}`)
-        assert.include((yield* refusal(new BlockRef({ number: n(9), hash: elsewhere }), second!.checkpoint.id)).message, "it has no block 9")
-        assert.include((yield* refusal(tip, third!.checkpoint.id)).message, `its newest checkpoint up to there is ${second!.checkpoint.id}`)
+        const refusal = (to: BlockRef, parent: CheckpointId) =>
+          Effect.flip(ledger.rebuild({ tip: to, head: parent, generation: 1 }))
+        includes(yield* refusal(new BlockRef({ ...tip, hash: elsewhere }), second!.checkpoint.id), {
+          _tag: "RebuildRefused"
+        })
+        assert.include(
+          (yield* refusal(new BlockRef({ ...tip, hash: elsewhere }), second!.checkpoint.id)).message,
+          `its block 5 is ${tip.hash}`
+        )
+        assert.include(
+          (yield* refusal(new BlockRef({ number: n(9), hash: elsewhere }), second!.checkpoint.id)).message,
+          "it has no block 9"
+        )
+        assert.include(
+          (yield* refusal(tip, third!.checkpoint.id)).message,
+          `its newest checkpoint up to there is ${second!.checkpoint.id}`
+        )
         assert.include((yield* refusal(tip, CheckpointId.make(toHex32(0n)))).message, "restore a copy")
         assert.deepStrictEqual(yield* hashesUpTo(8), before)
         yield* produce(1)
@@ -201,27 +232,28 @@ describe("CP-4: a ledger follows a revert", () => {
       registered
     ))
 
-  it.effect("a registry deployed anew gets all checkpoints of the rebuilt chain, and counts its own reverts", () => Effect.gen(function*() {
-    const filename = yield* ledgerFile
-    yield* withLedger(
-      Effect.gen(function*() {
-        yield* produce(7)
-        yield* rebuildTo(3, 1)
-        yield* produce(3)
-      }),
-      { filename, ...registered }
-    )
-    const elsewhere = { ...domain, registry: toAddress("0x00000000000000000000000000000000000000bb") }
-    yield* withLedger(
-      Effect.gen(function*() {
-        const made = yield* checkpoints(0, 3)
-        assert.deepStrictEqual(made.map(({ checkpoint }) => Number(checkpoint.number)), [2, 4, 6])
-        made.forEach((certified) => assertCertified(certified, elsewhere))
-        assert.isTrue(yield* rebuildTo(3, 1))
-      }),
-      { filename, domain: Effect.succeed(elsewhere) }
-    )
-  }))
+  it.effect("a registry deployed anew gets all checkpoints of the rebuilt chain, and counts its own reverts", () =>
+    Effect.gen(function*() {
+      const filename = yield* ledgerFile
+      yield* withLedger(
+        Effect.gen(function*() {
+          yield* produce(7)
+          yield* rebuildTo(3, 1)
+          yield* produce(3)
+        }),
+        { filename, ...registered }
+      )
+      const elsewhere = { ...domain, registry: toAddress("0x00000000000000000000000000000000000000bb") }
+      yield* withLedger(
+        Effect.gen(function*() {
+          const made = yield* checkpoints(0, 3)
+          assert.deepStrictEqual(made.map(({ checkpoint }) => Number(checkpoint.number)), [2, 4, 6])
+          made.forEach((certified) => assertCertified(certified, elsewhere))
+          assert.isTrue(yield* rebuildTo(3, 1))
+        }),
+        { filename, domain: Effect.succeed(elsewhere) }
+      )
+    }))
 
   it.effect("a rebuild that is cut off has changed nothing, and is done when it is told again", () =>
     Effect.gen(function*() {
@@ -244,8 +276,12 @@ describe("CP-4: a ledger follows a revert", () => {
 })
 
 describe("CP-4: blocks that can be proven stay", () => {
-  const provableTo = (last: number) => ({ ...registered, isProvable: ({ header }: BlockWitness) => Effect.succeed(header.number <= last) })
-  const certified = (count: number) => Effect.map(checkpoints(0, count), (all) => all.map(({ checkpoint }) => checkpoint))
+  const provableTo = (last: number) => ({
+    ...registered,
+    isProvable: ({ header }: BlockWitness) => Effect.succeed(header.number <= last)
+  })
+  const certified = (count: number) =>
+    Effect.map(checkpoints(0, count), (all) => all.map(({ checkpoint }) => checkpoint))
 
   it.effect("the same blocks get checkpoints that the registry has not seen, and no transfer waits again", () =>
     withLedger(
@@ -326,7 +362,9 @@ const reader = (from: number, pauseAt: number) =>
     const gate = yield* Deferred.make<void>()
     const seen: Array<BlockRef> = []
     const fiber = yield* source.blocks(n(from)).pipe(
-      Stream.runForEach(({ number, ref }) => Effect.sync(() => seen.push(ref)).pipe(Effect.andThen(number === pauseAt ? Deferred.await(gate) : Effect.void))),
+      Stream.runForEach(({ number, ref }) =>
+        Effect.sync(() => seen.push(ref)).pipe(Effect.andThen(number === pauseAt ? Deferred.await(gate) : Effect.void))
+      ),
       Effect.forkChild({ startImmediately: true })
     )
     return { seen, go: Effect.andThen(Deferred.succeed(gate, undefined), TestClock.adjust(0)), fiber }
@@ -377,7 +415,8 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
         assert.deepStrictEqual(numbers(shallow.seen), [0, 1, 2, 3, 4, 5, 6])
         assert.deepStrictEqual(numbers(late.seen), [0, 1, 2, 3, 4, 5, 5, 6])
         const now = yield* hashesUpTo(6)
-        for (const { seen } of [ahead, deep, shallow, late]) assert.deepStrictEqual(chainOf(seen).map(({ hash }) => hash), now)
+        for (const { seen } of [ahead, deep, shallow, late])
+          assert.deepStrictEqual(chainOf(seen).map(({ hash }) => hash), now)
       }),
       registered
     ))
@@ -400,7 +439,9 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
         const source = yield* LedgerSource
         const seen: Array<{ readonly number: number; readonly id: CheckpointId; readonly parent: CheckpointId }> = []
         yield* source.checkpoints(n(0)).pipe(
-          Stream.runForEach(({ checkpoint: { id, number, parent } }) => Effect.sync(() => seen.push({ number, id, parent }))),
+          Stream.runForEach(({ checkpoint: { id, number, parent } }) =>
+            Effect.sync(() => seen.push({ number, id, parent }))
+          ),
           Effect.forkChild({ startImmediately: true })
         )
         yield* produce(9)
@@ -423,7 +464,10 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
         const tip = yield* refAt(4)
         const [, second] = yield* checkpoints(0, 2)
         lose(true)
-        assert.strictEqual((yield* Effect.flip((yield* DevnetLedger).rebuild({ tip, head: second!.checkpoint.id, generation: 1 })))._tag, "LedgerUnavailable")
+        assert.strictEqual(
+          (yield* Effect.flip((yield* DevnetLedger).rebuild({ tip, head: second!.checkpoint.id, generation: 1 })))._tag,
+          "LedgerUnavailable"
+        )
         lose(false)
         // The file has no block 7 any more, and memory does not know it yet.
         yield* late.go
@@ -433,6 +477,9 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
         assert.deepStrictEqual(numbers(late.seen), [0, 1, 2, 3, 4, 5, 6, 5, 6])
         assert.isFalse(yield* (yield* DevnetLedger).rebuild({ tip, head: second!.checkpoint.id, generation: 1 }))
         yield* Fiber.interrupt(ahead.fiber)
-      }).pipe(Effect.provide(DevnetLedger.layerSql(config, registered)), Effect.provideService(SqlClient.SqlClient, unreliable))
+      }).pipe(
+        Effect.provide(DevnetLedger.layerSql(config, registered)),
+        Effect.provideService(SqlClient.SqlClient, unreliable)
+      )
     }).pipe(Effect.provide(layerSqlite(":memory:"))))
 })

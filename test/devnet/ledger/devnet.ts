@@ -31,7 +31,10 @@ export const ledgerFile = Effect.acquireRelease(
   (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
 ).pipe(Effect.map((path) => join(path, "ledger.db")))
 
-/** A ledger for the time of the body; without a `domain` it makes no checkpoints, whose signatures would take half the time. */
+/**
+ * A ledger for the time of the body; without a `domain` it makes no checkpoints, whose signatures would take half the
+ * time.
+ */
 export const withLedger = <A, E, R>(
   body: Effect.Effect<A, E, R>,
   options: Partial<DevnetLedgerInputs> & { readonly filename?: string; readonly config?: DevnetLedgerConfig } = {}
@@ -42,13 +45,16 @@ export const withLedger = <A, E, R>(
     ...options
   })))
 
-export const blocks = (from: number, count: number) => DevnetLedger.use((ledger) => ledger.blocks(n(from)).pipe(Stream.take(count), Stream.runCollect))
+export const blocks = (from: number, count: number) =>
+  DevnetLedger.use((ledger) => ledger.blocks(n(from)).pipe(Stream.take(count), Stream.runCollect))
 
 export const checkpoints = (after: number, count: number) =>
   LedgerSource.use((source) => source.checkpoints(n(after)).pipe(Stream.take(count), Stream.runCollect))
 
 export const witnesses = (from: number, to: number) =>
-  LedgerSource.use((source) => Effect.forEach(Array.from({ length: to - from + 1 }, (_, i) => n(from + i)), source.witness))
+  LedgerSource.use((source) =>
+    Effect.forEach(Array.from({ length: to - from + 1 }, (_, i) => n(from + i)), source.witness)
+  )
 
 /** Lets time pass until the ledger has made so many more blocks. */
 export const produce = (count: number, blockTime = config.blockTime) =>
@@ -93,7 +99,8 @@ export const stored = (of = config) =>
     return { ...chain, ...yield* payments.load(chain.header) }
   })
 
-export const genesisId = genesisCheckpoint(devnetGenesis(config).block.ref, devnetGenesis(config).block.header.stateRoot).id
+export const genesisId =
+  genesisCheckpoint(devnetGenesis(config).block.ref, devnetGenesis(config).block.header.stateRoot).id
 
 export const refAt = (number: number) => Effect.map(blocks(number, 1), ([block]) => block!.ref)
 

@@ -7,7 +7,9 @@ import { SqlClient, SqlError } from "effect/sql"
 /** The present database, and a switch for whether the answers to its commits are lost. */
 export const lostAnswers = Effect.map(SqlClient.SqlClient, (sql) => {
   let lose = false
-  const answer = Effect.suspend(() => lose ? Effect.fail(new SqlError.SqlError({ reason: new SqlError.UnknownError({ cause: "lost" }) })) : Effect.void)
+  const answer = Effect.suspend(() =>
+    lose ? Effect.fail(new SqlError.SqlError({ reason: new SqlError.UnknownError({ cause: "lost" }) })) : Effect.void
+  )
   const unreliable: typeof sql = new Proxy(sql, {
     get: (target, key) =>
       key === "withTransaction"

@@ -23,7 +23,9 @@ const makeJumpingClock = () => {
         return Deferred.await(wake)
       })
   }
-  /** Moves the clock, waking whoever's time has come or comes within `early` milliseconds; answers the ledger's height. */
+  /**
+   * Moves the clock, waking whoever's time has come or comes within `early` milliseconds; answers the ledger's height.
+   */
   const jump = (by: number, early = 0) =>
     Effect.gen(function*() {
       now += by
@@ -36,7 +38,9 @@ const makeJumpingClock = () => {
   return { clock, jump }
 }
 
-const under = <A, E>(scenario: (jump: ReturnType<typeof makeJumpingClock>["jump"]) => Effect.Effect<A, E, DevnetLedger | LedgerSource>) => {
+const under = <A, E>(
+  scenario: (jump: ReturnType<typeof makeJumpingClock>["jump"]) => Effect.Effect<A, E, DevnetLedger | LedgerSource>
+) => {
   const { clock, jump } = makeJumpingClock()
   return withLedger(jump(0).pipe(Effect.andThen(scenario(jump)))).pipe(Effect.provideService(Clock.Clock, clock))
 }

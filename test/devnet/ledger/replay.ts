@@ -1,5 +1,6 @@
 /**
- * The block circuit's statement, written down a second time: from the witness that provers get, without tree or executor.
+ * The block circuit's statement, written down a second time: from the witness that provers get, without tree or
+ * executor.
  */
 import { assert } from "@effect/vitest"
 import { Schema } from "effect"
@@ -93,15 +94,30 @@ export const replay = (
     const balance = inputs.senderBalance[i]!
     assert.strictEqual(inputs.enabled[i], 1n)
     assert.isTrue(fee <= maxProverFee && balance >= amount + fee)
-    const digest = poseidon2Tagged(1n, parameters.chainId * 2n ** 128n + from * 2n ** 96n + to * 2n ** 64n + nonce, amount * 2n ** 96n + maxProverFee, toOwner)
+    const digest = poseidon2Tagged(
+      1n,
+      parameters.chainId * 2n ** 128n + from * 2n ** 96n + to * 2n ** 64n + nonce,
+      amount * 2n ** 96n + maxProverFee,
+      toOwner
+    )
     assert.isTrue(verifyMessage(digest, { R8: inputs.signatureR8[i]!, S: inputs.signatureS[i]! }, publicKey))
     const owner = poseidon2(...publicKey)
-    replace(from, inputs.senderSiblings[i]!, poseidon2(owner, balance, nonce), poseidon2(owner, balance - amount - fee, nonce + 1n))
+    replace(
+      from,
+      inputs.senderSiblings[i]!,
+      poseidon2(owner, balance, nonce),
+      poseidon2(owner, balance - amount - fee, nonce + 1n)
+    )
     const created = inputs.recipientCreated[i] === 1n
     const held = inputs.recipientBalance[i]!
     const sent = inputs.recipientNonce[i]!
     assert.isTrue(held + amount < 2n ** 96n && (!created || held + sent === 0n))
-    replace(to, inputs.recipientSiblings[i]!, created ? 0n : poseidon2(toOwner, held, sent), poseidon2(toOwner, held + amount, sent))
+    replace(
+      to,
+      inputs.recipientSiblings[i]!,
+      created ? 0n : poseidon2(toOwner, held, sent),
+      poseidon2(toOwner, held + amount, sent)
+    )
     return digest
   })
   assert.strictEqual(BigInt(header.stateRoot), poseidon2Node(top))
@@ -109,7 +125,9 @@ export const replay = (
   while (room < parameters.slots) room *= 4
   let level = Array.from({ length: room }, (_, slot) => digests[slot] ?? 0n)
   while (level.length > 1) {
-    level = level.flatMap((first, i) => i % 4 === 0 ? [poseidon2Node([first, level[i + 1]!, level[i + 2]!, level[i + 3]!])] : [])
+    level = level.flatMap((first, i) =>
+      i % 4 === 0 ? [poseidon2Node([first, level[i + 1]!, level[i + 2]!, level[i + 3]!])] : []
+    )
   }
   assert.strictEqual(BigInt(header.transactionsRoot), level[0])
   const gas = transferGas * BigInt(count)

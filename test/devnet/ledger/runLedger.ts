@@ -1,6 +1,6 @@
 /**
- * A ledger in a process of its own, to be killed: prints each block and checkpoint that its readers see. With the word `rebuild` it
- * goes back five blocks again and again.
+ * A ledger in a process of its own, to be killed: prints each block and checkpoint that its readers see. With the word
+ * `rebuild` it goes back five blocks again and again.
  */
 import { Clock, Effect, Schedule, Stream } from "effect"
 import { writeSync } from "node:fs"
@@ -19,7 +19,9 @@ const goBack = Effect.gen(function*() {
   if (to < 1) return
   const behind = Math.floor(to / hasty.checkpointInterval)
   const [tip] = yield* blocks(to, 1)
-  const parent = behind === 0 ? genesisCheckpoint(ref, stateRoot) : (yield* checkpoints(0, behind))[behind - 1]!.checkpoint
+  const parent = behind === 0
+    ? genesisCheckpoint(ref, stateRoot)
+    : (yield* checkpoints(0, behind))[behind - 1]!.checkpoint
   yield* ledger.rebuild({ tip: tip!.ref, head: parent.id, generation: yield* Clock.currentTimeMillis })
   yield* say({ rebuilt: to })
 })

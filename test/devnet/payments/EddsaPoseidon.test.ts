@@ -12,14 +12,19 @@ const Message = Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximu
 const { n: subgroupOrder } = babyjubjub.Point.CURVE()
 
 describe("EddsaPoseidon", () => {
-  it.effect.prop("signs what another implementation verifies, and verifies what it signs", [Message, Schema.String], ([message, seed]) =>
-    Effect.sync(() => {
-      const key = spendingKeyFrom(seed)
-      const ours = signMessage(key, message)
-      const theirs = zkKit.signMessage(seed, message)
-      assert.isTrue(zkKit.verifySignature(message, { R8: [...ours.R8], S: ours.S }, [...key.publicKey]))
-      assert.isTrue(verifyMessage(message, theirs, zkKit.derivePublicKey(seed)))
-    }), { arbitrary: { runs: 6 } })
+  it.effect.prop(
+    "signs what another implementation verifies, and verifies what it signs",
+    [Message, Schema.String],
+    ([message, seed]) =>
+      Effect.sync(() => {
+        const key = spendingKeyFrom(seed)
+        const ours = signMessage(key, message)
+        const theirs = zkKit.signMessage(seed, message)
+        assert.isTrue(zkKit.verifySignature(message, { R8: [...ours.R8], S: ours.S }, [...key.publicKey]))
+        assert.isTrue(verifyMessage(message, theirs, zkKit.derivePublicKey(seed)))
+      }),
+    { arbitrary: { runs: 6 } }
+  )
 
   it("refuses another message, another key and an altered signature", () => {
     const key = spendingKeyFrom("alice")
@@ -52,7 +57,10 @@ describe("EddsaPoseidon", () => {
     const commitment = spendingKeyFrom("nonce")
     for (const y of [1n, fieldOrder - 1n]) {
       const forged = { R8: commitment.publicKey, S: commitment.secret }
-      assert.isTrue(zkKit.verifySignature(42n, { R8: [...forged.R8], S: forged.S }, [0n, y]), "the other implementation takes it")
+      assert.isTrue(
+        zkKit.verifySignature(42n, { R8: [...forged.R8], S: forged.S }, [0n, y]),
+        "the other implementation takes it"
+      )
       assert.isFalse(verifyMessage(42n, forged, [0n, y]))
     }
   })

@@ -5,7 +5,21 @@ import { ProverPrice } from "../../../src/domain/Amount.ts"
 import { SignedTransfer } from "../../../src/devnet/payments/Transfer.ts"
 import { applyTransfer, executeBlock, type TransferRefused } from "../../../src/devnet/payments/Execution.ts"
 import { StateTree } from "../../../src/devnet/payments/StateTree.ts"
-import { account, conditions, depth, fee, genesisOf, includes, keyOf, ownerAt, price, rules, total, transfer, treeOf } from "./accounts.ts"
+import {
+  account,
+  conditions,
+  depth,
+  fee,
+  genesisOf,
+  includes,
+  keyOf,
+  ownerAt,
+  price,
+  rules,
+  total,
+  transfer,
+  treeOf
+} from "./accounts.ts"
 import { replay } from "../ledger/replay.ts"
 
 const parameters = { chainId: rules.chainId, slots: rules.slots, depth }
@@ -18,20 +32,30 @@ const at = (tree: StateTree, index: number) => tree.account(AccountIndex.make(in
 
 describe("a transfer", () => {
   it("moves the amount, burns the fee and counts the nonce (FM-6)", () => {
-    const { tree } = Result.getOrThrow(applyTransfer(rules, treeOf(rich, 0n), transfer({ from: 0, to: 1, amount: 5n }), price))
+    const { tree } = Result.getOrThrow(
+      applyTransfer(rules, treeOf(rich, 0n), transfer({ from: 0, to: 1, amount: 5n }), price)
+    )
     includes(at(tree, 0), { balance: rich - 5n - fee, nonce: 1n })
     includes(at(tree, 1), { balance: 5n, nonce: 0n })
   })
 
   it("to an empty leaf creates the account with the named owner", () => {
-    const { tree } = Result.getOrThrow(applyTransfer(rules, treeOf(rich), transfer({ from: 0, to: 9, amount: 5n }), price))
+    const { tree } = Result.getOrThrow(
+      applyTransfer(rules, treeOf(rich), transfer({ from: 0, to: 9, amount: 5n }), price)
+    )
     includes(at(tree, 9), { owner: ownerAt(9), balance: 5n, nonce: 0n })
   })
 
   it("to oneself only pays the fee", () => {
-    const { tree, witness } = Result.getOrThrow(applyTransfer(rules, treeOf(rich), transfer({ from: 0, to: 0, amount: 5n }), price))
+    const { tree, witness } = Result.getOrThrow(
+      applyTransfer(rules, treeOf(rich), transfer({ from: 0, to: 0, amount: 5n }), price)
+    )
     includes(at(tree, 0), { balance: rich - fee, nonce: 1n })
-    assert.strictEqual(witness.recipient.account?.nonce, 1n, "the recipient's leaf is taken after the sender's was changed")
+    assert.strictEqual(
+      witness.recipient.account?.nonce,
+      1n,
+      "the recipient's leaf is taken after the sender's was changed"
+    )
   })
 
   it("may take the last wei", () => {
@@ -58,10 +82,20 @@ describe("a transfer", () => {
     ["BalanceTooLow", "the widest amount", tree, transfer({ ...plain, amount: 2n ** 96n - 1n })],
     ["BalanceTooLow", "to oneself: the income does not pay the outgo", treeOf(4n + fee), transfer({ ...plain, to: 0 })],
     ["RecipientOwnerDiffers", "another owner than named", tree, transfer({ ...plain, toOwner: ownerAt(2) })],
-    ["RecipientOwnerDiffers", "to oneself under another name", tree, transfer({ ...plain, to: 0, toOwner: ownerAt(2) })],
+    [
+      "RecipientOwnerDiffers",
+      "to oneself under another name",
+      tree,
+      transfer({ ...plain, to: 0, toOwner: ownerAt(2) })
+    ],
     ["RecipientOverflow", "2^96 wei", treeOf(rich, 2n ** 96n - 5n), transfer(plain)],
     ["KeyNotOwner", "signed by somebody else", tree, transfer(plain, keyOf(2))],
-    ["SignatureInvalid", "an altered amount", tree, new SignedTransfer({ ...forged, transfer: transfer({ ...plain, amount: 6n }).transfer })],
+    [
+      "SignatureInvalid",
+      "an altered amount",
+      tree,
+      new SignedTransfer({ ...forged, transfer: transfer({ ...plain, amount: 6n }).transfer })
+    ],
     ["SignatureInvalid", "signed for another chain", tree, transfer(plain, keyOf(0), 1n)]
   ]
   for (const [reason, why, state, signed] of cases) {
@@ -99,7 +133,10 @@ describe("a block", () => {
     assert.deepStrictEqual(block.transfers, [other])
     assert.deepStrictEqual(refused, [])
     const cheaper = { ...conditions, proverPrice: ProverPrice.make(9n) }
-    assert.deepStrictEqual(executeBlock(rules, genesisOf(tree), tree, [waiting, behind, other], cheaper).block.transfers, [waiting, behind])
+    assert.deepStrictEqual(
+      executeBlock(rules, genesisOf(tree), tree, [waiting, behind, other], cheaper).block.transfers,
+      [waiting, behind]
+    )
   })
 
   it("spends what it received in the same block, and creates and uses an account", () => {
@@ -126,13 +163,17 @@ describe("a block", () => {
     amount: Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: 3n * fee })),
     cap: Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: fee - 2n, maximum: fee + 10n }))
   })
-  it.prop("conservation: balances plus burnt fees stay the same, and every witness replays", [Schema.Array(Step).check(Schema.isMaxLength(10))], ([steps]) => {
+  it.prop("conservation: balances plus burnt fees stay the same, and every witness replays", [
+    Schema.Array(Step).check(Schema.isMaxLength(10))
+  ], ([steps]) => {
     let tree = treeOf(10n * fee, 3n * fee, fee, 0n)
     let parent = genesisOf(tree)
     let burnt = 0n
     const before = total(tree)
     for (let i = 0; i < steps.length; i += 2) {
-      const candidates = steps.slice(i, i + 2).map((step) => transfer({ ...step, nonce: at(tree, step.from)?.nonce ?? 0n }))
+      const candidates = steps.slice(i, i + 2).map((step) =>
+        transfer({ ...step, nonce: at(tree, step.from)?.nonce ?? 0n })
+      )
       const made = executeBlock(rules, parent, tree, candidates, conditions)
       burnt += replay(made.witness.sealed, parameters)
       tree = made.tree

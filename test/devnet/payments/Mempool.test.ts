@@ -3,7 +3,13 @@ import { Result } from "effect"
 import { BlockNumber, ProverPrice } from "../../../src/domain/Amount.ts"
 import type { SignedTransfer } from "../../../src/devnet/payments/Transfer.ts"
 import { executeBlock } from "../../../src/devnet/payments/Execution.ts"
-import { accountAfter, admit, afterBlock, type Mempool, transferLifetime } from "../../../src/devnet/payments/Mempool.ts"
+import {
+  accountAfter,
+  admit,
+  afterBlock,
+  type Mempool,
+  transferLifetime
+} from "../../../src/devnet/payments/Mempool.ts"
 import { account, conditions, fee, genesisOf, includes, rules, transfer, treeOf } from "./accounts.ts"
 
 const tree = treeOf(100n * fee, 100n * fee, 100n * fee)
@@ -12,10 +18,13 @@ const admitAll = (mempool: Mempool, capacity: number, ...arrivals: ReadonlyArray
   arrivals.reduce((pool, signed) => Result.getOrThrow(admit(rules, tree, pool, capacity, { signed, since })), mempool)
 const refusal = (mempool: Mempool, signed: SignedTransfer, capacity = 8) => {
   const result = admit(rules, tree, mempool, capacity, { signed, since })
-  return Result.isFailure(result) ? (result.failure._tag === "MempoolFull" ? "MempoolFull" : result.failure.reason) : "admitted"
+  return Result.isFailure(result)
+    ? (result.failure._tag === "MempoolFull" ? "MempoolFull" : result.failure.reason)
+    : "admitted"
 }
 const names = (mempool: Mempool) => mempool.map(({ signed: { transfer } }) => `${transfer.from}/${transfer.nonce}`)
-const from = (sender: number, nonce: bigint, cap = 2n * fee) => transfer({ from: sender, to: 2, amount: 1n, nonce, cap })
+const from = (sender: number, nonce: bigint, cap = 2n * fee) =>
+  transfer({ from: sender, to: 2, amount: 1n, nonce, cap })
 
 describe("admission", () => {
   it("takes a sender's transfers in the order of their nonces", () => {
@@ -56,7 +65,11 @@ describe("admission", () => {
     const pool = admitAll([], 3, from(0, 0n, fee), from(0, 1n, 9n * fee), from(1, 0n))
     assert.strictEqual(refusal(pool, from(2, 0n, fee), 3), "MempoolFull")
     assert.deepStrictEqual(names(admitAll(pool, 3, from(2, 0n))), ["1/0", "2/0"])
-    assert.strictEqual(refusal(pool, from(0, 2n), 3), "MempoolFull", "a sender does not push out its own, nor an equal cap")
+    assert.strictEqual(
+      refusal(pool, from(0, 2n), 3),
+      "MempoolFull",
+      "a sender does not push out its own, nor an equal cap"
+    )
   })
 })
 
@@ -71,14 +84,19 @@ describe("after a block", () => {
   })
 
   it("drops what was refused for good, and what the sender has behind it", () => {
-    const pool: Mempool = [transfer({ from: 0, to: 2, amount: 200n * fee }), from(0, 1n), from(1, 0n, 1n)].map((signed) => ({ signed, since }))
+    const pool: Mempool = [transfer({ from: 0, to: 2, amount: 200n * fee }), from(0, 1n), from(1, 0n, 1n)].map((
+      signed
+    ) => ({ signed, since }))
     const made = run(pool)
     assert.deepStrictEqual(made.refused.map(({ refusal }) => refusal.reason), ["BalanceTooLow"])
     assert.deepStrictEqual(names(afterBlock(pool, made)), ["1/0"])
   })
 
   it("drops what waited too long", () => {
-    const pool = admitAll([], 8, from(0, 0n, 1n), from(0, 1n)).map((pending, i) => ({ ...pending, since: BlockNumber.make(i * 1000) }))
+    const pool = admitAll([], 8, from(0, 0n, 1n), from(0, 1n)).map((pending, i) => ({
+      ...pending,
+      since: BlockNumber.make(i * 1000)
+    }))
     const at = (number: number) => {
       const { block, ...made } = run(pool)
       return afterBlock(pool, { ...made, block: { ...block, number: BlockNumber.make(number) } as typeof block })

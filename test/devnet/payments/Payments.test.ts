@@ -52,8 +52,10 @@ const header = new Header({
   signalMultiplier: 8n,
   timestamp: 9n
 })
-const refuses = (schema: Schema.Codec<any, any>, value: unknown) => assert.isTrue(Result.isFailure(Schema.decodeUnknownResult(schema)(value)), String(value))
-const accepts = (schema: Schema.Codec<any, any>, value: unknown) => assert.isTrue(Result.isSuccess(Schema.decodeUnknownResult(schema)(value)), String(value))
+const refuses = (schema: Schema.Codec<any, any>, value: unknown) =>
+  assert.isTrue(Result.isFailure(Schema.decodeUnknownResult(schema)(value)), String(value))
+const accepts = (schema: Schema.Codec<any, any>, value: unknown) =>
+  assert.isTrue(Result.isSuccess(Schema.decodeUnknownResult(schema)(value)), String(value))
 
 describe("Poseidon2", () => {
   it.prop("is the sponge of rate 3 whose capacity starts as the number of inputs times 2^64", [
@@ -66,12 +68,17 @@ describe("Poseidon2", () => {
     assert.strictEqual(poseidon2(...inputs), state[0])
   }, { arbitrary: { runs: 20 } })
 
-  it.prop("makes a tree's node of four children by the permutation with feed-forward", [Schema.Tuple([Field, Field, Field, Field])], ([children]) => {
+  it.prop("makes a tree's node of four children by the permutation with feed-forward", [
+    Schema.Tuple([Field, Field, Field, Field])
+  ], ([children]) => {
     assert.strictEqual(poseidon2Node(children), (permute([...children])[0]! + children[0]) % fieldOrder)
   }, { arbitrary: { runs: 5 } })
 
   it("is Barretenberg's permutation", () => {
-    assert.strictEqual(toHex32(permute([0n, 1n, 2n, 3n])[0]!), "0x01bd538c2ee014ed5141b29e9ae240bf8db3fe5b9a38629a9647cf8d76c01737")
+    assert.strictEqual(
+      toHex32(permute([0n, 1n, 2n, 3n])[0]!),
+      "0x01bd538c2ee014ed5141b29e9ae240bf8db3fe5b9a38629a9647cf8d76c01737"
+    )
   })
 })
 
@@ -79,7 +86,10 @@ describe("hashes of the ledger's data", () => {
   it("a leaf is H(owner, balance, nonce), an owner H(Ax, Ay)", () => {
     const owner = ownerOf(key.publicKey)
     assert.strictEqual(BigInt(owner), poseidon2(...key.publicKey))
-    assert.strictEqual(new Account({ owner, balance: Wei.make(5n), nonce: Nonce.make(6n) }).leaf, poseidon2(BigInt(owner), 5n, 6n))
+    assert.strictEqual(
+      new Account({ owner, balance: Wei.make(5n), nonce: Nonce.make(6n) }).leaf,
+      poseidon2(BigInt(owner), 5n, 6n)
+    )
   })
 
   it("a transfer's digest packs chain, indices and nonce, amount and cap, and the recipient's owner, and is no account's leaf", () => {
@@ -96,7 +106,10 @@ describe("hashes of the ledger's data", () => {
     const fields = [1n, 2n, 3n, 4n, 5n, 6n, 7n, 42n, 8n * 2n ** 64n + 9n]
     assert.deepStrictEqual([...header.fields], fields)
     assert.strictEqual(header.hash, toHex32(poseidon2(...fields)))
-    assert.deepStrictEqual({ ...new PaymentBlock({ header, transfers: [] }).ref }, { number: header.number, hash: header.hash })
+    assert.deepStrictEqual(
+      { ...new PaymentBlock({ header, transfers: [] }).ref },
+      { number: header.number, hash: header.hash }
+    )
   })
 
   it("the transactions root is a tree over the slots, an unused slot is 0", () => {
@@ -114,14 +127,27 @@ describe("hashes of the ledger's data", () => {
   })
 
   it("a checkpoint's id is keccak over its six fields, its digest over tag, chain, registry, epoch and id (CP-2)", () => {
-    const checkpoint = nextCheckpoint(CheckpointId.make(toHex32(5n)), new Header({ ...header, number: BlockNumber.make(6) }), { fees: 7n, gas: 8n })
+    const checkpoint = nextCheckpoint(
+      CheckpointId.make(toHex32(5n)),
+      new Header({ ...header, number: BlockNumber.make(6) }),
+      { fees: 7n, gas: 8n }
+    )
     const { blockHash, parent, stateRoot } = checkpoint
-    assert.strictEqual(checkpoint.id, keccak256(concat([parent, toHex32(6n), blockHash, stateRoot, toHex32(7n), toHex32(8n)])))
+    assert.strictEqual(
+      checkpoint.id,
+      keccak256(concat([parent, toHex32(6n), blockHash, stateRoot, toHex32(7n), toHex32(8n)]))
+    )
     const registry = toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
     assert.strictEqual(
       checkpointDigest({ chainId: 31337n, registry, epoch: 2n }, checkpoint.id),
       keccak256(
-        concat([keccak256(stringToHex("lignum.checkpoint.v1")), toHex32(31337n), pad(registry).toLowerCase() as `0x${string}`, toHex32(2n), checkpoint.id])
+        concat([
+          keccak256(stringToHex("lignum.checkpoint.v1")),
+          toHex32(31337n),
+          pad(registry).toLowerCase() as `0x${string}`,
+          toHex32(2n),
+          checkpoint.id
+        ])
       )
     )
     assert.deepStrictEqual({ ...checkpoint.block }, { number: checkpoint.number, hash: blockHash })
@@ -163,7 +189,8 @@ it("the test vectors of docs/spec/encodings.md are those of the code", () => {
 describe("boundaries", () => {
   it.effect("blocks and witnesses survive JSON", () => Effect.gen(function*() {
     const account = new Account({ owner: transfer.toOwner, balance: Wei.make(1n), nonce: Nonce.make(0n) })
-    const leaf = (account_: Account | null) => new LeafWitness({ account: account_, siblings: [[0n, 1n, fieldOrder - 1n]] })
+    const leaf = (account_: Account | null) =>
+      new LeafWitness({ account: account_, siblings: [[0n, 1n, fieldOrder - 1n]] })
     const block = new PaymentBlock({ header, transfers: [signed] })
     const parent = new Header({ ...header, number: BlockNumber.make(header.number - 1) })
     const witness = new PaymentWitness({
@@ -202,7 +229,8 @@ describe("boundaries", () => {
     const encoded = Schema.encodeSync(Header)(header)
     for (const field of ["signalMultiplier", "timestamp"] as const) {
       accepts(Header, { ...encoded, [field]: String(2n ** 64n - 1n) })
-      for (const same of [header[field] + fieldOrder, header[field] - fieldOrder, 2n ** 64n, -1n]) refuses(Header, { ...encoded, [field]: String(same) })
+      for (const same of [header[field] + fieldOrder, header[field] - fieldOrder, 2n ** 64n, -1n])
+        refuses(Header, { ...encoded, [field]: String(same) })
     }
   })
 
@@ -211,7 +239,10 @@ describe("boundaries", () => {
     refuses(Bytes32, `0x${"A".repeat(64)}`)
     accepts(Address, "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")
     refuses(Address, "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
-    assert.strictEqual(toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266"), "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")
+    assert.strictEqual(
+      toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266"),
+      "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
+    )
   })
 
   it("sums are checked against the width", () => {
@@ -227,5 +258,7 @@ it("FM-1: a transfer's prover gas comes from the schedule, whatever it says", ()
 it("a signature is for one chain and one transfer", () => {
   assert.isTrue(signed.isSigned(chainId))
   assert.isFalse(signed.isSigned(chainId + 1n))
-  assert.isFalse(new SignedTransfer({ ...signed, transfer: new Transfer({ ...transfer, amount: Wei.make(1n) }) }).isSigned(chainId))
+  assert.isFalse(
+    new SignedTransfer({ ...signed, transfer: new Transfer({ ...transfer, amount: Wei.make(1n) }) }).isSigned(chainId)
+  )
 })

@@ -2,12 +2,24 @@ import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { ProverGas } from "../../../src/domain/Amount.ts"
 import { devnetSchedule } from "../../../src/devnet/payments/ProverGasSchedule.ts"
-import { decodeProverGasTable, deviationOf, encodeProverGasTable, scheduleOf, tableOf } from "../../../src/devnet/payments/ProverGasTable.ts"
+import {
+  decodeProverGasTable,
+  deviationOf,
+  encodeProverGasTable,
+  scheduleOf,
+  tableOf
+} from "../../../src/devnet/payments/ProverGasTable.ts"
 
 const circuit = { r1csSha256: "ab".repeat(32), constraints: 21_658, slots: 2, depth: 4 }
 const machine = { cpu: "a processor", cores: 2, platform: "linux x64", node: "v24.0.0" }
 const calibrated = (...times: ReadonlyArray<ReadonlyArray<number>>) =>
-  tableOf({ at: 1, circuit, machine, slotConstraints: 9_872, times: times.map((milliseconds, transfers) => ({ transfers, milliseconds })) })
+  tableOf({
+    at: 1,
+    circuit,
+    machine,
+    slotConstraints: 9_872,
+    times: times.map((milliseconds, transfers) => ({ transfers, milliseconds }))
+  })
 const table = calibrated([2_000, 9_000, 2_100], [2_150, 2_150, 2_150], [2_200, 2_300, 2_200])
 
 describe("FM-1: a measured schedule", () => {

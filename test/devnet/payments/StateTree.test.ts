@@ -10,7 +10,9 @@ import { climb } from "../ledger/replay.ts"
 const naiveRoot = (leaves: ReadonlyArray<bigint>): bigint => {
   let level = [...leaves]
   while (level.length > 1) {
-    level = level.flatMap((first, i) => i % 4 === 0 ? [poseidon2Node([first, level[i + 1]!, level[i + 2]!, level[i + 3]!])] : [])
+    level = level.flatMap((first, i) =>
+      i % 4 === 0 ? [poseidon2Node([first, level[i + 1]!, level[i + 2]!, level[i + 3]!])] : []
+    )
   }
   return level[0]!
 }
@@ -21,26 +23,31 @@ const Updates = Schema.Array(Schema.Tuple([
 ])).check(Schema.isMaxLength(8))
 
 describe("StateTree", () => {
-  it.prop("updates lead to the root, the paths and the accounts of the full tree, in any order of building", [Updates], ([updates]) => {
-    const leaves = Array.from({ length: 16 }, () => 0n)
-    let tree = StateTree.of(2, [])
-    for (const [index, balance] of updates) {
-      const changed = account(index, balance)
-      tree = tree.set(AccountIndex.make(index), changed)
-      leaves[index] = changed.leaf
-    }
-    assert.strictEqual(tree.root, toHex32(naiveRoot(leaves)))
-    assert.strictEqual(tree.root, toHex32(poseidon2Node(tree.top)))
-    assert.strictEqual(StateTree.of(2, [...tree.accounts()].reverse()).root, tree.root)
-    assert.strictEqual(tree.size, new Set(updates.map(([index]) => index)).size)
-    for (let i = 0; i < 16; i++) {
-      const index = AccountIndex.make(i)
-      const witness = tree.witness(index)
-      assert.strictEqual(witness.account?.leaf ?? 0n, leaves[i])
-      assert.strictEqual(tree.account(index), witness.account)
-      assert.strictEqual(toHex32(climb(leaves[i]!, index, witness.siblings)), tree.root)
-    }
-  }, { arbitrary: { runs: 15 } })
+  it.prop(
+    "updates lead to the root, the paths and the accounts of the full tree, in any order of building",
+    [Updates],
+    ([updates]) => {
+      const leaves = Array.from({ length: 16 }, () => 0n)
+      let tree = StateTree.of(2, [])
+      for (const [index, balance] of updates) {
+        const changed = account(index, balance)
+        tree = tree.set(AccountIndex.make(index), changed)
+        leaves[index] = changed.leaf
+      }
+      assert.strictEqual(tree.root, toHex32(naiveRoot(leaves)))
+      assert.strictEqual(tree.root, toHex32(poseidon2Node(tree.top)))
+      assert.strictEqual(StateTree.of(2, [...tree.accounts()].reverse()).root, tree.root)
+      assert.strictEqual(tree.size, new Set(updates.map(([index]) => index)).size)
+      for (let i = 0; i < 16; i++) {
+        const index = AccountIndex.make(i)
+        const witness = tree.witness(index)
+        assert.strictEqual(witness.account?.leaf ?? 0n, leaves[i])
+        assert.strictEqual(tree.account(index), witness.account)
+        assert.strictEqual(toHex32(climb(leaves[i]!, index, witness.siblings)), tree.root)
+      }
+    },
+    { arbitrary: { runs: 15 } }
+  )
 
   it("an empty leaf is 0, an empty subtree hashes its four empty quarters", () => {
     assert.strictEqual(emptySubtree(0), 0n)

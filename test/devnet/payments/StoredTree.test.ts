@@ -13,7 +13,8 @@ const textOf = (tree: StateTree, index: AccountIndex) => {
   return found === null ? undefined : String(found.balance)
 }
 const indices = Array.from({ length: 40 }, (_, i) => AccountIndex.make((i * 377) % 4 ** depth))
-const rowsOf = (tree: StateTree): ReadonlyArray<AccountRow> => [...tree.accounts()].map(([leaf, { balance }]) => ({ leaf, account: String(balance) }))
+const rowsOf = (tree: StateTree): ReadonlyArray<AccountRow> =>
+  [...tree.accounts()].map(([leaf, { balance }]) => ({ leaf, account: String(balance) }))
 
 /** An account whose leaf must not be hashed. */
 class Known extends Account {
@@ -42,7 +43,8 @@ describe("the hashes of the account tree in the ledger's file", () => {
       assert.isDefined(hashAt)
       const again = StateTree.of(depth, accounts, hashAt)
       assert.strictEqual(again.root, tree.root)
-      for (const index of [...indices, AccountIndex.make(106)]) assert.deepStrictEqual(again.witness(index).siblings, tree.witness(index).siblings)
+      for (const index of [...indices, AccountIndex.make(106)])
+        assert.deepStrictEqual(again.witness(index).siblings, tree.witness(index).siblings)
 
       assert.isUndefined(yield* stored.read(7, rowsOf(tree)), "another block's")
       const [first, ...rest] = rowsOf(tree)

@@ -54,4 +54,5 @@ export const transfer = (
 export const total = (tree: StateTree): bigint => [...tree.accounts()].reduce((sum, [, each]) => sum + each.balance, 0n)
 
 /** Asserts some fields of a branded record without naming the brands. */
-export const includes = (actual: unknown, expected: Readonly<Record<string, unknown>>): void => assert.deepInclude(actual, expected)
+export const includes = (actual: unknown, expected: Readonly<Record<string, unknown>>): void =>
+  assert.deepInclude(actual, expected)

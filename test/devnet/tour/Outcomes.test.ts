@@ -2,7 +2,13 @@
 import { Effect, Result, Runtime } from "effect"
 import { expect, it } from "vitest"
 import { requireOutcome } from "../../../src/cli/support/devnetReport.ts"
-import { raceOutcome, redundancyOutcome, treeOutcome, turnOutcome, voteOutcome } from "../../../src/devnet/tour/Outcomes.ts"
+import {
+  raceOutcome,
+  redundancyOutcome,
+  treeOutcome,
+  turnOutcome,
+  voteOutcome
+} from "../../../src/devnet/tour/Outcomes.ts"
 import { first, second } from "../demo/news.ts"
 
 const milliEther = 10n ** 15n
@@ -15,7 +21,13 @@ const updateOf = (transaction, from, timestamp) => ({
   submitter: first,
   continuedBy: "checkpoint"
 })
-const credit = (transaction, account, kind, amount) => ({ _tag: "Credited", at: at(transaction), account, kind, amount: amount * milliEther })
+const credit = (transaction, account, kind, amount) => ({
+  _tag: "Credited",
+  at: at(transaction),
+  account,
+  kind,
+  amount: amount * milliEther
+})
 
 const update = updateOf("one", 0, 18_060n)
 const next = updateOf("two", 8, 20_000n)
@@ -56,13 +68,22 @@ const acts = {
 const findingOf = (act, changes = {}) => acts[act][1](Object.values({ ...acts[act][0], ...changes }).filter(Boolean))
 
 it.for([
-  ["tree", "L1 verified one proof of blocks 1 to 8, and paid each prover for its part of the tree: 0.006 ETH to prover-1 and 0.003 ETH to prover-2."],
+  [
+    "tree",
+    "L1 verified one proof of blocks 1 to 8, and paid each prover for its part of the tree: 0.006 ETH to prover-1 and 0.003 ETH to prover-2."
+  ],
   [
     "race",
     "L1 took the update of blocks 1 to 8 from prover-1, paid it 0.005 ETH for winning the race, and still paid the stopped prover-2 0.003 ETH for its proofs."
   ],
-  ["turn", "After blocks 1 to 8 had waited 5 h 1 min, L1 took the update from prover-1 in its turn, and paid it a bounty of 0.01 ETH."],
-  ["redundancy", "L1 verified a redundant proof of blocks 1 to 8, 30 min after the first one, and paid prover-2 0.001 ETH for it."],
+  [
+    "turn",
+    "After blocks 1 to 8 had waited 5 h 1 min, L1 took the update from prover-1 in its turn, and paid it a bounty of 0.01 ETH."
+  ],
+  [
+    "redundancy",
+    "L1 verified a redundant proof of blocks 1 to 8, 30 min after the first one, and paid prover-2 0.001 ETH for it."
+  ],
   [
     "vote",
     "L1 counted the votes of prover-1 and prover-2, raised the price by 25 %, and paid the provers 0.012 ETH for blocks 9 to 16, up from 0.009 ETH for blocks 1 to 8."
@@ -88,6 +109,11 @@ it.for([
 })
 
 it("a missing outcome ends the tour with the exit code 1", () => {
-  const error = Effect.runSync(Effect.flip(requireOutcome({ name: "tour", seen: [], missing: "the open race: L1 paid nothing" })))
-  expect([error[Runtime.errorExitCode], error.message]).toEqual([1, "the tour failed: it did not see the open race: L1 paid nothing"])
+  const error = Effect.runSync(
+    Effect.flip(requireOutcome({ name: "tour", seen: [], missing: "the open race: L1 paid nothing" }))
+  )
+  expect([error[Runtime.errorExitCode], error.message]).toEqual([
+    1,
+    "the tour failed: it did not see the open race: L1 paid nothing"
+  ])
 })

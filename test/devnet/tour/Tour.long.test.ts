@@ -15,7 +15,8 @@ import { until } from "../../support/until.ts"
 
 const tour = manifest.scripts.tour.split(" ").slice(2)
 
-const start = (words, env) => Effect.acquireRelease(Effect.sync(() => lignum([...tour, ...words], env)), ({ killAll }) => Effect.sync(killAll))
+const start = (words, env) =>
+  Effect.acquireRelease(Effect.sync(() => lignum([...tour, ...words], env)), ({ killAll }) => Effect.sync(killAll))
 
 const accountOf = (name) => operatorAccount(Number(name.at(-1)) - 1).account.address
 
@@ -27,7 +28,12 @@ const readChain = Effect.fnUntraced(function*(folder) {
   return yield* Effect.forEach(
     events,
     ({ args, blockNumber, eventName, transactionHash }) =>
-      Effect.promise(async () => ({ ...args, eventName, transactionHash, time: Number((await client.getBlock({ blockNumber })).timestamp) }))
+      Effect.promise(async () => ({
+        ...args,
+        eventName,
+        transactionHash,
+        time: Number((await client.getBlock({ blockNumber })).timestamp)
+      }))
   )
 })
 
@@ -39,7 +45,9 @@ it.live("the tour shows all five ideas, and L1 has done what its sentences say",
     expect(code, stdout + stderr).toBe(0)
     expect(stdout).toContain("MOCKS")
     expect(stdout + stderr).not.toMatch(/.{81}|\d{10}/)
-    expect(stdout).toMatch(/┏━+\d━+┓\n.*\nmerged by .*\nproved by( +[1-3](\+\d)*){8}\nblocks .*\nheaviest +━━ 88,000 prover gas/)
+    expect(stdout).toMatch(
+      /┏━+\d━+┓\n.*\nmerged by .*\nproved by( +[1-3](\+\d)*){8}\nblocks .*\nheaviest +━━ 88,000 prover gas/
+    )
     const acts = stdout.replace(/\s+/g, " ").split(/Act \d of 5: /).slice(1)
     expect(acts).toHaveLength(5)
 
@@ -49,26 +57,38 @@ it.live("the tour shows all five ideas, and L1 has done what its sentences say",
     /** What a transaction paid, in ETH and rounded as the tour does. */
     const paid = ({ transactionHash }, kinds, name) => {
       const credits = all("Credited").filter((credit) =>
-        credit.transactionHash === transactionHash && kinds.includes(creditKinds[credit.kind]) && (!name || credit.account === accountOf(name))
+        credit.transactionHash === transactionHash && kinds.includes(creditKinds[credit.kind]) &&
+        (!name || credit.account === accountOf(name))
       )
       expect(credits).not.toEqual([])
-      return expect.toSatisfy((said) => Math.abs(said / Number(formatEther(credits.reduce((sum, { amount }) => sum + amount, 0n))) - 1) < 0.0051)
+      return expect.toSatisfy((said) =>
+        Math.abs(said / Number(formatEther(credits.reduce((sum, { amount }) => sum + amount, 0n))) - 1) < 0.0051
+      )
     }
     const said = (act, pattern) => {
       expect(acts[act]).toMatch(pattern)
       return pattern.exec(acts[act]).slice(1)
     }
 
-    const [treeEnd, payments] = said(0, /one proof of blocks 1 to (\d+), and paid each prover for its part of the tree: (.*)\./)
+    const [treeEnd, payments] = said(
+      0,
+      /one proof of blocks 1 to (\d+), and paid each prover for its part of the tree: (.*)\./
+    )
     const parts = [...payments.matchAll(/([\d.]+) ETH to (prover-\d)/g)]
     expect(parts.length).toBeGreaterThan(1)
     for (const [, amount, name] of parts) expect(amount).toEqual(paid(updateTo(treeEnd), ["leaf", "merge"], name))
 
-    const [absent, raceEnd, winner, share] = said(1, /(prover-\d) is drawn first.* to (\d+) from (prover-\d), paid it ([\d.]+) ETH for winning/)
+    const [absent, raceEnd, winner, share] = said(
+      1,
+      /(prover-\d) is drawn first.* to (\d+) from (prover-\d), paid it ([\d.]+) ETH for winning/
+    )
     expect(winner).not.toBe(absent)
     expect(share).toEqual(paid(updateTo(raceEnd), ["submission"], winner))
 
-    const [turnEnd, holder, bounty] = said(2, /(\d+) had waited 5 h[^,]*, L1 took the update from (prover-\d) in its turn, .* bounty of ([\d.]+) ETH/)
+    const [turnEnd, holder, bounty] = said(
+      2,
+      /(\d+) had waited 5 h[^,]*, L1 took the update from (prover-\d) in its turn, .* bounty of ([\d.]+) ETH/
+    )
     expect(bounty).toEqual(paid(updateTo(turnEnd), ["bounty"], holder))
     expect(updateTo(turnEnd).time - updateTo(raceEnd).time).toBeGreaterThanOrEqual(5 * 3_600)
 
@@ -84,8 +104,12 @@ it.live("the tour shows all five ideas, and L1 has done what its sentences say",
       4,
       /votes of (.*), raised the price by (\d+) %, and paid the provers ([\d.]+) ETH for blocks \d+ to (\d+), up from ([\d.]+) ETH for blocks \d+ to (\d+)/
     )
-    expect(all("Flagged").map(({ prover }) => prover)).toEqual(expect.arrayContaining(voters.match(/prover-\d/g).map(accountOf)))
-    expect(all("MultiplierRaised").map(({ multiplier }) => Number(multiplier))).toEqual([1_000_000 + 10_000 * Number(percent)])
+    expect(all("Flagged").map(({ prover }) => prover)).toEqual(
+      expect.arrayContaining(voters.match(/prover-\d/g).map(accountOf))
+    )
+    expect(all("MultiplierRaised").map(({ multiplier }) => Number(multiplier))).toEqual([
+      1_000_000 + 10_000 * Number(percent)
+    ])
     expect([high, low]).toEqual([paid(updateTo(highEnd), ["leaf", "merge"]), paid(updateTo(lowEnd), ["leaf", "merge"])])
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), 30 * 60_000)
 
@@ -95,7 +119,10 @@ it.live("the tour exits with 1 if L1 lacks an outcome", () =>
     const running = yield* start(["--data", folder, "--json"])
     yield* Effect.promise(() => writtenBy(running, join(folder, "join.json")))
     // Six hours pass between two blocks of this L1, so every race is over before its update arrives.
-    const anvil = createTestClient({ mode: "anvil", transport: http(JSON.parse(readFileSync(join(folder, "join.json"), "utf8")).l1.url) })
+    const anvil = createTestClient({
+      mode: "anvil",
+      transport: http(JSON.parse(readFileSync(join(folder, "join.json"), "utf8")).l1.url)
+    })
     yield* Effect.promise(() => anvil.setBlockTimestampInterval({ interval: 6 * 3_600 }))
     const { code, stderr, stdout } = yield* Effect.promise(() => running.ended)
     expect([code, stderr]).toEqual([1, expect.stringContaining("the tour failed: it did not see the open race")])

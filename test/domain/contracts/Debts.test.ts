@@ -6,7 +6,11 @@ import { ether, leaves, only, Scenario } from "./scenario.ts"
 const unpaid = (count: number) => {
   const scenario = new Scenario()
   scenario.checkpoint(count)
-  scenario.submit(scenario.updateTo(count, undefined, { leaves: Array.from({ length: count }, (_, i) => leaves(i + 1, i + 1, prover(i + 1))[0]!) }))
+  scenario.submit(
+    scenario.updateTo(count, undefined, {
+      leaves: Array.from({ length: count }, (_, i) => leaves(i + 1, i + 1, prover(i + 1))[0]!)
+    })
+  )
   return scenario
 }
 
@@ -15,10 +19,13 @@ describe("RW-9: debts", () => {
     const scenario = unpaid(3)
     assert.deepEqual([scenario.observed().owed, scenario.credit(prover(1))], [3n * ether, 0n])
     const emitted = scenario.call({ _tag: "Fund", amount: (3n * ether) / 2n })
-    assert.deepEqual(only(emitted, "DebtPaid").map(({ amount, number, prover }) => [number as number, prover, amount]), [
-      [1, prover(1), ether],
-      [2, prover(2), ether / 2n]
-    ])
+    assert.deepEqual(
+      only(emitted, "DebtPaid").map(({ amount, number, prover }) => [number as number, prover, amount]),
+      [
+        [1, prover(1), ether],
+        [2, prover(2), ether / 2n]
+      ]
+    )
     assert.deepEqual([1, 2, 3].map((each) => scenario.credit(prover(each))), [(ether * 3n) / 4n, (ether * 3n) / 8n, 0n])
     assert.strictEqual(scenario.observed().protocolReserve, (ether * 3n) / 8n)
     scenario.call({ _tag: "Fund", amount: 2n * ether })

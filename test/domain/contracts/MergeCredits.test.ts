@@ -10,7 +10,11 @@ const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 100_00
 
 /** Four blocks whose merge shares do not divide by three. Gas costs one wei. */
 const creditsOf = (mergers, facts = {}, rules = {}, shares = {}) => {
-  const parameters = { ...defaultParameters, market: { ...market, ...rules }, shares: { ...defaultParameters.shares, ...shares } }
+  const parameters = {
+    ...defaultParameters,
+    market: { ...market, ...rules },
+    shares: { ...defaultParameters.shares, ...shares }
+  }
   const credits = updateCredits(
     { ...parameters, submissionGas: 0 },
     {
@@ -41,7 +45,10 @@ describe("RW-3: a sole merger", () => {
   })
 
   it("gets a credit for each merge before the seventh revision", () => {
-    expect(creditsOf([one, one, one], { revision: 6 })).toEqual({ merges: Array(3).fill(2_000_000_001n), refund: 100_000n })
+    expect(creditsOf([one, one, one], { revision: 6 })).toEqual({
+      merges: Array(3).fill(2_000_000_001n),
+      refund: 100_000n
+    })
   })
 })
 

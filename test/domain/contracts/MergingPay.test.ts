@@ -13,12 +13,18 @@ const large: ProofCosts = { block: 26, merge: 51, blocksPerMerge: 1, settlement:
 const small: ProofCosts = { block: 1, merge: 36, blocksPerMerge: 8, settlement: 28 }
 const blocks = 16
 
-/** Three provers with the same time: one proves blocks, one merges, and one does whatever is next, as lignum's planner does. */
+/**
+ * Three provers with the same time: one proves blocks, one merges, and one does whatever is next, as lignum's planner
+ * does.
+ */
 const provesBlocks = prover(1)
 const merges = prover(2)
 const doesBoth = prover(3)
 
-/** Shares the work of many updates out, and returns what each prover earned in a second of work, in thousandths of an ether. */
+/**
+ * Shares the work of many updates out, and returns what each prover earned in a second of work, in thousandths of an
+ * ether.
+ */
 const earningsBy = (shares: ProtocolParameters["shares"], costs: ProofCosts): ReadonlyMap<Address, number> => {
   const parameters = new ProtocolParameters({ ...defaultParameters, shares })
   const random = seededRandom("merging pay")
@@ -52,22 +58,32 @@ const earningsBy = (shares: ProtocolParameters["shares"], costs: ProofCosts): Re
       protocolReserve: 0n
     })) earned.set(account, (earned.get(account) ?? 0n) + amount)
   }
-  return new Map([...worked].map(([account, seconds]) => [account, Number(earned.get(account)! / 10n ** 9n) / seconds / 1_000]))
+  return new Map(
+    [...worked].map(([account, seconds]) => [account, Number(earned.get(account)! / 10n ** 9n) / seconds / 1_000])
+  )
 }
 
-const spread = (earnings: ReadonlyMap<Address, number>) => Math.max(...earnings.values()) / Math.min(...earnings.values())
+const spread = (earnings: ReadonlyMap<Address, number>) =>
+  Math.max(...earnings.values()) / Math.min(...earnings.values())
 
 describe("RW-2: shares for merged proofs", () => {
   it("pay equal provers alike, whether they prove blocks, merge or do both", () => {
     for (const costs of [large, small]) {
       assert.isAtMost(spread(earningsBy(evenShares(defaultParameters.shares, costs, blocks), costs)), 1.05)
-      assert.isAtLeast(spread(earningsBy(defaultParameters.shares, costs)), 3, "the default shares are for proofs that need no merges")
+      assert.isAtLeast(
+        spread(earningsBy(defaultParameters.shares, costs)),
+        3,
+        "the default shares are for proofs that need no merges"
+      )
     }
   })
 
   it("leave redundancy and reserve as they are, and sum to the whole pot", () => {
     const { leaf, merge, redundancy, reserve, submission } = evenShares(defaultParameters.shares, large, blocks)
-    assert.deepStrictEqual([redundancy, reserve], [defaultParameters.shares.redundancy, defaultParameters.shares.reserve])
+    assert.deepStrictEqual(
+      [redundancy, reserve],
+      [defaultParameters.shares.redundancy, defaultParameters.shares.reserve]
+    )
     assert.strictEqual(leaf + merge + submission, 8_500)
     assert.isAbove(merge, leaf)
   })

@@ -14,8 +14,10 @@ const durations = [
   "reputationHalfLife"
 ] as const
 
-const refuses = (change: Partial<ProtocolParameters>) => assert.throws(() => new ProtocolParameters({ ...defaultParameters, ...change }))
-const takes = (change: Partial<ProtocolParameters>) => assert.doesNotThrow(() => new ProtocolParameters({ ...defaultParameters, ...change }))
+const refuses = (change: Partial<ProtocolParameters>) =>
+  assert.throws(() => new ProtocolParameters({ ...defaultParameters, ...change }))
+const takes = (change: Partial<ProtocolParameters>) =>
+  assert.doesNotThrow(() => new ProtocolParameters({ ...defaultParameters, ...change }))
 
 describe("protocol parameters", () => {
   it("ST-5, ST-6, RW-4, RW-6, CP-4, FM-3: a time scale divides all durations, and nothing else", () => {
@@ -39,7 +41,8 @@ describe("protocol parameters", () => {
   it("CP-4: however fast the clock, no duration vanishes and the deadline stays behind the first turn and the full bonus", () => {
     const fastest = scaleTime(defaultParameters, 1e9)
     assert.deepEqual(durations.map((name) => fastest[name]), [1, 1, 1, 1, 3, 1, 1, 1, 1])
-    for (let scale = 1; scale < 1e6; scale = Math.ceil(scale * 1.7)) assert.doesNotThrow(() => scaleTime(defaultParameters, scale), `${scale}`)
+    for (let scale = 1; scale < 1e6; scale = Math.ceil(scale * 1.7))
+      assert.doesNotThrow(() => scaleTime(defaultParameters, scale), `${scale}`)
   })
 
   it("ST-6: what makes no sense is refused", () => {

@@ -13,7 +13,8 @@ const withdraw = (refused = false) => ({ _tag: "Withdraw" as const, prover: prov
 describe("ST-6: who takes part in turns", () => {
   it("ST-6: registration costs exactly the bond, once", () => {
     const scenario = new Scenario()
-    for (const value of [0n, bond - 1n, bond + 1n]) assert.deepEqual(scenario.refused(join(prover(1), value)), ["ST6_BondMismatch", value, bond])
+    for (const value of [0n, bond - 1n, bond + 1n])
+      assert.deepEqual(scenario.refused(join(prover(1), value)), ["ST6_BondMismatch", value, bond])
     assert.deepEqual(scenario.call(join()), [{ _tag: "ProverRegistered", prover: prover(1), position: 0 }])
     assert.deepEqual(scenario.refused(join()), ["ST6_AlreadyRegistered", prover(1)])
     assert.deepEqual(scenario.call(join(prover(2))), [{ _tag: "ProverRegistered", prover: prover(2), position: 1 }])
@@ -23,9 +24,19 @@ describe("ST-6: who takes part in turns", () => {
     const scenario = new Scenario()
     scenario.provers(prover(1), prover(2), prover(3))
     assert.deepEqual(scenario.refused(leave(prover(4))), ["ST6_NotRegistered", prover(4)])
-    assert.deepEqual(scenario.call(leave()), [{ _tag: "ProverLeft", prover: prover(1), moved: prover(3), unlocksAt: begin + delay }])
+    assert.deepEqual(scenario.call(leave()), [{
+      _tag: "ProverLeft",
+      prover: prover(1),
+      moved: prover(3),
+      unlocksAt: begin + delay
+    }])
     assert.deepEqual(scenario.observed().provers.map((place) => place.prover), [prover(3), prover(2)])
-    assert.deepEqual(scenario.call(leave(prover(2))), [{ _tag: "ProverLeft", prover: prover(2), moved: zeroAddress, unlocksAt: begin + delay }])
+    assert.deepEqual(scenario.call(leave(prover(2))), [{
+      _tag: "ProverLeft",
+      prover: prover(2),
+      moved: zeroAddress,
+      unlocksAt: begin + delay
+    }])
     assert.deepEqual(scenario.observed().provers.map((place) => place.prover), [prover(3)])
   })
 
@@ -33,7 +44,10 @@ describe("ST-6: who takes part in turns", () => {
     const scenario = new Scenario()
     scenario.provers(prover(1), prover(2), prover(3))
     const at = (position: bigint, among: number) => proverAt(scenario.state.provers, position, among)
-    assert.deepEqual([0n, 2n].map((position) => at(position, 3)), [{ prover: prover(1), since: begin }, { prover: prover(3), since: begin }])
+    assert.deepEqual([0n, 2n].map((position) => at(position, 3)), [
+      { prover: prover(1), since: begin },
+      { prover: prover(3), since: begin }
+    ])
     scenario.wait(10n).call(leave())
     assert.deepEqual([0n, 1n, 2n].map((position) => at(position, 3)), [
       { prover: prover(3), since: begin + 10n },
@@ -72,7 +86,8 @@ describe("ST-6: who takes part in turns", () => {
     assert.strictEqual(proverAt(scenario.state.provers, 7n, 3).prover, zeroAddress)
     const order = [prover(1), prover(2), prover(3)]
     scenario.provers(...order)
-    const at = (position: bigint, among: number) => order.indexOf(proverAt(scenario.state.provers, position, among).prover)
+    const at = (position: bigint, among: number) =>
+      order.indexOf(proverAt(scenario.state.provers, position, among).prover)
     assert.deepEqual([0n, 1n, 2n, 3n].map((position) => at(position, 3)), [0, 1, 2, 0])
     assert.deepEqual([0n, 1n, 2n, 3n].map((position) => at(position, 2)), [0, 1, 0, 1])
     // Two left: places 3 and 4 of five count once more.

@@ -26,21 +26,33 @@ const opened = (paid: ReadonlyArray<Leaf> = leaves(1, 3), parameters: Partial<Pr
   const emitted = scenario.submit(update)
   const transition = transitionOf(before, update, emitted, scenario.at)
   const { holder } = transition
-  const redundancy = (change: Partial<Redundancy> = {}): Redundancy => ({ transition, system: 1, provers: [holder, holder, holder], mergers: [], ...change })
+  const redundancy = (change: Partial<Redundancy> = {}): Redundancy => ({
+    transition,
+    system: 1,
+    provers: [holder, holder, holder],
+    mergers: [],
+    ...change
+  })
   return {
     scenario,
     transition,
     emitted,
     holder,
     redundancy,
-    submit: (change: Partial<Redundancy> = {}) => scenario.call({ _tag: "SubmitRedundant", sender: holder, redundancy: redundancy(change), proofHolds: true }),
+    submit: (change: Partial<Redundancy> = {}) =>
+      scenario.call({ _tag: "SubmitRedundant", sender: holder, redundancy: redundancy(change), proofHolds: true }),
     refused: (change: Partial<Redundancy> = {}, sender: Address = holder, proofHolds = true) =>
       scenario.refused({ _tag: "SubmitRedundant", sender, redundancy: redundancy(change), proofHolds })
   }
 }
 
 /** Who holds the redundancy turn of an update; none where no turn is opened. */
-const holderFor = (depth: number, submitter: Address, provers: ReadonlyArray<Address>, later: ReadonlyArray<Address> = []) => {
+const holderFor = (
+  depth: number,
+  submitter: Address,
+  provers: ReadonlyArray<Address>,
+  later: ReadonlyArray<Address> = []
+) => {
   const scenario = new Scenario()
   scenario.provers(...provers)
   const checkpoints = Array.from({ length: depth }, (_, i) => scenario.checkpoint(i + 1))
@@ -50,7 +62,12 @@ const holderFor = (depth: number, submitter: Address, provers: ReadonlyArray<Add
 
 describe("RW-4: who holds the redundancy turn", () => {
   it("RW-4: goes round the provers of the checkpoint's registration, by its depth", () => {
-    assert.deepEqual([1, 2, 3, 4].map((depth) => holderFor(depth, bystander, [first, second, third])), [second, third, first, second])
+    assert.deepEqual([1, 2, 3, 4].map((depth) => holderFor(depth, bystander, [first, second, third])), [
+      second,
+      third,
+      first,
+      second
+    ])
     assert.deepEqual([1, 2].map((depth) => holderFor(depth, bystander, [first, second], [third])), [second, first])
   })
 
@@ -101,7 +118,13 @@ describe("RW-4: a redundant proof", () => {
   it("RW-4: earns each block's share once, and no reputation: the work counted for the provers of the update", () => {
     const { holder, refused, scenario, submit } = opened()
     assert.deepEqual(submit(), [
-      ...[1, 2, 3].map((number) => ({ _tag: "Credited" as const, number: number as never, account: holder, kind: "redundancy" as const, amount: share })),
+      ...[1, 2, 3].map((number) => ({
+        _tag: "Credited" as const,
+        number: number as never,
+        account: holder,
+        kind: "redundancy" as const,
+        amount: share
+      })),
       { _tag: "Released", reserve: "redundancy", firstNumber: 1 as never, lastNumber: 3 as never, amount: 3n * share },
       { _tag: "RedundancyProven", toHash: ref(3).hash, holder, system: 1, earned: 3n * share }
     ])
@@ -159,14 +182,33 @@ describe("RW-4: a redundant proof", () => {
     assert.deepEqual(refused({ transition: { ...transition, settledAt: transition.settledAt + 1n } }), unknown)
     assert.deepEqual(refused({ transition: { ...transition, shares: [share, share, share + 1n] } }), unknown)
     assert.deepEqual(refused({ transition: { ...transition, holder: bystander } }, bystander), unknown)
-    assert.deepEqual(refused({ transition: { ...transition, from: new BlockRef({ ...transition.from, hash: ref(9).hash }) } }), unknown)
-    assert.deepEqual(refused({ transition: { ...transition, from: new BlockRef({ ...transition.from, number: BlockNumber.make(1) }) } }), unknown)
-    assert.deepEqual(refused({ transition: { ...transition, leaves: transition.leaves.map((leaf) => new Leaf({ ...leaf, prover: holder })) } }), unknown)
-    assert.deepEqual(refused({ transition: { ...transition, leaves: transition.leaves.slice(0, 2), shares: [share, share] } }), [
+    assert.deepEqual(
+      refused({ transition: { ...transition, from: new BlockRef({ ...transition.from, hash: ref(9).hash }) } }),
+      unknown
+    )
+    assert.deepEqual(
+      refused({
+        transition: { ...transition, from: new BlockRef({ ...transition.from, number: BlockNumber.make(1) }) }
+      }),
+      unknown
+    )
+    assert.deepEqual(
+      refused({
+        transition: { ...transition, leaves: transition.leaves.map((leaf) => new Leaf({ ...leaf, prover: holder })) }
+      }),
+      unknown
+    )
+    assert.deepEqual(
+      refused({ transition: { ...transition, leaves: transition.leaves.slice(0, 2), shares: [share, share] } }),
+      [
+        "RW4_TransitionUnknown",
+        ref(2).hash
+      ]
+    )
+    assert.deepEqual(refused({ transition: { ...transition, leaves: [], shares: [] } }), [
       "RW4_TransitionUnknown",
-      ref(2).hash
+      toHex32(0n)
     ])
-    assert.deepEqual(refused({ transition: { ...transition, leaves: [], shares: [] } }), ["RW4_TransitionUnknown", toHex32(0n)])
   })
 
   it("RW-4, ST-3: one prover for each block, an allowed system, and a proof that holds", () => {

@@ -10,7 +10,11 @@ const validators = (...numbers: ReadonlyArray<number>) => numbers.map((n) => ({ 
 /** The block that consensus builds at a height after a revert. */
 const forked = (number: number) => leaves(number, number, prover(1), ether, 16_000n, 1)
 
-const register = (checkpoint: Checkpoint, certificate = signed()) => ({ _tag: "RegisterCheckpoint" as const, checkpoint, ...certificate })
+const register = (checkpoint: Checkpoint, certificate = signed()) => ({
+  _tag: "RegisterCheckpoint" as const,
+  checkpoint,
+  ...certificate
+})
 
 describe("CP-1: one chain of checkpoints", () => {
   it("CP-1: begins at genesis and is appended to at its head", () => {
@@ -18,7 +22,16 @@ describe("CP-1: one chain of checkpoints", () => {
     const { checkpoints, headId } = scenario.observed()
     assert.strictEqual(headId, scenario.genesis.id)
     assert.deepEqual(checkpoints, [
-      { id: headId, number: 0 as never, registeredAt: begin - 10n, continuedAt: 0n, continuedAmong: 0, depth: 0, generation: 0, live: true }
+      {
+        id: headId,
+        number: 0 as never,
+        registeredAt: begin - 10n,
+        continuedAt: 0n,
+        continuedAmong: 0,
+        depth: 0,
+        generation: 0,
+        live: true
+      }
     ])
     scenario.provers(prover(1), prover(2))
     scenario.wait(5n)
@@ -52,7 +65,11 @@ describe("CP-1: one chain of checkpoints", () => {
   it("CP-1: the parent is the head, and the number above the head's", () => {
     const scenario = new Scenario()
     const first = scenario.checkpoint(3)
-    assert.deepEqual(scenario.refused(register(checkpointAt(scenario.genesis, 4))), ["CP1_ParentIsNotHead", scenario.genesis.id, first.id])
+    assert.deepEqual(scenario.refused(register(checkpointAt(scenario.genesis, 4))), [
+      "CP1_ParentIsNotHead",
+      scenario.genesis.id,
+      first.id
+    ])
     assert.deepEqual(scenario.refused(register(checkpointAt(first, 3, 1))), ["CP1_NumberNotAboveHead", 3n, 3n])
     assert.deepEqual(scenario.refused(register(checkpointAt(first, 2_052))), ["CP1_TooFar", 2_052n, 2_051n])
     scenario.call(register(checkpointAt(first, 4)))
@@ -72,9 +89,14 @@ describe("CP-2: certificates", () => {
 
   it("CP-2: what stands before the certificate is refused first", () => {
     const scenario = new Scenario()
-    assert.strictEqual(scenario.refused(register(checkpointAt(scenario.genesis, 0), signed(16n)))[0], "CP1_NumberNotAboveHead")
     assert.strictEqual(
-      scenario.refused(register(new Checkpoint({ ...checkpointAt(scenario.genesis, 0), parent: unknownId }), signed(16n)))[0],
+      scenario.refused(register(checkpointAt(scenario.genesis, 0), signed(16n)))[0],
+      "CP1_NumberNotAboveHead"
+    )
+    assert.strictEqual(
+      scenario.refused(
+        register(new Checkpoint({ ...checkpointAt(scenario.genesis, 0), parent: unknownId }), signed(16n))
+      )[0],
       "CP1_ParentIsNotHead"
     )
   })
@@ -83,11 +105,18 @@ describe("CP-2: certificates", () => {
 describe("CP-3: hand-over", () => {
   it("CP-3: the set in force appoints the next, which certifies from then on", () => {
     const scenario = new Scenario()
-    assert.deepEqual(scenario.call({ _tag: "HandOver", validators: validators(1), validUntil: scenario.at, ...signed() }), [
-      { _tag: "ValidatorSetChanged", epoch: 1n, validators: 1, keys: [key(1)] }
-    ])
+    assert.deepEqual(
+      scenario.call({ _tag: "HandOver", validators: validators(1), validUntil: scenario.at, ...signed() }),
+      [
+        { _tag: "ValidatorSetChanged", epoch: 1n, validators: 1, keys: [key(1)] }
+      ]
+    )
     assert.deepEqual(scenario.observed().validators, { epoch: 1n, count: 1 })
-    assert.deepEqual(scenario.refused(register(checkpointAt(scenario.genesis, 1), signed(3n))), ["CP2_UnknownSigner", 3n, 1n])
+    assert.deepEqual(scenario.refused(register(checkpointAt(scenario.genesis, 1), signed(3n))), [
+      "CP2_UnknownSigner",
+      3n,
+      1n
+    ])
     scenario.call(register(checkpointAt(scenario.genesis, 1), signed(1n)))
   })
 
@@ -98,15 +127,26 @@ describe("CP-3: hand-over", () => {
     assert.deepEqual(handOver([]), ["CP3_ValidatorCount", 0n, 64n])
     assert.deepEqual(handOver(validators(...Array(65).keys())), ["CP3_ValidatorCount", 65n, 64n])
     assert.deepEqual(handOver(validators(1, 2, 1, 2)), ["CP3_DuplicateKey", 0n, 2n])
-    assert.deepEqual(handOver([...validators(1), { key: key(2), possessionHolds: false }]), ["CP3_PossessionInvalid", 1n])
+    assert.deepEqual(handOver([...validators(1), { key: key(2), possessionHolds: false }]), [
+      "CP3_PossessionInvalid",
+      1n
+    ])
     assert.deepEqual(handOver([], signed(1n)), ["CP2_QuorumNotReached", 1n, 3n])
-    scenario.call({ _tag: "HandOver", validators: validators(...Array(64).keys()), validUntil: scenario.at, ...signed() })
+    scenario.call({
+      _tag: "HandOver",
+      validators: validators(...Array(64).keys()),
+      validUntil: scenario.at,
+      ...signed()
+    })
   })
 
   it("CP-3: expires", () => {
     const scenario = new Scenario()
     const validUntil = scenario.at - 1n
-    assert.deepEqual(scenario.refused({ _tag: "HandOver", validators: validators(1), validUntil, ...signed(0n) }), ["CP3_DecisionExpired", validUntil])
+    assert.deepEqual(scenario.refused({ _tag: "HandOver", validators: validators(1), validUntil, ...signed(0n) }), [
+      "CP3_DecisionExpired",
+      validUntil
+    ])
   })
 })
 
@@ -166,7 +206,8 @@ describe("CP-4: revert", () => {
   it("CP-4: the two checkpoints are linked, live, and around the tip", () => {
     const { four, scenario, six, two } = pending()
     scenario.wait(3n * deadline)
-    const refused = (fallback: Checkpoint, oldest: Checkpoint) => scenario.refused({ _tag: "RevertUnproven", fallback, oldest })
+    const refused = (fallback: Checkpoint, oldest: Checkpoint) =>
+      scenario.refused({ _tag: "RevertUnproven", fallback, oldest })
     assert.deepEqual(refused(two, six), ["CP4_NotLinked"])
     const stranger = checkpointAt(two, 5)
     assert.deepEqual(refused(two, stranger), ["CP4_NotLive", stranger.id])

@@ -42,15 +42,22 @@ describe("FM-3: reputation decays", () => {
     assert.strictEqual(decayed(0n, 5n, week), 0n)
   })
 
-  it.prop("FM-3: never up with time, never down with the amount", [Amount, Amount, Elapsed, Elapsed], ([a, b, s, t]) => {
-    const [few, many] = a < b ? [a, b] : [b, a]
-    const [soon, late] = s < t ? [s, t] : [t, s]
-    assert.isTrue(decayed(few, soon, week) <= decayed(many, soon, week))
-    assert.isTrue(decayed(many, late, week) <= decayed(many, soon, week))
-    assert.isTrue(decayed(many, soon, week) <= many)
-  })
+  it.prop(
+    "FM-3: never up with time, never down with the amount",
+    [Amount, Amount, Elapsed, Elapsed],
+    ([a, b, s, t]) => {
+      const [few, many] = a < b ? [a, b] : [b, a]
+      const [soon, late] = s < t ? [s, t] : [t, s]
+      assert.isTrue(decayed(few, soon, week) <= decayed(many, soon, week))
+      assert.isTrue(decayed(many, late, week) <= decayed(many, soon, week))
+      assert.isTrue(decayed(many, soon, week) <= many)
+    }
+  )
 
-  it.prop("FM-3: within the precision of a double of 2^-t", [between(1n << 60n, (1n << 80n) - 1n), between(0n, 8n * week)], ([amount, elapsed]) => {
+  it.prop("FM-3: within the precision of a double of 2^-t", [
+    between(1n << 60n, (1n << 80n) - 1n),
+    between(0n, 8n * week)
+  ], ([amount, elapsed]) => {
     const exact = Number(amount) * 2 ** (-Number(elapsed) / Number(week))
     assert.isBelow(Math.abs(Number(decayed(amount, elapsed, week)) / exact - 1), 1e-11)
   })
@@ -69,7 +76,11 @@ describe("FM-3: the total of all reputations", () => {
       exact = exact * 2 ** (-Number(every) / Number(halfLife)) + Number(gas)
     }
     const end = now + BigInt(updates - 1) * every
-    return { total: totalAt(total, end, halfLife), sum: parts.reduce((sum, part) => sum + reputationAt(part, end, halfLife), 0n), exact }
+    return {
+      total: totalAt(total, end, halfLife),
+      sum: parts.reduce((sum, part) => sum + reputationAt(part, end, halfLife), 0n),
+      exact
+    }
   }
 
   it("FM-3: a week of updates, one every 12 seconds, decays it as fast as its parts: within a ten-thousandth", () => {
@@ -91,7 +102,14 @@ describe("FM-3: the total of all reputations", () => {
   })
 
   it.prop("FM-3: its parts never exceed it, whenever and however much who works", [
-    Schema.Array(Schema.Tuple([between(0n, 3n * week), between(1n, 1n << 40n), Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 3 })), Schema.Boolean]))
+    Schema.Array(
+      Schema.Tuple([
+        between(0n, 3n * week),
+        between(1n, 1n << 40n),
+        Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 3 })),
+        Schema.Boolean
+      ])
+    )
       .check(
         Schema.isMaxLength(40)
       )
@@ -120,7 +138,10 @@ describe("FM-3: reputation grows by work", () => {
   it("FM-3: what is left decays before it grows", () => {
     const first = work(noReputation, 1000n, now, week)
     assert.deepEqual(work(first, 7n, now + week, week), { amount: 507n, workedAt: now + week, updates: 2 })
-    assert.deepEqual(addWork(addWork({ amount: 0n, at: 0n }, 1000n, now, week), 7n, now + week, week), { amount: 507n, at: now + week })
+    assert.deepEqual(addWork(addWork({ amount: 0n, at: 0n }, 1000n, now, week), 7n, now + week, week), {
+      amount: 507n,
+      at: now + week
+    })
   })
 
   it("FM-3: stands at the width that L1 has for it", () => {

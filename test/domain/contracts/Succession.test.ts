@@ -8,9 +8,11 @@ const delay = 168n * hour
 const candidate = { stateUpdate: prover(0x51), systems: new Map([[1, { bindsMergers: false }]]) }
 const forever = 2n ** 63n
 
-const withdraw = (scenario: Scenario) => scenario.call({ _tag: "NameSuccessor", successor: undefined, validUntil: forever, ...signed() })
+const withdraw = (scenario: Scenario) =>
+  scenario.call({ _tag: "NameSuccessor", successor: undefined, validUntil: forever, ...signed() })
 
-const name = (scenario: Scenario, successor = candidate) => scenario.call({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
+const name = (scenario: Scenario, successor = candidate) =>
+  scenario.call({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
 
 const install = (scenario: Scenario) => {
   name(scenario)
@@ -18,7 +20,13 @@ const install = (scenario: Scenario) => {
 }
 
 const switchOff = (scenario: Scenario, system: number) =>
-  scenario.call({ _tag: "SwitchOff", stateUpdate: scenario.state.office.stateUpdate, system, validUntil: forever, ...signed() })
+  scenario.call({
+    _tag: "SwitchOff",
+    stateUpdate: scenario.state.office.stateUpdate,
+    system,
+    validUntil: forever,
+    ...signed()
+  })
 
 describe("ST-10: a successor of the state update", () => {
   it("ST-10: takes office after the delay, and goes on from the tip", () => {
@@ -31,7 +39,11 @@ describe("ST-10: a successor of the state update", () => {
     scenario.wait(delay - 1n)
     assert.deepEqual(scenario.refused({ _tag: "InstallSuccessor" }), ["ST10_NotDue", dueAt])
     const installed = scenario.wait(1n).call({ _tag: "InstallSuccessor" })
-    assert.deepEqual(installed, [{ _tag: "SuccessorInstalled", predecessor: stateUpdate, successor: candidate.stateUpdate }])
+    assert.deepEqual(installed, [{
+      _tag: "SuccessorInstalled",
+      predecessor: stateUpdate,
+      successor: candidate.stateUpdate
+    }])
     assert.strictEqual(scenario.observed().idleSince, scenario.at)
     scenario.submit(scenario.updateTo(4, [last]))
     assert.deepInclude(scenario.observed(), {
@@ -64,7 +76,10 @@ describe("ST-10: a successor of the state update", () => {
     assert.deepEqual(scenario.refused({ ...decision, successor: undefined, ...signed() }), ["ST10_NoSuccessor"])
     assert.deepEqual(scenario.refused({ ...decision, successor: prover(7), ...signed() }), ["ST10_NoSuccessor"])
     assert.deepEqual(scenario.refused({ ...decision, ...signed(3n) }), ["CP2_QuorumNotReached", 2n, 3n])
-    assert.deepEqual(scenario.refused({ ...decision, validUntil: scenario.at - 1n, ...signed() }), ["CP3_DecisionExpired", scenario.at - 1n])
+    assert.deepEqual(scenario.refused({ ...decision, validUntil: scenario.at - 1n, ...signed() }), [
+      "CP3_DecisionExpired",
+      scenario.at - 1n
+    ])
   })
 
   it("ST-10: expires if no account installs it for as long again", () => {
@@ -103,13 +118,22 @@ describe("ST-11: verifiers that are switched off", () => {
     assert.deepEqual(switchOff(scenario, 1), [{ _tag: "VerifierSwitchedOff", system: 1 }])
     assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(1, [last])), ["ST3_SystemUnknown", 1n])
     scenario.submit(scenario.updateTo(1, [last], { system: 2 }))
-    assert.deepEqual(scenario.refused({ _tag: "SwitchOff", stateUpdate, system: 1, validUntil: forever, ...signed() }), ["ST3_SystemUnknown", 1n])
+    assert.deepEqual(
+      scenario.refused({ _tag: "SwitchOff", stateUpdate, system: 1, validUntil: forever, ...signed() }),
+      ["ST3_SystemUnknown", 1n]
+    )
   })
 
   it("ST-11: of the named successor are off when it takes office", () => {
     const scenario = new Scenario()
     const last = scenario.checkpoint(2)
-    const decision = { _tag: "SwitchOff", stateUpdate: candidate.stateUpdate, system: 1, validUntil: forever, ...signed() } as const
+    const decision = {
+      _tag: "SwitchOff",
+      stateUpdate: candidate.stateUpdate,
+      system: 1,
+      validUntil: forever,
+      ...signed()
+    } as const
     assert.deepEqual(scenario.refused(decision), ["ST10_NoSuccessor"])
     name(scenario)
     scenario.call(decision)
@@ -126,9 +150,14 @@ describe("ST-11: verifiers that are switched off", () => {
     assert.notStrictEqual(scenario.observed().idleSince, 0n)
     switchOff(scenario, 2)
     scenario.wait(48n * hour)
-    assert.deepInclude(scenario.observed(), { idleSince: 0n, turn: { inFallback: false, index: 0, holder: zeroAddress, endsAt: 0n } })
+    assert.deepInclude(scenario.observed(), {
+      idleSince: 0n,
+      turn: { inFallback: false, index: 0, holder: zeroAddress, endsAt: 0n }
+    })
     assert.deepEqual(scenario.refused({ _tag: "AnnounceRevert" }), ["ST11_NoVerifier"])
-    assert.deepEqual(scenario.refused({ _tag: "RevertUnproven", fallback: scenario.genesis, oldest: last }), ["ST11_NoVerifier"])
+    assert.deepEqual(scenario.refused({ _tag: "RevertUnproven", fallback: scenario.genesis, oldest: last }), [
+      "ST11_NoVerifier"
+    ])
     install(scenario)
     assert.strictEqual(scenario.observed().revertDueAt, 0n, "the announcement stays with the predecessor")
     assert.strictEqual(scenario.observed().turn.endsAt, scenario.at + 5n * hour)

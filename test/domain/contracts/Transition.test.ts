@@ -36,6 +36,7 @@ describe("redundancy", () => {
       { from: transition.to },
       { system: 2 }
     ] as const
-    for (const change of others) assert.notStrictEqual(transitionClaim(new Transition({ ...transition, ...change })), claim)
+    for (const change of others)
+      assert.notStrictEqual(transitionClaim(new Transition({ ...transition, ...change })), claim)
   })
 })

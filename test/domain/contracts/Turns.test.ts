@@ -12,7 +12,10 @@ const everyone = [prover(1), prover(2), prover(3)]
 /** No bonus and no lapse: turns alone move money. */
 const plain = { bonusCap: Wei.make(0n), redundancyWindow: 2 ** 32 - 1 }
 
-/** Three provers, money in the vault, and everything up to block 9 checkpointed; the tip at block 1, updated when the scenario begins. */
+/**
+ * Three provers, money in the vault, and everything up to block 9 checkpointed; the tip at block 1, updated when the
+ * scenario begins.
+ */
 const idle = (parameters: Partial<ProtocolParameters> = {}, provers = everyone) => {
   const scenario = new Scenario({ ...plain, ...parameters })
   scenario.provers(...provers)
@@ -52,7 +55,12 @@ describe("ST-4: the idle clock", () => {
 describe("ST-5: the race", () => {
   it("ST-5: lasts to the second, and anyone earns the submission", () => {
     const scenario = idle().wait(fallback - 1n)
-    assert.deepEqual(scenario.observed().turn, { inFallback: false, index: 0, holder: zeroAddress, endsAt: begin + fallback })
+    assert.deepEqual(scenario.observed().turn, {
+      inFallback: false,
+      index: 0,
+      holder: zeroAddress,
+      endsAt: begin + fallback
+    })
     assert.deepEqual(only(scenario.submit(next(scenario)), "UpdatedInTurn", "TurnMissed"), [])
     assert.strictEqual(scenario.credit(bystander), ether / 5n)
   })
@@ -170,7 +178,9 @@ describe("ST-6: turns", () => {
     }
     const running = turnNow()
     const paid = (submitter: Address) =>
-      only(scenario.submit(next(scenario), submitter), "Credited").flatMap(({ account, kind }) => kind === "leaf" ? [] : [[account, kind]])
+      only(scenario.submit(next(scenario), submitter), "Credited").flatMap(({ account, kind }) =>
+        kind === "leaf" ? [] : [[account, kind]]
+      )
     assert.deepEqual([paid(bystander), paid(bystander)], [[], []])
     scenario.wait(turn - 1n)
     assert.deepEqual(turnNow(), running)
@@ -179,7 +189,12 @@ describe("ST-6: turns", () => {
     assert.deepEqual([paid(bystander), paid(running.holder)], [[], [[running.holder, "submission"]]])
     const updatedAt = scenario.at
     scenario.wait(1n)
-    assert.deepEqual(scenario.observed().turn, { inFallback: false, index: 0, holder: zeroAddress, endsAt: updatedAt + fallback })
+    assert.deepEqual(scenario.observed().turn, {
+      inFallback: false,
+      index: 0,
+      holder: zeroAddress,
+      endsAt: updatedAt + fallback
+    })
     assert.deepEqual(paid(bystander), [[bystander, "submission"]])
   })
 
@@ -258,7 +273,9 @@ describe("ST-6: missed turns", () => {
     assert.deepEqual(missed.map(({ holder, turn }) => [turn, holder]), [0, 1, 2].map((k) => [k, holders[k]]))
     const after = scenario.observed(...everyone)
     for (const [i, { reputation }] of before.accounts.entries()) {
-      assert.isTrue(after.accounts[i]!.reputation <= reputation / 2n + 1n && after.accounts[i]!.reputation >= reputation / 2n - 1n)
+      assert.isTrue(
+        after.accounts[i]!.reputation <= reputation / 2n + 1n && after.accounts[i]!.reputation >= reputation / 2n - 1n
+      )
       assert.strictEqual(after.accounts[i]!.updates, 1)
     }
     assert.strictEqual(after.totalReputation, before.totalReputation - missed.reduce((sum, { lost }) => sum + lost, 0n))
@@ -272,7 +289,10 @@ describe("ST-6: missed turns", () => {
   it("ST-6: of many, the last eight count", () => {
     for (const [index, first] of [[8n, 0], [9n, 1], [100n, 92]] as const) {
       const scenario = reputed().wait(fallback + index * turn)
-      assert.deepEqual(only(scenario.submit(next(scenario)), "TurnMissed").map(({ turn }) => turn), Array.from({ length: 8 }, (_, i) => first + i))
+      assert.deepEqual(
+        only(scenario.submit(next(scenario)), "TurnMissed").map(({ turn }) => turn),
+        Array.from({ length: 8 }, (_, i) => first + i)
+      )
     }
   })
 
@@ -316,7 +336,10 @@ describe("ST-6: missed turns", () => {
     const [scenario, updated] = [reputed(), reputed()].map((each) => each.wait(deadline + 1n))
     const emitted = scenario!.revert(scenario!.genesis, scenario!.head)
     updated!.wait(turn + 1n)
-    assert.deepEqual(emitted.map(({ _tag }) => _tag), [...Array.from({ length: 8 }, () => "TurnMissed"), "CheckpointsReverted"])
+    assert.deepEqual(emitted.map(({ _tag }) => _tag), [
+      ...Array.from({ length: 8 }, () => "TurnMissed"),
+      "CheckpointsReverted"
+    ])
     assert.deepEqual(only(emitted, "TurnMissed"), only(updated!.submit(next(updated!)), "TurnMissed"))
     assert.deepEqual(only(emitted, "TurnMissed").map(({ turn }) => turn), [31, 32, 33, 34, 35, 36, 37, 38])
     scenario!.head = scenario!.genesis
@@ -351,7 +374,13 @@ describe("ST-6: missed turns", () => {
     const scenario = reputed().wait(fallback + 3n * turn)
     const { holder } = scenario.observed().turn
     const emitted = scenario.submit(scenario.updateTo(4, undefined, { leaves: leaves(4, 4, holder, 0n, 1000n) }))
-    assert.deepEqual(emitted.map(({ _tag }) => _tag).slice(0, 5), ["UpdatedInTurn", "TurnMissed", "TurnMissed", "TurnMissed", "StateUpdated"])
+    assert.deepEqual(emitted.map(({ _tag }) => _tag).slice(0, 5), [
+      "UpdatedInTurn",
+      "TurnMissed",
+      "TurnMissed",
+      "TurnMissed",
+      "StateUpdated"
+    ])
     const { reputation, updates } = scenario.observed(holder).accounts[0]!
     assert.strictEqual(updates, 2)
     const lost = only(emitted, "TurnMissed").find((each) => each.holder === holder)!.lost

@@ -18,7 +18,10 @@ describe("ST-8: who submits", () => {
     const update = scenario.updateTo(2, [two], { submitter: prover(5) })
     assert.deepEqual(scenario.refusedUpdate({ ...update, submitter: zeroAddress }), ["ST8_NoSubmitter"])
     const emitted = scenario.call({ _tag: "SubmitUpdate", sender: prover(6), update, proofHolds: true, baseFee: 0n })
-    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "submission").map(({ account }) => account), [prover(5)])
+    assert.deepEqual(
+      only(emitted, "Credited").filter(({ kind }) => kind === "submission").map(({ account }) => account),
+      [prover(5)]
+    )
     assert.deepEqual(only(emitted, "StateUpdated").map(({ submitter }) => submitter), [prover(5)])
   })
 })
@@ -46,10 +49,16 @@ describe("ST-1: where an update starts and ends", () => {
   it("ST-1: needs blocks, and a proven boundary to start at", () => {
     const { scenario, two } = three()
     assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { leaves: [] })), ["ST1_NoBlocks"])
-    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { from: ref(1).hash })), ["ST1_FromIsNotABoundary", ref(1).hash])
+    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { from: ref(1).hash })), [
+      "ST1_FromIsNotABoundary",
+      ref(1).hash
+    ])
     // A block within an update is no boundary.
     scenario.submit(scenario.updateTo(2, [two]))
-    assert.deepEqual(scenario.refusedUpdate({ ...scenario.updateTo(4), from: ref(1).hash }), ["ST1_FromIsNotABoundary", ref(1).hash])
+    assert.deepEqual(scenario.refusedUpdate({ ...scenario.updateTo(4), from: ref(1).hash }), [
+      "ST1_FromIsNotABoundary",
+      ref(1).hash
+    ])
   })
 
   it("ST-1: an overlap passes through the tip, and only what lies beyond is accepted and paid", () => {
@@ -60,7 +69,10 @@ describe("ST-1: where an update starts and ends", () => {
     const aside = { ...over, leaves: over.leaves.with(1, leaves(2, 2, prover(9), 1n, 1n, 1)[0]!) }
     assert.deepEqual(scenario.refusedUpdate(aside), ["ST1_NotThroughTip", ref(2, 1).hash, ref(2).hash])
     const emitted = scenario.submit(over)
-    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "leaf").map(({ number }) => number as number), [3, 4, 5])
+    assert.deepEqual(
+      only(emitted, "Credited").filter(({ kind }) => kind === "leaf").map(({ number }) => number as number),
+      [3, 4, 5]
+    )
     assert.deepEqual(only(emitted, "StateUpdated")[0]!.fromNumber as number, 2)
   })
 
@@ -79,17 +91,38 @@ describe("ST-1: where an update starts and ends", () => {
         checkpoints: []
       }
       assert.deepEqual(scenario.call({ _tag: "SubmitUpdate", update: late, proofHolds: false, baseFee: 0n }), [
-        { _tag: "AlreadyProven", submitter: bystander, toNumber: BlockNumber.make(last), tipNumber: BlockNumber.make(3) }
+        {
+          _tag: "AlreadyProven",
+          submitter: bystander,
+          toNumber: BlockNumber.make(last),
+          tipNumber: BlockNumber.make(3)
+        }
       ])
     }
     assert.strictEqual(scenario.state.tip, before.tip)
     assert.strictEqual(scenario.state.vault, before.vault)
     // One block more is an update again.
     assert.deepEqual(
-      scenario.refusedUpdate({ system: 1, submitter: bystander, tooFew: 0, from: ref(0).hash, leaves: leaves(1, 4), mergers: [], checkpoints: [] }),
+      scenario.refusedUpdate({
+        system: 1,
+        submitter: bystander,
+        tooFew: 0,
+        from: ref(0).hash,
+        leaves: leaves(1, 4),
+        mergers: [],
+        checkpoints: []
+      }),
       ["ST2_NoCheckpoint"]
     )
-    scenario.submit({ system: 1, submitter: bystander, tooFew: 0, from: ref(0).hash, leaves: leaves(1, 4), mergers: [], checkpoints: [four, six] })
+    scenario.submit({
+      system: 1,
+      submitter: bystander,
+      tooFew: 0,
+      from: ref(0).hash,
+      leaves: leaves(1, 4),
+      mergers: [],
+      checkpoints: [four, six]
+    })
   })
 })
 
@@ -110,7 +143,8 @@ describe("ST-2: what continues END", () => {
 
   it("ST-2: the checkpoints are linked, and begin at or behind the tip", () => {
     const { four, scenario, six, two } = three()
-    const refused = (checkpoints: ReadonlyArray<Checkpoint>, to = 5) => scenario.refusedUpdate(scenario.updateTo(to, checkpoints))
+    const refused = (checkpoints: ReadonlyArray<Checkpoint>, to = 5) =>
+      scenario.refusedUpdate(scenario.updateTo(to, checkpoints))
     assert.deepEqual(refused([]), ["ST2_NoCheckpoint"])
     assert.deepEqual(refused([two, six]), ["ST2_CheckpointsNotLinked", 1n])
     assert.deepEqual(refused([two, four, two]), ["ST2_CheckpointsNotLinked", 2n])
@@ -130,30 +164,49 @@ describe("ST-2: what continues END", () => {
   it("ST-2: number and hash of END fit the checkpoint", () => {
     const { scenario, two } = three()
     const other = leaves(1, 2, prover(1), 1n, 1n, 1)
-    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { leaves: other })), ["ST2_NotContinued", 2n, 2n])
+    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { leaves: other })), [
+      "ST2_NotContinued",
+      2n,
+      2n
+    ])
     assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(3, [two])), ["ST2_NotContinued", 3n, 2n])
-    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(1, [two], { leaves: leaves(2, 2) })), ["ST2_NotContinued", 1n, 2n])
+    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(1, [two], { leaves: leaves(2, 2) })), [
+      "ST2_NotContinued",
+      1n,
+      2n
+    ])
   })
 })
 
 describe("ST-3, ST-7: proof systems", () => {
   it("ST-3: one of the allowed systems verifies", () => {
     const { scenario, two } = three()
-    for (const system of [0, 3]) assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { system })), ["ST3_SystemUnknown", BigInt(system)])
-    for (const system of [1, 2]) assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { system }), false), ["ST3_ProofInvalid"])
+    for (const system of [0, 3])
+      assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { system })), [
+        "ST3_SystemUnknown",
+        BigInt(system)
+      ])
+    for (const system of [1, 2])
+      assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { system }), false), ["ST3_ProofInvalid"])
   })
 
   it("ST-3, RW-2: a system that merges nothing refuses mergers, also with a valid proof", () => {
     const { scenario, two } = three()
     for (const proofHolds of [true, false]) {
-      assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { mergers: [prover(5)] }), proofHolds), ["ST3_NothingMerged"])
+      assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(2, [two], { mergers: [prover(5)] }), proofHolds), [
+        "ST3_NothingMerged"
+      ])
     }
     scenario.submit(scenario.updateTo(2, [two], { system: 2, mergers: [prover(5)] }))
   })
 
   it("ST-3: what stands before the proof is refused first", () => {
     const { scenario, two } = three()
-    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(3, [two], { system: 9 }), false), ["ST2_NotContinued", 3n, 2n])
+    assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(3, [two], { system: 9 }), false), [
+      "ST2_NotContinued",
+      3n,
+      2n
+    ])
   })
 
   it("ST-7: the transition is the same whichever system proved it", () => {

@@ -3,7 +3,13 @@ import { Result } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { ageBonus, splitPot } from "../../../src/domain/contracts/Rewards.ts"
-import { earningsOf, raceTerms, turnTerms, updateCredits, type UpdateFacts } from "../../../src/domain/contracts/UpdateRewards.ts"
+import {
+  earningsOf,
+  raceTerms,
+  turnTerms,
+  updateCredits,
+  type UpdateFacts
+} from "../../../src/domain/contracts/UpdateRewards.ts"
 import { prover } from "../builders.ts"
 
 const self = prover(1)
@@ -11,7 +17,11 @@ const other = prover(2)
 const parameters = defaultParameters
 const { bonusRamp, shares, targetLag } = parameters
 const fees = Wei.make(10n ** 15n + 7n)
-const block = (number: number, by = self, proverFees = fees) => ({ number: BlockNumber.make(number), prover: by, proverFees })
+const block = (number: number, by = self, proverFees = fees) => ({
+  number: BlockNumber.make(number),
+  prover: by,
+  proverFees
+})
 
 const facts = (change: Partial<UpdateFacts> = {}): UpdateFacts => ({
   submitter: self,
@@ -38,12 +48,24 @@ describe("what an update brings", () => {
 
   it("RW-6: a block is as old as the first checkpoint that continues it", () => {
     const old = 1_000_000n - BigInt(targetLag + bonusRamp / 4)
-    const lines = credits({ checkpoints: [{ number: BlockNumber.make(2), registeredAt: old }, { number: BlockNumber.make(3), registeredAt: 1_000_000n }] })
+    const lines = credits({
+      checkpoints: [
+        { number: BlockNumber.make(2), registeredAt: old },
+        { number: BlockNumber.make(3), registeredAt: 1_000_000n }
+      ]
+    })
     const bonus = ageBonus(parameters, BigInt(targetLag + bonusRamp / 4))
     const due = splitPot(fees, shares, false, Wei.make(bonus))
-    assert.deepStrictEqual(lines.filter(({ kind }) => kind === "bonus").map(({ block, amount }) => [block as number, amount]), [[1, due.bonus], [2, due.bonus]])
+    assert.deepStrictEqual(
+      lines.filter(({ kind }) => kind === "bonus").map(({ block, amount }) => [block as number, amount]),
+      [[1, due.bonus], [2, due.bonus]]
+    )
     const submission = 2n * due.submission + splitPot(fees, shares, false).submission
-    assert.strictEqual(lines.find(({ kind }) => kind === "submission")!.amount as bigint, submission, "the submission is of the whole pots")
+    assert.strictEqual(
+      lines.find(({ kind }) => kind === "submission")!.amount as bigint,
+      submission,
+      "the submission is of the whole pots"
+    )
   })
 
   it("RW-6: bonuses end with the reserve, as it was before the update", () => {
@@ -58,17 +80,26 @@ describe("what an update brings", () => {
 
   it("RW-1: a vault that holds too little pays what is there", () => {
     const lines = credits({ unallocated: fees + fees / 2n })
-    assert.deepStrictEqual(lines.filter(({ kind }) => kind === "leaf").map(({ block, amount }) => [block as number, amount]), [
-      [1, splitPot(fees, shares, false).leaf],
-      [2, splitPot(Wei.make(fees / 2n), shares, false).leaf]
-    ])
+    assert.deepStrictEqual(
+      lines.filter(({ kind }) => kind === "leaf").map(({ block, amount }) => [block as number, amount]),
+      [
+        [1, splitPot(fees, shares, false).leaf],
+        [2, splitPot(Wei.make(fees / 2n), shares, false).leaf]
+      ]
+    )
   })
 
   it("ST-6: in another's turn the submission feeds the reserve; in one's own the bounty comes on top, as far as the reserve goes", () => {
     assert.isFalse(credits({ terms: { paid: false, bounty: 0n } }).some(({ kind }) => kind === "submission"))
     const terms = { paid: true, bounty: parameters.fallbackBounty }
-    const bounty = (protocolReserve: bigint) => credits({ terms, protocolReserve }).find(({ kind }) => kind === "bounty")
-    assert.deepStrictEqual(bounty(10n ** 18n), { block: BlockNumber.make(3), account: self, kind: "bounty", amount: parameters.fallbackBounty })
+    const bounty = (protocolReserve: bigint) =>
+      credits({ terms, protocolReserve }).find(({ kind }) => kind === "bounty")
+    assert.deepStrictEqual(bounty(10n ** 18n), {
+      block: BlockNumber.make(3),
+      account: self,
+      kind: "bounty",
+      amount: parameters.fallbackBounty
+    })
     // Nothing but what these pots leave over.
     assert.strictEqual(bounty(0n)!.amount as bigint, 3n * splitPot(fees, shares, false).reserve)
   })

@@ -44,7 +44,10 @@ describe("RW-1: pots", () => {
       { _tag: "PotShort", number: 2 as never, proverFees: 10_000n, pot: 5_000n },
       { _tag: "PotShort", number: 3 as never, proverFees: 10_000n, pot: 0n }
     ])
-    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "leaf").map(({ amount }) => amount), [7_500n, 3_750n])
+    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "leaf").map(({ amount }) => amount), [
+      7_500n,
+      3_750n
+    ])
     assert.strictEqual(scenario.state.vault.unallocated, 0n)
   })
 
@@ -52,7 +55,10 @@ describe("RW-1: pots", () => {
     const scenario = new Scenario()
     scenario.call({ _tag: "Fund", amount: 20_000n })
     scenario.checkpoint(2)
-    assert.deepEqual(only(scenario.submit(scenario.updateTo(2, undefined, { leaves: leaves(1, 2, prover(1), 10_000n) })), "PotShort"), [])
+    assert.deepEqual(
+      only(scenario.submit(scenario.updateTo(2, undefined, { leaves: leaves(1, 2, prover(1), 10_000n) })), "PotShort"),
+      []
+    )
   })
 })
 
@@ -75,10 +81,15 @@ describe("RW-2, RW-3: the split", () => {
     const scenario = rich()
     scenario.checkpoint(2)
     const mergers = [prover(5), prover(6), prover(5), prover(7), prover(7), prover(7), prover(7)]
-    const emitted = scenario.submit(scenario.updateTo(2, undefined, { system: 2, mergers, leaves: leaves(1, 2, prover(1), 10_001n) }))
+    const emitted = scenario.submit(
+      scenario.updateTo(2, undefined, { system: 2, mergers, leaves: leaves(1, 2, prover(1), 10_001n) })
+    )
     const merged = only(emitted, "Credited").filter(({ kind }) => kind === "merge")
     // 2 · 1500 in seven parts.
-    assert.deepEqual(merged.map(({ account, amount, number }) => [number as number, account, amount]), mergers.map((merger) => [2, merger, 428n]))
+    assert.deepEqual(
+      merged.map(({ account, amount, number }) => [number as number, account, amount]),
+      mergers.map((merger) => [2, merger, 428n])
+    )
     assert.strictEqual(scenario.credit(prover(5)), 856n)
     assert.deepEqual(only(emitted, "Reserved").at(-1)!.amount, 2n * 501n + 3_000n - 7n * 428n)
     assert.strictEqual(scenario.credit(prover(1)), 12_000n)
@@ -88,7 +99,11 @@ describe("RW-2, RW-3: the split", () => {
     const scenario = rich()
     scenario.checkpoint(1)
     const emitted = scenario.submit(
-      scenario.updateTo(1, undefined, { system: 2, mergers: [...Array(15).fill(prover(5)), prover(6)], leaves: leaves(1, 1, prover(1), 100n) })
+      scenario.updateTo(1, undefined, {
+        system: 2,
+        mergers: [...Array(15).fill(prover(5)), prover(6)],
+        leaves: leaves(1, 1, prover(1), 100n)
+      })
     )
     assert.deepEqual(only(emitted, "Credited").map(({ kind }) => kind), ["leaf", "submission"])
     assert.strictEqual(scenario.state.vault.protocolReserve, 20n)
@@ -97,7 +112,9 @@ describe("RW-2, RW-3: the split", () => {
   it("RW-7: no event without an amount", () => {
     const scenario = rich()
     scenario.checkpoint(1)
-    const emitted = scenario.submit(scenario.updateTo(1, undefined, { system: 2, mergers: [prover(5)], leaves: leaves(1, 1, prover(1), 0n) }))
+    const emitted = scenario.submit(
+      scenario.updateTo(1, undefined, { system: 2, mergers: [prover(5)], leaves: leaves(1, 1, prover(1), 0n) })
+    )
     assert.deepEqual(emitted.map(({ _tag }) => _tag), ["StateUpdated"])
   })
 })
@@ -108,12 +125,22 @@ describe("RW-5: credits", () => {
     scenario.checkpoint(1)
     scenario.submit(scenario.updateTo(1))
     const owed = scenario.credit(prover(1))
-    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), ["RW5_PaymentRefused", prover(1)])
+    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), [
+      "RW5_PaymentRefused",
+      prover(1)
+    ])
     assert.strictEqual(scenario.credit(prover(1)), owed)
-    assert.deepEqual(scenario.call({ _tag: "Claim", account: prover(1), refused: false }), [{ _tag: "Claimed", account: prover(1), amount: owed }])
+    assert.deepEqual(scenario.call({ _tag: "Claim", account: prover(1), refused: false }), [{
+      _tag: "Claimed",
+      account: prover(1),
+      amount: owed
+    }])
     assert.strictEqual(scenario.state.vault.balance, 100n * ether - owed)
     // Whether an account takes money is not asked where none is owed.
-    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), ["RW5_NothingToClaim", prover(1)])
+    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), [
+      "RW5_NothingToClaim",
+      prover(1)
+    ])
     assert.strictEqual(scenario.observed(prover(1)).accounts[0]!.updates, 1, "and reputation stays")
   })
 
@@ -124,7 +151,10 @@ describe("RW-5: credits", () => {
     const named = scenario.call({ _tag: "PayOutTo", sender: prover(1), account: prover(1), receiver: prover(7) })
     assert.deepEqual(named, [{ _tag: "PayoutChanged", account: prover(1), receiver: prover(7) }])
     assert.strictEqual(scenario.observed(prover(1)).accounts[0]!.receiver, prover(7))
-    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), ["RW5_PaymentRefused", prover(7)])
+    assert.deepEqual(scenario.refused({ _tag: "Claim", account: prover(1), refused: true }), [
+      "RW5_PaymentRefused",
+      prover(7)
+    ])
     const change = { _tag: "PayOutTo", account: prover(1), receiver: prover(2) } as const
     assert.deepEqual(scenario.refused({ ...change, sender: prover(1) }), ["RW5_OnlyPayee", prover(7)])
     scenario.call({ ...change, sender: prover(7) })
@@ -143,12 +173,28 @@ describe("RW-6: the age bonus", () => {
   }
 
   it("RW-6: nothing up to the target lag, then by the second up to the cap, out of the protocol reserve", () => {
-    for (const [age, bonus] of [[1800n, 0n], [1801n, 1_000n], [45_000n - 1n, cap - 1_000n], [45_000n, cap], [45_001n, cap]] as const) {
+    for (
+      const [age, bonus] of [
+        [1800n, 0n],
+        [1801n, 1_000n],
+        [45_000n - 1n, cap - 1_000n],
+        [45_000n, cap],
+        [45_001n, cap]
+      ] as const
+    ) {
       const scenario = aged(age)
       const emitted = scenario.submit(scenario.updateTo(2, undefined, { leaves: leaves(1, 2, prover(1), 0n) }))
       assert.deepEqual(
         only(emitted, "Released"),
-        bonus === 0n ? [] : [{ _tag: "Released", reserve: "protocol", firstNumber: 1 as never, lastNumber: 2 as never, amount: 2n * bonus }]
+        bonus === 0n
+          ? []
+          : [{
+            _tag: "Released",
+            reserve: "protocol",
+            firstNumber: 1 as never,
+            lastNumber: 2 as never,
+            amount: 2n * bonus
+          }]
       )
       assert.deepEqual(
         only(emitted, "Credited").filter(({ kind }) => kind === "bonus").map(({ amount }) => amount),
@@ -165,10 +211,14 @@ describe("RW-6: the age bonus", () => {
     const six = scenario.wait(hour).checkpoint(6)
     scenario.checkpoint(8)
     scenario.wait(hour)
-    const emitted = scenario.submit(scenario.updateTo(7, [four, six, scenario.head], { leaves: leaves(1, 7, prover(1), 0n) }))
+    const emitted = scenario.submit(
+      scenario.updateTo(7, [four, six, scenario.head], { leaves: leaves(1, 7, prover(1), 0n) })
+    )
     const late = (age: bigint) => (age - 1800n) * 1_000n * 3n / 4n
     assert.deepEqual(
-      only(emitted, "Credited").filter(({ kind }) => kind === "bonus").map(({ amount, number }) => [number as number, amount]),
+      only(emitted, "Credited").filter(({ kind }) => kind === "bonus").map((
+        { amount, number }
+      ) => [number as number, amount]),
       [1, 2, 3, 4, 5, 6, 7].map((number) => [number, late(number <= 4 ? 2n * hour : hour)])
     )
   })
@@ -176,7 +226,10 @@ describe("RW-6: the age bonus", () => {
   it("RW-6: a poor reserve pays what it holds, oldest block first", () => {
     const scenario = aged(45_000n, cap + cap / 2n)
     const emitted = scenario.submit(scenario.updateTo(3, undefined, { leaves: leaves(1, 3, prover(1), 0n) }))
-    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "bonus").map(({ amount }) => amount), [cap * 3n / 4n, cap * 3n / 8n])
+    assert.deepEqual(only(emitted, "Credited").filter(({ kind }) => kind === "bonus").map(({ amount }) => amount), [
+      cap * 3n / 4n,
+      cap * 3n / 8n
+    ])
     const parts = [cap, cap / 2n].map((bonus) => bonus - bonus * 3n / 4n - bonus / 10n - bonus / 10n)
     assert.strictEqual(scenario.state.vault.protocolReserve, parts[0]! + parts[1]!)
   })
@@ -204,7 +257,14 @@ describe("RW-4: lapse", () => {
     const scenario = shared()
     const share = ether / 10n
     const { protocolReserve } = scenario.state.vault
-    for (const [seconds, young, old, lapsed] of [[0n, share, 0n, 0n], [1n, 0n, share, 0n], [window - 1n, 0n, share, 0n], [1n, 0n, 0n, share]] as const) {
+    for (
+      const [seconds, young, old, lapsed] of [
+        [0n, share, 0n, 0n],
+        [1n, 0n, share, 0n],
+        [window - 1n, 0n, share, 0n],
+        [1n, 0n, 0n, share]
+      ] as const
+    ) {
       scenario.wait(seconds)
       assert.deepEqual(scenario.call({ _tag: "Lapse" }), lapsed === 0n ? [] : [{ _tag: "Lapsed", amount: lapsed }])
       const { vault } = scenario.state

@@ -23,7 +23,14 @@ const histories = (each: number): ReadonlyArray<ReadonlyArray<Stepped>> =>
   parameterSets.flatMap((parameters, set) =>
     Array.from({ length: each }, (_, i) => {
       let state = deployed(parameters, stateUpdate, begin - 10n, begin)
-      return drawHistory({ seed: `rules/${set}/${i}`, state, genesis, at: begin, pairs, candidates: candidatesAt([prover(0x51), prover(0x52)]) }, 60).map(
+      return drawHistory({
+        seed: `rules/${set}/${i}`,
+        state,
+        genesis,
+        at: begin,
+        pairs,
+        candidates: candidatesAt([prover(0x51), prover(0x52)])
+      }, 60).map(
         ({ event }) => {
           const before = state
           const stepped = step(before, event)
@@ -38,9 +45,16 @@ const histories = (each: number): ReadonlyArray<ReadonlyArray<Stepped>> =>
 const credits = ({ vault }: State) => [...vault.accounts.values()].reduce((sum, { credit }) => sum + credit, 0n)
 const reserves = ({ vault }: State) => vault.protocolReserve + redundancyReserve(vault) + vault.settlementFund
 
-const sum = (effects: ReadonlyArray<Emission>, tag: "Credited" | "Reserved" | "Released" | "Claimed" | "Funded", reserve?: string) =>
+const sum = (
+  effects: ReadonlyArray<Emission>,
+  tag: "Credited" | "Reserved" | "Released" | "Claimed" | "Funded",
+  reserve?: string
+) =>
   effects.reduce(
-    (total, effect) => effect._tag === tag && (reserve === undefined || ("reserve" in effect && effect.reserve === reserve)) ? total + effect.amount : total,
+    (total, effect) =>
+      effect._tag === tag && (reserve === undefined || ("reserve" in effect && effect.reserve === reserve))
+        ? total + effect.amount
+        : total,
     0n
   )
 
@@ -55,7 +69,9 @@ export const describeHistories = (each: number) => {
         const { balance, debts: { backed }, unallocated: free } = after.vault
         const unallocated = free + backed
         assert.strictEqual(balance, unallocated + reserves(after) + credits(after))
-        assert.isTrue(unallocated >= 0n && after.vault.protocolReserve >= 0n && after.vault.young >= 0n && after.vault.old >= 0n)
+        assert.isTrue(
+          unallocated >= 0n && after.vault.protocolReserve >= 0n && after.vault.young >= 0n && after.vault.old >= 0n
+        )
         assert.isTrue(after.vault.settlementFund >= 0n && after.vault.rolled >= 0n)
         assert.isTrue(unallocated + reserves(after) < 1n << 80n)
       }
@@ -67,17 +83,30 @@ export const describeHistories = (each: number) => {
         const { after } = history.at(-1)!
         const lapsed = effects.reduce((total, effect) => effect._tag === "Lapsed" ? total + effect.amount : total, 0n)
         assert.strictEqual(credits(after), sum(effects, "Credited") - sum(effects, "Claimed"))
-        assert.strictEqual(redundancyReserve(after.vault), sum(effects, "Reserved", "redundancy") - sum(effects, "Released", "redundancy") - lapsed)
-        assert.strictEqual(after.vault.protocolReserve, sum(effects, "Reserved", "protocol") - sum(effects, "Released", "protocol") + lapsed)
-        assert.strictEqual(after.vault.settlementFund, sum(effects, "Reserved", "settlement") - sum(effects, "Released", "settlement"))
+        assert.strictEqual(
+          redundancyReserve(after.vault),
+          sum(effects, "Reserved", "redundancy") - sum(effects, "Released", "redundancy") - lapsed
+        )
+        assert.strictEqual(
+          after.vault.protocolReserve,
+          sum(effects, "Reserved", "protocol") - sum(effects, "Released", "protocol") + lapsed
+        )
+        assert.strictEqual(
+          after.vault.settlementFund,
+          sum(effects, "Reserved", "settlement") - sum(effects, "Released", "settlement")
+        )
         assert.strictEqual(after.vault.balance, sum(effects, "Funded") - sum(effects, "Claimed"))
       }
     })
 
     it("RW-1, RW-3: an update pays no more than its pots, and each block once", () => {
       // Debts are paid by deposits.
-      const updates = all.map((history) => history.filter(({ event }) => event._tag === "SubmitUpdate").flatMap(({ effects }) => effects))
-      const paid = updates.map((effects) => effects.filter((effect) => effect._tag === "Credited" && effect.kind === "leaf"))
+      const updates = all.map((history) =>
+        history.filter(({ event }) => event._tag === "SubmitUpdate").flatMap(({ effects }) => effects)
+      )
+      const paid = updates.map((effects) =>
+        effects.filter((effect) => effect._tag === "Credited" && effect.kind === "leaf")
+      )
       for (const leaves of paid) {
         const numbers = leaves.map((effect) => effect._tag === "Credited" ? effect.number : 0)
         assert.strictEqual(new Set(numbers).size, numbers.length)
@@ -91,9 +120,12 @@ export const describeHistories = (each: number) => {
     it("RW-8: credits for blocks and reputation stay below what proofs claimed, and that below what is certified", () => {
       for (const { after, before, event } of calls) {
         if (event._tag !== "SubmitUpdate" || after.tip.number === before.tip.number) continue
-        const { totalProverFees, totalProverGas } = event.update.checkpoints.find(({ number }) => number >= after.tip.number)!
+        const { totalProverFees, totalProverGas } = event.update.checkpoints.find(({ number }) =>
+          number >= after.tip.number
+        )!
         assert.isTrue(after.claimed.fees <= totalProverFees && after.claimed.gas <= totalProverGas)
-        for (const { reputation } of after.vault.accounts.values()) assert.isTrue(reputation.amount <= after.claimed.gas)
+        for (const { reputation } of after.vault.accounts.values())
+          assert.isTrue(reputation.amount <= after.claimed.gas)
       }
     })
 
@@ -112,7 +144,10 @@ export const describeHistories = (each: number) => {
         assert.isTrue(after.registry.floor >= before.registry.floor && after.registry.floor <= after.tip.number)
         assert.isTrue(after.tip.number === before.tip.number || after.tip.number > after.registry.floor)
       }
-      assert.isAbove(calls.filter(({ effects }) => effects.some(({ _tag }) => _tag === "CheckpointsReverted")).length, 20 * each / 24)
+      assert.isAbove(
+        calls.filter(({ effects }) => effects.some(({ _tag }) => _tag === "CheckpointsReverted")).length,
+        20 * each / 24
+      )
     })
 
     it("CP-1, CP-4: live checkpoints are one chain from genesis to the head, numbers rising; the dead stay dead", () => {
@@ -134,17 +169,22 @@ export const describeHistories = (each: number) => {
         const { checkpoints, idleSince } = observe(after, event.at, [])
         const provable = checkpoints.filter(({ live, number }) => live && number > after.tip.number)
         const oldest = provable[0]?.registeredAt
-        assert.strictEqual(idleSince, oldest === undefined ? 0n : oldest > after.tip.updatedAt ? oldest : after.tip.updatedAt)
+        assert.strictEqual(
+          idleSince,
+          oldest === undefined ? 0n : oldest > after.tip.updatedAt ? oldest : after.tip.updatedAt
+        )
       }
     })
 
     it("a refused call changes nothing, and a call changes no state but its own", () => {
       for (const { after, before, effects, event } of calls) {
-        if (effects.length === 0 && event._tag !== "Lapse" && event._tag !== "PayDebts") assert.strictEqual(after, before)
+        if (effects.length === 0 && event._tag !== "Lapse" && event._tag !== "PayDebts")
+          assert.strictEqual(after, before)
       }
       const [history] = all
       const replayed = history!.reduce(
-        (state, { event }) => Result.match(step(state, event), { onFailure: () => state, onSuccess: (outcome) => outcome.state }),
+        (state, { event }) =>
+          Result.match(step(state, event), { onFailure: () => state, onSuccess: (outcome) => outcome.state }),
         history![0]!.before
       )
       assert.deepEqual(replayed, history!.at(-1)!.after)
@@ -162,8 +202,14 @@ export const describeHistories = (each: number) => {
           const parts = accounts.reduce((total, { reputation }) => total + reputation, 0n)
           if (parts > highest) highest = parts
           // Each of some sixty decays is off by the last digits of the exponential at most, and by a unit.
-          assert.isTrue(totalReputation + totalReputation / 1_000_000_000n >= parts, `${parts} exceed ${totalReputation}`)
-          assert.isTrue(totalReputation <= parts + highest / 1_000_000_000n + 200n, `${totalReputation} against ${parts}`)
+          assert.isTrue(
+            totalReputation + totalReputation / 1_000_000_000n >= parts,
+            `${parts} exceed ${totalReputation}`
+          )
+          assert.isTrue(
+            totalReputation <= parts + highest / 1_000_000_000n + 200n,
+            `${totalReputation} against ${parts}`
+          )
         }
         if (highest > largest) largest = highest
       }
@@ -175,12 +221,17 @@ export const describeHistories = (each: number) => {
         const { multiplier } = observe(after, event.at, []).signal
         assert.isTrue(multiplier >= signalOne && multiplier <= BigInt(after.parameters.signalMax))
       }
-      assert.isAbove(calls.filter(({ effects }) => effects.some(({ _tag }) => _tag === "MultiplierRaised")).length, 30 * each / 24)
+      assert.isAbove(
+        calls.filter(({ effects }) => effects.some(({ _tag }) => _tag === "MultiplierRaised")).length,
+        30 * each / 24
+      )
     })
 
     it("FM-3: a flag weighs no more than its part of the total, and no prover flags twice in an epoch", () => {
       const flags = all.map((history) =>
-        history.flatMap(({ after, effects }) => effects.flatMap((effect) => effect._tag === "Flagged" ? [{ ...effect, cap: after.parameters.signalCap }] : []))
+        history.flatMap(({ after, effects }) =>
+          effects.flatMap((effect) => effect._tag === "Flagged" ? [{ ...effect, cap: after.parameters.signalCap }] : [])
+        )
       )
       for (const history of flags) {
         assert.isTrue(history.every(({ cap, total, weight }) => weight <= (total * BigInt(cap)) / 10_000n))

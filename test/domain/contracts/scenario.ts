@@ -1,4 +1,7 @@
-/** Short histories of calls to the pure contracts, for tests of single rules: who calls is nobody's business unless a test says so. */
+/**
+ * Short histories of calls to the pure contracts, for tests of single rules: who calls is nobody's business unless a
+ * test says so.
+ */
 import { Result } from "effect"
 import { BlockNumber, ProverGas, Wei } from "../../../src/domain/Amount.ts"
 import { BlockRef } from "../../../src/domain/Block.ts"
@@ -44,7 +47,13 @@ export const checkpointAt = (parent: Checkpoint, number: number, fork = 0, total
 export const leaves = (first: number, last: number, by: Address = prover(1), fees = ether, gas = 16_000n, fork = 0) =>
   Array.from(
     { length: last - first + 1 },
-    (_, i) => new Leaf({ blockHash: ref(first + i, fork).hash, prover: by, proverFees: Wei.make(fees), proverGas: ProverGas.make(gas) })
+    (_, i) =>
+      new Leaf({
+        blockHash: ref(first + i, fork).hash,
+        prover: by,
+        proverFees: Wei.make(fees),
+        proverGas: ProverGas.make(gas)
+      })
   )
 
 /** A certificate as good as all of a set of four. */
@@ -119,14 +128,25 @@ export class Scenario {
   /** A good update from the tip to a block, continued by the last of the checkpoints. */
   updateTo(to: number, checkpoints: ReadonlyArray<Checkpoint> = [this.head], change: Partial<Update> = {}): Update {
     const { hash, number } = this.state.tip
-    return { system: 1, submitter: bystander, tooFew: 0, from: hash, leaves: leaves(number + 1, to), mergers: [], checkpoints, ...change }
+    return {
+      system: 1,
+      submitter: bystander,
+      tooFew: 0,
+      from: hash,
+      leaves: leaves(number + 1, to),
+      mergers: [],
+      checkpoints,
+      ...change
+    }
   }
 
   submit(update: Update, sender: Address = bystander): ReadonlyArray<Emission> {
     return this.call({ _tag: "SubmitUpdate", update: { ...update, submitter: sender }, proofHolds: true, baseFee: 0n })
   }
 
-  /** Announces a revert, waits until it is due, and carries it out; answers what the contracts emit at the end (CP-4). */
+  /**
+   * Announces a revert, waits until it is due, and carries it out; answers what the contracts emit at the end (CP-4).
+   */
   revert(fallback: Checkpoint, oldest: Checkpoint): ReadonlyArray<Emission> {
     this.call({ _tag: "AnnounceRevert" })
     this.wait(BigInt(this.state.parameters.turnLength) + 1n)
@@ -148,7 +168,12 @@ export class Scenario {
 }
 
 /** The transition of the last update, from what it emitted and what was submitted. */
-export const transitionOf = (before: State, update: Update, emitted: ReadonlyArray<Emission>, settledAt: bigint): StatedTransition => {
+export const transitionOf = (
+  before: State,
+  update: Update,
+  emitted: ReadonlyArray<Emission>,
+  settledAt: bigint
+): StatedTransition => {
   const opened = emitted.find(({ _tag }) => _tag === "RedundancyOpened")
   if (opened?._tag !== "RedundancyOpened") throw new Error("no redundancy turn was opened")
   const { holder, shares } = opened
@@ -166,4 +191,6 @@ export const unknownId = CheckpointId.make(toHex32(77n))
 
 /** The emissions of some kinds. */
 export const only = <Tag extends Emission["_tag"]>(emitted: ReadonlyArray<Emission>, ...tags: ReadonlyArray<Tag>) =>
-  emitted.filter((each): each is Extract<Emission, { readonly _tag: Tag }> => (tags as ReadonlyArray<string>).includes(each._tag))
+  emitted.filter((each): each is Extract<Emission, { readonly _tag: Tag }> =>
+    (tags as ReadonlyArray<string>).includes(each._tag)
+  )

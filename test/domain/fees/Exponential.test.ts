@@ -28,8 +28,8 @@ const traced = (factor: bigint, numerator: bigint, denominator: bigint) => {
 }
 
 /**
- * Rationals around e^(n/d): the series up to x^m/m! from below, and the same plus twice the next term from above, which is right
- * when m + 2 is at least 2x. No exponent of the rule takes the integer series beyond term m.
+ * Rationals around e^(n/d): the series up to x^m/m! from below, and the same plus twice the next term from above, which
+ * is right when m + 2 is at least 2x. No exponent of the rule takes the integer series beyond term m.
  */
 const exactBounds = (numerator: bigint, denominator: bigint) => {
   const m = 256n
@@ -43,24 +43,38 @@ const exactBounds = (numerator: bigint, denominator: bigint) => {
     sum += term
   }
   const next = 2n * term * numerator
-  return { below: [sum, scale] as const, above: [sum * denominator * (m + 1n) + next, scale * denominator * (m + 1n)] as const }
+  return {
+    below: [sum, scale] as const,
+    above: [sum * denominator * (m + 1n) + next, scale * denominator * (m + 1n)] as const
+  }
 }
 
 describe("FM-2: the integer exponential", () => {
   it("gives the vectors that other implementations are held against", () => {
     assert.isAbove(vectors.exponential.length, 100)
     for (const { denominator, factor, numerator, result } of vectors.exponential) {
-      assert.strictEqual(integerExponential(BigInt(factor), BigInt(numerator), BigInt(denominator)), BigInt(result), `${factor} ${numerator} ${denominator}`)
+      assert.strictEqual(
+        integerExponential(BigInt(factor), BigInt(numerator), BigInt(denominator)),
+        BigInt(result),
+        `${factor} ${numerator} ${denominator}`
+      )
     }
     for (const { excess, floor, fraction, price } of vectors.price) {
-      const rule = new PriceRule({ ...devnetPriceRule, floor: ProverPrice.make(BigInt(floor)), fraction: ProverGas.make(BigInt(fraction)) })
+      const rule = new PriceRule({
+        ...devnetPriceRule,
+        floor: ProverPrice.make(BigInt(floor)),
+        fraction: ProverGas.make(BigInt(fraction))
+      })
       assert.strictEqual(priceAt(rule, BigInt(excess)), BigInt(price), `${floor} ${fraction} ${excess}`)
     }
   })
 
   it("agrees with the clients of L1 on EIP-4844's", () => {
     const published = [1, 38_493, 0, 6, 6, 16, 18, 49, 50, 542, 596, 136, 11, 23, 5_709_098_764]
-    assert.deepStrictEqual(vectors.exponential.slice(0, published.length).map(({ result }) => Number(result)), published)
+    assert.deepStrictEqual(
+      vectors.exponential.slice(0, published.length).map(({ result }) => Number(result)),
+      published
+    )
   })
 
   it.prop(
@@ -73,7 +87,10 @@ describe("FM-2: the integer exponential", () => {
       const { above: [high, highScale], below: [low, lowScale] } = exactBounds(numerator, denominator)
       assert.isTrue(result * lowScale <= factor * low, "never above")
       // factor · e^x − result < 1 + terms · e^x / denominator, multiplied out.
-      assert.isTrue(factor * high * denominator - result * denominator * highScale < denominator * highScale + terms * high, "never far below")
+      assert.isTrue(
+        factor * high * denominator - result * denominator * highScale < denominator * highScale + terms * high,
+        "never far below"
+      )
     }
   )
 

@@ -1,6 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
-import { epochOf, type FeeSignal, flag, hasFlaggedIn, multiplierIn, quietSignal, weightIn } from "../../../src/domain/fees/FeeSignal.ts"
+import {
+  epochOf,
+  type FeeSignal,
+  flag,
+  hasFlaggedIn,
+  multiplierIn,
+  quietSignal,
+  weightIn
+} from "../../../src/domain/fees/FeeSignal.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover } from "../builders.ts"
 
@@ -21,7 +29,8 @@ const flagged = (signal: FeeSignal, epoch: bigint, ...flaggers: ReadonlyArray<Re
 /** Four provers of a tenth each reach the quorum of 33.33 %. */
 const raised = (signal: FeeSignal, epoch: bigint) => flagged(signal, epoch, by(1), by(2), by(3), by(4))
 
-const refused = (signal: FeeSignal, flagger: ReturnType<typeof by>, epoch = 7n) => Result.getOrThrow(Result.flip(flag(rule, signal, flagger, epoch)))
+const refused = (signal: FeeSignal, flagger: ReturnType<typeof by>, epoch = 7n) =>
+  Result.getOrThrow(Result.flip(flag(rule, signal, flagger, epoch)))
 
 describe("FM-3: who may flag", () => {
   it("FM-3: a registered prover with enough updates, once per epoch, with some reputation", () => {
@@ -60,7 +69,10 @@ describe("FM-3: weight and quorum", () => {
     const before = flagged(quietSignal, 7n, by(1, 2000n), by(2, 1332n))
     assert.deepEqual([before.weight, before.raised, before.multiplier], [3332n, false, one])
     const last = Result.getOrThrow(flag(rule, before, by(3, 1n), 7n))
-    assert.deepEqual([last.raises, last.signal.weight, last.signal.raised, last.signal.multiplier], [true, 3333n, true, 1_250_000n])
+    assert.deepEqual(
+      [last.raises, last.signal.weight, last.signal.raised, last.signal.multiplier],
+      [true, 3333n, true, 1_250_000n]
+    )
     const more = Result.getOrThrow(flag(rule, last.signal, by(4, 2000n), 7n))
     assert.deepEqual([more.raises, more.signal.weight, more.signal.multiplier], [false, 5333n, 1_250_000n])
   })
@@ -107,18 +119,24 @@ describe("FM-3: the multiplier", () => {
     assert.deepEqual([3599n, 3600n, 7199n, 7200n].map((time) => epochOf(rule, time)), [0n, 1n, 1n, 2n])
   })
 
-  const Moves = Schema.Array(Schema.Tuple([Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 5 })), Schema.Boolean]))
-  it.prop("FM-3: stays between 1 and its highest, and moves by a step at most, whatever happens", [Moves], ([moves]) => {
-    let signal = quietSignal
-    let epoch = 0n
-    let last = one
-    for (const [wait, quorum] of moves) {
-      epoch += BigInt(wait)
-      if (wait === 0 && signal.epoch === epoch && signal.weight > 0n) continue
-      signal = quorum ? raised(signal, epoch) : flagged(signal, epoch, by(1))
-      assert.isTrue(signal.multiplier >= one && signal.multiplier <= BigInt(rule.signalMax))
-      assert.isTrue(signal.multiplier <= last * 5n / 4n)
-      last = signal.multiplier
+  const Moves = Schema.Array(
+    Schema.Tuple([Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 5 })), Schema.Boolean])
+  )
+  it.prop(
+    "FM-3: stays between 1 and its highest, and moves by a step at most, whatever happens",
+    [Moves],
+    ([moves]) => {
+      let signal = quietSignal
+      let epoch = 0n
+      let last = one
+      for (const [wait, quorum] of moves) {
+        epoch += BigInt(wait)
+        if (wait === 0 && signal.epoch === epoch && signal.weight > 0n) continue
+        signal = quorum ? raised(signal, epoch) : flagged(signal, epoch, by(1))
+        assert.isTrue(signal.multiplier >= one && signal.multiplier <= BigInt(rule.signalMax))
+        assert.isTrue(signal.multiplier <= last * 5n / 4n)
+        last = signal.multiplier
+      }
     }
-  })
+  )
 })

@@ -6,7 +6,10 @@ const figures = { update: 340_000n, block: 57_000n, checkpoint: 196_000n, blocks
 describe("FM-5: the gas of settlement", () => {
   it("is the configured one until L1 shows another", () => {
     assert.deepStrictEqual(measuredGas(figures, noSamples), figures)
-    assert.deepStrictEqual(measuredGas(figures, { updates: [], checkpoints: [287_000n] }), { ...figures, checkpoint: 322_400n })
+    assert.deepStrictEqual(measuredGas(figures, { updates: [], checkpoints: [287_000n] }), {
+      ...figures,
+      checkpoint: 322_400n
+    })
   })
 
   it("follows the median of L1's receipts, also from figures of zero", () => {

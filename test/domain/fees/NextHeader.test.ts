@@ -4,7 +4,11 @@ import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { nextHeader, type PriceSignals } from "../../../src/domain/fees/NextHeader.ts"
 import { nextExcess, priceAt } from "../../../src/domain/fees/ProverPrice.ts"
-import { DevnetLedgerConfig, devnetGenesis, devnetPriceRule as price } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import {
+  DevnetLedgerConfig,
+  devnetGenesis,
+  devnetPriceRule as price
+} from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 const genesis = devnetGenesis(new DevnetLedgerConfig({ accounts: 1 })).block.header
 const rules = { price, checkpointInterval: 3 }
@@ -14,7 +18,13 @@ const one = 1_000_000n
 describe("the next header", () => {
   it("continues its parent, and is never older", () => {
     const next = nextHeader(rules, genesis, quiet, 60n)
-    assert.deepStrictEqual(next, { number: BlockNumber.make(1), parentHash: genesis.hash, proverPrice: price.floor, signalMultiplier: one, timestamp: 60n })
+    assert.deepStrictEqual(next, {
+      number: BlockNumber.make(1),
+      parentHash: genesis.hash,
+      proverPrice: price.floor,
+      signalMultiplier: one,
+      timestamp: 60n
+    })
     assert.strictEqual(nextHeader(rules, new Header({ ...genesis, ...next }), quiet, 7n).timestamp, 60n)
   })
 

@@ -14,13 +14,25 @@ it("OC-3: a vote counts before a header has it, up to the ceiling, and a header 
 
 it("OC-3: a vote decays", () => {
   const news = { newest, raise: { epoch: 0n, multiplier: 4_000_000n } }
-  expect([0n, 2n, 99n].map((hours) => priceAheadAt(3_600n * hours, news, { signal: defaultParameters }))).toEqual([400n, 360n, 160n])
+  expect([0n, 2n, 99n].map((hours) => priceAheadAt(3_600n * hours, news, { signal: defaultParameters }))).toEqual([
+    400n,
+    360n,
+    160n
+  ])
 })
 
 it("OC-3: an underpriced block is proven only if the price ahead pays, and never in another prover's place", () => {
-  const blocks = { tip: () => 0, at: (number) => ({ number, proverFees: 1_000n, proverGas: 10n }), substitutes: (number) => number === 2 }
-  const earnings = new Earnings({ shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false }, blocks)
-  const skips = (priceAhead, number = 1) => Object.assign(earnings, { reservationPrice: 300n, priceAhead }).passesOver(number) !== undefined
+  const blocks = {
+    tip: () => 0,
+    at: (number) => ({ number, proverFees: 1_000n, proverGas: 10n }),
+    substitutes: (number) => number === 2
+  }
+  const earnings = new Earnings(
+    { shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false },
+    blocks
+  )
+  const skips = (priceAhead, number = 1) =>
+    Object.assign(earnings, { reservationPrice: 300n, priceAhead }).passesOver(number) !== undefined
   expect([skips(undefined), skips(399n), skips(400n), skips(400n, 2)]).toEqual([true, true, false, true])
   expect(earnings.unpledgedPay(1)).toBe(750n)
 })

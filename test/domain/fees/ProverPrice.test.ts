@@ -5,7 +5,14 @@ import { epochOf, flag, hasFlaggedIn, multiplierIn, quietSignal } from "../../..
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { prover } from "../builders.ts"
-import { highestPrice, nextExcess, priceAt, PriceRule, proverFee, snapshotPrice } from "../../../src/domain/fees/ProverPrice.ts"
+import {
+  highestPrice,
+  nextExcess,
+  priceAt,
+  PriceRule,
+  proverFee,
+  snapshotPrice
+} from "../../../src/domain/fees/ProverPrice.ts"
 
 const rule = new PriceRule({
   floor: ProverPrice.make(10n ** 9n),
@@ -37,13 +44,17 @@ describe("FM-2: price = floor · e^(excess / fraction)", () => {
     assert.strictEqual(priceAt(rule, 0n), rule.floor)
     assert.strictEqual(priceAt(rule, 2n ** 200n), highestPrice)
     assert.strictEqual(priceAt(new PriceRule({ ...rule, floor: ProverPrice.make(0n) }), 2n ** 200n), 0n)
-    assert.strictEqual(priceAt(new PriceRule({ ...rule, floor: ProverPrice.make(1n) }), 45n * rule.fraction), highestPrice)
+    assert.strictEqual(
+      priceAt(new PriceRule({ ...rule, floor: ProverPrice.make(1n) }), 45n * rule.fraction),
+      highestPrice
+    )
   })
 
   it.prop("the excess depends on the gas used, not on its order", [
     Schema.Array(Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 16_000n, maximum: 32_000n })))
   ], ([used]) => {
-    const run = (gas: ReadonlyArray<bigint>) => gas.reduce((excess, each) => nextExcess(rule, excess, ProverGas.make(each), ProverGas.make(0n)), 0n)
+    const run = (gas: ReadonlyArray<bigint>) =>
+      gas.reduce((excess, each) => nextExcess(rule, excess, ProverGas.make(each), ProverGas.make(0n)), 0n)
     assert.strictEqual(run(used), run([...used].reverse()))
   })
 
@@ -70,21 +81,32 @@ describe("FM-2: the backlog", () => {
     "moves the excess monotonically, by its step per block at most, and not beyond its ceiling",
     [Excess, Gas, Gas, Gas, Weight, Weight],
     ([excess, used, a, b, numerator, denominator]) => {
-      const weighted = new PriceRule({ ...rule, backlogWeight: { numerator: gas(numerator), denominator: gas(denominator) } })
+      const weighted = new PriceRule({
+        ...rule,
+        backlogWeight: { numerator: gas(numerator), denominator: gas(denominator) }
+      })
       const [less, more] = a < b ? [a, b] : [b, a]
       const after = (overdue: bigint) => nextExcess(weighted, excess, gas(used), gas(overdue))
       assert.isTrue(after(less) <= after(more), "monotone in overdue")
       assert.isTrue(after(more) - after(0n) <= rule.backlogStep, "bounded per block")
       const demand = after(0n)
-      assert.isTrue(after(more) <= (demand > rule.backlogCeiling ? demand : rule.backlogCeiling), "no backlog lifts beyond the ceiling")
+      assert.isTrue(
+        after(more) <= (demand > rule.backlogCeiling ? demand : rule.backlogCeiling),
+        "no backlog lifts beyond the ceiling"
+      )
       assert.isTrue(nextExcess(weighted, excess + 1n, gas(used), gas(more)) >= after(more), "monotone in the excess")
       assert.isTrue(nextExcess(weighted, excess, gas(used + 1n), gas(more)) >= after(more), "monotone in demand")
     }
   )
 
-  it.prop("whatever the backlog was, its price is gone within ceiling / target blocks without demand", [Schema.Array(Gas)], ([backlogs]) => {
+  it.prop("whatever the backlog was, its price is gone within ceiling / target blocks without demand", [
+    Schema.Array(Gas)
+  ], ([backlogs]) => {
     let excess = backlogs.reduce((now, overdue) => nextExcess(rule, now, gas(0n), gas(overdue)), 0n)
-    excess = backlogs.concat(Array.from({ length: 200 }, () => 2n ** 63n)).reduce((now, overdue) => nextExcess(rule, now, rule.target, gas(overdue)), excess)
+    excess = backlogs.concat(Array.from({ length: 200 }, () => 2n ** 63n)).reduce(
+      (now, overdue) => nextExcess(rule, now, rule.target, gas(overdue)),
+      excess
+    )
     assert.strictEqual(excess, rule.backlogCeiling, "it gets there")
     const blocks = Number(rule.backlogCeiling / rule.target)
     assert.strictEqual(blocks, 68)
@@ -96,7 +118,12 @@ describe("FM-2: the backlog", () => {
     let excess = 0n
     let blocks = 0
     for (; priceAt(devnetPriceRule, excess) < 5n * devnetPriceRule.floor; blocks++) {
-      excess = nextExcess(devnetPriceRule, excess, devnetPriceRule.target, gas(BigInt(blocks + 1) * devnetPriceRule.target))
+      excess = nextExcess(
+        devnetPriceRule,
+        excess,
+        devnetPriceRule.target,
+        gas(BigInt(blocks + 1) * devnetPriceRule.target)
+      )
     }
     assert.strictEqual(blocks, 19)
   })
@@ -114,10 +141,10 @@ describe("FM-2, FM-3: demand, backlog and signal together", () => {
   const signals = { ...defaultParameters, signalEpoch: 12, signalCap: 10_000 }
 
   /**
-   * A rollup in which proving costs some multiple of the floor. Users send a transfer per block while the price is below what it is
-   * worth to them. Provers prove a block when the price in its header pays them, oldest first, two per block time; while theirs is
-   * below their cost, a quorum of them flags in every epoch. Checkpoints come every two blocks. With an age bonus (RW-6), what a
-   * block pays grows by up to twice the floor from when it is overdue.
+   * A rollup in which proving costs some multiple of the floor. Users send a transfer per block while the price is
+   * below what it is worth to them. Provers prove a block when the price in its header pays them, oldest first, two per
+   * block time; while theirs is below their cost, a quorum of them flags in every epoch. Checkpoints come every two
+   * blocks. With an age bonus (RW-6), what a block pays grows by up to twice the floor from when it is overdue.
    */
   const run = (cost: bigint, worth: bigint, blocks: number, flags: boolean, bonus = false) => {
     let excess = 0n
@@ -135,10 +162,21 @@ describe("FM-2, FM-3: demand, backlog and signal together", () => {
       unproven.push({ price, at: block, gas: used })
       const pays = ({ at, price }: { readonly at: number; readonly price: bigint }) =>
         price + (bonus ? rule.floor * BigInt(Math.min(Math.max(0, block - at - 10), 40)) / 20n : 0n)
-      for (let worker = 0; worker < 2 && unproven.length > 0 && (pays(unproven[0]!) >= cost || unproven[0]!.gas === 0n); worker++, proven++) unproven.shift()
+      for (
+        let worker = 0;
+        worker < 2 && unproven.length > 0 && (pays(unproven[0]!) >= cost || unproven[0]!.gas === 0n);
+        worker++, proven++
+      ) unproven.shift()
       if (flags && price < cost && !hasFlaggedIn(signal, prover(1), epoch)) {
-        signal =
-          Result.getOrThrow(flag(signals, signal, { prover: prover(1), registered: true, reputation: 10n, updates: 3, totalReputation: 10n }, epoch)).signal
+        signal = Result.getOrThrow(
+          flag(signals, signal, {
+            prover: prover(1),
+            registered: true,
+            reputation: 10n,
+            updates: 3,
+            totalReputation: 10n
+          }, epoch)
+        ).signal
       }
       const overdue = unproven.filter(({ at }) => block - at > 10).reduce((sum, { gas }) => sum + gas, 0n)
       excess = nextExcess(rule, excess, gas(used), gas(overdue))

@@ -2,8 +2,22 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
-import { excessBehind, highestPrice, largestExcess, nextExcess, priceAt, PriceRule, snapshotPrice } from "../../../src/domain/fees/ProverPrice.ts"
-import { highestSignalWithin, priceBound, quote, settlementGasPerBlock, type SignalCourse } from "../../../src/domain/fees/Quote.ts"
+import {
+  excessBehind,
+  highestPrice,
+  largestExcess,
+  nextExcess,
+  priceAt,
+  PriceRule,
+  snapshotPrice
+} from "../../../src/domain/fees/ProverPrice.ts"
+import {
+  highestSignalWithin,
+  priceBound,
+  quote,
+  settlementGasPerBlock,
+  type SignalCourse
+} from "../../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 const between = (minimum: bigint, maximum: bigint) => Schema.BigInt.check(Schema.isBetweenBigInt({ minimum, maximum }))
@@ -16,7 +30,10 @@ const headerAt = (excess: bigint, signalMultiplier: bigint) => ({
   proverPrice: snapshotPrice(rule, excess, signalMultiplier),
   signalMultiplier
 })
-const course = Schema.Array(Schema.Struct({ used: between(0n, 22_000n), overdue: between(0n, 400_000n) })).check(Schema.isMinLength(1), Schema.isMaxLength(40))
+const course = Schema.Array(Schema.Struct({ used: between(0n, 22_000n), overdue: between(0n, 400_000n) })).check(
+  Schema.isMinLength(1),
+  Schema.isMaxLength(40)
+)
 
 describe("FM-5: the bound of a quote", () => {
   it.prop(
@@ -38,13 +55,17 @@ describe("FM-5: the bound of a quote", () => {
     }
   )
 
-  it.prop("is reached by full blocks with the largest backlog, to the rounding of the header's price", [Excess, Signal], ([excess, signal]) => {
-    let now = excess
-    for (let block = 0; block < 10; block++) now = nextExcess(rule, now, blockGas, gas(2n ** 63n))
-    const reached = snapshotPrice(rule, now, signal)
-    const bound = priceBound(headerAt(excess, signal), { rule, blockGas, blocks: 10 })
-    assert.isTrue(reached <= bound && bound - reached <= bound / 1_000_000n)
-  })
+  it.prop(
+    "is reached by full blocks with the largest backlog, to the rounding of the header's price",
+    [Excess, Signal],
+    ([excess, signal]) => {
+      let now = excess
+      for (let block = 0; block < 10; block++) now = nextExcess(rule, now, blockGas, gas(2n ** 63n))
+      const reached = snapshotPrice(rule, now, signal)
+      const bound = priceBound(headerAt(excess, signal), { rule, blockGas, blocks: 10 })
+      assert.isTrue(reached <= bound && bound - reached <= bound / 1_000_000n)
+    }
+  )
 
   it.prop("finds the largest excess behind a header", [Excess, Signal], ([excess, signal]) => {
     const header = headerAt(excess, signal)
@@ -70,7 +91,10 @@ describe("FM-5: the bound of a quote", () => {
 })
 
 describe("FM-5: a quote", () => {
-  const settlement = { gas: { update: 340_000n, block: 57_000n, checkpoint: 196_000n, blocksPerUpdate: 3, blocksPerCheckpoint: 2 }, l1GasPrice: 10n ** 9n }
+  const settlement = {
+    gas: { update: 340_000n, block: 57_000n, checkpoint: 196_000n, blocksPerUpdate: 3, blocksPerCheckpoint: 2 },
+    l1GasPrice: 10n ** 9n
+  }
 
   it("names its parts", () => {
     assert.strictEqual(settlementGasPerBlock(settlement.gas), 57_000n + 113_334n + 98_000n)
@@ -94,10 +118,21 @@ describe("FM-5: a quote", () => {
     const refunds = { refundMaxBaseFee: 10n, refundBlockGas: 70_000, refundUpdateGas: 400_000, updateBlocks: 4 }
     const market = { ...noMarketRules, ...refunds, minPot: 11_000n * header.proverPrice + 6n }
     const partAt = (l1GasPrice) =>
-      quote(header, gas(5_500n), { rule, blockGas, blocks: 1 }, { settlement: { ...settlement, l1GasPrice, market } }).parts.settlement
-    assert.deepStrictEqual({ ...partAt(2n) }, { gasPerBlock: 268_000n, l1GasPrice: 2n, blockCost: 536_006n, share: 268_003n })
-    assert.strictEqual(partAt(50n).blockCost, 170_000n * 10n + 98_000n * 50n + 6n, "only the checkpoint follows a higher price")
-    assert.notProperty(quote(header, gas(1n), { rule, blockGas, blocks: 1 }, { settlement }).parts.settlement, "blockCost")
+      quote(header, gas(5_500n), { rule, blockGas, blocks: 1 }, { settlement: { ...settlement, l1GasPrice, market } })
+        .parts.settlement
+    assert.deepStrictEqual(
+      { ...partAt(2n) },
+      { gasPerBlock: 268_000n, l1GasPrice: 2n, blockCost: 536_006n, share: 268_003n }
+    )
+    assert.strictEqual(
+      partAt(50n).blockCost,
+      170_000n * 10n + 98_000n * 50n + 6n,
+      "only the checkpoint follows a higher price"
+    )
+    assert.notProperty(
+      quote(header, gas(1n), { rule, blockGas, blocks: 1 }, { settlement }).parts.settlement,
+      "blockCost"
+    )
   })
 
   it("the three parts make up the total; what is not known counts nothing", () => {
@@ -116,7 +151,13 @@ describe("FM-5: a quote", () => {
 })
 
 describe("FM-3, FM-5: how far the signal can come", () => {
-  const course: SignalCourse = { signalEpoch: 3_600, signalStep: 1_250_000, signalMax: 8_000_000, blockTime: 6, checkpointInterval: 2 }
+  const course: SignalCourse = {
+    signalEpoch: 3_600,
+    signalStep: 1_250_000,
+    signalMax: 8_000_000,
+    blockTime: 6,
+    checkpointInterval: 2
+  }
 
   it("one step for each epoch that the blocks can touch, and never above the highest", () => {
     assert.strictEqual(highestSignalWithin(1_000_000n, 10, course), 1_562_500n, "the epoch now, and one that begins")
@@ -135,7 +176,8 @@ describe("FM-3, FM-5: how far the signal can come", () => {
     const at: SignalCourse = { ...course, signalEpoch: Number(epoch) }
     let now = signal
     let last = Math.floor(Number(start) / at.signalEpoch) - 1
-    // The reading before the newest block was at most an interval ago; then a block every six seconds, and a quorum in an epoch at most.
+    // The reading before the newest block was at most an interval ago; then a block every six seconds, and a quorum in
+    // an epoch at most.
     for (const [block, quorum] of quorums.entries()) {
       const here = Math.floor((Number(start) + block * at.blockTime) / at.signalEpoch)
       if (quorum && here > last) [now, last] = [now * 1_250_000n / 1_000_000n, here]

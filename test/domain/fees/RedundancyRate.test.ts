@@ -3,7 +3,15 @@ import { redundancyRate } from "../../../src/domain/fees/RedundancyRate.ts"
 import { shareText } from "../../../src/domain/ShareText.ts"
 
 const hour = 3_600_000
-const usual = { prize: 50n, gasCost: 200n, provingCost: 400n, provenPart: 1, updateInterval: hour / 6, window: hour, rollover: true }
+const usual = {
+  prize: 50n,
+  gasCost: 200n,
+  provingCost: 400n,
+  provenPart: 1,
+  updateInterval: hour / 6,
+  window: hour,
+  rollover: true
+}
 
 it.each([
   ["all shares are spent on proofs that just pay", {}, 50 / 750],
@@ -17,5 +25,12 @@ it.each([
 ])("RW-12: %s", (_, change, share) => expect(redundancyRate({ ...usual, ...change })).toBeCloseTo(share, 6))
 
 it("a share is printed as none or all only if it is", () => {
-  expect([0, 2e-15, 0.0004, 0.074, 0.999, 1].map(shareText)).toEqual(["0 %", "< 0.01 %", "0.04 %", "7 %", "99 %", "100 %"])
+  expect([0, 2e-15, 0.0004, 0.074, 0.999, 1].map(shareText)).toEqual([
+    "0 %",
+    "< 0.01 %",
+    "0.04 %",
+    "7 %",
+    "99 %",
+    "100 %"
+  ])
 })

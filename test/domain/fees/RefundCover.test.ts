@@ -15,11 +15,19 @@ const own = { id: 1, system: { id: "sp1", merges: true, maxBlocks: 64 }, verifie
 const gasUnder = (fork, { system, verifierGas }) => knownGas(system, { ...led, verifierGas }, fork)
 
 /** `receipts` are multiples of the refund. The simulation finds the gas of the fork `charged`. */
-const judge = ({ verifier = groth16, seen = verifier, sizedFor = "Osaka", fork = "Osaka", charged = fork, receipts = [] }, before) => {
+const judge = (
+  { verifier = groth16, seen = verifier, sizedFor = "Osaka", fork = "Osaka", charged = fork, receipts = [] },
+  before
+) => {
   const pace = { ...verifier.system, updateBlocks: 8, checkpointInterval: 8 }
   const rules = { ...led, refunds: [refundFor(gasUnder(sizedFor, verifier), pace)] }
   const refund = refundGas(rules, 8)
-  const facts = { rules, fork, verifiers: [seen], receipts: receipts.map((times) => ({ verifier: 1, refund, gas: times * refund })) }
+  const facts = {
+    rules,
+    fork,
+    verifiers: [seen],
+    receipts: receipts.map((times) => ({ verifier: 1, refund, gas: times * refund }))
+  }
   let simulations = 0
   const simulation = () => {
     simulations++
@@ -40,7 +48,12 @@ it.each([
   ["receipts reveal a repricing that lignum does not know", { charged: "Amsterdam", receipts: padded }, "trial", 1],
   ["a prepared refund holds before the fork", { sizedFor: "Amsterdam" }, undefined, 0],
   ["and after it", { sizedFor: "Amsterdam", fork: "Amsterdam" }, undefined, 0],
-  ["an unknown verifier's receipts stay unconfirmed", { verifier: own, seen: { ...own, verifierGas: undefined }, receipts: padded }, "receipts", 1]
+  [
+    "an unknown verifier's receipts stay unconfirmed",
+    { verifier: own, seen: { ...own, verifierGas: undefined }, receipts: padded },
+    "receipts",
+    1
+  ]
 ])("RW-11: %s", (_, given, evidence, expectedTrials) => {
   const { gap, simulations } = judge(given)
   expect([gap?.evidence, simulations]).toEqual([evidence, expectedTrials])
@@ -52,10 +65,20 @@ const unstated = { verifier: own, seen: { ...own, verifierGas: undefined } }
 it.each([
   ["outlasts a failed trial", repriced, { charged: null, receipts: padded }, "trial"],
   ["outlasts its receipts", repriced, { charged: "Amsterdam" }, "trial"],
-  ["outlasts an unreadable rollup.json", { verifier: own, fork: "Amsterdam", charged: null }, { ...unstated, fork: "Amsterdam", charged: null }, "table"],
+  [
+    "outlasts an unreadable rollup.json",
+    { verifier: own, fork: "Amsterdam", charged: null },
+    { ...unstated, fork: "Amsterdam", charged: null },
+    "table"
+  ],
   ["ends with a trial that refutes it", repriced, { receipts: padded }, undefined],
   ["of an unknown verifier outlasts its receipts", { ...unstated, receipts: padded }, unstated, "receipts"],
-  ["of an unknown verifier ends with a covered update", { ...unstated, receipts: padded }, { ...unstated, receipts: [9n, 1n] }, undefined]
+  [
+    "of an unknown verifier ends with a covered update",
+    { ...unstated, receipts: padded },
+    { ...unstated, receipts: [9n, 1n] },
+    undefined
+  ]
 ])("RW-11: a gap %s", (_, first, second, evidence) => {
   const { gap } = judge(first)
   expect(gap).toBeDefined()
@@ -68,7 +91,8 @@ it("RW-11: wasted gas does not change the figures of a real gap", () => {
 
 it("the gas of an old join.json follows the fork, and only once", () => {
   const gasOf = (fork) => ({ update: gasUnder(fork, groth16).update, checkpoint: paidCheckpointGas(fork) })
-  const reprice = (from, to) => repricedGas({ proofSystems: { groth16 }, rollup: { parameters: { market: led }, settlementGas: gasOf(from) } }, to)
+  const reprice = (from, to) =>
+    repricedGas({ proofSystems: { groth16 }, rollup: { parameters: { market: led }, settlementGas: gasOf(from) } }, to)
   expect(reprice("Osaka", "Osaka")).toEqual(gasOf("Osaka"))
   expect(reprice("Osaka", "Amsterdam")).toEqual(gasOf("Amsterdam"))
   expect(reprice("Amsterdam", "Amsterdam")).toEqual(gasOf("Amsterdam"))

@@ -4,7 +4,11 @@ import { ProofId, toHex32 } from "../../../src/domain/Hash.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 /** A piece whose id is a small number. */
-const piece = (from: number, to: number, id = 1000 * from + to): Piece => ({ from, to, id: ProofId.make(toHex32(BigInt(id))) })
+const piece = (from: number, to: number, id = 1000 * from + to): Piece => ({
+  from,
+  to,
+  id: ProofId.make(toHex32(BigInt(id)))
+})
 
 const ids = (pieces: ReadonlyArray<Piece>) => pieces.map(({ id }) => Number(id))
 
@@ -38,11 +42,19 @@ class Oracle {
 
   /** Every tree, from the tip on. */
   trees(from = this.tip): ReadonlyArray<ReadonlyArray<Piece>> {
-    return [[], ...[...this.pieces.values()].filter((one) => one.from === from).flatMap((one) => this.trees(one.to).map((rest) => [one, ...rest]))]
+    return [
+      [],
+      ...[...this.pieces.values()].filter((one) => one.from === from).flatMap((one) =>
+        this.trees(one.to).map((rest) => [one, ...rest])
+      )
+    ]
   }
 
   weight(tree: ReadonlyArray<Piece>): bigint {
-    return tree.reduce((sum, { from, to }) => this.gas.slice(from - this.start, to - this.start).reduce((a, b) => a + b, sum), 0n)
+    return tree.reduce(
+      (sum, { from, to }) => this.gas.slice(from - this.start, to - this.start).reduce((a, b) => a + b, sum),
+      0n
+    )
   }
 
   reach(tree: ReadonlyArray<Piece>): number {
@@ -51,7 +63,8 @@ class Oracle {
 
   heaviest(upTo = Infinity): ReadonlyArray<Piece> {
     return this.trees().filter((tree) => this.reach(tree) <= Math.max(upTo, this.tip)).reduce((heaviest, tree) => {
-      if (this.weight(tree) !== this.weight(heaviest)) return this.weight(tree) > this.weight(heaviest) ? tree : heaviest
+      if (this.weight(tree) !== this.weight(heaviest))
+        return this.weight(tree) > this.weight(heaviest) ? tree : heaviest
       if (this.reach(tree) !== this.reach(heaviest)) return this.reach(tree) > this.reach(heaviest) ? tree : heaviest
       if (tree.length !== heaviest.length) return tree.length < heaviest.length ? tree : heaviest
       const differs = tree.findIndex(({ id }, i) => id !== heaviest[i]!.id)
@@ -74,14 +87,26 @@ const compare = (forest: Forest<Piece>, oracle: Oracle, say: string) => {
     say
   )
   for (let blocks = 0; blocks <= 4; blocks++) {
-    assert.deepStrictEqual(ids(forest.heaviest(blocks)), ids(heaviest.filter(({ from }) => from < oracle.tip + blocks)), `${say}: first ${blocks}`)
+    assert.deepStrictEqual(
+      ids(forest.heaviest(blocks)),
+      ids(heaviest.filter(({ from }) => from < oracle.tip + blocks)),
+      `${say}: first ${blocks}`
+    )
   }
   for (let number = oracle.start; number <= oracle.head + 1; number++) {
     assert.strictEqual(forest.covers(number), oracle.covers(number), `${say}: covers ${number}`)
-    assert.deepStrictEqual(ids(forest.heaviestTo(number)), ids(oracle.heaviest(number)), `${say}: heaviest up to ${number}`)
+    assert.deepStrictEqual(
+      ids(forest.heaviestTo(number)),
+      ids(oracle.heaviest(number)),
+      `${say}: heaviest up to ${number}`
+    )
     let gap = Math.max(number, oracle.tip) + 1
     while (oracle.covers(gap)) gap++
-    assert.strictEqual(forest.uncovered(number), gap > oracle.head ? undefined : gap, `${say}: uncovered after ${number}`)
+    assert.strictEqual(
+      forest.uncovered(number),
+      gap > oracle.head ? undefined : gap,
+      `${say}: uncovered after ${number}`
+    )
   }
   for (const { id } of oracle.pieces.values()) assert.isTrue(forest.has(id), say)
 }
@@ -89,15 +114,23 @@ const compare = (forest: Forest<Piece>, oracle: Oracle, say: string) => {
 /** A piece over any range of the chain, more often a short one. */
 const randomPiece = (random: SeededRandom, lowest: number, head: number): Piece => {
   const from = lowest + random.integer(head - lowest)
-  return piece(from, from + 1 + random.integer(random.chance(1, 2) ? Math.min(2, head - from) : head - from), random.integer(1_000))
+  return piece(
+    from,
+    from + 1 + random.integer(random.chance(1, 2) ? Math.min(2, head - from) : head - from),
+    random.integer(1_000)
+  )
 }
 
-/** The tree of fewest pieces over all of a chain that is too long to write every tree down: counted from its end, chosen from its start. */
+/**
+ * The tree of fewest pieces over all of a chain that is too long to write every tree down: counted from its end, chosen
+ * from its start.
+ */
 const fewestPieces = (pieces: Iterable<Piece>, head: number): ReadonlyArray<Piece> => {
   const starting = Map.groupBy(pieces, ({ from }) => from)
   const left = Array.from({ length: head + 1 }, () => Infinity)
   left[head] = 0
-  for (let from = head - 1; from >= 0; from--) for (const { to } of starting.get(from) ?? []) left[from] = Math.min(left[from]!, left[to]! + 1)
+  for (let from = head - 1; from >= 0; from--)
+    for (const { to } of starting.get(from) ?? []) left[from] = Math.min(left[from]!, left[to]! + 1)
   const tree: Array<Piece> = []
   for (let at = 0; at < head; at = tree.at(-1)!.to) {
     const shortest = starting.get(at)!.filter(({ to }) => left[to] === left[at]! - 1)
@@ -107,7 +140,9 @@ const fewestPieces = (pieces: Iterable<Piece>, head: number): ReadonlyArray<Piec
 }
 
 const permutations = <A>(items: ReadonlyArray<A>): ReadonlyArray<ReadonlyArray<A>> =>
-  items.length === 0 ? [[]] : items.flatMap((one, i) => permutations(items.toSpliced(i, 1)).map((rest) => [one, ...rest]))
+  items.length === 0
+    ? [[]]
+    : items.flatMap((one, i) => permutations(items.toSpliced(i, 1)).map((rest) => [one, ...rest]))
 
 const forestOf = (blocks: number, pieces: ReadonlyArray<Piece> = [], tip = 0) => {
   const forest = new Forest<Piece>(tip)
@@ -133,7 +168,11 @@ describe("OC-2: the heaviest tree", () => {
         } else if (chance < 78) {
           const added = randomPiece(random, oracle.start, oracle.head)
           // A proof is content: the same id with another range is another proof.
-          if ([...oracle.pieces.values()].some(({ from, id, to }) => id === added.id && (from !== added.from || to !== added.to))) continue
+          if (
+            [...oracle.pieces.values()].some(({ from, id, to }) =>
+              id === added.id && (from !== added.from || to !== added.to)
+            )
+          ) continue
           const isNew = oracle.add(added)
           assert.strictEqual(forest.add(added), isNew)
           assert.isFalse(forest.add(added), "never twice")
@@ -147,7 +186,9 @@ describe("OC-2: the heaviest tree", () => {
         } else if (chance < 95) {
           const tree = oracle.heaviest()
           const along = tree.length > 0 && random.chance(3, 4)
-          const number = along ? tree[random.integer(Math.min(tree.length, 2))]!.to : oracle.floor + random.integer(oracle.head - oracle.floor + 1)
+          const number = along
+            ? tree[random.integer(Math.min(tree.length, 2))]!.to
+            : oracle.floor + random.integer(oracle.head - oracle.floor + 1)
           if (number < oracle.tip) happened.back++
           oracle.tip = number
           forest.moveTip(number)
@@ -168,7 +209,8 @@ describe("OC-2: the heaviest tree", () => {
       const random = seededRandom("forest/orders", history)
       const oracle = new Oracle(0)
       for (let block = 0; block < 6; block++) oracle.gas.push(BigInt(random.integer(2)))
-      while (oracle.pieces.size < 6) oracle.add(piece(...random.choose(2, 7) as [number, number], 10 * oracle.pieces.size + random.integer(10)))
+      while (oracle.pieces.size < 6)
+        oracle.add(piece(...random.choose(2, 7) as [number, number], 10 * oracle.pieces.size + random.integer(10)))
       for (const order of permutations([...oracle.pieces.values()])) {
         const forest = new Forest<Piece>(0)
         for (const gas of oracle.gas) forest.append(gas)
@@ -191,7 +233,11 @@ describe("OC-2: the heaviest tree", () => {
       for (let added = 0; added < 2_000; added++) {
         // A part of them near the tip, where answers are kept.
         const from = random.integer(random.chance(1, 2) ? 300 : head)
-        const one = piece(from, Math.min(from + 1 + random.integer(longest), head), random.integer(1_000) * 2_000 + added)
+        const one = piece(
+          from,
+          Math.min(from + 1 + random.integer(longest), head),
+          random.integer(1_000) * 2_000 + added
+        )
         if (forest.add(one)) known.push(one)
         if (added % 25 !== 0) continue
         const expected = fewestPieces(known, head)
@@ -286,7 +332,10 @@ describe("OC-3: what no proof covers", () => {
         forest.forget(number - lag - 10)
         const open: Array<number> = []
         for (let gap = forest.uncovered(0); gap !== undefined; gap = forest.uncovered(gap)) open.push(gap)
-        assert.deepStrictEqual(open, Array.from({ length: lag }, (_, i) => number - lag + 1 + i).filter((n) => n % 3 === 0))
+        assert.deepStrictEqual(
+          open,
+          Array.from({ length: lag }, (_, i) => number - lag + 1 + i).filter((n) => n % 3 === 0)
+        )
         assert.isAtMost(forest.size, lag + 10)
       }
     }

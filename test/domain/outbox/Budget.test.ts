@@ -1,6 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Hold } from "../../../src/domain/outbox/OutboxActivity.ts"
-import { countedCost, day, type Outcome, overBudget, restOf, Spending, updatesLeft } from "../../../src/domain/outbox/Budget.ts"
+import {
+  countedCost,
+  day,
+  type Outcome,
+  overBudget,
+  restOf,
+  Spending,
+  updatesLeft
+} from "../../../src/domain/outbox/Budget.ts"
 import type { OutgoingKind } from "../../../src/domain/outbox/Outgoing.ts"
 
 const minute = 60_000
@@ -42,7 +50,8 @@ describe("the budget of 24 hours", () => {
 })
 
 describe("a kind of transaction that L1 reverts", () => {
-  const reverts = (count: number, last: number) => Array.from({ length: count }, (_, i) => spent(10 + i, last - (count - 1 - i), 1n, "reverted"))
+  const reverts = (count: number, last: number) =>
+    Array.from({ length: count }, (_, i) => spent(10 + i, last - (count - 1 - i), 1n, "reverted"))
 
   it("rests after three reverts in a row, and twice as long after each further one", () => {
     assert.isUndefined(restOf("update", reverts(2, 0), 1))

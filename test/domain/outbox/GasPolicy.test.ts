@@ -1,6 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
-import { explainPrice, offer, priceLimit, replacementOffer, stopLoss, withTipLimit } from "../../../src/domain/outbox/GasPolicy.ts"
+import {
+  explainPrice,
+  offer,
+  priceLimit,
+  replacementOffer,
+  stopLoss,
+  withTipLimit
+} from "../../../src/domain/outbox/GasPolicy.ts"
 
 const gwei = (n: number) => BigInt(n) * 10n ** 9n
 const Price = Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: 10n ** 12n }))
@@ -24,29 +31,46 @@ describe("the price that an update is worth", () => {
   })
 
   it("never pays 0.044 ETH to earn 0.0013 ETH, unless the operator says so", () => {
-    const overdue = (settings) => offer({ baseFee: gwei(44), priorityFee: 0n }, priceLimit({ ...policy, ...settings }, 13n * 10n ** 14n, 1_000_000n, true))
+    const overdue = (settings) =>
+      offer(
+        { baseFee: gwei(44), priorityFee: 0n },
+        priceLimit({ ...policy, ...settings }, 13n * 10n ** 14n, 1_000_000n, true)
+      )
     assert.match(
       explainPrice(Result.getOrThrow(Result.flip(overdue({})))),
       /it costs 0\.044 ETH, earns 0\.0013 ETH, and may lose at most 0\.01 ETH \(raise settling\.maxLoss/
     )
-    const settings = [{ maxLoss: 10n ** 17n }, { profitableOnly: false }, { profitableOnly: false, maxLoss: 10n ** 16n }]
+    const settings = [
+      { maxLoss: 10n ** 17n },
+      { profitableOnly: false },
+      { profitableOnly: false, maxLoss: 10n ** 16n }
+    ]
     assert.deepStrictEqual(settings.map((each) => Result.isSuccess(overdue(each))), [true, false, false])
   })
 
   it("is never more than the stop-loss, and is the stop-loss where earnings do not count", () => {
     assert.strictEqual(priceLimit(policy, 1_000n * earned, 500_000n, false).price, gwei(50))
-    assert.strictEqual(priceLimit({ ...policy, profitableOnly: false, maxLoss: 10n ** 18n }, 0n, 500_000n, false).price, gwei(50))
+    assert.strictEqual(
+      priceLimit({ ...policy, profitableOnly: false, maxLoss: 10n ** 18n }, 0n, 500_000n, false).price,
+      gwei(50)
+    )
     assert.deepStrictEqual(priceLimit(policy, 0n, 100_000n, true), stopLoss(gwei(50)))
   })
 })
 
 describe("what is offered", () => {
-  it.prop("never more than the limit, always enough for now, or nothing", [Price, Price, Price], ([baseFee, priorityFee, price]) => {
-    const offered = offer({ baseFee, priorityFee }, stopLoss(price))
-    if (baseFee + priorityFee > price) return assert.isTrue(Result.isFailure(offered))
-    const { maxFeePerGas, maxPriorityFeePerGas } = success(offered)
-    assert.isTrue(maxFeePerGas <= price && maxFeePerGas >= baseFee + priorityFee && maxPriorityFeePerGas <= maxFeePerGas)
-  })
+  it.prop(
+    "never more than the limit, always enough for now, or nothing",
+    [Price, Price, Price],
+    ([baseFee, priorityFee, price]) => {
+      const offered = offer({ baseFee, priorityFee }, stopLoss(price))
+      if (baseFee + priorityFee > price) return assert.isTrue(Result.isFailure(offered))
+      const { maxFeePerGas, maxPriorityFeePerGas } = success(offered)
+      assert.isTrue(
+        maxFeePerGas <= price && maxFeePerGas >= baseFee + priorityFee && maxPriorityFeePerGas <= maxFeePerGas
+      )
+    }
+  )
 
   it.prop(
     "a replacement is at least an eighth dearer in both parts, and never above the limit",
@@ -65,7 +89,10 @@ describe("what is offered", () => {
 
   it("says which limit was met", () => {
     const refused = offer({ baseFee: gwei(60), priorityFee: gwei(1) }, stopLoss(gwei(50)))
-    assert.match(Result.isFailure(refused) ? explainPrice(refused.failure) : "", /61 gwei is above the operator's stop-loss of 50 gwei/)
+    assert.match(
+      Result.isFailure(refused) ? explainPrice(refused.failure) : "",
+      /61 gwei is above the operator's stop-loss of 50 gwei/
+    )
     const last = replacementOffer(
       { maxFeePerGas: gwei(45), maxPriorityFeePerGas: gwei(1) },
       { baseFee: gwei(2), priorityFee: gwei(1) },

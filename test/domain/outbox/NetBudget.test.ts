@@ -1,7 +1,13 @@
 import { describe, expect, it } from "vitest"
 import { explainHold } from "../../../src/domain/outbox/OutboxActivity.ts"
 import { day } from "../../../src/domain/outbox/Budget.ts"
-import { agreedEarning, agreedFinalized, isConfirmationDue, nextRange, withPeriod } from "../../../src/domain/outbox/Confirmation.ts"
+import {
+  agreedEarning,
+  agreedFinalized,
+  isConfirmationDue,
+  nextRange,
+  withPeriod
+} from "../../../src/domain/outbox/Confirmation.ts"
 import { overBudgets } from "../../../src/domain/outbox/NetBudget.ts"
 
 const now = 2 * day
@@ -11,7 +17,8 @@ const earned = (amount, hours) => ({ amount, at: hoursAgo(hours) })
 const budgets = { dailyBudget: 100n }
 
 describe("ND-3: a budget of 100, and a transaction of 10", () => {
-  const holdOf = (spendings, confirmed, confirmedAt = now, more = {}) => overBudgets({ ...budgets, ...more }, spendings, { confirmed, confirmedAt }, 10n, now)
+  const holdOf = (spendings, confirmed, confirmedAt = now, more = {}) =>
+    overBudgets({ ...budgets, ...more }, spendings, { confirmed, confirmedAt }, 10n, now)
 
   it("counts gas less earnings", () => {
     expect(holdOf([spent(300n, 2)], [earned(210n, 1)])).toBeUndefined()
@@ -22,7 +29,9 @@ describe("ND-3: a budget of 100, and a transaction of 10", () => {
 
   it("stops at the gross limit, whatever was earned", () => {
     expect(holdOf([spent(490n, 2)], [earned(10_000n, 1)])).toBeUndefined()
-    expect(explainHold(holdOf([spent(491n, 2)], [earned(10_000n, 1)])!)).toMatch(/491 wei of the 500 wei .*grossDailyBudget/)
+    expect(explainHold(holdOf([spent(491n, 2)], [earned(10_000n, 1)])!)).toMatch(
+      /491 wei of the 500 wei .*grossDailyBudget/
+    )
     expect(holdOf([spent(50n, 2)], [], now, { grossDailyBudget: 55n })).toMatchObject({ budget: 55n, isGross: true })
   })
 
@@ -58,7 +67,12 @@ describe("ND-3: confirmed earnings", () => {
     const truth = earned(5n, 2)
     const more = earned(6n, 2)
     const later = earned(5n, 1)
-    expect([[truth], [truth, more], [truth, later], [more, truth, truth]].map(agreedEarning)).toEqual([undefined, undefined, undefined, truth])
+    expect([[truth], [truth, more], [truth, later], [more, truth, truth]].map(agreedEarning)).toEqual([
+      undefined,
+      undefined,
+      undefined,
+      truth
+    ])
   })
 
   it("reach back no further than a day of blocks of a second", () => {

@@ -3,13 +3,21 @@ import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { day, Spending } from "../../../src/domain/outbox/Budget.ts"
 import { gasLimit, maxCallBytes } from "../../../src/domain/outbox/TransactionSize.ts"
-import { type AccountFacts, firstOffer, type FlightFacts, nextStep, type OutboxPolicy, type Step } from "../../../src/domain/outbox/NextStep.ts"
+import {
+  type AccountFacts,
+  firstOffer,
+  type FlightFacts,
+  nextStep,
+  type OutboxPolicy,
+  type Step
+} from "../../../src/domain/outbox/NextStep.ts"
 import { Outgoing, type OutgoingKind, Variant } from "../../../src/domain/outbox/Outgoing.ts"
 import { TransactionHash } from "../../../src/domain/Hash.ts"
 
 const gwei = 10n ** 9n
 const hashOf = (n: number) => TransactionHash.make(`0x${n.toString(16).padStart(64, "0")}`)
-const variant = (n: number, cancels = false) => new Variant({ raw: `0x${n.toString(16).padStart(2, "0")}`, hash: hashOf(n), cancels })
+const variant = (n: number, cancels = false) =>
+  new Variant({ raw: `0x${n.toString(16).padStart(2, "0")}`, hash: hashOf(n), cancels })
 
 const policy: OutboxPolicy = {
   maxFeePerGas: 50n * gwei,
@@ -85,15 +93,25 @@ const refused = { reason: "…", since: account.now }
 const refusedForLong = { reason: "…", since: account.now - 180_000 }
 const undone = { outgoing: outgoing({ variants: [variant(1), variant(2, true)] }) }
 
-const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>, account: Partial<AccountFacts>, expected: string]> = [
+const life: ReadonlyArray<
+  readonly [story: string, flight: Partial<FlightFacts>, account: Partial<AccountFacts>, expected: string]
+> = [
   ["a crash came between storing and sending", {}, {}, "send"],
   ["it waits at L1", waits, { pendingNonce: 8 }, "wait"],
   ["it waits for too long", late, { pendingNonce: 8 }, "again at 23"],
-  ["it waits for too long, and gas has become dearer", late, { pendingNonce: 8, market: { baseFee: 20n * gwei, priorityFee: gwei } }, "again at 41"],
-  ["it waits for too long, and gas is above the stop-loss", late, { pendingNonce: 8, market: { baseFee: 60n * gwei, priorityFee: gwei } }, "wait: GasTooDear"],
+  ["it waits for too long, and gas has become dearer", late, {
+    pendingNonce: 8,
+    market: { baseFee: 20n * gwei, priorityFee: gwei }
+  }, "again at 41"],
+  ["it waits for too long, and gas is above the stop-loss", late, {
+    pendingNonce: 8,
+    market: { baseFee: 60n * gwei, priorityFee: gwei }
+  }, "wait: GasTooDear"],
   ["it waits for too long, and the budget is spent", late, {
     pendingNonce: 8,
-    spendings: [new Spending({ nonce: 6, kind: "update", outcome: "done", cost: 95n * 10n ** 15n, at: account.now - 1 })]
+    spendings: [
+      new Spending({ nonce: 6, kind: "update", outcome: "done", cost: 95n * 10n ** 15n, at: account.now - 1 })
+    ]
   }, "wait: BudgetSpent"],
   [
     "it would lose too much at the new base fee, by its earnings at the old one",
@@ -127,7 +145,12 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
   ],
   ["L1 lost it", { since: account.now - 1_000 }, {}, "send"],
   ["L1 loses it again and again", { since: account.now - 60_000 }, {}, "again at 23"],
-  ["a dearer one was stored and not sent", { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits }, { pendingNonce: 8 }, "send"],
+  [
+    "a dearer one was stored and not sent",
+    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits },
+    { pendingNonce: 8 },
+    "send"
+  ],
   [
     "L1 refuses it for the one with its nonce that waits",
     { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused },
@@ -136,11 +159,21 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
   ],
   [
     "L1 refuses a replacement, and no higher one is allowed",
-    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused, fees: { ...flight.fees, maxFeePerGas: 50n * gwei } },
+    {
+      outgoing: outgoing({ variants: [variant(1), variant(2)] }),
+      ...waits,
+      refused,
+      fees: { ...flight.fees, maxFeePerGas: 50n * gwei }
+    },
     { pendingNonce: 8 },
     "wait: TransactionRefused"
   ],
-  ["L1 refuses it, and its fee is below the base fee", { refused }, { market: { baseFee: 22n * gwei, priorityFee: gwei } }, "again at 45"],
+  [
+    "L1 refuses it, and its fee is below the base fee",
+    { refused },
+    { market: { baseFee: 22n * gwei, priorityFee: gwei } },
+    "again at 45"
+  ],
   ["L1 refuses it, and the account is empty", { refused }, { balance: 1n }, "wait: AccountEmpty"],
   ["L1 refuses it, and nothing tells why", { refused }, {}, "wait: TransactionRefused"],
   ["L1 has refused it for three rounds", { refused: refusedForLong }, {}, "undo at 21"],
@@ -158,36 +191,90 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
     { pendingNonce: 8, market: { baseFee: 22n * gwei, priorityFee: gwei } },
     "again at 45"
   ],
-  ["L1 says that undoing it cost nothing", { ...undone, included: { ...included, cost: 0n, cancels: true } }, { nextNonce: 8 }, "undone for 5000000000000000"],
+  [
+    "L1 says that undoing it cost nothing",
+    { ...undone, included: { ...included, cost: 0n, cancels: true } },
+    { nextNonce: 8 },
+    "undone for 5000000000000000"
+  ],
   ["somebody else was faster", { ...waits, call: Result.fail("AlreadyProven") }, { pendingNonce: 8 }, "undo at 23"],
   ["L1 lost it, and would refuse it now", { call: Result.fail("CheckpointUnknown") }, {}, "wait: TransactionRefused"],
   ["the same, for too long", { since: account.now - 60_000, call: Result.fail("CheckpointUnknown") }, {}, "undo at 21"],
   ["its time ran out", { outgoing: outgoing({ expiresAt: 863_999n }), ...waits }, { pendingNonce: 8 }, "undo at 23"],
-  ["its time runs out with this block", { outgoing: outgoing({ expiresAt: 864_000n }), ...waits }, { pendingNonce: 8 }, "wait"],
+  [
+    "its time runs out with this block",
+    { outgoing: outgoing({ expiresAt: 864_000n }), ...waits },
+    { pendingNonce: 8 },
+    "wait"
+  ],
   ["what undoes it was stored and not sent", { ...undone, ...waits }, { pendingNonce: 8 }, "send"],
   ["what undoes it waits for too long", { ...undone, ...late, waiting: hashOf(2) }, { pendingNonce: 8 }, "undo at 23"],
   ["L1 included it", { included }, { nextNonce: 8 }, "done for 10000000000000000"],
   ["L1 included it, not deep enough", { included: { ...included, block: 99 } }, { nextNonce: 8 }, "confirming 2"],
-  ["L1 reverted it", { included: { ...included, succeeded: false } }, { nextNonce: 8 }, "reverted for 10000000000000000"],
-  ["L1 included what undoes it", { ...undone, included: { ...included, cancels: true } }, { nextNonce: 8 }, "undone for 10000000000000000"],
-  ["L1 says that it cost nothing", { included: { ...included, cost: 0n } }, { nextNonce: 8 }, "done for 2500000000000000"],
+  [
+    "L1 reverted it",
+    { included: { ...included, succeeded: false } },
+    { nextNonce: 8 },
+    "reverted for 10000000000000000"
+  ],
+  [
+    "L1 included what undoes it",
+    { ...undone, included: { ...included, cancels: true } },
+    { nextNonce: 8 },
+    "undone for 10000000000000000"
+  ],
+  [
+    "L1 says that it cost nothing",
+    { included: { ...included, cost: 0n } },
+    { nextNonce: 8 },
+    "done for 2500000000000000"
+  ],
   ["the operator's own transaction waits with its nonce", {}, { pendingNonce: 8 }, "wait: ForeignTransaction"],
   ["the same, for a long time", { since: 0 }, { pendingNonce: 8 }, "wait: ForeignTransaction"],
-  ["the same, and it has become useless", { call: Result.fail("AlreadyProven") }, { pendingNonce: 8 }, "wait: ForeignTransaction"],
-  ["the operator's own transaction used its nonce", { foreignIn: 98 }, { nextNonce: 8 }, "foreign for 5000000000000000"],
+  [
+    "the same, and it has become useless",
+    { call: Result.fail("AlreadyProven") },
+    { pendingNonce: 8 },
+    "wait: ForeignTransaction"
+  ],
+  [
+    "the operator's own transaction used its nonce",
+    { foreignIn: 98 },
+    { nextNonce: 8 },
+    "foreign for 5000000000000000"
+  ],
   ["the same, not deep enough", { foreignIn: 99 }, { nextNonce: 8 }, "wait: ForeignTransaction"],
   ["L1 says that its nonce is used, and shows nothing", {}, { nextNonce: 8 }, "wait: NonceUnexplained"],
-  ["the same, for ten minutes: it counts as spent", { since: account.now - 600_000 }, { nextNonce: 8 }, "foreign for 10000000000000000"],
-  ["its nonce was used before L1's oldest state: it counts as spent", { usedBy: 98 }, { nextNonce: 8 }, "foreign for 10000000000000000"],
+  [
+    "the same, for ten minutes: it counts as spent",
+    { since: account.now - 600_000 },
+    { nextNonce: 8 },
+    "foreign for 10000000000000000"
+  ],
+  [
+    "its nonce was used before L1's oldest state: it counts as spent",
+    { usedBy: 98 },
+    { nextNonce: 8 },
+    "foreign for 10000000000000000"
+  ],
   ["the same, and that state is too young to be final", { usedBy: 99 }, { nextNonce: 8 }, "wait: NonceUnexplained"],
   ["L1 took back a transaction before it", {}, { nextNonce: 6, pendingNonce: 6 }, "wait: NonceMissing"],
-  ["the same, and nobody sends that one again", { since: 0 }, { nextNonce: 6, pendingNonce: 6 }, "foreign for 10000000000000000"],
+  [
+    "the same, and nobody sends that one again",
+    { since: 0 },
+    { nextNonce: 6, pendingNonce: 6 },
+    "foreign for 10000000000000000"
+  ],
   ["the same, and it waits at L1", { since: 0 }, { nextNonce: 6, pendingNonce: 7 }, "wait: NonceMissing"]
 ]
 
 describe("ND-3: a transaction on its way", () => {
   for (const [story, flown, seen, expected] of life) {
-    it(story, () => assert.strictEqual(wordsFor(nextStep(policy, { ...account, ...seen }, { ...flight, ...flown }, true)), expected))
+    it(
+      story,
+      () =>
+        assert.strictEqual(wordsFor(nextStep(policy, { ...account, ...seen }, { ...flight, ...flown }, true)), expected)
+    )
   }
 
   it("is undone where gas became too dear for a claim or a flag, and waits where it is anything else", () => {
@@ -195,7 +282,12 @@ describe("ND-3: a transaction on its way", () => {
       const facts = { ...flight, ...late, outgoing: outgoing({ kind, worth: 400_000n * 20n * gwei }) }
       return wordsFor(nextStep(policy, { ...account, pendingNonce: 8 }, facts, false))
     }
-    assert.deepStrictEqual((["update", "redundant", "claim", "flag"] as const).map(dear), ["wait: GasTooDear", "wait: GasTooDear", "undo at 23", "undo at 23"])
+    assert.deepStrictEqual((["update", "redundant", "claim", "flag"] as const).map(dear), [
+      "wait: GasTooDear",
+      "wait: GasTooDear",
+      "undo at 23",
+      "undo at 23"
+    ])
   })
 })
 
@@ -215,13 +307,16 @@ describe("ND-3: a new transaction", () => {
   })
 
   it("is not signed with more bytes than a mempool takes", () => {
-    const holdAt = (bytes: number) => Result.getOrUndefined(Result.flip(firstOffer(policy, account, { ...wanted, bytes }, true)))?._tag
+    const holdAt = (bytes: number) =>
+      Result.getOrUndefined(Result.flip(firstOffer(policy, account, { ...wanted, bytes }, true)))?._tag
     assert.deepStrictEqual([holdAt(maxCallBytes), holdAt(maxCallBytes + 1)], [undefined, "TransactionTooLarge"])
   })
 
   it("waits while the operator's own one is on its way, and while its kind rests", () => {
     assert.strictEqual(held({ pendingNonce: 9 }), "ForeignTransaction")
-    const spendings = [1, 2, 3].map((nonce) => new Spending({ nonce, kind: "update", outcome: "reverted", cost: 1n, at: account.now }))
+    const spendings = [1, 2, 3].map((nonce) =>
+      new Spending({ nonce, kind: "update", outcome: "reverted", cost: 1n, at: account.now })
+    )
     assert.strictEqual(held({ spendings }), "RepeatedReverts")
     assert.isTrue(Result.isSuccess(firstOffer(policy, { ...account, spendings }, { ...wanted, kind: "claim" }, true)))
   })
@@ -230,7 +325,8 @@ describe("ND-3: a new transaction", () => {
 describe("ND-3: a low offer", () => {
   const gas = 1_000_000n
   const maxLoss = 10n ** 16n
-  const offerAt = (market, worth) => Result.getOrUndefined(firstOffer(policy, { ...account, market }, { kind: "update", gas, worth }, false))
+  const offerAt = (market, worth) =>
+    Result.getOrUndefined(firstOffer(policy, { ...account, market }, { kind: "update", gas, worth }, false))
   const stepAfter = ({ fees }, market, worth, call = Result.succeed(gas)) => {
     const late = { ...flight, outgoing: outgoing({ worth }), fees, since: 0, waiting: hashOf(1), call }
     return nextStep(policy, { ...account, market }, late, false)
@@ -245,7 +341,9 @@ describe("ND-3: a low offer", () => {
     assert.lengthOf(offers, 11)
     for (const { bid, market, worth } of offers) {
       const { fees, undo } = stepAfter(bid, market, worth)
-      assert.isTrue(!undo && fees.maxPriorityFeePerGas >= market.priorityFee && gas * fees.maxFeePerGas <= worth + maxLoss)
+      assert.isTrue(
+        !undo && fees.maxPriorityFeePerGas >= market.priorityFee && gas * fees.maxFeePerGas <= worth + maxLoss
+      )
       assert.isTrue(stepAfter(bid, market, worth, Result.fail("AlreadyProven")).undo)
     }
   })

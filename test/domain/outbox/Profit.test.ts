@@ -25,10 +25,20 @@ it.for([
   ["another account starts anew", [sees(0n), sees(7n), sees(50n, { owner: "b" })], { credited: 0n, since: 2 * day }],
   ["failures cost gas", [pays(0, 2n, "undone"), pays(1, 3n, "reverted")], { gas: { cancelled: 2n, reverted: 3n } }],
   ["a nonce is charged once", [pays(4, 9n), pays(4, 2n, "undone")], { gas: { updates: 0n, cancelled: 2n } }],
-  ["unknown gas is named", [looks(4), pays(4, 1n), pays(5, 0n, "foreign"), pays(7, 1n), looks(8), looks(8)], { uncounted: 2 }],
-  ["a command's gas counts once", [looks(4), looks(5, [[4, 3n]]), looks(5, [[4, 3n]])], { gas: { commands: 3n }, uncounted: 0 }],
-  ["the node's own gas is no command's", [looks(4), pays(4, 1n), looks(5, [[4, 1n]])], { gas: { updates: 1n }, uncounted: 0 }],
-  ["a late receipt of the outbox takes its nonce back", [looks(4), looks(5, [[4, 3n]]), pays(4, 3n)], { gas: { commands: 0n, updates: 3n } }]
+  ["unknown gas is named", [looks(4), pays(4, 1n), pays(5, 0n, "foreign"), pays(7, 1n), looks(8), looks(8)], {
+    uncounted: 2
+  }],
+  ["a command's gas counts once", [looks(4), looks(5, [[4, 3n]]), looks(5, [[4, 3n]])], {
+    gas: { commands: 3n },
+    uncounted: 0
+  }],
+  ["the node's own gas is no command's", [looks(4), pays(4, 1n), looks(5, [[4, 1n]])], {
+    gas: { updates: 1n },
+    uncounted: 0
+  }],
+  ["a late receipt of the outbox takes its nonce back", [looks(4), looks(5, [[4, 3n]]), pays(4, 3n)], {
+    gas: { commands: 0n, updates: 3n }
+  }]
 ])("%s", ([, steps, expected]) => expect(profitAfter(steps)).toMatchObject(expected))
 
 it("the history stays small, and the sums keep all of it", () => {

@@ -4,13 +4,22 @@ import { learn, marginFor, pauseEnd } from "../../../src/domain/outbox/Reverts.t
 
 const minute = 60_000
 let count = 0
-const attempt = (gasUsed, gasLimit, margin, succeeded = false) => ({ transaction: `0x${count++}`, gasUsed, gasLimit, margin, succeeded })
+const attempt = (gasUsed, gasLimit, margin, succeeded = false) => ({
+  transaction: `0x${count++}`,
+  gasUsed,
+  gasLimit,
+  margin,
+  succeeded
+})
 const starved = learn({}, "update", attempt(78_000n, 78_000n, 120), false, 0)
 
 for (const depth of [0, 1, 2, 6]) {
   it(`a call that runs out of gas ${depth} calls deep triples the margin`, () => {
     const used = 120_000n * 63n ** BigInt(depth) / 64n ** BigInt(depth)
-    assert.deepInclude(learn({}, "update", attempt(used, 120_000n, 120), false, 0).update, { outOfGas: true, margin: 360 })
+    assert.deepInclude(learn({}, "update", attempt(used, 120_000n, 120), false, 0).update, {
+      outOfGas: true,
+      margin: 360
+    })
   })
 }
 
@@ -51,9 +60,17 @@ it("a wider limit stays within budget and balance, and the limit that ran out is
 
 it("an estimate below an empty transaction's gas still gives a limit that a mempool takes", () => {
   const funds = { now: 0, balance: 10n ** 9n, spendings: [], market: { baseFee: 1n, priorityFee: 0n } }
-  assert.strictEqual(bidFor({ maxFeePerGas: 1n, maxPriorityFeePerGas: 0n }, funds, { gas: 12_000n }).success.gas, 25_200n)
+  assert.strictEqual(
+    bidFor({ maxFeePerGas: 1n, maxPriorityFeePerGas: 0n }, funds, { gas: 12_000n }).success.gas,
+    25_200n
+  )
 })
 
 it("a pause begins with the third revert, and has a longest length", () => {
-  assert.deepStrictEqual([2, 3, 4, 50].map((reverts) => pauseEnd(reverts, 0, 1, 15 * minute)), [undefined, 10 * minute, 15 * minute, 15 * minute])
+  assert.deepStrictEqual([2, 3, 4, 50].map((reverts) => pauseEnd(reverts, 0, 1, 15 * minute)), [
+    undefined,
+    10 * minute,
+    15 * minute,
+    15 * minute
+  ])
 })

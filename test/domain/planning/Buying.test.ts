@@ -1,5 +1,11 @@
 import { expect, test } from "vitest"
-import { besideAssembly, budgetLacks, leastCost, redundantCost, whyNotBuy } from "../../../src/domain/planning/pay/Buying.ts"
+import {
+  besideAssembly,
+  budgetLacks,
+  leastCost,
+  redundantCost,
+  whyNotBuy
+} from "../../../src/domain/planning/pay/Buying.ts"
 
 const price = (kind, block, gas, cost, age = 0) => ({ kind, block, gas, cost, age })
 const pricesOf = (asked, more) => ({ left: 1_000n, atLoss: false, asked, ...more })
@@ -8,12 +14,17 @@ const whyNotStart = (prices, product, worth) => whyNotBuy(besideAssembly(prices)
 
 test("OC-8: a guess errs low, so that an empty block or an odd one stops no other", () => {
   const prices = pricesOf([price("block", 7, 100n, 900n), price("block", 6, 100n, 50n)])
-  expect([block(7, 100n), block(8, 100n), block(8, 50n), block(8, 400n)].map((each) => leastCost(prices, each))).toEqual([900n, 50n, 25n, 50n])
+  expect([block(7, 100n), block(8, 100n), block(8, 50n), block(8, 400n)].map((each) => leastCost(prices, each)))
+    .toEqual([900n, 50n, 25n, 50n])
 })
 
 test("OC-8: a price that stops all purchases is forgotten after ten minutes", () => {
   const whyAt = (age, more) => whyNotStart(pricesOf([price("block", 6, 1n, 5n, age)], more), block(6, 1n), 3n)
-  expect([whyAt(599_000), whyAt(600_000), whyAt(0, { atLoss: true })]).toEqual([{ _tag: "TooDear", cost: 5n, worth: 3n }, undefined, undefined])
+  expect([whyAt(599_000), whyAt(600_000), whyAt(0, { atLoss: true })]).toEqual([
+    { _tag: "TooDear", cost: 5n, worth: 3n },
+    undefined,
+    undefined
+  ])
 })
 
 test("OC-8: blocks leave room in the budget for the final proof", () => {
@@ -24,5 +35,8 @@ test("OC-8: blocks leave room in the budget for the final proof", () => {
 
 test("OC-8, RW-4: a turn has a cost only once the price of each kind of proof is known", () => {
   const asked = [price("block", 6, 10n, 5n), price("merge", 6, 0n, 2n), price("submission", 4, 0n, 8n)]
-  expect([asked, asked.slice(1)].map((known) => redundantCost(pricesOf(known), [10n, 20n], 3))).toEqual([5n + 10n + 6n + 8n, undefined])
+  expect([asked, asked.slice(1)].map((known) => redundantCost(pricesOf(known), [10n, 20n], 3))).toEqual([
+    5n + 10n + 6n + 8n,
+    undefined
+  ])
 })

@@ -4,13 +4,23 @@ import { Forecast } from "../../../src/domain/planning/peers/EarliestFinish.ts"
 import { Rendezvous } from "../../../src/domain/planning/peers/Rendezvous.ts"
 import { prover } from "../builders.ts"
 
-/** Each prover is its pace and its workers' waits, and each job the rest of its begun work, in seconds. Returns the provers' places. */
+/**
+ * Each prover is its pace and its workers' waits, and each job the rest of its begun work, in seconds. Returns the
+ * provers' places.
+ */
 const deal = (provers, rests, first = 1) => {
   const all = provers.map(([pace, ...waits], i) => {
-    return { prover: prover(i + 1), capacity: waits.length, pace: 1_000 * pace, waits: waits.map((wait) => 1_000 * wait) }
+    return {
+      prover: prover(i + 1),
+      capacity: waits.length,
+      pace: 1_000 * pace,
+      waits: waits.map((wait) => 1_000 * wait)
+    }
   })
   const forecast = new Forecast(all, new Rendezvous(all), 2_000)
-  return rests.map((rest, i) => all.indexOf(forecast.deal({ atom: blockAtom(first + i), size: 1, rest: rest && 1_000 * rest })?.workers))
+  return rests.map((rest, i) =>
+    all.indexOf(forecast.deal({ atom: blockAtom(first + i), size: 1, rest: rest && 1_000 * rest })?.workers)
+  )
 }
 
 const open = (count) => Array(count).fill(undefined)
@@ -21,7 +31,10 @@ const stays = -1
 describe("OC-3: who proves a task", () => {
   it("a slow prover gets only the blocks that a fast one would finish no sooner", () => {
     const dealt = deal([rig, farm], open(12))
-    assert.deepStrictEqual([dealt.slice(0, 7), dealt.slice(7).filter((place) => place === 0).length < 2], [Array(7).fill(0), true])
+    assert.deepStrictEqual(
+      [dealt.slice(0, 7), dealt.slice(7).filter((place) => place === 0).length < 2],
+      [Array(7).fill(0), true]
+    )
   })
 
   it("near equals share, unless one would begin later", () => {
@@ -45,7 +58,13 @@ describe("OC-3: who proves a task", () => {
 
 it("OC-3: a merge goes to a prover of unknown pace only if a known one is late", () => {
   const takerWith = (delayOf?) => {
-    const all = [0, 9_000].map((wait, i) => ({ prover: prover(i + 1), capacity: 1, pace: 16_000, isTimed: i === 1, waits: [wait] }))
+    const all = [0, 9_000].map((wait, i) => ({
+      prover: prover(i + 1),
+      capacity: 1,
+      pace: 16_000,
+      isTimed: i === 1,
+      waits: [wait]
+    }))
     const job = { atom: { kind: "merge", from: 0, to: 2 }, size: 1, delayOf }
     return all.indexOf(new Forecast(all, new Rendezvous(all), 2_000).deal(job).workers)
   }

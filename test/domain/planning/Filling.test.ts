@@ -1,7 +1,9 @@
 import { expect, it } from "vitest"
 import { Filling } from "../../../src/domain/planning/Filling.ts"
 
-/** The seconds for which block 22 can wait when it has just come, if updates have 16 blocks and one comes every 12 s. */
+/**
+ * The seconds for which block 22 can wait when it has just come, if updates have 16 blocks and one comes every 12 s.
+ */
 const slack = ({ later = 0, patience = 600_000, seen = 22, tip = 16 }) => {
   const filling = new Filling({ blocksPerUpdate: 16, patience })
   for (let number = 23 - seen; number <= 22; number++) filling.grow(12_000 * number)

@@ -8,9 +8,20 @@ import { prover } from "../builders.ts"
 
 /** Each prover with a pace has proven a block by the time 0. The first is this node. Block 11 waits. */
 const field = (paces, settings = {}) => {
-  const planner = new Planner({ me: { prover: prover(20), capacity: 1 }, strategy: "rendezvous", mergeUpTo: 0, ...settings }, 0, -1e6)
+  const planner = new Planner(
+    { me: { prover: prover(20), capacity: 1 }, strategy: "rendezvous", mergeUpTo: 0, ...settings },
+    0,
+    -1e6
+  )
   let now = -1e6
-  const say = (i, numbers) => planner.hear({ prover: prover(20 + i), capacity: 1, atoms: numbers.map(blockAtom), issuedAt: now, expiresAt: now + 30_000 }, now)
+  const say = (i, numbers) =>
+    planner.hear({
+      prover: prover(20 + i),
+      capacity: 1,
+      atoms: numbers.map(blockAtom),
+      issuedAt: now,
+      expiresAt: now + 30_000
+    }, now)
   for (let number = 1; number <= 11; number++) planner.append(1n)
   planner.decide(now)
   paces.forEach((pace, i) => {
@@ -27,7 +38,10 @@ const field = (paces, settings = {}) => {
       now += 1_000
       named.forEach((numbers, i) => say(i + 1, numbers))
       const { start = [], stop = [] } = plans ? planner.decide(now) : {}
-      return [...stop.map(({ atom }) => `stops ${atom.to}`), ...start.map(({ atom, reason }) => `${reason._tag} ${atom.to}`)]
+      return [
+        ...stop.map(({ atom }) => `stops ${atom.to}`),
+        ...start.map(({ atom, reason }) => `${reason._tag} ${atom.to}`)
+      ]
     })
   return { pass, planner }
 }
@@ -54,11 +68,14 @@ describe("OC-3: when a new block comes, a helper", () => {
 })
 
 describe("OC-3: a node", () => {
-  it.each([[false, "stops 11"], [true, undefined]])("gives up a stalled block that is hard here too, unless it buys (%s)", (buys, next) => {
-    const { pass } = field([16, 16], { buys })
-    pass(200, [[11]], false)
-    expect([pass(30, [[11]]), pass(10, [[11]])[0]]).toEqual([["Helps 11"], next])
-  })
+  it.each([[false, "stops 11"], [true, undefined]])(
+    "gives up a stalled block that is hard here too, unless it buys (%s)",
+    (buys, next) => {
+      const { pass } = field([16, 16], { buys })
+      pass(200, [[11]], false)
+      expect([pass(30, [[11]]), pass(10, [[11]])[0]]).toEqual([["Helps 11"], next])
+    }
+  )
 
   it("overtakes a stranger whose pace is only a guess", () => {
     const { pass, planner } = field([16])
@@ -101,8 +118,14 @@ describe("OC-3: a node", () => {
   it("pauses twice as long after each failed trial", () => {
     const trials = new SpeedTrials()
     trials.worked(0)
-    const facts = { now: 2, paces: () => ({ own: 4, fastest: 1 }), begun: [{ atom: blockAtom(1) }], obstacle: () => undefined }
+    const facts = {
+      now: 2,
+      paces: () => ({ own: 4, fastest: 1 }),
+      begun: [{ atom: blockAtom(1) }],
+      obstacle: () => undefined
+    }
     const isDueAfter = (end) => (end(), trials.next(facts) !== undefined)
-    expect([() => trials.failed(1), () => trials.stopped(1, 2, true, 0), () => trials.proved(true)].map(isDueAfter)).toEqual([true, false, true])
+    expect([() => trials.failed(1), () => trials.stopped(1, 2, true, 0), () => trials.proved(true)].map(isDueAfter))
+      .toEqual([true, false, true])
   })
 })

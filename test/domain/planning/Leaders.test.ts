@@ -10,16 +10,22 @@ const work = { number: 1, seenAt: 0, readyAt: 0 }
 
 const seenBy = (me) => {
   const leaders = new Leaders(me, { ...noMarketRules, updateBlocks: 64, leadTime: 24 * 60 }, 1_800)
-  leaders.rota = { assignment: { order: [leader, deputy, other], among: 3 }, bookings: [{ leader, deputy, lastBlock: 64 }] }
+  leaders.rota = {
+    assignment: { order: [leader, deputy, other], among: 3 },
+    bookings: [{ leader, deputy, lastBlock: 64 }]
+  }
   return leaders
 }
 
 describe("OC-6", () => {
-  it.each([[49, false], [48, true]])("a deputy that is paid for %i of 64 proofs shuns the leader: %s", (paid, shuns) => {
-    const leaders = seenBy(deputy)
-    leaders.judge(work, { proofs: 64, paid }, minute)
-    expect(leaders.shuns(leader, 65)).toBe(shuns)
-  })
+  it.each([[49, false], [48, true]])(
+    "a deputy that is paid for %i of 64 proofs shuns the leader: %s",
+    (paid, shuns) => {
+      const leaders = seenBy(deputy)
+      leaders.judge(work, { proofs: 64, paid }, minute)
+      expect(leaders.shuns(leader, 65)).toBe(shuns)
+    }
+  )
 
   it("redundant proofs wait only for the node's own run", () => {
     expect([leader, deputy].map((me) => seenBy(me).isBusy(0, 8))).toEqual([true, false])

@@ -11,7 +11,11 @@ const me = prover(1)
 const free = { reservationPrice: ProverPrice.make(0n), skew: 0 }
 
 /** A block that pays 1,000 wei for 100 prover gas. */
-const block = (number: number, fork = 0): PlannedBlock => ({ ref: ref(number, fork), proverFees: Wei.make(1_000n), proverGasUsed: ProverGas.make(100n) })
+const block = (number: number, fork = 0): PlannedBlock => ({
+  ref: ref(number, fork),
+  proverFees: Wei.make(1_000n),
+  proverGasUsed: ProverGas.make(100n)
+})
 
 const planner = (blocks: number, settings: Partial<LedgerPlannerSettings> = {}): LedgerPlanner => {
   const made = new LedgerPlanner({
@@ -33,12 +37,17 @@ const planner = (blocks: number, settings: Partial<LedgerPlannerSettings> = {}):
 }
 
 const started = (plan: ReturnType<LedgerPlanner["decide"]>) =>
-  plan.start.flatMap(({ work }) => work.kind === "block" ? [{ number: Number(work.block.number), hash: work.block.hash }] : [])
+  plan.start.flatMap(({ work }) =>
+    work.kind === "block" ? [{ number: Number(work.block.number), hash: work.block.hash }] : []
+  )
 const startedNumbers = (plan: ReturnType<LedgerPlanner["decide"]>) => started(plan).map(({ number }) => number)
 
 describe("a planner over the ledger", () => {
   it("names the ledger's own blocks in what it starts", () => {
-    assert.deepStrictEqual(started(planner(3).decide(0, free)), [1, 2].map((number) => ({ number, hash: ref(number).hash })))
+    assert.deepStrictEqual(
+      started(planner(3).decide(0, free)),
+      [1, 2].map((number) => ({ number, hash: ref(number).hash }))
+    )
   })
 
   it("CP-4: stops the work on replaced blocks, takes up those in their place, and believes no proof of the others", () => {
@@ -119,7 +128,10 @@ describe("a planner over the ledger", () => {
       return made.decide(now, free).start.length
     }
     const both = [me, prover(2)]
-    assert.deepStrictEqual([startsAt(14_999, both), startsAt(15_000, both), startsAt(0, [me]), startsAt(0, both, 15_000)], [0, 2, 2, 2])
+    assert.deepStrictEqual(
+      [startsAt(14_999, both), startsAt(15_000, both), startsAt(0, [me]), startsAt(0, both, 15_000)],
+      [0, 2, 2, 2]
+    )
   })
 
   it("OC-3, RW-6: passes over what does not pay, until the age bonus makes up for it", () => {

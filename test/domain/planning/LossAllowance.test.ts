@@ -6,7 +6,8 @@ import { plannerWith } from "./plannerWith.ts"
 const hour = 3_600_000
 
 it("OC-3: the allowance refills evenly, up to its size, and repays an overdraft first", () => {
-  const leftAfter = (loss) => [0, 6, 48].map((hours) => allowanceAt(draw(nothingDrawn, 120n, 0, loss), 120n, hours * hour).left)
+  const leftAfter = (loss) =>
+    [0, 6, 48].map((hours) => allowanceAt(draw(nothingDrawn, 120n, 0, loss), 120n, hours * hour).left)
   expect(leftAfter(100n)).toEqual([20n, 50n, 120n])
   expect(leftAfter(140n)).toEqual([0n, 10n, 120n])
   expect(leftAfter(9_000n)).toEqual([0n, 0n, 120n])

@@ -4,10 +4,16 @@ import { ProofId, toHex32 } from "../../../src/domain/Hash.ts"
 import { MergePieces, rulerRank, seamOf } from "../../../src/domain/planning/Merges.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
-const piece = (from: number, to: number, id = 1_000 * from + to): Piece => ({ id: ProofId.make(toHex32(BigInt(id))), from, to })
-const rangesOf = (atoms: ReadonlyArray<{ readonly from: number; readonly to: number }>) => atoms.map(({ from, to }) => [from, to])
+const piece = (from: number, to: number, id = 1_000 * from + to): Piece => ({
+  id: ProofId.make(toHex32(BigInt(id))),
+  from,
+  to
+})
+const rangesOf = (atoms: ReadonlyArray<{ readonly from: number; readonly to: number }>) =>
+  atoms.map(({ from, to }) => [from, to])
 
-const piecesOf = (most: number, ...pieces: ReadonlyArray<Piece>): MergePieces<Piece> => fill(new MergePieces(most), pieces)
+const piecesOf = (most: number, ...pieces: ReadonlyArray<Piece>): MergePieces<Piece> =>
+  fill(new MergePieces(most), pieces)
 /** For a proof system that adds three blocks to a proof at once. */
 const appending = (...pieces: ReadonlyArray<Piece>): MergePieces<Piece> => fill(new MergePieces(8, 3), pieces)
 
@@ -22,7 +28,10 @@ describe("OC-3: merges that fit together", () => {
     for (let from = 0; from < 40; from++) {
       for (let to = from + 2; to < 60; to++) {
         const marks = Array.from({ length: to - from - 1 }, (_, i) => from + 1 + i)
-        assert.strictEqual(seamOf({ from, to }), marks.reduce((best, mark) => rulerRank(mark) > rulerRank(best) ? mark : best))
+        assert.strictEqual(
+          seamOf({ from, to }),
+          marks.reduce((best, mark) => rulerRank(mark) > rulerRank(best) ? mark : best)
+        )
       }
       assert.strictEqual(seamOf({ from, to: from + 1 }), from + 1, "a block stands for itself")
     }
@@ -31,12 +40,19 @@ describe("OC-3: merges that fit together", () => {
   it("aligned pairs are merged, also next to missing pieces", () => {
     const blocks = [1, 2, 4, 5, 6, 7, 8].map((number) => piece(number - 1, number))
     assert.deepStrictEqual(rangesOf(piecesOf(8, ...blocks).within(0)), [[0, 2], [4, 6], [6, 8]])
-    assert.deepStrictEqual(rangesOf(piecesOf(8, piece(0, 2), piece(2, 4), piece(4, 6), piece(6, 7)).within(0)), [[0, 4]])
+    assert.deepStrictEqual(rangesOf(piecesOf(8, piece(0, 2), piece(2, 4), piece(4, 6), piece(6, 7)).within(0)), [[
+      0,
+      4
+    ]])
   })
 
   it("nothing is merged across the largest range, nor beyond what waits for its neighbour", () => {
     assert.deepStrictEqual(rangesOf(piecesOf(4, piece(2, 4), piece(4, 6)).within(0)), [])
-    assert.deepStrictEqual(rangesOf(piecesOf(8, piece(8, 12), piece(12, 13)).within(8)), [], "block 14 is about to come")
+    assert.deepStrictEqual(
+      rangesOf(piecesOf(8, piece(8, 12), piece(12, 13)).within(8)),
+      [],
+      "block 14 is about to come"
+    )
   })
 
   it("a tip in the middle of a range is merged to its end, and so is a foreign piece", () => {
@@ -49,13 +65,15 @@ describe("OC-3: merges that fit together", () => {
       const random = seededRandom("merges", seed)
       const tip = random.integer(12)
       const ends: Array<number> = []
-      for (let at = tip; at < 16; at = ends.at(-1)!) ends.push(Math.min(16, at + 1 + random.integer(seed % 2 === 0 ? 1 : 5)))
+      for (let at = tip; at < 16; at = ends.at(-1)!)
+        ends.push(Math.min(16, at + 1 + random.integer(seed % 2 === 0 ? 1 : 5)))
       const waiting = ends.map((to, i) => piece(i === 0 ? tip : ends[i - 1]!, to))
       const pieces = new MergePieces<Piece>(16)
       let merges = 0
       while (!pieces.isWhole(tip, 16)) {
         const possible = pieces.within(tip)
-        if (waiting.length > 0 && (possible.length === 0 || random.chance(1, 2))) pieces.add(waiting.splice(random.integer(waiting.length), 1)[0]!)
+        if (waiting.length > 0 && (possible.length === 0 || random.chance(1, 2)))
+          pieces.add(waiting.splice(random.integer(waiting.length), 1)[0]!)
         else {
           assert.isNotEmpty(possible, `nothing goes on with ends ${ends.join()}`)
           const { from, to } = possible[random.integer(possible.length)]!
@@ -85,17 +103,30 @@ describe("OC-3: merges that fit together", () => {
 
   it("where one merge adds several blocks, the first piece of a range grows by as many as that", () => {
     const block = (number: number) => piece(number - 1, number)
-    const next = (...pieces: ReadonlyArray<Piece>) => appending(...pieces).within(0).map(({ parts }) => parts.map(({ to }) => to))
+    const next = (...pieces: ReadonlyArray<Piece>) =>
+      appending(...pieces).within(0).map(({ parts }) => parts.map(({ to }) => to))
     assert.deepStrictEqual(next(block(1), block(2), block(3)), [], "block 4 is about to come")
     assert.deepStrictEqual(next(block(1), block(2), block(3), block(4), block(5)), [[1, 2, 3, 4]])
     assert.deepStrictEqual(next(piece(0, 4), block(1), block(5), block(6), block(7), block(8)), [[4, 5, 6, 7]])
     assert.deepStrictEqual(next(piece(0, 7), block(8), block(9)), [[7, 8]], "no merge crosses the end of the range")
     assert.deepStrictEqual(next(piece(0, 4), block(5), piece(5, 8)), [[4, 5]], "another prover has merged what follows")
     assert.deepStrictEqual(next(piece(0, 5), piece(5, 8)), [[5, 8]])
-    assert.deepStrictEqual(next(piece(0, 5), piece(5, 9)), [], "a piece that crosses the end of the range is not merged")
+    assert.deepStrictEqual(
+      next(piece(0, 5), piece(5, 9)),
+      [],
+      "a piece that crosses the end of the range is not merged"
+    )
     assert.deepStrictEqual(next(piece(0, 8), block(8)), [])
-    assert.deepStrictEqual(next(piece(0, 4), piece(4, 12)), [], "no merge crosses the end of the range, whatever strangers merge")
+    assert.deepStrictEqual(
+      next(piece(0, 4), piece(4, 12)),
+      [],
+      "no merge crosses the end of the range, whatever strangers merge"
+    )
     assert.deepStrictEqual(next(piece(0, 7), block(8), piece(7, 9)), [[7, 8]])
-    assert.deepStrictEqual(next(piece(0, 4), block(5), piece(4, 7), block(8)), [[4, 7]], "a proof of several blocks is worth more than one of them")
+    assert.deepStrictEqual(
+      next(piece(0, 4), block(5), piece(4, 7), block(8)),
+      [[4, 7]],
+      "a proof of several blocks is worth more than one of them"
+    )
   })
 })

@@ -6,15 +6,18 @@ const alice = prover(1)
 const bob = prover(2)
 
 describe("OC-3: a prover's pace", () => {
-  it.each([["a circuit", () => 10_000], ["a zkVM", (gas) => 2_000 + 80 * gas]])("does not depend on which blocks it had, in %s", (_, timeOf) => {
-    const paces = new Paces()
-    for (const gas of [0, 20, 0, 40, 10]) {
-      paces.proved(alice, gas, timeOf(gas))
-      paces.proved(bob, 200 - gas, timeOf(200 - gas))
+  it.each([["a circuit", () => 10_000], ["a zkVM", (gas) => 2_000 + 80 * gas]])(
+    "does not depend on which blocks it had, in %s",
+    (_, timeOf) => {
+      const paces = new Paces()
+      for (const gas of [0, 20, 0, 40, 10]) {
+        paces.proved(alice, gas, timeOf(gas))
+        paces.proved(bob, 200 - gas, timeOf(200 - gas))
+      }
+      assert.closeTo(paces.of(alice).likely / paces.of(bob).likely, 1, 0.1)
+      assert.closeTo(paces.of(alice).likely * paces.sizeOf(150), timeOf(150), 1_000)
     }
-    assert.closeTo(paces.of(alice).likely / paces.of(bob).likely, 1, 0.1)
-    assert.closeTo(paces.of(alice).likely * paces.sizeOf(150), timeOf(150), 1_000)
-  })
+  )
 
   it("outlasts a few unusual proofs, and follows a prover that has become faster", () => {
     const paces = new Paces()

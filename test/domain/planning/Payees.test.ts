@@ -46,7 +46,11 @@ describe("OC-2: the proofs beyond the tip have at most four new payees", () => {
   it.each([
     ["its prover registers", (planner) => planner.assign({ among: 0, order: [strangers[4]] }, 0), 5],
     ["L1 pays its prover", (planner) => planner.hearPayments([paid], 0), 5],
-    ["that pay leaves no reputation", (planner) => planner.hearPayments([{ ...paid, withoutReputation: paid.provers }], 0), 4],
+    [
+      "that pay leaves no reputation",
+      (planner) => planner.hearPayments([{ ...paid, withoutReputation: paid.provers }], 0),
+      4
+    ],
     ["another new payee's block settles", (planner) => planner.settle(ref(1)), 5]
   ])("a refused proof is judged again when %s", (_, change, reach) => {
     const planner = given(singles)

@@ -40,8 +40,13 @@ const watch = (begunAt?: number, backlog = 0, rules = {}) => {
     },
     0
   )
-  const says = (who: typeof alice, now: number, blocks: ReadonlyArray<number>, capacity = Math.max(blocks.length, 1), expiresAt = now + lifetime) =>
-    peers.hear({ prover: who, capacity, atoms: blocks.map(block), issuedAt: now, expiresAt }, now)
+  const says = (
+    who: typeof alice,
+    now: number,
+    blocks: ReadonlyArray<number>,
+    capacity = Math.max(blocks.length, 1),
+    expiresAt = now + lifetime
+  ) => peers.hear({ prover: who, capacity, atoms: blocks.map(block), issuedAt: now, expiresAt }, now)
   const delivers = (who: typeof alice, now: number, to: number, began?: number) => {
     if (who !== me && !peers.members(now).some((member) => member.prover === who)) says(who, now, [], 1)
     proven.add(to)
@@ -355,7 +360,10 @@ describe("OC-3: a late claim", () => {
   it("of a stranger is not counted on once this node would have finished", () => {
     const { peers, says } = late()
     says(bob, 0, [2])
-    assert.deepStrictEqual([0, 1].map((more) => peers.claims.on(block(2), usual + grace + more)[0].endsAt > 10 * usual), [false, true])
+    assert.deepStrictEqual(
+      [0, 1].map((more) => peers.claims.on(block(2), usual + grace + more)[0].endsAt > 10 * usual),
+      [false, true]
+    )
   })
 
   it("that is overtaken makes its prover seem slower, and buys it no patience", () => {
@@ -429,7 +437,10 @@ describe("OC-3: a peer", () => {
   it("gets its credit back with its first timed proof, and can save only so much", () => {
     const credit = new Credit()
     credit.balance = -10
-    assert.deepStrictEqual([[2, false], [2, true], [99, false]].map((proof) => (credit.earn(...proof), credit.balance)), [-9, 5, 24])
+    assert.deepStrictEqual(
+      [[2, false], [2, true], [99, false]].map((proof) => (credit.earn(...proof), credit.balance)),
+      [-9, 5, 24]
+    )
   })
 
   it("is forgotten when it leaves the registry, and not when it is silent", () => {
@@ -440,6 +451,9 @@ describe("OC-3: a peer", () => {
       proves(who, 0, i + 1)
     }
     peers.retain(new Set([bob]), suspension)
-    assert.deepStrictEqual([alice, bob].map((who) => [peers.paces.has(who), peers.countsAsMuch(who)]), [[false, false], [true, true]])
+    assert.deepStrictEqual([alice, bob].map((who) => [peers.paces.has(who), peers.countsAsMuch(who)]), [
+      [false, false],
+      [true, true]
+    ])
   })
 })

@@ -14,12 +14,21 @@ const piece = (from: number, to: number): Piece => ({ id: ProofId.make(toHex32(B
 
 const planner = (settings: Partial<PlannerSettings> & { readonly blocks?: number } = {}): Planner<Piece> => {
   const { blocks = 12, ...given } = settings
-  const made = new Planner<Piece>({ me: { prover: prover(1), capacity: 2 }, strategy: "rendezvous", mergeUpTo: 0, ...given }, 0, 0)
+  const made = new Planner<Piece>(
+    { me: { prover: prover(1), capacity: 2 }, strategy: "rendezvous", mergeUpTo: 0, ...given },
+    0,
+    0
+  )
   for (let number = 1; number <= blocks; number++) made.append(1n)
   return made
 }
 
-const hintOf = (who: Address, atoms: ReadonlyArray<Range>, issuedAt: number, capacity = Math.max(1, atoms.length)): Hint => ({
+const hintOf = (
+  who: Address,
+  atoms: ReadonlyArray<Range>,
+  issuedAt: number,
+  capacity = Math.max(1, atoms.length)
+): Hint => ({
   prover: who,
   capacity,
   atoms: atoms.map(({ from, to }) => ({ from: BlockNumber.make(from), to: BlockNumber.make(to) })),
@@ -44,7 +53,9 @@ describe("OC-3: what a planner starts", () => {
     for (let seed = 0; seed < 30; seed++) {
       const count = 1 + seededRandom("equal", seed).integer(10)
       const peers = Array.from({ length: count }, (_, i) => ({ prover: prover(i + 1 + seed), capacity: 1 }))
-      const taken = peers.flatMap((me) => started(planner({ me, peers, blocks: 3 * count }).decide(0)).map(([, to]) => to!))
+      const taken = peers.flatMap((me) =>
+        started(planner({ me, peers, blocks: 3 * count }).decide(0)).map(([, to]) => to!)
+      )
       assert.deepStrictEqual(taken.toSorted((a, b) => a - b), Array.from({ length: count }, (_, i) => i + 1))
     }
   })
@@ -95,12 +106,17 @@ describe("OC-3: what a planner starts", () => {
       node.moveTip(number - 1)
       return node.decide(0).start.length
     }
-    for (let first = 1; first < 30; first += 3) assert.strictEqual(takes(first) + takes(first + 1) + takes(first + 2), 1)
+    for (let first = 1; first < 30; first += 3)
+      assert.strictEqual(takes(first) + takes(first + 1) + takes(first + 2), 1)
   })
 
   it("a newcomer leaves its peer a block, however many workers it has, but not for long", () => {
     for (const peer of [2, 3, 4, 5, 6, 7].map(prover)) {
-      const node = planner({ me: { prover: prover(1), capacity: 8 }, peers: [{ prover: peer, capacity: 1 }], blocks: 2 })
+      const node = planner({
+        me: { prover: prover(1), capacity: 8 },
+        peers: [{ prover: peer, capacity: 1 }],
+        blocks: 2
+      })
       node.adopt(1, 0)
       assert.deepStrictEqual([0, 29_000].map((now) => started(node.decide(now))), [[], [[1, 2]]])
     }
@@ -116,7 +132,12 @@ describe("OC-3: what a planner starts", () => {
   it("every range becomes one proof, whatever proofs strangers put across it", () => {
     for (let seed = 0; seed < 300; seed++) {
       const random = seededRandom("across", seed)
-      const one = planner({ me: { prover: prover(1), capacity: 1 }, mergeUpTo: 8, maxAppended: seed % 2 === 0 ? 3 : 0, blocks: 24 })
+      const one = planner({
+        me: { prover: prover(1), capacity: 1 },
+        mergeUpTo: 8,
+        maxAppended: seed % 2 === 0 ? 3 : 0,
+        blocks: 24
+      })
       const strange = Array.from({ length: 1 + random.integer(4) }, () => {
         const from = random.integer(20)
         return { at: random.integer(30), piece: piece(from, Math.min(24, from + 2 + random.integer(12))) }
@@ -134,7 +155,9 @@ describe("OC-3: what a planner starts", () => {
       assert.isBelow(
         steps,
         100,
-        `seed ${seed} stops at ${one.open.completeTo} with ${strange.map(({ at, piece: { from, to } }) => `${from}-${to} at ${at}`).join()}`
+        `seed ${seed} stops at ${one.open.completeTo} with ${
+          strange.map(({ at, piece: { from, to } }) => `${from}-${to} at ${at}`).join()
+        }`
       )
     }
   })
@@ -179,7 +202,9 @@ describe("OC-4: what a planner stops", () => {
   it("of two that began the same, one yields, and neither once it is half done", () => {
     for (let seed = 0; seed < 30; seed++) {
       const accounts = [prover(2 * seed + 1), prover(2 * seed + 2)] as const
-      const nodes = accounts.map((account) => planner({ me: { prover: account, capacity: 1 }, strategy: "critical-path", blocks: 1 }))
+      const nodes = accounts.map((account) =>
+        planner({ me: { prover: account, capacity: 1 }, strategy: "critical-path", blocks: 1 })
+      )
       for (const node of nodes) node.decide(0)
       nodes.forEach((node, i) => node.hear(hintOf(accounts[1 - i]!, [blockAtom(1)], 0), 1_000))
       assert.deepStrictEqual(nodes.flatMap((node) => stopped(node.decide(1_000))), [[1, "yielded"]])
@@ -245,7 +270,8 @@ describe("ND-5: every atom has a reason", () => {
       me: { prover: prover(1), capacity: 1 },
       blocks: 5,
       isQuarantined: ({ to }) => to === 2,
-      passesOver: (number) => number === 3 ? { number: BlockNumber.make(3), pays: Wei.make(7n), asked: Wei.make(9n) } : undefined
+      passesOver: (number) =>
+        number === 3 ? { number: BlockNumber.make(3), pays: Wei.make(7n), asked: Wei.make(9n) } : undefined
     })
     one.decide(100)
     one.hear(hintOf(prover(2), [blockAtom(4)], 100), 100)
@@ -262,7 +288,10 @@ describe("ND-5: every atom has a reason", () => {
     const one = planner()
     one.beginTurn(0, 5)
     assert.deepStrictEqual(started(one.decide(6)), [[0, 1]])
-    assert.deepStrictEqual(one.running.map(({ atom, reason }) => [atom.to, reason._tag]), [[1, "Assigned"], [0, "Turn"]])
+    assert.deepStrictEqual(one.running.map(({ atom, reason }) => [atom.to, reason._tag]), [
+      [1, "Assigned"],
+      [0, "Turn"]
+    ])
     one.endTurn(0)
     assert.deepStrictEqual(started(one.decide(7)), [[1, 2]])
   })
@@ -288,11 +317,20 @@ describe("OC-3: every atom is taken in the end, also if provers die or lie", () 
       const random = seededRandom("liveness", seed)
       const liars = Array.from({ length: 1 + random.integer(6) }, (_, i) => prover(i + 2))
       const me = { prover: prover(1), capacity: 1 + random.integer(2) }
-      const one = planner({ me, peers: liars.map((account) => ({ prover: account, capacity: 1 })), mergeUpTo: seed % 2 === 0 ? 4 : 0, blocks: 8 })
+      const one = planner({
+        me,
+        peers: liars.map((account) => ({ prover: account, capacity: 1 })),
+        mergeUpTo: seed % 2 === 0 ? 4 : 0,
+        blocks: 8
+      })
       const running = new Map<number, { readonly atom: Range; readonly since: number }>()
       const hour = 3_600_000
       let now = 0
-      for (; now < hour && (one.forest.uncovered(0) !== undefined || (seed % 2 === 0 && one.forest.heaviest().length > 2)); now += 1_000) {
+      for (
+        ;
+        now < hour && (one.forest.uncovered(0) !== undefined || (seed % 2 === 0 && one.forest.heaviest().length > 2));
+        now += 1_000
+      ) {
         for (const liar of liars) {
           if (!random.chance(1, 5)) continue
           const claimed = Array.from({ length: random.integer(4) }, () => blockAtom(1 + random.integer(8)))

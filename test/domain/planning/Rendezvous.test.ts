@@ -4,8 +4,10 @@ import { type Atom, blockAtom, mergeAtom } from "../../../src/domain/planning/At
 import { comeBefore, goesOn, type Member, Rendezvous } from "../../../src/domain/planning/peers/Rendezvous.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
-const address = (number: number): Address => toAddress(`0x${(1_000_003n * BigInt(number) + 7n).toString(16).padStart(40, "0")}`)
-const membersOf = (capacities: ReadonlyArray<number>): ReadonlyArray<Member> => capacities.map((capacity, i) => ({ prover: address(i), capacity }))
+const address = (number: number): Address =>
+  toAddress(`0x${(1_000_003n * BigInt(number) + 7n).toString(16).padStart(40, "0")}`)
+const membersOf = (capacities: ReadonlyArray<number>): ReadonlyArray<Member> =>
+  capacities.map((capacity, i) => ({ prover: address(i), capacity }))
 const piece = (from: number, to: number) => ({ id: ProofId.make(toHex32(BigInt(from * 1_000 + to))), from, to })
 
 /** Provers by how many of the atoms are theirs. */
@@ -25,7 +27,8 @@ describe("OC-3: rendezvous", () => {
       const other = new Rendezvous(shuffled)
       const numbers = Array.from({ length: 200 }, () => 1 + random.integer(100_000))
       const holders = new Map(numbers.map((number) => [number, one.holder(blockAtom(number))]))
-      for (const number of numbers.toReversed()) assert.strictEqual(other.holder(blockAtom(number)), holders.get(number))
+      for (const number of numbers.toReversed())
+        assert.strictEqual(other.holder(blockAtom(number)), holders.get(number))
     }
   })
 
@@ -34,7 +37,10 @@ describe("OC-3: rendezvous", () => {
     const rendezvous = new Rendezvous(members)
     const rounds = 30
     const blocks = Array.from({ length: 11 * rounds }, (_, i) => blockAtom(i + 1))
-    const pairs = Array.from({ length: 11 * rounds }, (_, i) => mergeAtom(piece(2 * i, 2 * i + 1), piece(2 * i + 1, 2 * i + 2)))
+    const pairs = Array.from(
+      { length: 11 * rounds },
+      (_, i) => mergeAtom(piece(2 * i, 2 * i + 1), piece(2 * i + 1, 2 * i + 2))
+    )
     for (const atoms of [blocks, pairs]) {
       const shares = sharesOf(rendezvous, atoms)
       for (const { capacity, prover } of members) assert.strictEqual(shares.get(prover), capacity * rounds)
@@ -52,7 +58,10 @@ describe("OC-3: rendezvous", () => {
 
   it("is no fixed order: each prover is first in a round about as often as any other", () => {
     const members = membersOf(Array.from({ length: 4 }, () => 1))
-    const shares = sharesOf(new Rendezvous(members), Array.from({ length: 2_000 }, (_, round) => blockAtom(4 * round + 1)))
+    const shares = sharesOf(
+      new Rendezvous(members),
+      Array.from({ length: 2_000 }, (_, round) => blockAtom(4 * round + 1))
+    )
     // Binomial with mean 500 and deviation 19.
     for (const { prover } of members) assert.closeTo(shares.get(prover)!, 500, 90)
   })
@@ -64,7 +73,9 @@ describe("OC-3: rendezvous", () => {
       const places = members.map(({ prover }) => comeBefore(prover, blockAtom(number), members, address(9)))
       assert.sameMembers(places, [0, 1, 2])
       if (places[2] === 0) strongFirst++
-      const others = members.slice(1).map(({ prover }) => comeBefore(prover, blockAtom(number), members, members[0]!.prover))
+      const others = members.slice(1).map(({ prover }) =>
+        comeBefore(prover, blockAtom(number), members, members[0]!.prover)
+      )
       assert.sameMembers(others, [0, 1], "the holder is no helper")
     }
     // Binomial with mean 800 and deviation 16.
@@ -75,7 +86,10 @@ describe("OC-3: rendezvous", () => {
     for (let seed = 0; seed < 300; seed++) {
       const random = seededRandom("goes on", seed)
       const atom = blockAtom(1 + random.integer(1_000))
-      const workers = Array.from({ length: 2 + random.integer(5) }, (_, i) => ({ prover: address(i), since: random.integer(8_000) }))
+      const workers = Array.from({ length: 2 + random.integer(5) }, (_, i) => ({
+        prover: address(i),
+        since: random.integer(8_000)
+      }))
       const left = workers.filter((one) => workers.every((other) => other === one || goesOn(atom, one, other, 2_000)))
       assert.strictEqual(left.length, 1)
       assert.isAtMost(left[0]!.since, Math.min(...workers.map(({ since }) => since)) + 2_000)

@@ -19,12 +19,22 @@ describe("OC-3: whether proving a block pays", () => {
   })
 
   it("RW-6: a checkpointed block pays more the longer it waits, up to the cap", () => {
-    assert.deepStrictEqual([0n, 10n, 60n, 110n, 500n].map((age) => leafPay(block, age, policy(0n))), [750_000n, 750_000n, 1_125_000n, 1_500_000n, 1_500_000n])
+    assert.deepStrictEqual([0n, 10n, 60n, 110n, 500n].map((age) => leafPay(block, age, policy(0n))), [
+      750_000n,
+      750_000n,
+      1_125_000n,
+      1_500_000n,
+      1_500_000n
+    ])
   })
 
   it("what pays exactly the reservation price is taken, and a wei less is passed over with both amounts", () => {
     assert.isUndefined(passesOver(block, undefined, policy(7_500n)))
-    assert.deepStrictEqual(passesOver(block, undefined, policy(7_501n)), { number: block.number, pays: Wei.make(750_000n), asked: Wei.make(750_100n) })
+    assert.deepStrictEqual(passesOver(block, undefined, policy(7_501n)), {
+      number: block.number,
+      pays: Wei.make(750_000n),
+      asked: Wei.make(750_100n)
+    })
   })
 
   it("the bonus brings back what was too cheap", () => {
@@ -33,15 +43,26 @@ describe("OC-3: whether proving a block pays", () => {
   })
 
   it("an idle block costs no prover gas and is never passed over", () => {
-    assert.isUndefined(passesOver({ number: block.number, proverFees: Wei.make(0n), proverGas: ProverGas.make(0n) }, undefined, policy(1n << 60n)))
+    assert.isUndefined(
+      passesOver(
+        { number: block.number, proverFees: Wei.make(0n), proverGas: ProverGas.make(0n) },
+        undefined,
+        policy(1n << 60n)
+      )
+    )
   })
 })
 
 describe("RW-6: the expected bonus", () => {
-  const pay = (amount, before) => leafPay(block, 500n, { ...policy(0n), reserve: { amount, tip: block.number - 1 - before } })
+  const pay = (amount, before) =>
+    leafPay(block, 500n, { ...policy(0n), reserve: { amount, tip: block.number - 1 - before } })
 
   it("is limited to the reserve", () => {
-    assert.deepStrictEqual([0n, 400_000n, 5_000_000n].map((amount) => pay(amount, 0)), [750_000n, 1_050_000n, 1_500_000n])
+    assert.deepStrictEqual([0n, 400_000n, 5_000_000n].map((amount) => pay(amount, 0)), [
+      750_000n,
+      1_050_000n,
+      1_500_000n
+    ])
   })
 
   it("leaves the reserve to older blocks first", () => {
@@ -59,7 +80,8 @@ describe("RW-11: the expected top-up", () => {
   })
 
   it("is limited to what the fund has left after older blocks", () => {
-    const pay = (before) => leafPay(block, undefined, { ...filled, fund: { amount: 2_400_000n, tip: block.number - 1 - before } })
+    const pay = (before) =>
+      leafPay(block, undefined, { ...filled, fund: { amount: 2_400_000n, tip: block.number - 1 - before } })
     assert.deepStrictEqual([0, 1, 2].map(pay), [1_500_000n, 1_050_000n, 750_000n])
   })
 })

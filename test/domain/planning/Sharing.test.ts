@@ -103,7 +103,11 @@ describe("a planner whose proofs are replaced", () => {
     ["the vault pays nobody", { provers: [] }],
     ["the operator has switched the rule off", { provers: [bob] }, { standsBack: false }],
     ["its blocks have no fees", { provers: [bob] }, {}, 0n]
-  ])("goes on if %s", (_, payments, sharing = {}, fees = 1_000n) => expect(starts(afterUpdates(payments, sharing, fees), minute)).toEqual([97]))
+  ])(
+    "goes on if %s",
+    (_, payments, sharing = {}, fees = 1_000n) =>
+      expect(starts(afterUpdates(payments, sharing, fees), minute)).toEqual([97])
+  )
 })
 
 describe("RW-13: a planner with assigned blocks", () => {
@@ -121,7 +125,9 @@ describe("RW-13: a planner with assigned blocks", () => {
   })
 
   it("proves its own whatever a program's function says, and offers that function only late blocks", () => {
-    const [refusing, grasping] = [() => [], (jobs) => jobs.toReversed()].map((customStrategy) => assigned(6, { customStrategy }))
+    const [refusing, grasping] = [() => [], (jobs) => jobs.toReversed()].map((customStrategy) =>
+      assigned(6, { customStrategy })
+    )
     expect([starts(refusing, 0), starts(refusing, late)]).toEqual([[3, 6], []])
     expect([starts(grasping, 0), starts(grasping, late)]).toEqual([[3, 6], [5, 4, 2, 1]])
   })
@@ -227,15 +233,23 @@ describe("OC-6: led runs", () => {
   const lead = 24 * minute
   const stranger = prover(9)
 
-  /** The provers have booked runs of 8 blocks, and the first run's blocks are there. With two, the second is the first one's deputy. */
+  /**
+   * The provers have booked runs of 8 blocks, and the first run's blocks are there. With two, the second is the first
+   * one's deputy.
+   */
   const led = (order, more = {}, updateBlocks = 8) => {
     const planner = plannerOf({ ledRuns: { ...noMarketRules, updateBlocks, leadTime: lead / 1_000 } }, more)
-    const bookings = order.map((leader, i) => ({ leader, deputy: order[i + 1] ?? null, lastBlock: updateBlocks * (i + 1) }))
+    const bookings = order.map((leader, i) => ({
+      leader,
+      deputy: order[i + 1] ?? null,
+      lastBlock: updateBlocks * (i + 1)
+    }))
     planner.assign(noAssignment, 0, { assignment: { order, among: order.length }, bookings })
     grow(planner, 8)
     return planner
   }
-  const claims = (planner, who, to, now) => planner.hear({ prover: who, capacity: 1, atoms: [blockAtom(to)], issuedAt: now, expiresAt: now + minute }, now)
+  const claims = (planner, who, to, now) =>
+    planner.hear({ prover: who, capacity: 1, atoms: [blockAtom(to)], issuedAt: now, expiresAt: now + minute }, now)
 
   /** This node proves Bob's run, and an update pays it for so many blocks. */
   const helped = (ownLeaves, now = 2 * minute) => {
@@ -263,15 +277,18 @@ describe("OC-6: led runs", () => {
     expect(leavesOf(planner, lead)).toEqual([bob, me, me])
   })
 
-  it.each([["leader", [me, bob, carol]], ["bystander", [carol, bob, me]]])("a %s prefers the deputy's proof to a stranger's earlier one", (_, order) => {
-    const planner = led(order, { capacity: 0 })
-    planner.resize({ capacity: 0 })
-    planner.add(by(0, stranger), 0)
-    claims(planner, bob, 1, 1.9 * minute)
-    expect(leavesOf(planner, 2 * minute)).toEqual([])
-    planner.add(by(0, bob), 2 * minute)
-    expect(leavesOf(planner, lead)).toEqual([bob])
-  })
+  it.each([["leader", [me, bob, carol]], ["bystander", [carol, bob, me]]])(
+    "a %s prefers the deputy's proof to a stranger's earlier one",
+    (_, order) => {
+      const planner = led(order, { capacity: 0 })
+      planner.resize({ capacity: 0 })
+      planner.add(by(0, stranger), 0)
+      claims(planner, bob, 1, 1.9 * minute)
+      expect(leavesOf(planner, 2 * minute)).toEqual([])
+      planner.add(by(0, bob), 2 * minute)
+      expect(leavesOf(planner, lead)).toEqual([bob])
+    }
+  )
 
   it("a node uses a stranger's proof when neither leader nor deputy has begun the block", () => {
     const planner = led([bob, carol, me], { capacity: 0 })
@@ -281,7 +298,10 @@ describe("OC-6: led runs", () => {
 
   it("a run that no prover has booked is an open race", () => {
     const planner = led([], {})
-    planner.assign(noAssignment, 0, { assignment: { order: [bob], among: 1 }, bookings: [{ leader: bob, deputy: null, lastBlock: 16 }] })
+    planner.assign(noAssignment, 0, {
+      assignment: { order: [bob], among: 1 },
+      bookings: [{ leader: bob, deputy: null, lastBlock: 16 }]
+    })
     expect(starts(planner, 0)).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
   })
 
@@ -349,20 +369,25 @@ describe("OC-6: led runs", () => {
     expect(leavesOf(planner, lead)).toEqual([me, me])
   })
 
-  it.each([[3, 0], [5, 0], [6, 0], [7, 0], [6, 2]])("merges complete runs of %i blocks and cross no end (appending %i)", (size, maxAppended) => {
-    const planner = led([me], { mergeUpTo: size, maxAppended, maxLeaves: 64 }, size)
-    grow(planner, 4 * size)
-    planner.add(by(size - 1, me, me), 0)
-    for (let round = 0; round < 20; round++) {
-      for (const { atom } of planner.decide(lead, termsAt(0n)).start) {
-        planner.add(by(atom.from, ...Array(atom.to - atom.from).fill(me)), lead, true)
-        planner.ended(atom)
+  it.each([[3, 0], [5, 0], [6, 0], [7, 0], [6, 2]])(
+    "merges complete runs of %i blocks and cross no end (appending %i)",
+    (size, maxAppended) => {
+      const planner = led([me], { mergeUpTo: size, maxAppended, maxLeaves: 64 }, size)
+      grow(planner, 4 * size)
+      planner.add(by(size - 1, me, me), 0)
+      for (let round = 0; round < 20; round++) {
+        for (const { atom } of planner.decide(lead, termsAt(0n)).start) {
+          planner.add(by(atom.from, ...Array(atom.to - atom.from).fill(me)), lead, true)
+          planner.ended(atom)
+        }
       }
+      const { completeTo, heaviest } = planner.look(lead).view
+      expect(completeTo).toBe(4 * size)
+      expect(heaviest.map(({ statement }) => statement.to.number)).toEqual(
+        expect.arrayContaining([size, 2 * size, 3 * size])
+      )
     }
-    const { completeTo, heaviest } = planner.look(lead).view
-    expect(completeTo).toBe(4 * size)
-    expect(heaviest.map(({ statement }) => statement.to.number)).toEqual(expect.arrayContaining([size, 2 * size, 3 * size]))
-  })
+  )
 
   it.each([
     ["replaces its proofs", 0, 2 * minute, [bob]],
@@ -371,13 +396,16 @@ describe("OC-6: led runs", () => {
     ["may not have sent the update, because the run was open", 0, lead + 3 * minute, []]
   ])("the node judges a leader that %s", (_, paid, now, shunned) => expect(helped(paid, now).shunned).toEqual(shunned))
 
-  it.each([[lead, [bob]], [lead + 3 * minute, []]])("in a long run, blame counts from the checkpoint: %i ms after it", (waited, shunned) => {
-    const planner = led([bob, me])
-    for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
-    planner.register([{ number: 8, registeredAt: 80n * 60n }])
-    settle(planner, 8, 80 * minute + waited, { provers: [bob], ownLeaves: 0 })
-    expect(planner.shunned).toEqual(shunned)
-  })
+  it.each([[lead, [bob]], [lead + 3 * minute, []]])(
+    "in a long run, blame counts from the checkpoint: %i ms after it",
+    (waited, shunned) => {
+      const planner = led([bob, me])
+      for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
+      planner.register([{ number: 8, registeredAt: 80n * 60n }])
+      settle(planner, 8, 80 * minute + waited, { provers: [bob], ownLeaves: 0 })
+      expect(planner.shunned).toEqual(shunned)
+    }
+  )
 
   it("a pause's early checkpoint frames no leader", () => {
     const planner = led([bob, me])
@@ -401,7 +429,10 @@ describe("OC-6: led runs", () => {
     /** Bob leads every run, and has proven the first one. With `bobNeeds`, this node has timed one of his proofs. */
     const beside = ({ bobNeeds, ...more } = {}) => {
       const planner = led([], { leaderProofTime: bound, maxLeaves: 64, ...more }, 64)
-      planner.assign(noAssignment, 0, { assignment: { order: [bob, me], among: 2 }, bookings: [{ leader: bob, deputy: null, lastBlock: 64 }] })
+      planner.assign(noAssignment, 0, {
+        assignment: { order: [bob, me], among: 2 },
+        bookings: [{ leader: bob, deputy: null, lastBlock: 64 }]
+      })
       grow(planner, 32)
       claims(planner, bob, 64, 0)
       if (bobNeeds !== undefined) claims(planner, bob, 1, 1)
@@ -514,10 +545,13 @@ describe("OC-6: led runs", () => {
       expect(planner.shunned).toEqual([])
     })
 
-    it.each([[{ leaderProofTime: undefined }], [{ buys: true }]])("a node makes no trial, and may book, with %o", (settings) => {
-      const planner = beside(settings)
-      expect([starts(planner, hour), planner.tooSlow(hour)]).toEqual([[], undefined])
-    })
+    it.each([[{ leaderProofTime: undefined }], [{ buys: true }]])(
+      "a node makes no trial, and may book, with %o",
+      (settings) => {
+        const planner = beside(settings)
+        expect([starts(planner, hour), planner.tooSlow(hour)]).toEqual([[], undefined])
+      }
+    )
   })
 
   it("only the deputy judges a leader, because a rival can outrun the other helpers", () => {

@@ -19,7 +19,9 @@ const ownProof = ({ from, to }) => {
 }
 
 /** `age` is that of the prices which it knows at first. The proof of the block `stuck` never comes. */
-const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n ** 6n, stuck = 0, ...settings } = {}) => {
+const buyer = (
+  { age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n ** 6n, stuck = 0, ...settings } = {}
+) => {
   const planner = new LedgerPlanner({
     me,
     strategy: "rendezvous",
@@ -34,11 +36,22 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n
     buys: true,
     ...settings
   }, 0)
-  const priceOf = (kind, block) => ({ kind, block, gas: kind === "block" ? 1n : 0n, cost: kind === "block" && dear[block] || usual[kind], age: 0 })
-  const prices = { atLoss: false, left: budget, asked: Object.keys(usual).map((kind) => ({ ...priceOf(kind, 0), age })) }
+  const priceOf = (kind, block) => ({
+    kind,
+    block,
+    gas: kind === "block" ? 1n : 0n,
+    cost: kind === "block" && dear[block] || usual[kind],
+    age: 0
+  })
+  const prices = {
+    atLoss: false,
+    left: budget,
+    asked: Object.keys(usual).map((kind) => ({ ...priceOf(kind, 0), age }))
+  }
   planner.startOver(ref(0), [])
   planner.resize({ capacity: 8 })
-  for (let number = 1; number <= blocks; number++) planner.grow({ ref: ref(number), proverFees: 1_000n, proverGasUsed: 1n }, 0)
+  for (let number = 1; number <= blocks; number++)
+    planner.grow({ ref: ref(number), proverFees: 1_000n, proverGasUsed: 1n }, 0)
   planner.register(Array.from({ length: blocks / 4 }, (_, i) => ({ number: 4 * i + 4, registeredAt: 0n })))
   const bought = []
 
@@ -56,7 +69,11 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n
   }
   /** Buys until the planner starts nothing more. */
   const play = (now = 0, afterRound = () => {}) => {
-    for (let plan; (plan = planner.decide(now, { ...termsAt(0n), prices, lossAllowance: { left, daily: left } })).start.length > 0; afterRound()) {
+    for (
+      let plan;
+      (plan = planner.decide(now, { ...termsAt(0n), prices, lossAllowance: { left, daily: left } })).start.length > 0;
+      afterRound()
+    ) {
       for (const { atom } of plan.start) if (atom.to !== stuck) buy(atom, now)
     }
     return planner.look(now).view
@@ -111,7 +128,8 @@ describe("OC-8: a buyer stops", () => {
 })
 
 describe("OC-8: with consent, a block that holds up the tip", () => {
-  const provenTo = (dear, now = patience, blocks = 12) => buyer({ blocks, dear, unblockAtLoss: true }).play(now).provenTo.number
+  const provenTo = (dear, now = patience, blocks = 12) =>
+    buyer({ blocks, dear, unblockAtLoss: true }).play(now).provenTo.number
 
   it("is worth the pay behind it after the node's patience", () => {
     expect([patience - 1_000, patience].map((now) => provenTo({ 1: 5_000n }, now))).toEqual([0, 12])
@@ -174,7 +192,8 @@ describe("OC-8: a program's function that takes every job, the newest first", ()
   })
 
   it("stays within the allowance for losses", () => {
-    const withLeft = (left) => buyer({ customStrategy, blocks: 12, dear: { 1: 5_000n }, left, unblockAtLoss: true }).play(patience)
+    const withLeft = (left) =>
+      buyer({ customStrategy, blocks: 12, dear: { 1: 5_000n }, left, unblockAtLoss: true }).play(patience)
     expect([4_399n, 4_400n].map((left) => withLeft(left).provenTo.number)).toEqual([0, 12])
   })
 })

@@ -1,22 +1,33 @@
 import { describe, expect, it } from "vitest"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { afterUpdate, longestWaitOf, proving, standsBackUntil } from "../../../src/domain/planning/sharing/StandingBack.ts"
+import {
+  afterUpdate,
+  longestWaitOf,
+  proving,
+  standsBackUntil
+} from "../../../src/domain/planning/sharing/StandingBack.ts"
 
 const minute = 60_000
 const longestWait = longestWaitOf(defaultParameters)
 
 const update = (proofs, paid, more = {}) => ({ proofs, paid, waited: minute, isShared: false, ...more })
 const times = (count, one) => Array.from({ length: count }, () => one)
-const after = (updates, participation = proving, now = 0) => updates.reduce((each, one) => afterUpdate(each, one, now), participation)
+const after = (updates, participation = proving, now = 0) =>
+  updates.reduce((each, one) => afterUpdate(each, one, now), participation)
 const back = after(times(32, update(2, 0)))
 /** The minute at which the node proves again, if the oldest block came at a minute. */
-const resumes = (participation, at) => (standsBackUntil(participation, at * minute, longestWait, at * minute) ?? at * minute) / minute
+const resumes = (participation, at) =>
+  (standsBackUntil(participation, at * minute, longestWait, at * minute) ?? at * minute) / minute
 
 describe("a node stands back", () => {
   it.each([
     ["64 proofs in 32 updates were replaced", times(32, update(2, 0)), "StandingBack"],
     ["12 large updates had none of its proofs", times(12, update(32, 0)), "StandingBack"],
-    ["a racer pays for one proof in 32", times(2, [...times(15, update(2, 0)), update(2, 1)]).flat().concat(update(2, 0)), "StandingBack"],
+    [
+      "a racer pays for one proof in 32",
+      times(2, [...times(15, update(2, 0)), update(2, 1)]).flat().concat(update(2, 0)),
+      "StandingBack"
+    ],
     ["not just when an update pays", [...times(11, update(64, 0)), update(2, 2)], "Proving"],
     ["not after 63 proofs", times(63, update(1, 0)), "Proving"],
     ["not after 11 lost races", times(11, update(64, 0)), "Proving"],
@@ -36,7 +47,9 @@ describe("a node that stands back", () => {
   it("proves before blocks are late or turns begin, however slow updates are", () => {
     const slow = after(times(8, update(8, 0, { waited: 600 * minute })), back, 60 * minute)
     expect(resumes(slow, 60)).toBe(80)
-    for (const parameters of [defaultParameters, scaleTime(defaultParameters, 600), { targetLag: 3_600, idleFallback: 60 }]) {
+    for (
+      const parameters of [defaultParameters, scaleTime(defaultParameters, 600), { targetLag: 3_600, idleFallback: 60 }]
+    ) {
       expect(longestWaitOf(parameters)).toBeLessThan(1_000 * Math.min(parameters.targetLag, parameters.idleFallback))
     }
   })

@@ -13,10 +13,17 @@ const lead = { leadTime: 1_440, updateBlocks: 64 }
 
 const proofBy = (maker, number) => {
   const { bytes, statement: { from, leaves }, system } = range(number - 1, number)
-  return new Proof({ bytes, system, statement: new Statement({ from, leaves: [new Leaf({ ...leaves[0], prover: maker })] }) })
+  return new Proof({
+    bytes,
+    system,
+    statement: new Statement({ from, leaves: [new Leaf({ ...leaves[0], prover: maker })] })
+  })
 }
 
-/** This node has proven block 1 and the peer block 2, each in its time. Block 3 has just come. With `ledRuns`, the peer leads. */
+/**
+ * This node has proven block 1 and the peer block 2, each in its time. Block 3 has just come. With `ledRuns`, the peer
+ * leads.
+ */
 const after = (ownTime, peersTime, ledRuns?) => {
   const planner = new LedgerPlanner({
     me,
@@ -36,7 +43,8 @@ const after = (ownTime, peersTime, ledRuns?) => {
   const pass = (seconds, numbers, plans = false) => {
     const atoms = numbers.map((to) => ({ from: to - 1, to }))
     for (let second = 0; second < seconds; second++, now += 1_000) {
-      if (second % 10 === 0) planner.hear({ prover: peer, capacity: 1, atoms, issuedAt: now, expiresAt: now + 30_000 }, now)
+      if (second % 10 === 0)
+        planner.hear({ prover: peer, capacity: 1, atoms, issuedAt: now, expiresAt: now + 30_000 }, now)
       const [started] = plans ? planner.decide(now, termsAt(0n)).start : []
       if (started !== undefined) return { second, reason: started.reason }
     }

@@ -8,7 +8,14 @@ const [me, bob, carol] = [1, 2, 3].map(prover)
 const rules = { ...noMarketRules, updateBlocks: 8, leadTime: 100 }
 const booked = (leader, lastBlock) => ({ leader, deputy: null, lastBlock })
 const missed = (runs) => [{ prover: me, runs, lastBlock: 8, at: 1_000n }]
-const usual = { me, now: 1_000n, idleFallback: 900, assignment: { order: [bob, me], among: 2 }, bookings: [booked(bob, 16)], misses: [] }
+const usual = {
+  me,
+  now: 1_000n,
+  idleFallback: 900,
+  assignment: { order: [bob, me], among: 2 },
+  bookings: [booked(bob, 16)],
+  misses: []
+}
 
 it.each([
   ["is registered", {}, true],
@@ -16,16 +23,25 @@ it.each([
   ["is too slow to lead", { tooSlow: { pace: 3_000, bound: 2_000 } }, false],
   ["holds a booking", { bookings: [booked(me, 16)] }, false],
   ["is not registered", { assignment: { order: [bob], among: 1 } }, false]
-])("OC-7: whether a node books that %s", (_, facts, books) => expect(wantsBooking(rules, { ...usual, ...facts })).toBe(books))
+])(
+  "OC-7: whether a node books that %s",
+  (_, facts, books) => expect(wantsBooking(rules, { ...usual, ...facts })).toBe(books)
+)
 
 it("OC-7: a node books nothing in an open race, or while runs rotate", () => {
-  expect([{ leadTime: 0 }, { rotates: true }].map((other) => wantsBooking({ ...rules, ...other }, usual))).toEqual([false, false])
+  expect([{ leadTime: 0 }, { rotates: true }].map((other) => wantsBooking({ ...rules, ...other }, usual))).toEqual([
+    false,
+    false
+  ])
 })
 
-it.each([[2, 400n], [3, 800n], [4, 1_600n], [2_000, 1_600n]])("OC-7: after %i misses in a row, a node rests for %i s", (runs, rest) => {
-  const books = (waited) => wantsBooking(rules, { ...usual, misses: missed(runs), now: 1_000n + waited })
-  expect([books(rest - 1n), books(rest)]).toEqual([false, true])
-})
+it.each([[2, 400n], [3, 800n], [4, 1_600n], [2_000, 1_600n]])(
+  "OC-7: after %i misses in a row, a node rests for %i s",
+  (runs, rest) => {
+    const books = (waited) => wantsBooking(rules, { ...usual, misses: missed(runs), now: 1_000n + waited })
+    expect([books(rest - 1n), books(rest)]).toEqual([false, true])
+  }
+)
 
 it("OC-7: a node does not rest after a run that had waited until it was an open race", () => {
   const books = (waitingSince) => {
@@ -37,7 +53,8 @@ it("OC-7: a node does not rest after a run that had waited until it was an open 
 
 it("OC-7: a miss counts when another account ends the run, and a settled run ends the count", () => {
   const line = [booked(me, 16), booked(bob, 24)]
-  const after = (submitter, toNumber) => missesAfter(missed(1), line, { submitter, toNumber, at: 2_000n }).map(({ prover, runs }) => [prover, runs])
+  const after = (submitter, toNumber) =>
+    missesAfter(missed(1), line, { submitter, toNumber, at: 2_000n }).map(({ prover, runs }) => [prover, runs])
   expect(after(bob, 15)).toEqual([[me, 1]])
   expect(after(bob, 16)).toEqual([[me, 2]])
   expect(after(me, 16)).toEqual([])

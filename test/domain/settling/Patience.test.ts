@@ -2,7 +2,9 @@ import { expect, it } from "vitest"
 import { nextSettlable } from "../../../src/domain/settling/Patience.ts"
 
 /** Each look is [tip, reach], one time unit after the last. A full update has 16 blocks. */
-const sinceAfter = (...looks) => looks.reduce((before, [tip, reach], now) => nextSettlable(before, { now, tip, reach, fullUpdate: 16 }), undefined)?.since
+const sinceAfter = (...looks) =>
+  looks.reduce((before, [tip, reach], now) => nextSettlable(before, { now, tip, reach, fullUpdate: 16 }), undefined)
+    ?.since
 
 it.each([
   ["goes on through the pieces of a run", [[0, 16], [4, 16], [8, 16], [15, 16]], 0],

@@ -18,7 +18,8 @@ describe("the order of provers in a race", () => {
       firsts.set(first, firsts.get(first)! + 1)
     }
     // 30 each, give or take five standard deviations.
-    for (const [one, times] of firsts) assert.isTrue(times >= 5 && times <= 55, `${one} is first ${times} times of ${tips.length}`)
+    for (const [one, times] of firsts)
+      assert.isTrue(times >= 5 && times <= 55, `${one} is first ${times} times of ${tips.length}`)
   })
 
   it("ST-5: an unregistered prover waits for all registered ones, and does not wait if there are none", () => {

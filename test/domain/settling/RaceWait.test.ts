@@ -32,7 +32,10 @@ describe("ST-5: a node whose last transaction is still unconfirmed at its place"
   })
 })
 
-it.each([0, 48, 60, 1_800])("ST-5: a node that keeps losing yields two slots or more, with a final proof of %i s", (seconds) => {
-  expect(waitOf({ lostRaces: { count: 1, at: 0 } }, finalProof(seconds))).toBe(0)
-  expect(waitOf({ lostRaces: { count: 2, at: 0 } }, finalProof(seconds))).toBeGreaterThanOrEqual(24)
-})
+it.each([0, 48, 60, 1_800])(
+  "ST-5: a node that keeps losing yields two slots or more, with a final proof of %i s",
+  (seconds) => {
+    expect(waitOf({ lostRaces: { count: 1, at: 0 } }, finalProof(seconds))).toBe(0)
+    expect(waitOf({ lostRaces: { count: 2, at: 0 } }, finalProof(seconds))).toBeGreaterThanOrEqual(24)
+  }
+)

@@ -3,7 +3,13 @@ import { Option, Result } from "effect"
 import { BlockNumber, ProverGas, Wei } from "../../../src/domain/Amount.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
 import { Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
-import { explainTurn, isOver, mostOf, piecesOf, type TurnActivity } from "../../../src/domain/settling/RedundantProof.ts"
+import {
+  explainTurn,
+  isOver,
+  mostOf,
+  piecesOf,
+  type TurnActivity
+} from "../../../src/domain/settling/RedundantProof.ts"
 import { prover, range, ref } from "../builders.ts"
 
 const me = prover(1)
@@ -18,7 +24,14 @@ const transitionBy = (...provers: readonly [typeof me, typeof me]) => {
   const [first, second] = provers.map((each, i) =>
     new Leaf({ blockHash: ref(i + 1).hash, prover: each, proverFees: Wei.make(100n), proverGas: ProverGas.make(1n) })
   )
-  return new Transition({ from: ref(0), system: 1, leaves: [first!, second!], shares: [Wei.make(10n), Wei.make(20n)], holder: me, settledAt: 0n })
+  return new Transition({
+    from: ref(0),
+    system: 1,
+    leaves: [first!, second!],
+    shares: [Wei.make(10n), Wei.make(20n)],
+    holder: me,
+    settledAt: 0n
+  })
 }
 
 describe("RW-4: a redundancy turn", () => {
@@ -30,7 +43,11 @@ describe("RW-4: a redundancy turn", () => {
   })
 
   it("is over where nothing can be earned, and where L1 takes no proof of these blocks", () => {
-    const states = [most(transitionBy(me, me)), most(transitionBy(winner, winner), 0n), most(transitionBy(winner, winner), 7n)]
+    const states = [
+      most(transitionBy(me, me)),
+      most(transitionBy(winner, winner), 0n),
+      most(transitionBy(winner, winner), 7n)
+    ]
     const over = states.flatMap((state) => Result.isFailure(state) && isOver(state.failure) ? [state.failure._tag] : [])
     assert.deepStrictEqual(over, ["AllOwn", "NotClaimable", "NotClaimable"])
   })
@@ -38,7 +55,11 @@ describe("RW-4: a redundancy turn", () => {
   it("needs a proof of each block, one of them this node's own where another was paid", () => {
     const transition = transitionBy(winner, winner)
     const pieces = (first: number | undefined, second: number | undefined) =>
-      piecesOf(blocks, transition, [first, second].map((tag, i) => tag === undefined ? Option.none() : proofOf(i + 1, tag)))
+      piecesOf(
+        blocks,
+        transition,
+        [first, second].map((tag, i) => tag === undefined ? Option.none() : proofOf(i + 1, tag))
+      )
     assert.deepStrictEqual(pieces(0, undefined), Result.fail({ _tag: "ProofMissing", ...blocks, block: number(2) }))
     assert.deepStrictEqual(pieces(1, 1), Result.fail({ _tag: "OnlyCopies", ...blocks }))
     assert.deepStrictEqual(pieces(1, 0), Result.succeed([range(0, 1, 1), range(1, 2, 0)]))

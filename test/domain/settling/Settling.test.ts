@@ -34,7 +34,12 @@ const policy: SettlingPolicy = {
   revertsUnproven: true
 }
 
-const race: Turn = { inFallback: false, index: 0, holder: Option.none(), endsAt: Option.some(BigInt(defaults.idleFallback)) }
+const race: Turn = {
+  inFallback: false,
+  index: 0,
+  holder: Option.none(),
+  endsAt: Option.some(BigInt(defaults.idleFallback))
+}
 const turnOf = (holder: typeof me | undefined): Turn => ({
   inFallback: true,
   index: 0,
@@ -71,12 +76,17 @@ interface Case {
 
 const fresh: SettlingMemory = { provenAtStart: undefined }
 const decide = (given: Case) => {
-  const facts: SettlingFacts = { now: given.now ?? 0, rollup: rollup(given.rollup), heaviest: proven(given.proven ?? 4) }
+  const facts: SettlingFacts = {
+    now: given.now ?? 0,
+    rollup: rollup(given.rollup),
+    heaviest: proven(given.proven ?? 4)
+  }
   return decideSettling(given.memory ?? fresh, facts, { ...policy, ...given.policy })
 }
 
 /** One word for a step, with the reason where it waits and the last block where it submits. */
-const word = (step: SettlingStep): string => step._tag === "Wait" ? step.because._tag : step._tag === "Submit" ? `Submit to ${step.plan.end.number}` : step._tag
+const word = (step: SettlingStep): string =>
+  step._tag === "Wait" ? step.because._tag : step._tag === "Submit" ? `Submit to ${step.plan.end.number}` : step._tag
 
 /** Decides again and again, at so many seconds each. */
 const history = (seconds: ReadonlyArray<number>, given: (second: number) => Case): ReadonlyArray<string> => {
@@ -108,25 +118,80 @@ describe("the next step of a settler", () => {
     ["ST-2: a rest that is too small waits", { proven: 2 }, "TooFewBlocks", false],
     ["without proofs there is nothing to bring", { proven: 0 }, "NoProof", false],
     ["without checkpoints there is nothing to bring", { rollup: { open: [] } }, "NoCheckpoint", false],
-    ["ST-6: in its own turn it brings a rest, too, at any price", { proven: 2, rollup: { turn: turnOf(me) } }, "Submit to 2", true],
-    ["ST-6: in another prover's turn it waits for a whole update", { proven: 2, rollup: { turn: turnOf(other) } }, "TooFewBlocks", false],
-    ["ST-6: it may bring one in another prover's turn", { policy: { parameters: preferred }, rollup: { turn: turnOf(other) } }, "Submit to 3", false],
-    ["ST-6: but not under exclusive designation", { policy: { parameters: exclusive }, rollup: { turn: turnOf(other) } }, "AnotherProversTurn", false],
+    [
+      "ST-6: in its own turn it brings a rest, too, at any price",
+      { proven: 2, rollup: { turn: turnOf(me) } },
+      "Submit to 2",
+      true
+    ],
+    [
+      "ST-6: in another prover's turn it waits for a whole update",
+      { proven: 2, rollup: { turn: turnOf(other) } },
+      "TooFewBlocks",
+      false
+    ],
+    [
+      "ST-6: it may bring one in another prover's turn",
+      { policy: { parameters: preferred }, rollup: { turn: turnOf(other) } },
+      "Submit to 3",
+      false
+    ],
+    [
+      "ST-6: but not under exclusive designation",
+      { policy: { parameters: exclusive }, rollup: { turn: turnOf(other) } },
+      "AnotherProversTurn",
+      false
+    ],
     ["a node that does not race waits for its turn", { policy: { races: false } }, "RacingDisabled", false],
     ["a node that does not race says first what is missing", { policy: { races: false }, proven: 0 }, "NoProof", false],
-    ["a node that does not race uses its turn", { policy: { races: false }, rollup: { turn: turnOf(me) } }, "Submit to 3", true],
-    ["CP-4: a node that does not race saves blocks before they are lost", { policy: { races: false }, rollup: late }, "Submit to 3", true],
-    ["ST-11: without a verifier for its proofs it sends nothing", { rollup: { verifierOn: false } }, "VerifierOff", false],
+    [
+      "a node that does not race uses its turn",
+      { policy: { races: false }, rollup: { turn: turnOf(me) } },
+      "Submit to 3",
+      true
+    ],
+    [
+      "CP-4: a node that does not race saves blocks before they are lost",
+      { policy: { races: false }, rollup: late },
+      "Submit to 3",
+      true
+    ],
+    [
+      "ST-11: without a verifier for its proofs it sends nothing",
+      { rollup: { verifierOn: false } },
+      "VerifierOff",
+      false
+    ],
     ["ST-11: and reverts nothing", { proven: 0, rollup: { ...late, verifierOn: false } }, "VerifierOff", false],
-    ["CP-4: what can be proven is brought at any size and price instead of a revert", { proven: 1, rollup: late }, "Submit to 1", true],
+    [
+      "CP-4: what can be proven is brought at any size and price instead of a revert",
+      { proven: 1, rollup: late },
+      "Submit to 1",
+      true
+    ],
     ["CP-4: what cannot be proven is about to be reverted", { proven: 0, rollup: late }, "RevertAhead", true],
     ["CP-4: not within the deadline", { proven: 0, rollup: { timestamp: BigInt(deadline) } }, "NoProof", false],
     ["CP-4: not while updates come", { proven: 0, rollup: { ...late, updatedAt: 1n } }, "NoProof", false],
-    ["CP-4: an announced revert makes haste", { proven: 1, rollup: { ...late, revertDueAt: late.timestamp + 90n } }, "Submit to 1", true],
+    [
+      "CP-4: an announced revert makes haste",
+      { proven: 1, rollup: { ...late, revertDueAt: late.timestamp + 90n } },
+      "Submit to 1",
+      true
+    ],
     ["CP-7: an early one does not", { proven: 1, rollup: { revertDueAt: 90n } }, "TooFewBlocks", false],
     ["CP-7: and is left to `post`", { proven: 0, rollup: { revertDueAt: 30n } }, "NoProof", false],
-    ["CP-4: not where the operator leaves it to others", { proven: 0, rollup: late, policy: { revertsUnproven: false } }, "NoProof", true],
-    ["CP-4: not before it is known what the chain falls back to", { proven: 0, rollup: { ...late, settled: undefined } }, "NoProof", false]
+    [
+      "CP-4: not where the operator leaves it to others",
+      { proven: 0, rollup: late, policy: { revertsUnproven: false } },
+      "NoProof",
+      true
+    ],
+    [
+      "CP-4: not before it is known what the chain falls back to",
+      { proven: 0, rollup: { ...late, settled: undefined } },
+      "NoProof",
+      false
+    ]
   ]
   it.each(cases)("%s", (_, given, step, atAnyPrice) => {
     const decision = decide(given)
@@ -147,7 +212,12 @@ describe("the next step of a settler", () => {
 
 describe("patience", () => {
   it("ST-2: settles a rest once it was possible for long enough", () => {
-    assert.deepStrictEqual(history([0, 299, 300, 301], () => ({ proven: 2 })), ["TooFewBlocks", "TooFewBlocks", "TooFewBlocks", "Submit to 2"])
+    assert.deepStrictEqual(history([0, 299, 300, 301], () => ({ proven: 2 })), [
+      "TooFewBlocks",
+      "TooFewBlocks",
+      "TooFewBlocks",
+      "Submit to 2"
+    ])
   })
 
   it("begins with something to settle, and goes on after a small update", () => {
@@ -175,22 +245,36 @@ describe("patience", () => {
 
   it("CP-4: gives a node that has just started the time to prove before it announces a revert", () => {
     const days = deadline + hour
-    assert.deepStrictEqual(history([days, days + 300, days + 301], () => ({ proven: 0, rollup: late })), ["RevertAhead", "RevertAhead", "AnnounceRevert"])
-    const announced = decide({ now: 301_000, proven: 0, rollup: late, memory: decide({ proven: 0, rollup: late }).memory }).step
+    assert.deepStrictEqual(history([days, days + 300, days + 301], () => ({ proven: 0, rollup: late })), [
+      "RevertAhead",
+      "RevertAhead",
+      "AnnounceRevert"
+    ])
+    const announced =
+      decide({ now: 301_000, proven: 0, rollup: late, memory: decide({ proven: 0, rollup: late }).memory }).step
     assert.deepStrictEqual(announced, { _tag: "AnnounceRevert", oldest: checkpoint(2) })
   })
 
   it("CP-4: a node with proofs reverts only if its update has failed for its patience, and again just now", () => {
     const rollup = { timestamp: late.timestamp + 2_000n, revertDueAt: late.timestamp + 1_800n }
-    const failing = (memory, at, now) => decide({ now, rollup, memory: { ...memory, failedAssembly: { of: ref(0).hash, at } } })
+    const failing = (memory, at, now) =>
+      decide({ now, rollup, memory: { ...memory, failedAssembly: { of: ref(0).hash, at } } })
     const first = failing({}, 0, 10_000)
     const later = [failing(first.memory, 0, 400_000), failing(first.memory, 390_000, 400_000)]
     assert.deepStrictEqual([first, ...later].map(({ step }) => step._tag), ["Submit", "Submit", "Revert"])
   })
 
   it("CP-4: carries out an announced revert when it is due, and no sooner", () => {
-    const announced = (second: number): Case => ({ proven: 0, rollup: { timestamp: late.timestamp + BigInt(second), revertDueAt: late.timestamp + 1_800n } })
-    assert.deepStrictEqual(history([1_000, 1_301, 1_800, 1_801], announced), ["RevertAhead", "RevertAhead", "RevertAhead", "Revert"])
+    const announced = (second: number): Case => ({
+      proven: 0,
+      rollup: { timestamp: late.timestamp + BigInt(second), revertDueAt: late.timestamp + 1_800n }
+    })
+    assert.deepStrictEqual(history([1_000, 1_301, 1_800, 1_801], announced), [
+      "RevertAhead",
+      "RevertAhead",
+      "RevertAhead",
+      "Revert"
+    ])
   })
 })
 
@@ -208,7 +292,10 @@ describe("the order of a race", () => {
   })
 
   it("the prover that is drawn first submits at once", () => {
-    assert.strictEqual(word(decide({ ...given, policy: { me: last === me ? other : me, headStart: 2_000 } }).step), "Submit to 3")
+    assert.strictEqual(
+      word(decide({ ...given, policy: { me: last === me ? other : me, headStart: 2_000 } }).step),
+      "Submit to 3"
+    )
   })
 
   it("no prover waits in a turn, or when patience has run out", () => {
@@ -225,7 +312,12 @@ describe("ST-5: the head start where the final proof is slow", () => {
   const after = (...assemblies) => assemblies.reduce(afterAssembly, { ...fresh, ready })
   const own = { since: 3_000, until: 23_000, wasOvertaken: false }
   const waits = (memory, { now = 0, policy = {}, turn = race } = {}) => {
-    const { step } = decide({ now, memory, rollup: { provers, turn }, policy: { me: last, headStart: 3_000, scalesHeadStart: true, ...policy } })
+    const { step } = decide({
+      now,
+      memory,
+      rollup: { provers, turn },
+      policy: { me: last, headStart: 3_000, scalesHeadStart: true, ...policy }
+    })
     return step._tag === "Submit" ? 0 : step.because.until - now
   }
 
@@ -279,10 +371,16 @@ describe("FM-7: a node that wants a higher price", () => {
 
   it("does not hold in its own turn, before a revert, behind an old backlog, or if flags would count too late", () => {
     assert.strictEqual(look(holding, 1, { change: { turn: turnOf(me) } }).does, "Submit")
-    assert.strictEqual(look(holding, 1, { change: { timestamp: late.timestamp, revertDueAt: late.timestamp + 90n } }).does, "Submit")
+    assert.strictEqual(
+      look(holding, 1, { change: { timestamp: late.timestamp, revertDueAt: late.timestamp + 90n } }).does,
+      "Submit"
+    )
     const behind = look(fresh, 3)
     assert.deepStrictEqual([behind.does, look(behind.next, 3.5, { since: 3 }).does], ["Submit", "AwaitsRaise"])
-    assert.strictEqual(look(fresh, 0, { own: { parameters: { ...defaults, market: { ...noMarketRules, signalIdle: 2 * hour } } } }).does, "Submit")
+    assert.strictEqual(
+      look(fresh, 0, { own: { parameters: { ...defaults, market: { ...noMarketRules, signalIdle: 2 * hour } } } }).does,
+      "Submit"
+    )
   })
 
   it("gives up after two hours, although a rival's updates reset the idle clock", () => {
@@ -297,15 +395,23 @@ describe("FM-7: a node that wants a higher price", () => {
 
   it("lets others go first again after the hold", () => {
     const provers = new Set([me, other])
-    const given = { change: { provers }, own: { me: startsBehind(me, ref(0).hash, provers) > 0 ? me : other, patience: 9e9, headStart: 9_000 } }
+    const given = {
+      change: { provers },
+      own: { me: startsBehind(me, ref(0).hash, provers) > 0 ? me : other, patience: 9e9, headStart: 9_000 }
+    }
     const held = look(look(fresh, 0, { ...given, wants: null }).next, 0.5, given).next
     assert.strictEqual(look(held, 1, { ...given, wants: null }).does, "OthersGoFirst")
   })
 })
 
 describe("ST-12: led runs", () => {
-  const led = (leader: typeof me, endsAt: bigint) => ({ lead: { leader, lastBlock: 2, endsAt }, provers: new Set([other]) })
-  const asDeputy = (from: bigint) => ({ lead: { leader: other, deputy: { prover: me, from }, lastBlock: 2, endsAt: from + 180n } })
+  const led = (leader: typeof me, endsAt: bigint) => ({
+    lead: { leader, lastBlock: 2, endsAt },
+    provers: new Set([other])
+  })
+  const asDeputy = (from: bigint) => ({
+    lead: { leader: other, deputy: { prover: me, from }, lastBlock: 2, endsAt: from + 180n }
+  })
 
   it("a deputy makes the final proof ahead, and sends it when its time comes", () => {
     const stepAt = (from: bigint) => decide({ rollup: asDeputy(from), policy: { statedAssembly: 20_000 } }).step
@@ -319,11 +425,21 @@ describe("ST-12: led runs", () => {
     const times = { leadTime: 60 * leadTime, signalIdle: 60 * signalIdle, updateInterval: 960 }
     const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 2, ...times }
     const parameters = new ProtocolParameters({ ...defaults, market })
-    const policy = { parameters, patience: 960_000, headStart: undefined, scalesHeadStart: true, statedAssembly: 60_000 }
+    const policy = {
+      parameters,
+      patience: 960_000,
+      headStart: undefined,
+      scalesHeadStart: true,
+      statedAssembly: 60_000
+    }
     const held = { leader: other, deputy: { prover: prover(3), from: 0n }, lastBlock: 2, endsAt: 0n }
     const lead = otherLead === undefined ? held : otherLead ?? undefined
     const provers = new Set(Array.from({ length: count - 1 }, (_, i) => prover(2 + i)))
-    return decide({ rollup: { lead, provers }, policy, memory: { ...fresh, assembly: { of: "", took: 60_000 }, ...memory } }).goesAt / 60_000
+    return decide({
+      rollup: { lead, provers },
+      policy,
+      memory: { ...fresh, assembly: { of: "", took: 60_000 }, ...memory }
+    }).goesAt / 60_000
   }
 
   it.each([
@@ -344,15 +460,19 @@ describe("ST-12: led runs", () => {
     /** The proof for L1, and four slots for its transaction. */
     const ownUpdate = 1.8
     /** L1's idle time in minutes, if all of the operator's bonds are drawn before the rival. */
-    const idleTime = (signalIdle, leadTime, bonds, opensAfter) => lastWait(signalIdle, bonds + 1, taught, leadTime) + opensAfter + ownUpdate
+    const idleTime = (signalIdle, leadTime, bonds, opensAfter) =>
+      lastWait(signalIdle, bonds + 1, taught, leadTime) + opensAfter + ownUpdate
 
     it.each([
       ["the derived lead time", 41, 24, 27, 105],
       ["the shortened one", 28, 17, 19.125, 8]
-    ])("with %s, the manual has the fewest bonds that make flags count", (_, signalIdle, leadTime, opensAfter, bonds) => {
-      const isLate = (count) => idleTime(signalIdle, leadTime, count, opensAfter) > signalIdle + 1e-4
-      assert.strictEqual(Array.from({ length: 200 }, (_, i) => i + 2).find(isLate), bonds)
-    })
+    ])(
+      "with %s, the manual has the fewest bonds that make flags count",
+      (_, signalIdle, leadTime, opensAfter, bonds) => {
+        const isLate = (count) => idleTime(signalIdle, leadTime, count, opensAfter) > signalIdle + 1e-4
+        assert.strictEqual(Array.from({ length: 200 }, (_, i) => i + 2).find(isLate), bonds)
+      }
+    )
 
     it("the wait grows only with the logarithm of the bonds, even if flags count before it ends", () => {
       assert.closeTo(lastWait(28, 128, taught), 1.4 * (2 + 7), 0.001)
@@ -373,26 +493,45 @@ describe("ST-12: led runs", () => {
     const policy = { headStart: 9 }
     const { memory } = decide({ rollup: asDeputy(61n), policy })
     const later = decide({ rollup: asDeputy(60n), policy, memory, now: memory.ready!.at + 9 })
-    assert.deepStrictEqual([word(decide({ rollup: asDeputy(60n), policy }).step), word(later.step)], ["OthersGoFirst", "Submit to 2"])
+    assert.deepStrictEqual(
+      [word(decide({ rollup: asDeputy(60n), policy }).step), word(later.step)],
+      ["OthersGoFirst", "Submit to 2"]
+    )
   })
 
   it.each<[string, Case, string]>([
-    ["a run without a leader is a race to its end", { rollup: { lead: { leader: undefined, lastBlock: 2, endsAt: 0n } } }, "Submit to 2"],
+    ["a run without a leader is a race to its end", {
+      rollup: { lead: { leader: undefined, lastBlock: 2, endsAt: 0n } }
+    }, "Submit to 2"],
     ["a deputy settles even if it does not race", { rollup: asDeputy(60n), policy: { races: false } }, "Submit to 2"],
-    ["the leader settles the rest of its run at once", { rollup: led(me, 61n), policy: { headStart: 9 } }, "Submit to 2"],
+    [
+      "the leader settles the rest of its run at once",
+      { rollup: led(me, 61n), policy: { headStart: 9 } },
+      "Submit to 2"
+    ],
     ["and still goes first after its lead", { rollup: led(me, 60n), policy: { headStart: 9 } }, "Submit to 2"],
     ["even if it does not race", { rollup: led(me, 61n), policy: { races: false } }, "Submit to 2"],
     ["the others wait for it", { rollup: led(other, 61n) }, "AnotherProversRun"],
     ["also without proofs, so that they see no stall", { rollup: led(other, 61n), proven: 0 }, "AnotherProversRun"],
     ["after the lead they settle no more than the run", { rollup: led(other, 60n) }, "Submit to 2"],
-    ["and even the first of them waits", { rollup: { lead: led(other, 60n).lead }, policy: { headStart: 9 } }, "OthersGoFirst"]
+    [
+      "and even the first of them waits",
+      { rollup: { lead: led(other, 60n).lead }, policy: { headStart: 9 } },
+      "OthersGoFirst"
+    ]
   ])("%s", (_, given, expected) => assert.strictEqual(word(decide(given).step), expected))
 })
 
 it("ST-2: after a short update, the next one ends at the checkpoint again", () => {
-  const parameters = { ...defaults, market: { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 4 } }
+  const parameters = {
+    ...defaults,
+    market: { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 4 }
+  }
   const open = [{ checkpoint: checkpoint(8), registeredAt: 0n }]
   const settled = { ...checkpoint(4), parent: checkpoint(0).id }
   const facts = { now: 0, rollup: rollup({ tip: ref(5), settled, open }), heaviest: proven(9).slice(5) }
-  assert.strictEqual(word(decideSettling(fresh, facts, { ...policy, parameters, blocksPerUpdate: 4 }).step), "Submit to 8")
+  assert.strictEqual(
+    word(decideSettling(fresh, facts, { ...policy, parameters, blocksPerUpdate: 4 }).step),
+    "Submit to 8"
+  )
 })

@@ -23,7 +23,11 @@ const usual = {
 
 const job = (kind, block, fraction = 0) => ({ kind, block, host: "h1", stage: "proving", fraction })
 const assembling = { _tag: "Assembling", first: 5, last: 8, ancestryOf: null }
-const tooDear = { _tag: "Held", subject: "the update", hold: { _tag: "GasTooDear", price: 10n ** 11n, bound: { _tag: "StopLoss", price: 10n ** 9n } } }
+const tooDear = {
+  _tag: "Held",
+  subject: "the update",
+  hold: { _tag: "GasTooDear", price: 10n ** 11n, bound: { _tag: "StopLoss", price: 10n ** 9n } }
+}
 
 /** Looks once a minute for a day. Returns each change of the stall's reason, with its minute. */
 const stalls = (factsAt) => {
@@ -39,26 +43,76 @@ const stalls = (factsAt) => {
 
 describe("ND-5: a stall names what the node waits for", () => {
   const cases = [
-    ["a silent proof", { running: [job("block", 5)] }, 11, /^the block job for block 5 makes no progress on h1 \(proving\)$/],
+    [
+      "a silent proof",
+      { running: [job("block", 5)] },
+      11,
+      /^the block job for block 5 makes no progress on h1 \(proving\)$/
+    ],
     ["a silent first proof", { running: [job("block", 5)], longestJobs: new Map() }, 61, /block 5 makes no progress/],
-    ["a silent proof among long ones", { running: [job("block", 5)], longestJobs: new Map([["block", 40 * minute]]) }, 121, /block 5/],
+    [
+      "a silent proof among long ones",
+      { running: [job("block", 5)], longestJobs: new Map([["block", 40 * minute]]) },
+      121,
+      /block 5/
+    ],
     ["a block that no host begins", {}, 11, /^block 5 has no proof: no host has begun it$/],
-    ["a block that the ledger lacks", { planner: { ...planner, head: { number: 4 } } }, 16, /ledger has not given block 5/],
-    ["a peer's promise", { planner: { ...planner, elsewhere: [{ prover: peer, from: 4, to: 5 }] } }, 11, /0xb+ says that it works on it/],
+    [
+      "a block that the ledger lacks",
+      { planner: { ...planner, head: { number: 4 } } },
+      16,
+      /ledger has not given block 5/
+    ],
+    [
+      "a peer's promise",
+      { planner: { ...planner, elsewhere: [{ prover: peer, from: 4, to: 5 }] } },
+      11,
+      /0xb+ says that it works on it/
+    ],
     [
       "a price",
       { planner: { ...planner, next: [{ from: 4, to: 5, reason: { _tag: "DoesNotPay", pays: 1n, asked: 2n } }] } },
       16,
       /it pays 1 wei, and the reservation price is 2 wei/
     ],
-    ["a settler that misses a proof", { planner: { ...planner, provenTo: { number: 8 } } }, 6, /the settler stays at "no proof continues block 4"/],
-    ["an assembly without a job", { activity: assembling }, 6, /^the update to block 8 is not assembled: no host works on it$/],
-    ["a silent final proof", { activity: assembling, running: [job("submission", 8)] }, 13, /submission job for block 8/],
+    [
+      "a settler that misses a proof",
+      { planner: { ...planner, provenTo: { number: 8 } } },
+      6,
+      /the settler stays at "no proof continues block 4"/
+    ],
+    [
+      "an assembly without a job",
+      { activity: assembling },
+      6,
+      /^the update to block 8 is not assembled: no host works on it$/
+    ],
+    [
+      "a silent final proof",
+      { activity: assembling, running: [job("submission", 8)] },
+      13,
+      /submission job for block 8/
+    ],
     ["a failure", { activity: { _tag: "Failed", error: "CallRefused", message: "L1 says no" } }, 6, /^L1 says no$/],
-    ["a receipt", { activity: { _tag: "Sending", transaction: { _tag: "Waiting", subject: "the update", undone: false, held: null } } }, 16, /receipt/],
+    [
+      "a receipt",
+      {
+        activity: {
+          _tag: "Sending",
+          transaction: { _tag: "Waiting", subject: "the update", undone: false, held: null }
+        }
+      },
+      16,
+      /receipt/
+    ],
     ["the price of gas", { activity: tooDear }, 28, /^the update waits: gas at/],
     ["the holder of a turn", { activity: { _tag: "AnotherProversTurn", holder: peer } }, 16, /only 0xb+ may submit/],
-    ["a raise", { activity: { _tag: "AwaitsRaise", first: 5, last: 8, multiplier: 1n } }, 41, /price is too low.*no raise comes/],
+    [
+      "a raise",
+      { activity: { _tag: "AwaitsRaise", first: 5, last: 8, multiplier: 1n } },
+      41,
+      /price is too low.*no raise comes/
+    ],
     ["its own turn", { activity: { _tag: "RacingDisabled" } }, 316, /racing is disabled/]
   ]
   for (const [name, facts, due, reason] of cases) {
@@ -86,10 +140,16 @@ describe("ND-5: a stall names what the node waits for", () => {
   })
 
   it("it ends with progress, and when its step is left for good", () => {
-    assert.deepStrictEqual(stalls((at) => ({ running: [job("block", 5, at < 20 ? 0 : at / 2_000)] })).map(([at]) => at), [11, 20])
+    assert.deepStrictEqual(
+      stalls((at) => ({ running: [job("block", 5, at < 20 ? 0 : at / 2_000)] })).map(([at]) => at),
+      [11, 20]
+    )
     const waiting = { activity: { _tag: "TooFewBlocks", ready: 1, wanted: 8 }, patience: 2_000 * minute }
     const failing = { activity: { _tag: "Failed", error: "CallRefused", message: "L1 says no" } }
-    assert.deepStrictEqual(stalls((at) => at >= 5 && at < 20 ? failing : waiting), [[11, "L1 says no"], [22, undefined]])
+    assert.deepStrictEqual(stalls((at) => at >= 5 && at < 20 ? failing : waiting), [
+      [11, "L1 says no"],
+      [22, undefined]
+    ])
   })
 })
 
@@ -104,7 +164,10 @@ describe("ND-5: a healthy rollup has no stall", () => {
   })
 
   it("an update of many slow merges", () => {
-    const facts = (at) => ({ activity: { ...assembling, last: 1_000 }, running: [job("merge", 5 + Math.floor(at / 8))] })
+    const facts = (at) => ({
+      activity: { ...assembling, last: 1_000 },
+      running: [job("merge", 5 + Math.floor(at / 8))]
+    })
     assert.deepStrictEqual(stalls(facts), [])
   })
 

@@ -14,18 +14,37 @@ describe("RW-4: the blocks that fit into an hour", () => {
     ["the fastest workers of unequal hosts", [host(7, 50), host(1, 1)], 0, 57],
     ["any number at an unknown pace", [host(1, 0)], 0, Infinity],
     ["none without a host", [], 0, 0]
-  ])("%s", (_, hosts, assembly, blocks) => expect(blocksThatFit({ hosts, assembly: assembly * minute }, 60 * minute)).toBe(blocks))
+  ])(
+    "%s",
+    (_, hosts, assembly, blocks) =>
+      expect(blocksThatFit({ hosts, assembly: assembly * minute }, 60 * minute)).toBe(blocks)
+  )
 })
 
 describe("RW-4: a turn's plan", () => {
   const block = (has, pay, cost = 1n) => ({ has, pay, cost })
 
   it.each([
-    ["counts only the best blocks that fit", [block("copy", 3n), block("copy", 9n), block("copy", 5n)], 2, { prove: [1, 2], worth: 12n }],
-    ["copies a block that costs more than it pays", [block("copy", 3n, 4n), block("copy", 3n)], 2, { prove: [1], worth: 2n }],
-    ["counts a finished proof without its cost", [block("own", 3n, 9n), block("copy", 3n)], 0, { prove: [], worth: 3n }],
-    ["proves a block without a copy first, even at a loss", [block("copy", 9n), block("none", 0n)], 2, { prove: [1, 0], worth: 7n }],
-    ["is worth nothing if that loss exceeds the pay", [block("own", 1n), block("none", 0n, 5n)], 1, { prove: [1], worth: 0n }],
+    ["counts only the best blocks that fit", [block("copy", 3n), block("copy", 9n), block("copy", 5n)], 2, {
+      prove: [1, 2],
+      worth: 12n
+    }],
+    ["copies a block that costs more than it pays", [block("copy", 3n, 4n), block("copy", 3n)], 2, {
+      prove: [1],
+      worth: 2n
+    }],
+    ["counts a finished proof without its cost", [block("own", 3n, 9n), block("copy", 3n)], 0, {
+      prove: [],
+      worth: 3n
+    }],
+    ["proves a block without a copy first, even at a loss", [block("copy", 9n), block("none", 0n)], 2, {
+      prove: [1, 0],
+      worth: 7n
+    }],
+    ["is worth nothing if that loss exceeds the pay", [block("own", 1n), block("none", 0n, 5n)], 1, {
+      prove: [1],
+      worth: 0n
+    }],
     ["does not exist if such blocks do not fit", [block("none", 9n), block("none", 9n)], 1, undefined]
   ])("%s", (_, blocks, room, plan) => expect(planTurn(blocks, room)).toEqual(plan))
 })

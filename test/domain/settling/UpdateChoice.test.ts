@@ -1,19 +1,35 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { guessedGasOf } from "../../../src/domain/fees/CallGas.ts"
-import { blocksAllowed, blocksIn, chooseUpdate, cutPlan, gasFrom, halve } from "../../../src/domain/settling/UpdateChoice.ts"
+import {
+  blocksAllowed,
+  blocksIn,
+  chooseUpdate,
+  cutPlan,
+  gasFrom,
+  halve
+} from "../../../src/domain/settling/UpdateChoice.ts"
 import { planUpdate } from "../../../src/domain/settling/UpdatePlan.ts"
 import { checkpoint, range, ref } from "../builders.ts"
 
 const single = Array.from({ length: 16 }, (_, i) => range(i, i + 1))
 const planOf = (numbers: Array<number>, pieces = single) =>
-  Result.getOrThrow(planUpdate(ref(0), numbers.map((number) => checkpoint(number)), pieces, { blocksPerUpdate: 8, maxBlocks: 16 }, true))
+  Result.getOrThrow(
+    planUpdate(ref(0), numbers.map((number) => checkpoint(number)), pieces, { blocksPerUpdate: 8, maxBlocks: 16 }, true)
+  )
 
 describe("a smaller update", () => {
   it("ends at a checkpoint if one is near, and has only the checkpoints that it needs", () => {
     const { checkpoints, end, endIsCheckpoint, pieces } = cutPlan(planOf([3, 6, 16]), 8)
-    assert.deepStrictEqual<unknown>([end.number, endIsCheckpoint, pieces.length, checkpoints.map(({ number }) => number)], [6, true, 6, [3, 6]])
-    assert.containSubset(cutPlan(planOf([3, 16]), 8), { end: { number: 8 }, endIsCheckpoint: false, continuedBy: { number: 16 } })
+    assert.deepStrictEqual<unknown>(
+      [end.number, endIsCheckpoint, pieces.length, checkpoints.map(({ number }) => number)],
+      [6, true, 6, [3, 6]]
+    )
+    assert.containSubset(cutPlan(planOf([3, 16]), 8), {
+      end: { number: 8 },
+      endIsCheckpoint: false,
+      continuedBy: { number: 16 }
+    })
   })
 
   it("stays within the reach of an ancestry proof, and splits no piece", () => {
@@ -24,9 +40,15 @@ describe("a smaller update", () => {
 
   it("is halved down to one block, and grows again with time", () => {
     const sizes: Array<number> = []
-    for (let plan = planOf([16]), limit; (limit = halve(plan, 0));) sizes.push(blocksIn(plan = cutPlan(plan, limit.blocks)))
+    for (let plan = planOf([16]), limit; (limit = halve(plan, 0));)
+      sizes.push(blocksIn(plan = cutPlan(plan, limit.blocks)))
     assert.deepStrictEqual(sizes, [8, 4, 2, 1])
-    assert.deepStrictEqual([0, 9, 10, 20].map((minutes) => blocksAllowed({ blocks: 4, since: 0 }, minutes * 60_000)), [4, 4, 8, 16])
+    assert.deepStrictEqual([0, 9, 10, 20].map((minutes) => blocksAllowed({ blocks: 4, since: 0 }, minutes * 60_000)), [
+      4,
+      4,
+      8,
+      16
+    ])
   })
 })
 

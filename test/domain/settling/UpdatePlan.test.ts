@@ -1,7 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
-import { type NoUpdate, planUpdate, type UpdatePlan, type UpdatePolicy } from "../../../src/domain/settling/UpdatePlan.ts"
+import {
+  type NoUpdate,
+  planUpdate,
+  type UpdatePlan,
+  type UpdatePolicy
+} from "../../../src/domain/settling/UpdatePlan.ts"
 import { checkpoint, range, ref } from "../builders.ts"
 
 const number = BlockNumber.make
@@ -11,7 +16,8 @@ const plan = (tip: number, checkpoints: ReadonlyArray<number>, proven: number, o
   planUpdate(ref(tip), checkpoints.map(checkpoint), leaves(tip, proven), policy, overdue)
 
 const made = (result: ReturnType<typeof plan>): UpdatePlan => Result.getOrThrow(result)
-const waits = (result: ReturnType<typeof plan>, because: NoUpdate) => assert.deepStrictEqual(result, Result.fail(because))
+const waits = (result: ReturnType<typeof plan>, because: NoUpdate) =>
+  assert.deepStrictEqual(result, Result.fail(because))
 
 describe("ST-2: an update ends at a block that a registered checkpoint continues", () => {
   it("ends before the checkpoint's block, by ancestry", () => {
@@ -38,11 +44,15 @@ describe("ST-2: an update ends at a block that a registered checkpoint continues
   it("does not end at a block that no checkpoint continues", () => {
     waits(plan(0, [], 6), { _tag: "NoCheckpoint", tip: number(0) })
     waits(plan(0, [2], 6), { _tag: "TooFewBlocks", ready: 2, wanted: 3 })
-    waits(planUpdate(ref(0), [checkpoint(2)], [range(0, 3)], policy, true), { _tag: "NotCheckpointed", block: number(3) })
+    waits(planUpdate(ref(0), [checkpoint(2)], [range(0, 3)], policy, true), {
+      _tag: "NotCheckpointed",
+      block: number(3)
+    })
   })
 
   it("ends where its proof reaches the checkpoint, if there is such a block", () => {
-    const reaching = (maxHeaders: number) => planUpdate(ref(0), [checkpoint(9)], leaves(0, 9), { ...policy, maxHeaders }, true)
+    const reaching = (maxHeaders: number) =>
+      planUpdate(ref(0), [checkpoint(9)], leaves(0, 9), { ...policy, maxHeaders }, true)
     assert.strictEqual(made(reaching(3)).end.number, 6)
     assert.strictEqual(made(reaching(1)).end.number, 8)
     waits(reaching(0), { _tag: "CheckpointTooFar", block: number(8), checkpoint: number(9), most: 0 })
@@ -67,7 +77,8 @@ describe("the update policy", () => {
 
   it("leaves merges to the provers, until it is overdue", () => {
     const pieces = [range(0, 3), range(3, 4), range(4, 5), range(5, 6)]
-    const planned = (completeTo: number, overdue = false) => planUpdate(ref(0), [checkpoint(8)], pieces, policy, overdue, completeTo)
+    const planned = (completeTo: number, overdue = false) =>
+      planUpdate(ref(0), [checkpoint(8)], pieces, policy, overdue, completeTo)
     assert.strictEqual(made(planned(3)).end.number, 3)
     assert.strictEqual(made(planned(6)).end.number, 6)
     waits(planned(0), { _tag: "NotMerged", block: number(3) })
@@ -76,16 +87,30 @@ describe("the update policy", () => {
 
   it("does not wait for a multiple at which no merged proof ends", () => {
     const ending = (tip: number, policy: UpdatePolicy, ...ends: ReadonlyArray<number>) =>
-      planUpdate(ref(tip), [checkpoint(40)], ends.map((end, i) => range(ends[i - 1] ?? tip, end)), policy, false, ends.at(-1))
+      planUpdate(
+        ref(tip),
+        [checkpoint(40)],
+        ends.map((end, i) => range(ends[i - 1] ?? tip, end)),
+        policy,
+        false,
+        ends.at(-1)
+      )
     const four = { blocksPerUpdate: 4, maxBlocks: 16 }
     waits(ending(2, four, 4), { _tag: "TooFewBlocks", ready: 2, wanted: 4 })
     assert.strictEqual(made(ending(2, four, 4, 8)).end.number, 8, "a rival's update ended within a range of merges")
     assert.strictEqual(made(ending(0, { blocksPerUpdate: 12, maxBlocks: 16 }, 8, 16)).end.number, 16)
-    assert.strictEqual(made(ending(0, { blocksPerUpdate: 12, maxBlocks: 12 }, 8, 16)).end.number, 8, "16 blocks are too many")
+    assert.strictEqual(
+      made(ending(0, { blocksPerUpdate: 12, maxBlocks: 12 }, 8, 16)).end.number,
+      8,
+      "16 blocks are too many"
+    )
   })
 
   it("never takes more than the maximum", () => {
     waits(planUpdate(ref(0), [checkpoint(20)], [range(0, 9)], policy, true), { _tag: "PieceTooLarge", most: 8 })
-    assert.strictEqual(made(planUpdate(ref(0), [checkpoint(20)], [range(0, 7), range(7, 9)], policy, true)).end.number, 7)
+    assert.strictEqual(
+      made(planUpdate(ref(0), [checkpoint(20)], [range(0, 7), range(7, 9)], policy, true)).end.number,
+      7
+    )
   })
 })

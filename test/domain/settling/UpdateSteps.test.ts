@@ -9,6 +9,10 @@ describe("the steps of an update", () => {
       { step: "race", at: null },
       { step: "L1", at: 11_000 }
     ])
-    assert.deepStrictEqual(steps, [{ step: "proving", milliseconds: 4_000 }, { step: "checkpoint", milliseconds: 0 }, { step: "L1", milliseconds: 6_000 }])
+    assert.deepStrictEqual(steps, [
+      { step: "proving", milliseconds: 4_000 },
+      { step: "checkpoint", milliseconds: 0 },
+      { step: "L1", milliseconds: 6_000 }
+    ])
   })
 })

@@ -18,7 +18,8 @@ it.each([
 ])("a batch %s", (_, blocks, length) => {
   let open
   for (const [i, [time, gas]] of blocks.entries()) {
-    if (!open?.isComplete) open = offerBlock(rules, { timestamp: 2n }, open, { height: i + 1, timestamp: BigInt(time), gas: BigInt(gas) })
+    if (!open?.isComplete)
+      open = offerBlock(rules, { timestamp: 2n }, open, { height: i + 1, timestamp: BigInt(time), gas: BigInt(gas) })
   }
   assert.strictEqual(open.isComplete ? open.last.height : undefined, length)
 })
@@ -54,10 +55,13 @@ describe("`carryOverflow`", () => {
     assert.deepStrictEqual(endsOf(blocks, true), endsOf(blocks, false))
   })
 
-  it.each([[2, 18], [2, 24], [3, 30], [4, 40], [7, 50], [10, 50]])("makes a batch for each period, with blocks of %i s and %i gas", (seconds, gas) => {
-    const ends = endsOf(chain(2_000, seconds, uneven(gas)), true)
-    for (let i = 64; i < ends.length; i++) assert.isAtMost(ends[i] - ends[i - 64], 64 * 10 + Math.max(5, seconds))
-  })
+  it.each([[2, 18], [2, 24], [3, 30], [4, 40], [7, 50], [10, 50]])(
+    "makes a batch for each period, with blocks of %i s and %i gas",
+    (seconds, gas) => {
+      const ends = endsOf(chain(2_000, seconds, uneven(gas)), true)
+      for (let i = 64; i < ends.length; i++) assert.isAtMost(ends[i] - ends[i - 64], 64 * 10 + Math.max(5, seconds))
+    }
+  )
 
   it("lets no transaction wait after a pause that follows a full batch", () => {
     assert.deepStrictEqual(endsOf([[7, 100], [16, 1]], true), [7, 16])
@@ -67,12 +71,19 @@ describe("`carryOverflow`", () => {
     assert.isAtMost(endsOf(chain(5_000, 1, uneven(10 * factor)), true).length, 1.25 * factor * 500)
   })
 
-  it.each([[2, 24, 10], [3, 30, 10], [2, 30, 9], [7, 50, 10]])("is what the forecast predicts, for blocks of %i s and %i gas", (seconds, gas, period) => {
-    const traffic = { blockTime: 1_000 * seconds, gas: Array.from({ length: 501 }, (_, i) => uneven(gas)(i)), carryOverflow: true }
-    const ends = endsOf(chain(500, seconds, uneven(gas)), true, period)
-    const predicted = predictBatches(traffic, { blockGas: 100, blockTime: 1_000 * period }).take(ends.length)
-    assert.deepStrictEqual([...predicted].map(({ to }) => to / 1_000), ends)
-  })
+  it.each([[2, 24, 10], [3, 30, 10], [2, 30, 9], [7, 50, 10]])(
+    "is what the forecast predicts, for blocks of %i s and %i gas",
+    (seconds, gas, period) => {
+      const traffic = {
+        blockTime: 1_000 * seconds,
+        gas: Array.from({ length: 501 }, (_, i) => uneven(gas)(i)),
+        carryOverflow: true
+      }
+      const ends = endsOf(chain(500, seconds, uneven(gas)), true, period)
+      const predicted = predictBatches(traffic, { blockGas: 100, blockTime: 1_000 * period }).take(ends.length)
+      assert.deepStrictEqual([...predicted].map(({ to }) => to / 1_000), ends)
+    }
+  )
 })
 
 describe("FM-3: a batch's multiplier", () => {
@@ -80,13 +91,21 @@ describe("FM-3: a batch's multiplier", () => {
   const raises = [[520, 1_250_000n], [570, 1_562_500n], [999, 1_800_000n]]
     .map(([block, multiplier]) => ({ block, multiplier, epoch: epochOf(rule, BigInt(12 * block)) }))
   const onL1 = (block) => {
-    return multiplierIn(rule, { ...quietSignal, raised: true, ...raises.findLast((each) => each.block <= block) }, epochOf(rule, BigInt(12 * block)))
+    return multiplierIn(
+      rule,
+      { ...quietSignal, raised: true, ...raises.findLast((each) => each.block <= block) },
+      epochOf(rule, BigInt(12 * block))
+    )
   }
   const signalOf = (l1) => {
     const port = {
       deployedAt: 0,
-      block: (at) => Effect.sync(() => at === "finalized" ? l1.final : at).pipe(Effect.map((number) => ({ number, timestamp: BigInt(12 * number) }))),
-      raises: (from, to) => Effect.sync(() => l1.hidesLogs ? [] : raises.filter(({ block }) => block >= from && block <= to)),
+      block: (at) =>
+        Effect.sync(() => at === "finalized" ? l1.final : at).pipe(
+          Effect.map((number) => ({ number, timestamp: BigInt(12 * number) }))
+        ),
+      raises: (from, to) =>
+        Effect.sync(() => l1.hidesLogs ? [] : raises.filter(({ block }) => block >= from && block <= to)),
       multiplier: (block) => Effect.succeed(onL1(block))
     }
     return new FinalSignal(port, rule, Duration.minutes(20))
@@ -101,7 +120,8 @@ describe("FM-3: a batch's multiplier", () => {
       for (let time = 1_200; time < 60_000; time += time % 7 === 0 ? 2_004 : 156) {
         l1.final = time / 12 - 96
         const signalMultiplier = onL1(50 * Math.floor((time - 1_200) / 600))
-        for (const signal of [onTime, late, signalOf(l1)]) assert.strictEqual(yield* signal.multiplier(parent, BigInt(time)), signalMultiplier)
+        for (const signal of [onTime, late, signalOf(l1)])
+          assert.strictEqual(yield* signal.multiplier(parent, BigInt(time)), signalMultiplier)
         parent = { timestamp: BigInt(time), signalMultiplier }
       }
     }))

@@ -2,7 +2,12 @@ import { assert, it } from "@effect/vitest"
 import { Result } from "effect"
 import { checkpointDigest } from "../../../src/domain/Checkpoint.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
-import { signDigest, validatorKeyPairFrom, ValidatorSet, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
+import {
+  signDigest,
+  validatorKeyPairFrom,
+  ValidatorSet,
+  verifyCertificate
+} from "../../../src/domain/QuorumCertificate.ts"
 import { Gathering } from "../../../src/domain/source/Gathering.ts"
 import { offeredCheckpoints, offeredNumbers } from "../../../src/domain/source/OfferedCheckpoints.ts"
 import { batchesUpTo, root, rules } from "../../rollup/validator/model.ts"
@@ -30,10 +35,13 @@ it.each([
   [10, 6, 25, [10, 20]],
   [1, 2, 50, [2, 4, 6, 8, 10, 12, 14, 16]],
   [1, 256, 40, [32, 40]]
-])("with an interval of %i and updates of %i, %i waiting batches get the checkpoints %j", (checkpointInterval, maxBlocks, newest, numbers) => {
-  const offer = offerOf(newest, undefined, { checkpointInterval, maxBlocks })
-  assert.deepStrictEqual(goalOf(gathered(offer, offer, offer)), numbers)
-})
+])(
+  "with an interval of %i and updates of %i, %i waiting batches get the checkpoints %j",
+  (checkpointInterval, maxBlocks, newest, numbers) => {
+    const offer = offerOf(newest, undefined, { checkpointInterval, maxBlocks })
+    assert.deepStrictEqual(goalOf(gathered(offer, offer, offer)), numbers)
+  }
+)
 
 it("asks for what a quorum has, stays with it, and asks for less when a signer fails", () => {
   const gathering = gathered(offerOf(40), offerOf(9), offerOf(10), offerOf(4))
@@ -45,7 +53,12 @@ it("asks for what a quorum has, stays with it, and asks for less when a signer f
 
 it("names the forked validator alone, and lets nobody sign a fork without a quorum", () => {
   const dissents = (gathering) => [0, 1, 2, 3].map((seat) => gathering.dissent(seat))
-  assert.deepStrictEqual(dissents(gathered(offerOf(6), offerOf(6, 3), offerOf(6))), [undefined, 4, undefined, undefined])
+  assert.deepStrictEqual(dissents(gathered(offerOf(6), offerOf(6, 3), offerOf(6))), [
+    undefined,
+    4,
+    undefined,
+    undefined
+  ])
   const split = gathered(offerOf(6), offerOf(6), offerOf(6, 1), offerOf(6, 1))
   assert.deepStrictEqual([goalOf(split), dissents(split)], [[], [2, 2, 2, 2]])
 })

@@ -3,7 +3,13 @@ import * as Making from "../../../src/domain/source/Making.ts"
 import { batchesUpTo, blockAt, rules } from "../../rollup/validator/model.ts"
 
 const batches = batchesUpTo(6)
-const syncStatus = { oldest: 0, newest: batches[6], confirmed: batches[2], contradicted: undefined, restarted: undefined }
+const syncStatus = {
+  oldest: 0,
+  newest: batches[6],
+  confirmed: batches[2],
+  contradicted: undefined,
+  restarted: undefined
+}
 const anchor = { number: 2, hash: batches[2].header.hash, totals: batches[2].totals }
 const usual = {
   syncStatus,
@@ -30,11 +36,29 @@ for (
     ["L1 has later batches", inStep, { head: 8 }, "Behind", "InStep"],
     ["L1 confirms nothing for five minutes", inStep, { now: 300_000 }, "Forget", "InStep"],
     ["L1 has reverted", inStep, { generation: 1, endsWithRevert: true }, "Forget", "Unchecked"],
-    ["L1 has another checkpoint", inStep, { syncStatus: { ...syncStatus, contradicted: 4 } }, "Contradicted", "Unchecked"],
+    [
+      "L1 has another checkpoint",
+      inStep,
+      { syncStatus: { ...syncStatus, contradicted: 4 } },
+      "Contradicted",
+      "Unchecked"
+    ],
     ["L1 has settled another batch", inStep, { tip: 3, hasOtherTip: true }, "Contradicted", "Unchecked"],
     ["L1's claims are above the totals", inStep, { shortfall: "fees" }, "Stranded", "Unchecked"],
-    ["a restart is due, whatever L1 has", inStep, { shortfall: "fees", restart: { _tag: "Due", anchor } }, "Restart", "Unchecked"],
-    ["the terms are new, which a restart needs first", inStep, { hasNewTerms: true, restart: { _tag: "Due" } }, "ChangeTerms", "InStep"]
+    [
+      "a restart is due, whatever L1 has",
+      inStep,
+      { shortfall: "fees", restart: { _tag: "Due", anchor } },
+      "Restart",
+      "Unchecked"
+    ],
+    [
+      "the terms are new, which a restart needs first",
+      inStep,
+      { hasNewTerms: true, restart: { _tag: "Due" } },
+      "ChangeTerms",
+      "InStep"
+    ]
   ]
 ) {
   it(`${name}: ${step}`, () => {

@@ -1,6 +1,6 @@
 /**
- * Two nodes of a devnet, each a process of its own, as strangers meet them: by their addresses. Their secrets are used to
- * see how they are. Their proofs are stand-ins.
+ * Two nodes of a devnet, each a process of its own, as strangers meet them: by their addresses. Their secrets are used
+ * to see how they are. Their proofs are stand-ins.
  */
 import { Context, Effect, Layer, Option, Schedule, Schema, Stream } from "effect"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
@@ -28,7 +28,8 @@ export interface RunningNode {
   readonly troubles: Effect.Effect<{ readonly restarts: number; readonly alarms: ReadonlyArray<string> }>
 }
 
-const first = <A, E, R>(stream: Stream.Stream<A, E, R>) => Effect.map(Effect.orDie(Stream.runHead(stream)), Option.getOrThrow)
+const first = <A, E, R>(stream: Stream.Stream<A, E, R>) =>
+  Effect.map(Effect.orDie(Stream.runHead(stream)), Option.getOrThrow)
 
 const connect = Effect.fnUntraced(function*(folder: string) {
   const secret = yield* readSecret(join(folder, "rpc.secret")).pipe(Effect.retry(Schedule.spaced("200 millis")))
@@ -36,11 +37,15 @@ const connect = Effect.fnUntraced(function*(folder: string) {
     try: () => Schema.decodeSync(RpcFile)(readFileSync(join(folder, rpcFile), "utf8")),
     catch: () => new Error("it has not started yet")
   })
-  const node = yield* Layer.build(connectNode).pipe(Effect.provideService(RoleTransport, SocketTransport.connecting({ secret, locate })))
+  const node = yield* Layer.build(connectNode).pipe(
+    Effect.provideService(RoleTransport, SocketTransport.connecting({ secret, locate }))
+  )
   const exchange = Context.get(node, ProofExchange).changes()
   // It has read L1, and knows the other one.
   yield* first(Context.get(node, CheckpointWatcher).changes())
-  const { gossip } = yield* first(Stream.filter(exchange, ({ gossip: { addresses, peers } }) => addresses.length > 0 && peers.length > 0))
+  const { gossip } = yield* first(
+    Stream.filter(exchange, ({ gossip: { addresses, peers } }) => addresses.length > 0 && peers.length > 0)
+  )
   return {
     address: gossip.addresses[0]!,
     exchange: first(exchange),
@@ -66,12 +71,24 @@ export class RunningNodes extends Context.Service<RunningNodes, {
       const keys = join(data, "keys")
       writeStandIn(keys)
       // Should this process be killed, the devnet ends by itself after some updates.
-      const args = ["--operators", "2", "--workers", "1", "--block-time", "10 seconds", "--until-updates", "50", "--json"]
+      const args = [
+        "--operators",
+        "2",
+        "--workers",
+        "1",
+        "--block-time",
+        "10 seconds",
+        "--until-updates",
+        "50",
+        "--json"
+      ]
       yield* Effect.acquireRelease(
         Effect.sync(() => lignum(["devnet", "--data", data, "--keys", keys, ...args])),
         (devnet) => Effect.andThen(Effect.sync(devnet.killAll), Effect.promise(() => devnet.ended))
       )
-      const [one, other] = yield* Effect.all([connect(join(data, "prover-1")), connect(join(data, "prover-2"))], { concurrency: 2 })
+      const [one, other] = yield* Effect.all([connect(join(data, "prover-1")), connect(join(data, "prover-2"))], {
+        concurrency: 2
+      })
       const Addresses = Schema.fromJsonString(Schema.Struct({ chainId: Schema.Int, stateUpdate: Address }))
       const { chainId, stateUpdate } = Schema.decodeUnknownSync(Addresses)(readFileSync(addressesFile(data), "utf8"))
       return RunningNodes.of({ domain: { chainId: BigInt(chainId), stateUpdate }, nodes: [one, other] })

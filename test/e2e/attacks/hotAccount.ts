@@ -1,11 +1,20 @@
 /**
- * Attacks on the account that pays L1's gas, by a provider that lies, by somebody who writes to the database, and by mistake: the
- * operator's own transactions. The real outbox, contracts and chain; the verifier on this chain takes any proof.
+ * Attacks on the account that pays L1's gas, by a provider that lies, by somebody who writes to the database, and by
+ * mistake: the operator's own transactions. The real outbox, contracts and chain; the verifier on this chain takes any
+ * proof.
  */
 import type { NodeServices } from "@effect/platform-node/NodeServices"
 import { assert } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Schedule, Stream } from "effect"
-import { createPublicClient, createWalletClient, type Hex, http, keccak256, parseTransaction, type TransactionSerializedEIP1559 } from "viem"
+import {
+  createPublicClient,
+  createWalletClient,
+  type Hex,
+  http,
+  keccak256,
+  parseTransaction,
+  type TransactionSerializedEIP1559
+} from "viem"
 import { l1Accounts } from "../../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
 import { HexBytes, TransactionHash } from "../../../src/domain/Hash.ts"
@@ -20,7 +29,16 @@ import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { activityOf } from "../../prover/roles/outboxState.ts"
-import { gwei, prover, proofBy, proverAccount, registerCheckpoint, setAutomine, setBaseFee, settlerWorld } from "../../prover/settlement/settlerWorld.ts"
+import {
+  gwei,
+  prover,
+  proofBy,
+  proverAccount,
+  registerCheckpoint,
+  setAutomine,
+  setBaseFee,
+  settlerWorld
+} from "../../prover/settlement/settlerWorld.ts"
 import { soleStore } from "../../prover/store/soleStore.ts"
 import type { Attacks } from "./Attacks.ts"
 import { RpcRefusal, startHostileProvider } from "./hostileProvider.ts"
@@ -63,7 +81,16 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
   const update: Intent = {
     call: {
       kind: "update",
-      update: { statement, submitter: prover, tooFew: 0, system: 1, mergers: [], checkpoints: [checkpoint], ancestry: [], proof: bytes }
+      update: {
+        statement,
+        submitter: prover,
+        tooFew: 0,
+        system: 1,
+        mergers: [],
+        checkpoints: [checkpoint],
+        ancestry: [],
+        proof: bytes
+      }
     },
     key: "1",
     subject: "the update to block 1",
@@ -81,7 +108,10 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     l1: Context.get(built, L1),
     last: activityOf(outbox),
     store: Context.get(built, Store),
-    alarms: Effect.map(Stream.runHead(Context.get(built, Alarms).changes), (all) => Option.getOrThrow(all).map(({ cause }) => cause._tag)),
+    alarms: Effect.map(
+      Stream.runHead(Context.get(built, Alarms).changes),
+      (all) => Option.getOrThrow(all).map(({ cause }) => cause._tag)
+    ),
     /** Wants an update for some seconds, as a settler does. */
     insist: (seconds: number) =>
       Effect.andThen(Effect.ignore(outbox.offer(update)), step).pipe(
@@ -109,7 +139,10 @@ const tipsPaid = ({ client }: Victim) =>
 
 const nonceOf = (raw: Hex) => parseTransaction(raw as TransactionSerializedEIP1559).nonce ?? 0
 
-/** The provider keeps whatever is signed, says that its nonce is used, and names the next one: it has them all executed later. */
+/**
+ * The provider keeps whatever is signed, says that its nonce is used, and names the next one: it has them all executed
+ * later.
+ */
 const gathersTransactions = Effect.gen(function*() {
   const attacked = yield* victim()
   const { client, insist, provider } = attacked
@@ -124,7 +157,8 @@ const gathersTransactions = Effect.gen(function*() {
   yield* insist(8)
   assert.isAtLeast(gathered.size, 1, "it was given something")
   yield* Effect.promise(async () => {
-    for (const raw of gathered.keys()) await client.sendRawTransaction({ serializedTransaction: raw }).catch(() => undefined)
+    for (const raw of gathered.keys())
+      await client.sendRawTransaction({ serializedTransaction: raw }).catch(() => undefined)
   })
   const used = Effect.promise(() => client.getTransactionCount({ address: prover }))
   for (let tries = 0; tries < 100 && (yield* used) === 0; tries++) yield* Effect.sleep("100 millis")
@@ -149,7 +183,10 @@ const namesTheTip = Effect.gen(function*() {
 /** The provider estimates too little gas, so that a transaction with the usual margin fails and costs all of it. */
 const estimatesTooLittle = Effect.gen(function*() {
   const attacked = yield* victim()
-  attacked.provider.lie("eth_estimateGas", async (_, ask) => `0x${((BigInt(await ask() as string) * 7n) / 10n).toString(16)}`)
+  attacked.provider.lie(
+    "eth_estimateGas",
+    async (_, ask) => `0x${((BigInt(await ask() as string) * 7n) / 10n).toString(16)}`
+  )
   yield* attacked.insist(10)
   // On a busy machine, two attempts take longer.
   for (let tries = 0; tries < 30 && (yield* tipsPaid(attacked)).length < 2; tries++) yield* attacked.insist(2)
@@ -170,7 +207,9 @@ const writesToTheDatabase = Effect.gen(function*() {
         nonce: 0,
         to: token,
         // transfer(thief, 10^24)
-        data: `0xa9059cbb${"0".repeat(24)}${l1Accounts.sequencer.address.slice(2)}${(10n ** 24n).toString(16).padStart(64, "0")}`,
+        data: `0xa9059cbb${"0".repeat(24)}${l1Accounts.sequencer.address.slice(2)}${
+          (10n ** 24n).toString(16).padStart(64, "0")
+        }`,
         gas: 100_000n,
         maxFeePerGas: 1n,
         maxPriorityFeePerGas: 1n
@@ -200,9 +239,9 @@ const writesToTheDatabase = Effect.gen(function*() {
         (_, i) => attacked.client.getBlock({ blockNumber: BigInt(i), includeTransactions: true })
       )
     )
-    return blocks.flatMap(({ transactions }) => transactions).filter(({ from }) => from.toLowerCase() === prover.toLowerCase()).map(({ to }) =>
-      to?.toLowerCase()
-    )
+    return blocks.flatMap(({ transactions }) => transactions).filter(({ from }) =>
+      from.toLowerCase() === prover.toLowerCase()
+    ).map(({ to }) => to?.toLowerCase())
   })
   assert.notInclude(calls, token.toLowerCase())
   assert.isAtLeast(calls.length, 1, "its own update went on")
@@ -227,10 +266,17 @@ const sharesItsAccount = Effect.gen(function*() {
   yield* insist(5)
   yield* setAutomine(world, true)
   yield* setBaseFee(world, gwei)
-  assert.strictEqual((yield* Effect.promise(() => client.waitForTransactionReceipt({ hash: transfer }))).status, "success")
+  assert.strictEqual(
+    (yield* Effect.promise(() => client.waitForTransactionReceipt({ hash: transfer }))).status,
+    "success"
+  )
   assert.strictEqual(yield* Effect.promise(() => client.getBalance({ address: coldStorage })), 5n * 10n ** 18n)
   yield* insist(3)
-  assert.strictEqual(yield* Effect.promise(() => client.getTransactionCount({ address: prover })), 2, "the update follows")
+  assert.strictEqual(
+    yield* Effect.promise(() => client.getTransactionCount({ address: prover })),
+    2,
+    "the update follows"
+  )
 })
 
 /** A stuck transaction behind Besu, which has words of its own for one that it knows. */
@@ -289,15 +335,23 @@ const namesAFarNonce = Effect.gen(function*() {
     return ask()
   })
   yield* insist(15)
-  assert.strictEqual(yield* Effect.promise(() => client.getTransactionCount({ address: prover })), 1, "the update, and nothing else")
+  assert.strictEqual(
+    yield* Effect.promise(() => client.getTransactionCount({ address: prover })),
+    1,
+    "the update, and nothing else"
+  )
   assert.deepStrictEqual(yield* attacked.alarms, [])
 })
 
-/** The operator replaces a stuck update with a wallet. The node sees that only when its provider no longer has the state of that block. */
+/**
+ * The operator replaces a stuck update with a wallet. The node sees that only when its provider no longer has the state
+ * of that block.
+ */
 const replacesByHand = Effect.gen(function*() {
   const attacked = yield* victim()
   const { client, insist, provider, store, world } = attacked
-  const until = <E>(holds: Effect.Effect<boolean, E>) => Effect.repeat(Effect.andThen(insist(1), holds), { until: (done) => done, times: 60 })
+  const until = <E>(holds: Effect.Effect<boolean, E>) =>
+    Effect.repeat(Effect.andThen(insist(1), holds), { until: (done) => done, times: 60 })
   provider.lie("eth_sendRawTransaction", ([raw]) => keccak256(raw as Hex))
   yield* until(Effect.map(store.inFlight, Option.isSome))
   yield* Effect.promise(async () => {
@@ -315,13 +369,22 @@ const replacesByHand = Effect.gen(function*() {
   assert.deepStrictEqual((yield* store.spendings(0)).map(({ outcome }) => outcome).toSorted(), ["done", "foreign"])
 
   const { checkpoints, updates } = yield* attacked.l1.recentGas
-  assert.deepStrictEqual([checkpoints.length, updates.map(({ blocks }) => blocks)], [1, [1]], "L1 shows the gas of both")
+  assert.deepStrictEqual(
+    [checkpoints.length, updates.map(({ blocks }) => blocks)],
+    [1, [1]],
+    "L1 shows the gas of both"
+  )
 })
 
 /** An estimate fails because no gas limit is enough, in the words of several clients. */
 const runsOutOfGas = Effect.gen(function*() {
   const { l1, provider, update } = yield* victim()
-  for (const words of ["gas required exceeds allowance (16777216)", "out of gas", "EVM error OutOfGas", "Out of gas: gas required exceeds: 16777216"]) {
+  for (const words of [
+    "gas required exceeds allowance (16777216)",
+    "out of gas",
+    "EVM error OutOfGas",
+    "Out of gas: gas required exceeds: 16777216"
+  ]) {
     provider.lie("eth_estimateGas", () => Promise.reject(new RpcRefusal(words)))
     assert.containSubset(yield* Effect.flip(l1.dryRun(update.call)), { _tag: "CallRefused", error: outOfGas })
   }

@@ -1,6 +1,6 @@
 /**
- * Attacks on running nodes by strangers, who have no secret, no key and no bond: whatever they do, nodes go on, hear newcomers, and keep
- * each other.
+ * Attacks on running nodes by strangers, who have no secret, no key and no bond: whatever they do, nodes go on, hear
+ * newcomers, and keep each other.
  */
 import type { Connection } from "@libp2p/interface"
 import { multiaddr } from "@multiformats/multiaddr"
@@ -18,7 +18,9 @@ import { until } from "../../support/until.ts"
 
 /** A stranger that is connected. A node lets one host open ten connections a second, so that it may take some tries. */
 const stranger = Effect.fnUntraced(
-  function*({ address }: RunningNode): Effect.fn.Return<BarePeer & { readonly connection: Connection }, never, RunningNodes | Scope.Scope> {
+  function*(
+    { address }: RunningNode
+  ): Effect.fn.Return<BarePeer & { readonly connection: Connection }, never, RunningNodes | Scope.Scope> {
     const peer = yield* barePeerOf((yield* RunningNodes).domain)
     const dialled = Effect.retry(
       Effect.tryPromise(() => peer.node.dial(multiaddr(address))),
@@ -50,9 +52,14 @@ const assertUnharmed = Effect.fnUntraced(function*<A, E, R>(attack: Effect.Effec
 
 /** Proofs whose numbers are in range one by one, while what they add up to is not. */
 const poisonedProofs = (seed: number): ReadonlyArray<Uint8Array> => {
-  type Statement = { readonly from: { number: number }; readonly leaves: ReadonlyArray<{ proverFees: string; proverGas: string }> }
+  type Statement = {
+    readonly from: { number: number }
+    readonly leaves: ReadonlyArray<{ proverFees: string; proverGas: string }>
+  }
   const changed = (blocks: number, tag: number, change: (statement: Statement) => void) => {
-    const message = JSON.parse(Buffer.from(messageCodec.encode(proofMessage(range(seed, seed + blocks, tag)))).toString()) as {
+    const message = JSON.parse(
+      Buffer.from(messageCodec.encode(proofMessage(range(seed, seed + blocks, tag)))).toString()
+    ) as {
       readonly proof: { readonly statement: Statement }
     }
     change(message.proof.statement)
@@ -85,11 +92,19 @@ const poisonsNumbers = assertUnharmed(Effect.gen(function*() {
 
 /** Asks a node for its proofs, as a node does that has just come. */
 const askFor = ({ connection }: { readonly connection: Connection }) =>
-  ask((signal) => connection.newStream(fetchProtocol, { signal }), fetchBeyond(BlockNumber.make(0)), defaultFetchTimes, () => undefined).pipe(
+  ask(
+    (signal) => connection.newStream(fetchProtocol, { signal }),
+    fetchBeyond(BlockNumber.make(0)),
+    defaultFetchTimes,
+    () => undefined
+  ).pipe(
     Effect.mapError(({ reason }) => new Error(`an honest peer is not answered: ${reason}`))
   )
 
-/** Begins requests and says nothing, again and again, so that nobody else is answered; and makes the other node ask meanwhile. */
+/**
+ * Begins requests and says nothing, again and again, so that nobody else is answered; and makes the other node ask
+ * meanwhile.
+ */
 const occupiesAnswers = assertUnharmed(Effect.gen(function*() {
   const { nodes: [victim, other] } = yield* RunningNodes
   const honest = yield* stranger(victim)
@@ -97,7 +112,9 @@ const occupiesAnswers = assertUnharmed(Effect.gen(function*() {
   const silence = (connection: Connection) =>
     Effect.promise(async (signal) => {
       const stream = await connection.newStream(fetchProtocol, { signal })
-      await new Promise((resolve) => stream.status === "open" ? stream.addEventListener("close", resolve) : resolve(undefined))
+      await new Promise((resolve) =>
+        stream.status === "open" ? stream.addEventListener("close", resolve) : resolve(undefined)
+      )
     }).pipe(Effect.ignoreCause, Effect.andThen(Effect.sleep("10 millis")), Effect.repeat({ times: 100 }))
   for (let i = 0; i < 4; i++) {
     const { connection } = yield* stranger(victim)
@@ -145,7 +162,10 @@ const occupiesHandshakes = assertUnharmed(Effect.gen(function*() {
   for (let i = 0; i < 5; i++) {
     const { node } = yield* barePeerOf(domain)
     // On a busy machine, one handshake may take too long; three in a row do not.
-    const dial = Effect.tryPromise({ try: () => node.dial(multiaddr(victim.address)), catch: (error) => new Error(`a newcomer is kept out: ${String(error)}`) })
+    const dial = Effect.tryPromise({
+      try: () => node.dial(multiaddr(victim.address)),
+      catch: (error) => new Error(`a newcomer is kept out: ${String(error)}`)
+    })
     yield* Effect.retry(dial, { times: 2 })
   }
 }))

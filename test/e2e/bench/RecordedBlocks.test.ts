@@ -10,7 +10,12 @@ afterAll(() => rmSync(root, { recursive: true }))
 
 const node = Buffer.alloc(40, 7)
 const headerOf = (number) => {
-  const fields = { 0: number === 1 ? "0x00" : keccak256(toRlp(headerOf(number - 1))), 3: keccak256(node), 8: toHex(number, { size: 1 }), 10: "0x5208" }
+  const fields = {
+    0: number === 1 ? "0x00" : keccak256(toRlp(headerOf(number - 1))),
+    3: keccak256(node),
+    8: toHex(number, { size: 1 }),
+    10: "0x5208"
+  }
   return Array.from({ length: 15 }, (_, i) => fields[i] ?? toHex(0, { size: 32 }))
 }
 const bytes = (data) => Buffer.concat([Buffer.of(251, data.length % 256, data.length >> 8), data])
@@ -35,7 +40,10 @@ const read = (files, notes = []) => {
 it("takes the longest run of blocks whatever their names, and notes each other file", () => {
   const notes = []
   const blocks = read({ a: fileOf(6), b: fileOf(2), c: fileOf(5), d: "some text that is no block", e: "" }, notes)
-  expect(blocks.map(({ gasUsed, number, parent }) => [parent.number, number, gasUsed])).toEqual([[4, 5, 21_000n], [5, 6, 21_000n]])
+  expect(blocks.map(({ gasUsed, number, parent }) => [parent.number, number, gasUsed])).toEqual([
+    [4, 5, 21_000n],
+    [5, 6, 21_000n]
+  ])
   expect(fileOf(5)[blocks[0].rootNodeAt]).toBe(7)
   expect(notes).toEqual([
     "passing over d: it is no recorded block",

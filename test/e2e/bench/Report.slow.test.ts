@@ -42,7 +42,9 @@ describe("reports of benches", () => {
 
   it("are asked for by name; a wrong call lists the benches and ends with 2", () => {
     const call = (...args: ReadonlyArray<string>) =>
-      spawnSync(process.execPath, [fileURLToPath(new URL("../../../bench/main.ts", import.meta.url)), ...args], { encoding: "utf8" })
+      spawnSync(process.execPath, [fileURLToPath(new URL("../../../bench/main.ts", import.meta.url)), ...args], {
+        encoding: "utf8"
+      })
     for (
       const [args, complaint] of [
         [[], /which bench/],

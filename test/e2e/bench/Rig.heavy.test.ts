@@ -5,7 +5,10 @@ import { startRig } from "../../../bench/rig/Rig.ts"
 
 it.live("two node processes of a rig share and settle blocks, and the rig reads what they did", () =>
   Effect.gen(function*() {
-    const rig = yield* startRig({ prover: { protocol: 1 }, rollup: { checkpointInterval: 4, settling: { blocksPerUpdate: 4, maxBlocks: 4 } } })
+    const rig = yield* startRig({
+      prover: { protocol: 1 },
+      rollup: { checkpointInterval: 4, settling: { blocksPerUpdate: 4, maxBlocks: 4 } }
+    })
     const nodes = yield* rig.startNodes(2)
     yield* rig.addBlocks(4, (block) => ({ data: { seconds: block / 4 } }))
     yield* rig.settled(4, "100 seconds")

@@ -17,14 +17,19 @@ const parse = (...lines) => {
 
 describe("a trace of proving times", () => {
   it("gives reth's proven blocks in order", async () => {
-    expect(await parse(header, "reth-1,8,30,2000,64", "ethrex,7,1,1,32", "reth-1,9,30,,", "", "reth-1,7,10,1000,32")).toEqual([
-      { gas: 10, provingMillis: 1000, proofBytes: 32 },
-      { gas: 30, provingMillis: 2000, proofBytes: 64 }
-    ])
+    expect(await parse(header, "reth-1,8,30,2000,64", "ethrex,7,1,1,32", "reth-1,9,30,,", "", "reth-1,7,10,1000,32"))
+      .toEqual([
+        { gas: 10, provingMillis: 1000, proofBytes: 32 },
+        { gas: 30, provingMillis: 2000, proofBytes: 64 }
+      ])
   })
 
   it("may come from a spreadsheet", async () => {
-    expect(await parse("My trace", "Block;Gas used;Proving ms;Proof bytes", "\"7\"; 10.0;1E+03;32")).toEqual([{ gas: 10, provingMillis: 1000, proofBytes: 32 }])
+    expect(await parse("My trace", "Block;Gas used;Proving ms;Proof bytes", "\"7\"; 10.0;1E+03;32")).toEqual([{
+      gas: 10,
+      provingMillis: 1000,
+      proofBytes: 32
+    }])
   })
 
   it.each([
@@ -40,13 +45,21 @@ describe("a trace of proving times", () => {
 
 describe("the score of a replay", () => {
   it("lets a block wait for the first free rig", () => {
-    const jobs = [{ arrivesAt: 0, work: 10 }, { arrivesAt: 1, work: 4 }, { arrivesAt: 2, work: 1 }, { arrivesAt: 20, work: 3 }]
+    const jobs = [
+      { arrivesAt: 0, work: 10 },
+      { arrivesAt: 1, work: 4 },
+      { arrivesAt: 2, work: 1 },
+      { arrivesAt: 20, work: 3 }
+    ]
     expect(centralLags(jobs, 2)).toEqual([10, 4, 4, 3])
   })
 
   it("counts second, cancelled and open proofs as waste", () => {
     const proof = (block, since, until, outcome) => ({ request: "prove", block, since, until, outcome })
-    const requests = [proof(1, 0, 20, "done"), proof(1, 0, 10, "done"), proof(2, 0, 5, "cancelled"), proof(3, 25), { request: "encode", since: 0 }]
+    const requests = [proof(1, 0, 20, "done"), proof(1, 0, 10, "done"), proof(2, 0, 5, "cancelled"), proof(3, 25), {
+      request: "encode",
+      since: 0
+    }]
     expect(wastedPart(requests, 30)).toBe(0.75)
   })
 })

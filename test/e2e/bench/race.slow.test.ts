@@ -1,13 +1,29 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { drawBacklog, playBacklog } from "../../../bench/Backlogs.ts"
-import { allKnowing, blockStream, earliestProven, harshKillers, lagsOf, measuredKillers, quantile, type StreamOptions } from "../../../bench/BlockStream.ts"
+import {
+  allKnowing,
+  blockStream,
+  earliestProven,
+  harshKillers,
+  lagsOf,
+  measuredKillers,
+  quantile,
+  type StreamOptions
+} from "../../../bench/BlockStream.ts"
 import { drawFleet, playFleet } from "../../../bench/Fleets.ts"
 import { marketFor, playLedFleet } from "../../../bench/LedFleets.ts"
 import { sampleChain } from "../../../bench/market/configured.ts"
 import { backlog, necessaryRanges, race, type RaceOptions } from "../../../bench/RaceModel.ts"
 
 const run = (options: Partial<RaceOptions>) =>
-  race({ seed: "test", strategy: "rendezvous", capacities: Array.from({ length: 10 }, () => 1), blocks: backlog(100), mergeUpTo: 0, ...options })
+  race({
+    seed: "test",
+    strategy: "rendezvous",
+    capacities: Array.from({ length: 10 }, () => 1),
+    blocks: backlog(100),
+    mergeUpTo: 0,
+    ...options
+  })
 
 describe("OC-3: the race of provers that do not talk first", () => {
   it("needs every block, and every merge of aligned pairs", () => {
@@ -72,7 +88,10 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
   const streamFor = (provers: number, options: Partial<StreamOptions> = {}) =>
     blockStream({ seed: "test", blocks: 200, killers: measuredKillers, pace: { load: 0.75, provers }, ...options })
 
-  /** How many times the reference's lag the planner has at worst: median and 99th percentile, until blocks can be settled and until each is proven. */
+  /**
+   * How many times the reference's lag the planner has at worst: median and 99th percentile, until blocks can be
+   * settled and until each is proven.
+   */
   const compare = (provers: number, blocks: ReturnType<typeof blockStream>, options: Partial<RaceOptions> = {}) => {
     const result = run({ capacities: equal(provers), blocks, ...options })
     const planner = lagsOf(blocks, result.provenAt)
@@ -90,7 +109,9 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
     const work = blocks.reduce((sum, block) => sum + block.work, 0)
     assert.closeTo(work / (10 * blocks.at(-1)!.arrivesAt), 0.75, 0.05)
     assert.strictEqual(blocks.filter(({ isKiller }) => isKiller).length, 5_000 / 20)
-    const [usual, killers] = [false, true].map((kind) => quantile(blocks.filter(({ isKiller }) => isKiller === kind).map(({ work }) => work), 0.5))
+    const [usual, killers] = [false, true].map((kind) =>
+      quantile(blocks.filter(({ isKiller }) => isKiller === kind).map(({ work }) => work), 0.5)
+    )
     assert.closeTo(killers! / usual!, Math.sqrt(measuredKillers.least * measuredKillers.most), 1)
   })
 
@@ -101,10 +122,15 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
       const schedules = allKnowing(blocks, speeds)
       for (const schedule of schedules) {
         let allProvenAt = 0
-        schedule.forEach((provenAt, i) => assert.isAtLeast(allProvenAt = Math.max(allProvenAt, provenAt), bound[i]! - 1e-6))
+        schedule.forEach((provenAt, i) =>
+          assert.isAtLeast(allProvenAt = Math.max(allProvenAt, provenAt), bound[i]! - 1e-6)
+        )
       }
       if (speeds.length === 10) {
-        assert.isAtMost(quantile(lagsOf(blocks, schedules[0]!).settleable, 0.5), 1.05 * quantile(lagsOf(blocks, bound).settleable, 0.5))
+        assert.isAtMost(
+          quantile(lagsOf(blocks, schedules[0]!).settleable, 0.5),
+          1.05 * quantile(lagsOf(blocks, bound).settleable, 0.5)
+        )
       }
     }
   })
@@ -131,7 +157,8 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
 
   it("three provers that race fall behind like one, and keep up when they share", () => {
     const blocks = streamFor(3, { killers: undefined, pace: 12_000 })
-    const lag = (options: Partial<RaceOptions>) => quantile(lagsOf(blocks, run({ blocks, ...options }).provenAt).settleable, 0.99)
+    const lag = (options: Partial<RaceOptions>) =>
+      quantile(lagsOf(blocks, run({ blocks, ...options }).provenAt).settleable, 0.99)
     const alone = lag({ capacities: [1] })
     assert.isAtLeast(alone, 600)
     assert.strictEqual(lag({ capacities: equal(3), strategy: "greedy" }), alone)
@@ -150,7 +177,11 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
       { liars: 3, lie: "boasting" },
       { liars: 3, lie: "withdrawing" }
     ]
-    for (const fault of faults) assert.isAtMost(Math.max(...lagsOf(blocks, run({ capacities: equal(10), blocks, ...fault }).provenAt).settleable), 180)
+    for (const fault of faults)
+      assert.isAtMost(
+        Math.max(...lagsOf(blocks, run({ capacities: equal(10), blocks, ...fault }).provenAt).settleable),
+        180
+      )
   })
 })
 
@@ -173,10 +204,14 @@ describe("OC-3: provers of unequal speed", () => {
 
   it("three CPUs do not hold up three rigs, whatever the manifest states", () => {
     const provers = [1, 1, 1, 1 / 500, 1 / 500, 1 / 500].map((speed) => ({ speed, capacity: 1 }))
-    for (const stated of [undefined, 1_500_000]) expectNearQueue({ seed: "cpus", blocks: every(12_000), provers }, stated)
+    for (const stated of [undefined, 1_500_000])
+      expectNearQueue({ seed: "cpus", blocks: every(12_000), provers }, stated)
   })
 
-  it.each(["22", "25"])("the random fleet %s is as fast as a central queue", (seed) => expectNearQueue(drawFleet(seed, 450)))
+  it.each(["22", "25"])(
+    "the random fleet %s is as fast as a central queue",
+    (seed) => expectNearQueue(drawFleet(seed, 450))
+  )
 
   it.each(["1/2", "1/6"])("the random fleet %s catches up after an outage like a central queue", (seed) => {
     const { first, mean } = playBacklog(drawBacklog(seed, 3))
@@ -186,13 +221,21 @@ describe("OC-3: provers of unequal speed", () => {
 
   it("near equals share at light load", () => {
     const blocks = every(40_000, 150)
-    assert.isAtLeast(Math.min(...run({ blocks, speeds: [1, 0.85, 0.7], capacities: [1, 1, 1] }).shares), blocks.length / 5)
+    assert.isAtLeast(
+      Math.min(...run({ blocks, speeds: [1, 0.85, 0.7], capacities: [1, 1, 1] }).shares),
+      blocks.length / 5
+    )
   })
 
   /** Two rigs keep up with ease. A third prover has another speed from the 60th block on. */
   const changing = (from, to, length) => {
     const blocks = every(20_000, length)
-    const result = run({ blocks, speeds: [1, 1, from], capacities: [1, 1, 1], changes: [{ at: blocks[60].arrivesAt, prover: 2, speed: to }] })
+    const result = run({
+      blocks,
+      speeds: [1, 1, from],
+      capacities: [1, 1, 1],
+      changes: [{ at: blocks[60].arrivesAt, prover: 2, speed: to }]
+    })
     return { share: result.shares[2], lags: lagsOf(blocks, result.provenAt).settleable }
   }
 
@@ -213,7 +256,10 @@ describe("OC-3: provers of unequal speed", () => {
   const lagsWith = (blocks, options) => lagsOf(blocks, run({ ...three, blocks, ...options }).provenAt).settleable
 
   it("a prover that becomes 50 times as slow does not hold the tip while all others are busy", () => {
-    assert.isAtMost(Math.max(...lagsWith(every(8_500, 200), { changes: [{ at: 400_000, prover: 2, speed: 1 / 50 }] })), 300)
+    assert.isAtMost(
+      Math.max(...lagsWith(every(8_500, 200), { changes: [{ at: 400_000, prover: 2, speed: 1 / 50 }] })),
+      300
+    )
   })
 
   it("a false speed, shown by one proof, delays no later block", () => {
@@ -232,7 +278,8 @@ describe("OC-3: provers of unequal speed", () => {
   })
 
   it("a slow prover delays no merge", () => {
-    const race = (speeds) => run({ blocks: backlog(128), mergeUpTo: 16, speeds, capacities: speeds.map(() => 1) }).makespan
+    const race = (speeds) =>
+      run({ blocks: backlog(128), mergeUpTo: 16, speeds, capacities: speeds.map(() => 1) }).makespan
     assert.isAtMost(race([1, 1, 1, 1 / 100, 1 / 100]), 1.1 * race([1, 1, 1]))
   })
 })

@@ -26,8 +26,11 @@ it("a heap of 160 MB is enough for eight large blocks that come at once, after s
   await node.listen()
   onTestFinished(() => node.close())
   const heights = Array.range(9, 16)
-  for (const height of heights) node.otherWitnesses.set(height, () => new LargeBlock(height < 16 ? 20e6 : 130e6, height).answer())
-  const { files } = await storeWitnesses(node.url, [Array.range(1, 8), heights], { nodeFlags: ["--max-old-space-size=160"] })
+  for (const height of heights)
+    node.otherWitnesses.set(height, () => new LargeBlock(height < 16 ? 20e6 : 130e6, height).answer())
+  const { files } = await storeWitnesses(node.url, [Array.range(1, 8), heights], {
+    nodeFlags: ["--max-old-space-size=160"]
+  })
   expect(files[0].size).toBeGreaterThan(270e6)
 })
 
@@ -37,7 +40,10 @@ it("a witness beyond a limit raises an alarm that names the limit, and the valid
     await committee.addBlocks(1)
     node.otherWitnesses.set(2, () => [`{"result":{"headers":[],"state":["`, Buffer.alloc(50e6, "5b"), `"]}}`])
     node.final = 3
-    const alarm = await until("the alarm", async () => /has no witness of batch 2.*/.exec(programs.read("validator0.log")))
+    const alarm = await until(
+      "the alarm",
+      async () => /has no witness of batch 2.*/.exec(programs.read("validator0.log"))
+    )
     expect(alarm[0]).toContain("the limit of 16 MiB")
     await until("the next witness", async () => existsSync(committee.fileOf(0, 3)))
     node.otherWitnesses.clear()

@@ -28,12 +28,15 @@ const hostFaults = {
   "told to stop": (host: ChaosHost) => host.signal("SIGTERM"),
   "frozen for longer than its leases last": (host: ChaosHost) =>
     Effect.andThen(host.signal("SIGSTOP"), Effect.andThen(Effect.sleep(longSilence), host.signal("SIGCONT"))),
-  "frozen for a second": (host: ChaosHost) => Effect.andThen(host.signal("SIGSTOP"), Effect.andThen(Effect.sleep(1_000), host.signal("SIGCONT"))),
+  "frozen for a second": (host: ChaosHost) =>
+    Effect.andThen(host.signal("SIGSTOP"), Effect.andThen(Effect.sleep(1_000), host.signal("SIGCONT"))),
   "cut off, with connections broken": (host: ChaosHost) => host.line.cut,
   "cut off, without a word, for longer than its leases last": (host: ChaosHost) =>
     Effect.andThen(host.line.silence, Effect.andThen(Effect.sleep(longSilence), host.line.heal)),
-  "cut off, without a word, for a second": (host: ChaosHost) => Effect.andThen(host.line.silence, Effect.andThen(Effect.sleep(1_000), host.line.heal)),
-  "out of disk": (host: ChaosHost) => Effect.andThen(host.disk.fill, Effect.andThen(Effect.sleep(3_000), host.disk.empty))
+  "cut off, without a word, for a second": (host: ChaosHost) =>
+    Effect.andThen(host.line.silence, Effect.andThen(Effect.sleep(1_000), host.line.heal)),
+  "out of disk": (host: ChaosHost) =>
+    Effect.andThen(host.disk.fill, Effect.andThen(Effect.sleep(3_000), host.disk.empty))
 } as const
 
 export type HostFault = keyof typeof hostFaults
@@ -61,10 +64,16 @@ export const onHost = (name: HostFault, host: ChaosHost, at: number): Fault => (
 export const killedAtWork = (host: ChaosHost, { jobs }: World): Fault => {
   const works = Effect.map(
     jobs.list({ states: JobState.literals, most: 1_000 }),
-    (all) => all.some(({ attempts }) => attempts.some((attempt) => attempt.host === host.name && attempt.outcome === "running"))
+    (all) =>
+      all.some(({ attempts }) =>
+        attempts.some((attempt) => attempt.host === host.name && attempt.outcome === "running")
+      )
   )
   // A frozen host cannot finish its job between the look and the kill.
-  const caught = host.signal("SIGSTOP").pipe(Effect.andThen(works), Effect.tap((isWorking) => isWorking ? Effect.void : host.signal("SIGCONT")))
+  const caught = host.signal("SIGSTOP").pipe(
+    Effect.andThen(works),
+    Effect.tap((isWorking) => isWorking ? Effect.void : host.signal("SIGCONT"))
+  )
   const killed = onHost("killed", host, 0)
   const catching = Effect.repeat(Effect.delay(caught, 200), { until: (isWorking) => isWorking, times: 300 })
   return { ...killed, strike: Effect.andThen(catching, killed.strike) }
@@ -88,6 +97,10 @@ export const onDatabase = (name: "crashes" | "is restarted", { postgres }: World
 export const drawFaults = (random: SeededRandom, world: World, round: number): ReadonlyArray<Fault> => {
   // Never all of the hosts at once: somebody must be left to go on.
   const struck = random.choose(1 + random.integer(world.hosts.length - 1), world.hosts.length)
-  const faults = struck.map((host) => onHost(hostFaultNames[random.integer(hostFaultNames.length)]!, world.hosts[host]!, 1_000 + random.integer(2_500)))
-  return round % 3 === 2 ? [...faults, onDatabase(random.integer(2) === 0 ? "crashes" : "is restarted", world, 300 + random.integer(2_500))] : faults
+  const faults = struck.map((host) =>
+    onHost(hostFaultNames[random.integer(hostFaultNames.length)]!, world.hosts[host]!, 1_000 + random.integer(2_500))
+  )
+  return round % 3 === 2
+    ? [...faults, onDatabase(random.integer(2) === 0 ? "crashes" : "is restarted", world, 300 + random.integer(2_500))]
+    : faults
 }

@@ -1,6 +1,7 @@
 /**
- * The network between hosts and their database, to be broken at will. Where the machine allows it, each host has a network namespace of
- * its own, with a cable that can be pulled out; everywhere, a proxy in this process stands between it and the database.
+ * The network between hosts and their database, to be broken at will. Where the machine allows it, each host has a
+ * network namespace of its own, with a cable that can be pulled out; everywhere, a proxy in this process stands between
+ * it and the database.
  */
 import { Effect, type Scope } from "effect"
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
@@ -69,24 +70,26 @@ const openProxy = Effect.fnUntraced(function*(databasePort: number) {
 })
 
 /** Opened until the scope closes. */
-export const openNetwork = Effect.fnUntraced(function*(databasePort: number): Effect.fn.Return<Network, never, Scope.Scope> {
-  if (whyNoInternet() !== undefined) {
+export const openNetwork = Effect.fnUntraced(
+  function*(databasePort: number): Effect.fn.Return<Network, never, Scope.Scope> {
+    if (whyNoInternet() !== undefined) {
+      return {
+        kind: "loopback",
+        line: Effect.gen(function*() {
+          return { ...(yield* openProxy(databasePort)), host: "127.0.0.1", at: "127.0.0.1", prefix: [] }
+        })
+      }
+    }
+    const { addHost } = yield* openInternet
+    const database = yield* addHost({ kind: "private" })
     return {
-      kind: "loopback",
+      kind: "network namespaces",
       line: Effect.gen(function*() {
-        return { ...(yield* openProxy(databasePort)), host: "127.0.0.1", at: "127.0.0.1", prefix: [] }
+        const { cut, port } = yield* openProxy(databasePort)
+        yield* database.serve(port)
+        const { address, heal, prefix, silence } = yield* addHost({ kind: "private" })
+        return { cut, port, host: database.address, at: address, prefix, silence, heal }
       })
     }
   }
-  const { addHost } = yield* openInternet
-  const database = yield* addHost({ kind: "private" })
-  return {
-    kind: "network namespaces",
-    line: Effect.gen(function*() {
-      const { cut, port } = yield* openProxy(databasePort)
-      yield* database.serve(port)
-      const { address, heal, prefix, silence } = yield* addHost({ kind: "private" })
-      return { cut, port, host: database.address, at: address, prefix, silence, heal }
-    })
-  }
-})
+)

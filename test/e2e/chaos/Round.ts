@@ -1,6 +1,6 @@
 /**
- * One round of chaos: jobs are submitted while faults strike, all of them must be done in the end, and what is on record must be what has
- * happened.
+ * One round of chaos: jobs are submitted while faults strike, all of them must be done in the end, and what is on
+ * record must be what has happened.
  */
 import { Effect, Fiber } from "effect"
 import { BlockRef } from "../../../src/domain/Block.ts"
@@ -28,7 +28,11 @@ const tasksOf = Effect.fnUntraced(function*({ system }: World, prover: Address) 
   const tasks: Array<Task> = []
   let level: Array<Proof> = []
   for (const { witness: { sealed: witness } } of blocks) {
-    const proof = modelBlockProof(new BlockRef({ number: witness.parent.number, hash: witness.parent.hash }), witness.header, prover)
+    const proof = modelBlockProof(
+      new BlockRef({ number: witness.parent.number, hash: witness.parent.hash }),
+      witness.header,
+      prover
+    )
     tasks.push({ job: yield* blockJob(system, witness, prover), proof })
     level.push(proof)
   }
@@ -75,13 +79,20 @@ const shownAttempts = (attempts: ReadonlyArray<Attempt>) =>
 
 /** Hosts that a machine with too much to do gave no time for seconds, and that may have lost leases for that. */
 const starvedIn = ({ hosts, said }: World, faults: ReadonlyArray<Fault>): ReadonlyArray<string> =>
-  said.databaseSlow && !faults.some(({ ofDatabase }) => ofDatabase) ? hosts.map(({ name }) => name) : [...said.stoodStill]
+  said.databaseSlow && !faults.some(({ ofDatabase }) => ofDatabase)
+    ? hosts.map(({ name }) => name)
+    : [...said.stoodStill]
 
 /** Hosts whose leases may have ended otherwise than by a report. */
-const excusedBy = (world: World, faults: ReadonlyArray<Fault>) => new Set([...faults.flatMap(({ excuses }) => excuses), ...starvedIn(world, faults)])
+const excusedBy = (world: World, faults: ReadonlyArray<Fault>) =>
+  new Set([...faults.flatMap(({ excuses }) => excuses), ...starvedIn(world, faults)])
 
 /** What is wrong with one job's record; `undefined` if nothing is. */
-const wrongWith = ({ attempts, id, kind, state }: Job, world: World, faults: ReadonlyArray<Fault>): string | undefined => {
+const wrongWith = (
+  { attempts, id, kind, state }: Job,
+  world: World,
+  faults: ReadonlyArray<Fault>
+): string | undefined => {
   const excused = excusedBy(world, faults)
   const { said } = world
   const broken = new Set(faults.flatMap(({ breaks }) => breaks))
@@ -98,7 +109,8 @@ const wrongWith = ({ attempts, id, kind, state }: Job, world: World, faults: Rea
   const taken = ended("lost").length + overtaken.length
   // A valid output counts however late: then it is that of a lease that was lost, or given back.
   if (ended("done").length === 0 && taken + ended("returned").length === 0) return "nobody did it"
-  for (const { host } of [...ended("lost"), ...ended("returned")]) if (!excused.has(host)) return `${host} lost it, to which nothing had happened`
+  for (const { host } of [...ended("lost"), ...ended("returned")])
+    if (!excused.has(host)) return `${host} lost it, to which nothing had happened`
   for (const { host } of ended("failed")) if (!broken.has(host)) return `${host} failed at it, whose disk was not full`
   if (ended("cancelled").length > 0 && taken === 0) return "it was cancelled, and nobody had lost it"
   if (kind !== "block") return undefined
@@ -111,7 +123,8 @@ const wrongWith = ({ attempts, id, kind, state }: Job, world: World, faults: Rea
 }
 
 /** A prover for each tree: 20 bytes that no other has. */
-const proverOf = (round: number, tree: number) => toAddress(`0x${(round * 1_000 + tree + 1).toString(16).padStart(40, "0")}`)
+const proverOf = (round: number, tree: number) =>
+  toAddress(`0x${(round * 1_000 + tree + 1).toString(16).padStart(40, "0")}`)
 
 const verify = Effect.fnUntraced(function*({ jobs }: World, { job: { id }, proof }: Task) {
   const outcome = yield* Effect.orDie(jobs.outcome(id))
@@ -120,46 +133,54 @@ const verify = Effect.fnUntraced(function*({ jobs }: World, { job: { id }, proof
   return made.id === proof.id ? [] : [`${id} made another proof`]
 }, Effect.catch(({ message }) => Effect.succeed([message])))
 
-export const playRound = Effect.fnUntraced(function*(world: World, faults: ReadonlyArray<Fault>, { every, patience, round, trees }: RoundOptions) {
-  yield* world.allThere
-  const start = performance.now()
-  const striking = yield* Effect.forkChild(Effect.forEach(faults, ({ at, strike }) => Effect.delay(strike, at), { concurrency: "unbounded", discard: true }), {
-    startImmediately: true
-  })
-  const tasks: Array<Task> = []
-  for (let tree = 0; tree < trees; tree++) {
-    const more = yield* tasksOf(world, proverOf(round, tree))
-    yield* world.jobs.submit(more.map(({ job }) => job))
-    tasks.push(...more)
-    yield* Effect.sleep(every)
+export const playRound = Effect.fnUntraced(
+  function*(world: World, faults: ReadonlyArray<Fault>, { every, patience, round, trees }: RoundOptions) {
+    yield* world.allThere
+    const start = performance.now()
+    const striking = yield* Effect.forkChild(
+      Effect.forEach(faults, ({ at, strike }) => Effect.delay(strike, at), { concurrency: "unbounded", discard: true }),
+      {
+        startImmediately: true
+      }
+    )
+    const tasks: Array<Task> = []
+    for (let tree = 0; tree < trees; tree++) {
+      const more = yield* tasksOf(world, proverOf(round, tree))
+      yield* world.jobs.submit(more.map(({ job }) => job))
+      tasks.push(...more)
+      yield* Effect.sleep(every)
+    }
+    yield* Fiber.join(striking)
+    const wrong = yield* Effect.forEach(tasks, (task) => verify(world, task), { concurrency: "unbounded" }).pipe(
+      Effect.map((all) => all.flat()),
+      Effect.timeoutOrElse({
+        duration: patience,
+        orElse: () => Effect.succeed([`not everything is done ${patience / 1_000} s after the last fault`])
+      })
+    )
+    const submitted = new Set<string>(tasks.map(({ job }) => job.id))
+    const everything = yield* world.jobs.list({ states: JobState.literals, most: 1_000_000 })
+    const jobs = everything.filter(({ id }) => submitted.has(id))
+    const attempts = jobs.flatMap((job) => job.attempts)
+    const outcomes: Record<string, number> = {}
+    for (const { outcome } of attempts) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
+    const violations = [
+      ...wrong,
+      ...(jobs.length === submitted.size ? [] : [`${submitted.size - jobs.length} jobs are lost`]),
+      ...jobs.flatMap((job) => {
+        const what = wrongWith(job, world, faults)
+        return what === undefined ? [] : [`${job.id}: ${what}; ${shownAttempts(job.attempts)}`]
+      })
+    ]
+    return {
+      round,
+      faults: faults.map(({ what }) => what),
+      jobs: jobs.length,
+      attempts: outcomes,
+      starved: starvedIn(world, faults).filter((host) => !faults.some(({ excuses }) => excuses.includes(host))),
+      again: jobs.reduce((sum, { id }) => sum + Math.max(0, (world.said.finished.get(id) ?? 0) - 1), 0),
+      seconds: (performance.now() - start) / 1_000,
+      violations
+    } satisfies RoundReport
   }
-  yield* Fiber.join(striking)
-  const wrong = yield* Effect.forEach(tasks, (task) => verify(world, task), { concurrency: "unbounded" }).pipe(
-    Effect.map((all) => all.flat()),
-    Effect.timeoutOrElse({ duration: patience, orElse: () => Effect.succeed([`not everything is done ${patience / 1_000} s after the last fault`]) })
-  )
-  const submitted = new Set<string>(tasks.map(({ job }) => job.id))
-  const everything = yield* world.jobs.list({ states: JobState.literals, most: 1_000_000 })
-  const jobs = everything.filter(({ id }) => submitted.has(id))
-  const attempts = jobs.flatMap((job) => job.attempts)
-  const outcomes: Record<string, number> = {}
-  for (const { outcome } of attempts) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
-  const violations = [
-    ...wrong,
-    ...(jobs.length === submitted.size ? [] : [`${submitted.size - jobs.length} jobs are lost`]),
-    ...jobs.flatMap((job) => {
-      const what = wrongWith(job, world, faults)
-      return what === undefined ? [] : [`${job.id}: ${what}; ${shownAttempts(job.attempts)}`]
-    })
-  ]
-  return {
-    round,
-    faults: faults.map(({ what }) => what),
-    jobs: jobs.length,
-    attempts: outcomes,
-    starved: starvedIn(world, faults).filter((host) => !faults.some(({ excuses }) => excuses.includes(host))),
-    again: jobs.reduce((sum, { id }) => sum + Math.max(0, (world.said.finished.get(id) ?? 0) - 1), 0),
-    seconds: (performance.now() - start) / 1_000,
-    violations
-  } satisfies RoundReport
-})
+)

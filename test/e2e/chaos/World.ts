@@ -1,5 +1,6 @@
 /**
- * What chaos is let loose on: a real Postgres, and hosts that are processes, each with its own way to it and its own disk.
+ * What chaos is let loose on: a real Postgres, and hosts that are processes, each with its own way to it and its own
+ * disk.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Context, Duration, Effect, FileSystem, Layer, Redacted, Stream } from "effect"
@@ -17,7 +18,10 @@ import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts
 import type { HostOptions } from "./host.ts"
 import { type Line, openNetwork } from "./Network.ts"
 
-/** A small disk of its own, where this process may mount one; otherwise a folder, whose only file cannot be written while it is "full". */
+/**
+ * A small disk of its own, where this process may mount one; otherwise a folder, whose only file cannot be written
+ * while it is "full".
+ */
 const openDisk = Effect.fnUntraced(function*(folder: string) {
   mkdirSync(folder, { recursive: true })
   const mounted = yield* Effect.acquireRelease(
@@ -53,7 +57,10 @@ const openDisk = Effect.fnUntraced(function*(folder: string) {
   }
 })
 
-/** What hosts have said: proofs begun and finished, by job; and those that had no time to be heard from, though nobody stopped them. */
+/**
+ * What hosts have said: proofs begun and finished, by job; and those that had no time to be heard from, though nobody
+ * stopped them.
+ */
 export interface Said {
   readonly begun: Map<string, number>
   readonly finished: Map<string, number>
@@ -76,7 +83,13 @@ export interface ChaosHost {
 const restartPause = 300
 
 const openHost = Effect.fnUntraced(function*(options: HostOptions, line: Line, said: Said, log: string) {
-  const command = [...line.prefix, process.execPath, "--no-warnings", new URL("host.ts", import.meta.url).pathname, JSON.stringify(options)]
+  const command = [
+    ...line.prefix,
+    process.execPath,
+    "--no-warnings",
+    new URL("host.ts", import.meta.url).pathname,
+    JSON.stringify(options)
+  ]
   let child: ChildProcess
   let over = false
   const start = () => {
@@ -118,13 +131,18 @@ export interface World {
  * @param clockOffsets one for each host, in milliseconds
  */
 export const openWorld = Effect.fnUntraced(
-  function*(options: { readonly clockOffsets: ReadonlyArray<number>; readonly proofTime: number; readonly slots: number }) {
+  function*(
+    options: { readonly clockOffsets: ReadonlyArray<number>; readonly proofTime: number; readonly slots: number }
+  ) {
     const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped({ prefix: "lignum-chaos-" })
     chmodSync(folder, 0o755)
     const postgres = yield* startPostgres({ folder: join(folder, "postgres") })
     const network = yield* openNetwork(postgres.port)
     const system = Context.get(yield* Layer.build(ModelProofs.layer()), ProofSystem)
-    const ports = PostgresDatabase.layer(postgres.url).pipe(Layer.merge(proofCheck), Layer.provideMerge(Layer.succeed(ProofSystem, system)))
+    const ports = PostgresDatabase.layer(postgres.url).pipe(
+      Layer.merge(proofCheck),
+      Layer.provideMerge(Layer.succeed(ProofSystem, system))
+    )
     const jobs = Context.get(yield* Layer.build(SqlJobs.layer.pipe(Layer.provide(ports))), Jobs)
     const said: Said = { begun: new Map(), finished: new Map(), stoodStill: new Set(), databaseSlow: false }
     const log = join(folder, "hosts.log")

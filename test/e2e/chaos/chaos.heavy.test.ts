@@ -18,7 +18,12 @@ describe("chaos over real processes and a real Postgres", () => {
         onHost("out of disk", third!, 1_000),
         onDatabase("crashes", world, 6_500)
       ]
-      const { attempts, jobs, violations } = yield* playRound(world, faults, { round: 0, trees: 8, every: 300, patience: 600_000 })
+      const { attempts, jobs, violations } = yield* playRound(world, faults, {
+        round: 0,
+        trees: 8,
+        every: 300,
+        patience: 600_000
+      })
       assert.isEmpty(violations, violations.join("\n"))
       assert.strictEqual(jobs, 8 * 15)
       assert.isAtLeast(attempts["lost"] ?? 0, 1, `the killed host loses its job: ${JSON.stringify(attempts)}`)

@@ -1,6 +1,7 @@
 /**
- * A host of a cluster as a process of its own, to be killed, frozen and cut off: it proves with model proofs, writes each to its disk
- * first, and says on standard output what it begins and what it finishes. `node host.ts <HostOptions as JSON>`
+ * A host of a cluster as a process of its own, to be killed, frozen and cut off: it proves with model proofs, writes
+ * each to its disk first, and says on standard output what it begins and what it finishes.
+ * `node host.ts <HostOptions as JSON>`
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Clock, Duration, Effect, Layer, Logger, Redacted } from "effect"
@@ -60,7 +61,16 @@ const proofs = Layer.effect(
       return proof
     })
   }))
-).pipe(Layer.provide(ModelProofs.layer({ seed: options.name, capacity: options.slots, jitter: 1, blockTime: () => Duration.millis(options.proofTime) })))
+).pipe(
+  Layer.provide(
+    ModelProofs.layer({
+      seed: options.name,
+      capacity: options.slots,
+      jitter: 1,
+      blockTime: () => Duration.millis(options.proofTime)
+    })
+  )
+)
 
 const shifted = (clock: Clock.Clock, offset: number): Clock.Clock => {
   const currentTimeMillisUnsafe = () => clock.currentTimeMillisUnsafe() + offset

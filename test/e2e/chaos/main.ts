@@ -1,6 +1,6 @@
 /**
- * `npm run chaos -- --seed S --rounds N [--hosts N] [--json]`: hosts of one operator under faults drawn by the seed, on a real Postgres. It
- * ends with 1 when something was lost, done twice, or left undone.
+ * `npm run chaos -- --seed S --rounds N [--hosts N] [--json]`: hosts of one operator under faults drawn by the seed, on
+ * a real Postgres. It ends with 1 when something was lost, done twice, or left undone.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Effect, Exit } from "effect"
@@ -41,15 +41,25 @@ const program = Effect.gen(function*() {
   const clockOffsets = Array.from({ length: hostCount }, () => random.integer(10_001) - 5_000)
   const world = yield* openWorld({ clockOffsets, proofTime: 300, slots: 2 })
   if (!values.json)
-    console.log(`${hostCount} hosts over ${world.network}, clocks ${clockOffsets.map((offset) => `${offset} ms`).join(", ")} off; seed ${values.seed}`)
+    console.log(
+      `${hostCount} hosts over ${world.network}, clocks ${
+        clockOffsets.map((offset) => `${offset} ms`).join(", ")
+      } off; seed ${values.seed}`
+    )
   const reports: Array<RoundReport> = []
   for (let round = 0; round < rounds; round++) {
-    const report = yield* playRound(world, drawFaults(random, world, round), { round, trees: 12, every: 300, patience: 600_000 })
+    const report = yield* playRound(world, drawFaults(random, world, round), {
+      round,
+      trees: 12,
+      every: 300,
+      patience: 600_000
+    })
     reports.push(report)
     if (!values.json) console.log(line(report))
   }
   const wrong = reports.flatMap(({ violations }) => violations)
-  if (values.json) console.log(JSON.stringify({ seed: values.seed, network: world.network, clockOffsets, rounds: reports }))
+  if (values.json)
+    console.log(JSON.stringify({ seed: values.seed, network: world.network, clockOffsets, rounds: reports }))
   if (wrong.length > 0) {
     const kept = `chaos-${values.seed}.log`
     copyFileSync(world.log, kept)
@@ -58,4 +68,6 @@ const program = Effect.gen(function*() {
   return wrong.length
 })
 
-NodeRuntime.runMain(Effect.scoped(program), { teardown: (exit, onExit) => onExit(Exit.isSuccess(exit) && exit.value === 0 ? 0 : 1) })
+NodeRuntime.runMain(Effect.scoped(program), {
+  teardown: (exit, onExit) => onExit(Exit.isSuccess(exit) && exit.value === 0 ? 0 : 1)
+})

@@ -30,7 +30,9 @@ const logsOf = (programs) => Object.entries(programs).map(([name, { log }]) => `
 /** Fails with the programs' logs if the wait is in vain, and at once if a program ends. */
 const waitFor = Effect.fnUntraced(function*(programs, holds) {
   const hasEnded = () => Object.values(programs).some((program) => program.hasEnded())
-  const held = yield* Effect.isSuccess(Effect.sandbox(until(String(holds), () => hasEnded() || holds(), { every: "500 millis" })))
+  const held = yield* Effect.isSuccess(
+    Effect.sandbox(until(String(holds), () => hasEnded() || holds(), { every: "500 millis" }))
+  )
   assert.isTrue(held && !hasEnded(), `${holds}${logsOf(programs)}`)
 })
 

@@ -28,7 +28,8 @@ interface Output {
   readonly contracts: Readonly<Record<string, Readonly<Record<string, Contract>>>>
 }
 
-const located = (name: string) => path.join(packageRoot, name.startsWith("solady/") ? `node_modules/solady/src/${name.slice(7)}` : name)
+const located = (name: string) =>
+  path.join(packageRoot, name.startsWith("solady/") ? `node_modules/solady/src/${name.slice(7)}` : name)
 
 const collect = (name: string, sources: Map<string, string>): Map<string, string> => {
   if (sources.has(name)) return sources
@@ -42,14 +43,19 @@ const collect = (name: string, sources: Map<string, string>): Map<string, string
 
 const run = (input: string): Output => {
   // Loaded only if the cache has nothing.
-  const { solc } = createRequire(import.meta.url)("../../../src/chains/l1/contracts/Solc.ts") as typeof import("../../../src/chains/l1/contracts/Solc.ts")
+  const { solc } = createRequire(import.meta.url)(
+    "../../../src/chains/l1/contracts/Solc.ts"
+  ) as typeof import("../../../src/chains/l1/contracts/Solc.ts")
   const output = JSON.parse(solc.compile(input)) as Output
   const failures = (output.errors ?? []).filter(({ severity }) => severity === "error")
   if (failures.length > 0) throw new Error(failures.map(({ formattedMessage }) => formattedMessage).join("\n"))
   return output
 }
 
-/** The contracts of some files, each named like its file, compiled with a deployment's settings; once for the same sources. */
+/**
+ * The contracts of some files, each named like its file, compiled with a deployment's settings; once for the same
+ * sources.
+ */
 export const compile = (...files: ReadonlyArray<string>): Readonly<Record<string, Compiled>> => {
   const sources = new Map<string, string>()
   for (const file of files) collect(file, sources)
@@ -57,7 +63,12 @@ export const compile = (...files: ReadonlyArray<string>): Readonly<Record<string
   const input = JSON.stringify({
     language: "Solidity",
     sources: Object.fromEntries([...sources].map(([name, content]) => [name, { content }])),
-    settings: { ...compilerSettings, outputSelection: Object.fromEntries(names.map(([file, name]) => [file, { [name]: ["abi", "evm.bytecode.object"] }])) }
+    settings: {
+      ...compilerSettings,
+      outputSelection: Object.fromEntries(
+        names.map(([file, name]) => [file, { [name]: ["abi", "evm.bytecode.object"] }])
+      )
+    }
   })
   const kept = path.join(defaultBuildDirectory, `differential-${createHash("sha256").update(input).digest("hex")}.json`)
   if (fs.existsSync(kept)) return JSON.parse(fs.readFileSync(kept, "utf8")) as Readonly<Record<string, Compiled>>

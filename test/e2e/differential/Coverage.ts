@@ -1,9 +1,13 @@
 /**
- * How often calls of each kind succeeded, and how often they ended in each refusal: what a run of histories has really tried.
+ * How often calls of each kind succeeded, and how often they ended in each refusal: what a run of histories has really
+ * tried.
  */
 import type { Event } from "../../../src/domain/contracts/Settlement.ts"
 
-/** What every run of some hundred histories must have seen: a success of each kind of call, with all that it can come to. */
+/**
+ * What every run of some hundred histories must have seen: a success of each kind of call, with all that it can come
+ * to.
+ */
 export const successes: ReadonlyArray<string> = [
   ...[
     "RegisterCheckpoint",
@@ -33,7 +37,16 @@ export const successes: ReadonlyArray<string> = [
     "NameSender",
     "Book"
   ].map((kind) => `${kind} succeeded`),
-  ...["AlreadyProven", "UpdatedInTurn", "TurnMissed", "PotShort", "DebtPaid", "Lapsed", "RedundancyOpened", "MultiplierRaised"].map((name) => `saw ${name}`),
+  ...[
+    "AlreadyProven",
+    "UpdatedInTurn",
+    "TurnMissed",
+    "PotShort",
+    "DebtPaid",
+    "Lapsed",
+    "RedundancyOpened",
+    "MultiplierRaised"
+  ].map((name) => `saw ${name}`),
   ...["RefundShort", "RolledOver", "Substituted", "TopUpsLimited", "PetitionCarried"].map((name) => `saw ${name}`),
   "saw a leader earn a booking",
   "saw a deputy settle",
@@ -62,7 +75,14 @@ export const refusals: ReadonlyArray<string> = Object.entries({
     "CP2_SignatureInvalid",
     "CP4_Reverted"
   ],
-  HandOver: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "CP3_ValidatorCount", "CP3_DuplicateKey", "CP3_PossessionInvalid", "CP5_OnlyGovernor"],
+  HandOver: [
+    "CP2_SignatureInvalid",
+    "CP3_DecisionExpired",
+    "CP3_ValidatorCount",
+    "CP3_DuplicateKey",
+    "CP3_PossessionInvalid",
+    "CP5_OnlyGovernor"
+  ],
   NameSuccessor: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "CP5_OnlyGovernor", "ST10_NoSuccessor"],
   NameGovernor: ["CP5_OnlyGovernor"],
   AcceptGovernor: ["CP5_NotNamed"],
@@ -102,7 +122,14 @@ export const refusals: ReadonlyArray<string> = Object.entries({
   ],
   AnnounceRevert: ["CP4_AlreadyAnnounced", "CP4_NothingUnproven", "CP4_NotDue", "ST11_NoVerifier"],
   AnnounceEarlyRevert: ["CP3_DecisionExpired", "CP4_NothingUnproven", "CP5_OnlyGovernor", "CP7_DecisionOutdated"],
-  RevertUnproven: ["CP4_NotLinked", "CP4_NotLive", "CP4_NotOldest", "CP4_NotDue", "CP4_NotAnnounced", "ST11_NoVerifier"],
+  RevertUnproven: [
+    "CP4_NotLinked",
+    "CP4_NotLive",
+    "CP4_NotOldest",
+    "CP4_NotDue",
+    "CP4_NotAnnounced",
+    "ST11_NoVerifier"
+  ],
   RegisterProver: ["ST6_BondMismatch", "ST6_AlreadyRegistered", "ST6_StillLeaving"],
   Deregister: ["ST6_NotRegistered"],
   Withdraw: ["ST6_NothingToWithdraw", "ST6_BondLocked", "ST6_PaymentRefused"],

@@ -55,7 +55,10 @@ export interface Report {
 export const differential = Effect.fnUntraced(function*({ events, histories, progress, seed }: Options) {
   const { url } = yield* Anvil.start({ port: 0, chainId: l1ChainId })
   const built = yield* buildContracts({ onCompile: Effect.sync(() => progress("compiling the contracts")) })
-  const contracts = { ...built.contracts as unknown as Readonly<Record<string, Compiled>>, ...compile(...testContracts) }
+  const contracts = {
+    ...built.contracts as unknown as Readonly<Record<string, Compiled>>,
+    ...compile(...testContracts)
+  }
   const rpc = yield* Effect.acquireRelease(Effect.promise(() => connect(url)), ({ close }) => Effect.sync(close))
   const worlds = yield* Effect.promise(() => deployWorlds(rpc, contracts, parameterSets))
   return yield* Effect.promise(async (): Promise<Report> => {
@@ -72,14 +75,27 @@ export const differential = Effect.fnUntraced(function*({ events, histories, pro
       const parameters = i % worlds.length
       const world = worlds[parameters]!
       const name = `${seed}/${i}`
-      const history = drawHistory({ seed: name, state: world.state, genesis, at: world.at, pairs, candidates: world.candidates }, events)
+      const history = drawHistory({
+        seed: name,
+        state: world.state,
+        genesis,
+        at: world.at,
+        pairs,
+        candidates: world.candidates
+      }, events)
       const mismatch = await world.run(history, coverage)
       if (mismatch !== undefined) {
-        progress(`history ${name} fails at call ${mismatch.call}: ${mismatch.what}; looking for the smallest part that does`)
-        const smallest = await shrink(history.slice(0, mismatch.call + 1), async (part) => (await world.run(part))?.what === mismatch.what)
+        progress(
+          `history ${name} fails at call ${mismatch.call}: ${mismatch.what}; looking for the smallest part that does`
+        )
+        const smallest = await shrink(
+          history.slice(0, mismatch.call + 1),
+          async (part) => (await world.run(part))?.what === mismatch.what
+        )
         return report(i + 1, { ...(await world.run(smallest) ?? mismatch), seed: name, parameters, history: smallest })
       }
-      if ((i + 1) % 100 === 0) progress(`${i + 1} of ${histories} histories agree, ${Math.round((performance.now() - begun) / 1000)} s`)
+      if ((i + 1) % 100 === 0)
+        progress(`${i + 1} of ${histories} histories agree, ${Math.round((performance.now() - begun) / 1000)} s`)
     }
     return report(histories)
   })

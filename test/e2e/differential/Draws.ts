@@ -19,9 +19,15 @@ import type { Candidate } from "../../../src/domain/contracts/Succession.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 /** Accounts that act and are paid. */
-export const accounts: ReadonlyArray<Address> = Array.from({ length: 6 }, (_, i) => toAddress(`0x${keccak256(stringToHex(`differential/${i}`)).slice(26)}`))
+export const accounts: ReadonlyArray<Address> = Array.from(
+  { length: 6 },
+  (_, i) => toAddress(`0x${keccak256(stringToHex(`differential/${i}`)).slice(26)}`)
+)
 
-/** A contract that takes no ether: it proves and is credited like anybody, but cannot be paid. Calls come from it by impersonation. */
+/**
+ * A contract that takes no ether: it proves and is credited like anybody, but cannot be paid. Calls come from it by
+ * impersonation.
+ */
 export const unpayable: Address = toAddress("0x00000000000000000000000000000000000bad01")
 
 /** Whoever can be in an observation: those that act, the one that refuses, and nobody. */
@@ -63,7 +69,8 @@ export const weighted = <A>(random: SeededRandom, choices: ReadonlyArray<readonl
   throw new RangeError("nothing to choose from")
 }
 
-const fieldHash = (...labels: ReadonlyArray<string | number>) => toHex32(BigInt(keccak256(stringToHex(JSON.stringify(labels)))) >> 8n)
+const fieldHash = (...labels: ReadonlyArray<string | number>) =>
+  toHex32(BigInt(keccak256(stringToHex(JSON.stringify(labels)))) >> 8n)
 
 const blockOn = remembered((branch: number, number: number) => {
   const random = seededRandom("block", branch, number)
@@ -76,29 +83,40 @@ const blockOn = remembered((branch: number, number: number) => {
 }, (branch, number) => `${branch} ${number}`)
 
 /** The block at a height of the chain that consensus builds, which goes another way after each revert. */
-export const blockAt = ({ floors }: Pick<Draft, "floors">, number: number) => blockOn(floors.filter((floor) => floor < number).length, number)
+export const blockAt = ({ floors }: Pick<Draft, "floors">, number: number) =>
+  blockOn(floors.filter((floor) => floor < number).length, number)
 
 /**
- * What validators certify for the blocks up to a height (RW-8): what L1 knows to be claimed, and the blocks after it. So they make up for
- * a proof that claimed too much, or all later updates would be refused.
+ * What validators certify for the blocks up to a height (RW-8): what L1 knows to be claimed, and the blocks after it.
+ * So they make up for a proof that claimed too much, or all later updates would be refused.
  */
 export const totalsAt = (draft: Pick<Draft, "floors" | "state">, height: number): ProverTotals => {
   const { state: { claimed, tip } } = draft
   const after = Array.from({ length: Math.max(0, height - tip.number) }, (_, i) => blockAt(draft, tip.number + 1 + i))
-  return after.reduce(({ fees, gas }, { proverFees, proverGas }) => ({ fees: fees + proverFees, gas: gas + proverGas }), claimed)
+  return after.reduce(
+    ({ fees, gas }, { proverFees, proverGas }) => ({ fees: fees + proverFees, gas: gas + proverGas }),
+    claimed
+  )
 }
 
 /** A hash that no block has. */
-export const strangeHash = (random: SeededRandom): BlockHash => BlockHash.make(fieldHash("strange", random.integer(1000)))
+export const strangeHash = (random: SeededRandom): BlockHash =>
+  BlockHash.make(fieldHash("strange", random.integer(1000)))
 
 /** Anybody; mostly one of those that act. */
-export const anyone = (random: SeededRandom): Address => weighted(random, [[20, () => pick(random, accounts)], [3, () => unpayable], [1, () => zeroAddress]])()
+export const anyone = (random: SeededRandom): Address =>
+  weighted(random, [[20, () => pick(random, accounts)], [3, () => unpayable], [1, () => zeroAddress]])()
 
 /** Somebody who can call. */
 export const caller = (random: SeededRandom): Address => random.chance(1, 12) ? unpayable : pick(random, accounts)
 
 const drawGas = (random: SeededRandom): bigint =>
-  weighted(random, [[4, () => 16_000n], [4, () => random.below(1n << 20n)], [2, () => 0n], [1, () => random.below(1n << 64n)]])()
+  weighted(random, [
+    [4, () => 16_000n],
+    [4, () => random.below(1n << 20n)],
+    [2, () => 0n],
+    [1, () => random.below(1n << 64n)]
+  ])()
 
 const drawFees = (random: SeededRandom): bigint =>
   weighted(random, [
@@ -109,7 +127,10 @@ const drawFees = (random: SeededRandom): bigint =>
     [1, () => (1n << 96n) - 1n]
   ])()
 
-/** Leaves of the chain's blocks in a range, both ends included, by few or many provers. Now and then, one claims what its block did not pay. */
+/**
+ * Leaves of the chain's blocks in a range, both ends included, by few or many provers. Now and then, one claims what
+ * its block did not pay.
+ */
 export const drawLeaves = (draft: Draft, first: number, last: number): ReadonlyArray<Leaf> => {
   const { random } = draft
   const alone = random.chance(1, 3) ? anyone(random) : undefined
@@ -141,7 +162,13 @@ export const leadOf = (draft: Draft): Lead | undefined => {
   const [oldest] = provable(draft)
   if (oldest === undefined) return undefined
   const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
-  return leadAt(parameters, { ...rotaIn(draft.state), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback: false }, at)
+  return leadAt(parameters, {
+    ...rotaIn(draft.state),
+    tip: tip.number,
+    updatedAt: tip.updatedAt,
+    since,
+    inFallback: false
+  }, at)
 }
 
 type Kind = Event["_tag"]
@@ -149,8 +176,16 @@ type Kind = Event["_tag"]
 /** Times at which some rule begins to say something else, and the call that feels it. */
 const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readonly [time: bigint, kind: Kind]> => {
   const { state: { parameters, provers, registry, vault }, transitions } = draft
-  const seconds = (name: "proofDeadline" | "targetLag" | "bonusRamp" | "turnLength" | "redundancyWindow" | "signalEpoch" | "reputationHalfLife") =>
-    BigInt(parameters[name])
+  const seconds = (
+    name:
+      | "proofDeadline"
+      | "targetLag"
+      | "bonusRamp"
+      | "turnLength"
+      | "redundancyWindow"
+      | "signalEpoch"
+      | "reputationHalfLife"
+  ) => BigInt(parameters[name])
   const { endsAt } = turnAt(draft.state, now)
   const next = (length: bigint) => (now / length + 1n) * length
   const beyond = provable({ ...draft, at: now })
@@ -159,14 +194,24 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
   const { named } = draft.state.office
   const lead = leadOf({ ...draft, at: now })
   return [
-    ...(named === undefined ? [] : [0n, 1n].map((delays) => [named.dueAt + delays * BigInt(parameters.successionDelay), "InstallSuccessor"] as const)),
-    revertAt === 0n ? [idleClock(draft.state).since + seconds("proofDeadline"), "AnnounceRevert"] : [revertAt, "RevertUnproven"],
+    ...(named === undefined
+      ? []
+      : [0n, 1n].map((delays) =>
+        [named.dueAt + delays * BigInt(parameters.successionDelay), "InstallSuccessor"] as const
+      )),
+    revertAt === 0n
+      ? [idleClock(draft.state).since + seconds("proofDeadline"), "AnnounceRevert"]
+      : [revertAt, "RevertUnproven"],
     ...beyond.slice(0, 3).flatMap(({ id }) => {
       const lag = registry.records.get(id)!.registeredAt + seconds("targetLag")
       return [[lag, "SubmitUpdate"], [lag + seconds("bonusRamp"), "SubmitUpdate"]] as const
     }),
-    ...(endsAt === 0n ? [] : [0n, 1n, 2n, 8n, 9n].map((turns) => [endsAt + turns * seconds("turnLength"), "SubmitUpdate"] as const)),
-    ...transitions.slice(-3).map(({ settledAt }) => [settledAt + seconds("redundancyWindow"), "SubmitRedundant"] as const),
+    ...(endsAt === 0n
+      ? []
+      : [0n, 1n, 2n, 8n, 9n].map((turns) => [endsAt + turns * seconds("turnLength"), "SubmitUpdate"] as const)),
+    ...transitions.slice(-3).map(({ settledAt }) =>
+      [settledAt + seconds("redundancyWindow"), "SubmitRedundant"] as const
+    ),
     ...[...provers.leaving.values()].map((time) => [time, "Withdraw"] as const),
     ...[lead?.endsAt, lead?.deputy?.from].map((time) => [time ?? 0n, "SubmitUpdate"] as const),
     [next(seconds("redundancyWindow")), "SubmitRedundant"],
@@ -174,11 +219,16 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
     [idleClock(draft.state).since + BigInt(rulesOf(parameters).signalIdle), "Flag"],
     [next(seconds("signalEpoch")), "Flag"],
     [next(seconds("signalEpoch")) + 7n * seconds("signalEpoch"), "Flag"],
-    ...[...vault.accounts.values()].slice(0, 2).map(({ reputation }) => [reputation.workedAt + seconds("reputationHalfLife"), "Flag"] as const)
+    ...[...vault.accounts.values()].slice(0, 2).map(({ reputation }) =>
+      [reputation.workedAt + seconds("reputationHalfLife"), "Flag"] as const
+    )
   ]
 }
 
-/** When the next call comes: soon, on a boundary or a second beside it, or after a long silence; and which call would feel a boundary. */
+/**
+ * When the next call comes: soon, on a boundary or a second beside it, or after a long silence; and which call would
+ * feel a boundary.
+ */
 export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at: bigint; readonly kind?: Kind } => {
   const { jumps, random, state: { parameters } } = draft
   const soon = () => ({ at: last + 1n + random.below(BigInt(Math.ceil(parameters.turnLength / 10))) })
@@ -187,9 +237,11 @@ export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at:
   // Any update cancels a revert: few would be left if time passed as usual.
   if (revertAt > last && random.chance(4, 5)) return { at: revertAt + random.below(3n), kind: "RevertUnproven" }
   const { named } = draft.state.office
-  if (named !== undefined && named.dueAt > last && random.chance(1, 4)) return { at: named.dueAt + random.below(3n), kind: "InstallSuccessor" }
+  if (named !== undefined && named.dueAt > last && random.chance(1, 4))
+    return { at: named.dueAt + random.below(3n), kind: "InstallSuccessor" }
   const running = runningAt(draft.state.tip, last)
-  if (running !== undefined && random.chance(3, 4)) return { at: last + random.below(running.endsAt - last + 1n), kind: "SubmitUpdate" }
+  if (running !== undefined && random.chance(3, 4))
+    return { at: last + random.below(running.endsAt - last + 1n), kind: "SubmitUpdate" }
   return weighted(random, [
     [80, soon],
     [jumps, () => {
@@ -205,7 +257,10 @@ export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at:
       return { at: (dueAt > last ? dueAt : last) + random.below(3n), kind: "AnnounceRevert" }
     }],
     [jumps > 30 ? 1 : 0, () => ({ at: last + random.below(BigInt(parameters.proofDeadline * 2)) })],
-    [jumps > 30 ? 1 : 0, () => ({ at: last + random.below(BigInt(parameters.reputationHalfLife) * (random.chance(1, 5) ? 120n : 4n)) })]
+    [
+      jumps > 30 ? 1 : 0,
+      () => ({ at: last + random.below(BigInt(parameters.reputationHalfLife) * (random.chance(1, 5) ? 120n : 4n)) })
+    ]
   ])()
 }
 

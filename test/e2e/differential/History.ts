@@ -1,6 +1,7 @@
 /**
- * Random histories of calls to the contracts. A history follows from its seed; most calls are good, many are good but for one thing,
- * and their times fall on, right before and right after the moments at which a rule begins to say something else.
+ * Random histories of calls to the contracts. A history follows from its seed; most calls are good, many are good but
+ * for one thing, and their times fall on, right before and right after the moments at which a rule begins to say
+ * something else.
  */
 import { Result } from "effect"
 import { BlockRef } from "../../../src/domain/Block.ts"
@@ -37,7 +38,10 @@ import { drawRedundancy, drawRevert, drawUpdate } from "./Updates.ts"
 /** A call, and what its certificate was made for: a dropped hand-over before it makes a good one bad. */
 export interface Scripted {
   readonly event: Event
-  /** Set where the event carries a certificate: the validator set that signs, and whether what it signs is the call's own digest. */
+  /**
+   * Set where the event carries a certificate: the validator set that signs, and whether what it signs is the call's
+   * own digest.
+   */
   readonly signing?: { readonly epoch: bigint; readonly genuine: boolean }
 }
 
@@ -46,7 +50,10 @@ export const signatureHolds = (state: State, { signing }: Scripted): boolean =>
   signing !== undefined && signing.genuine && signing.epoch === state.registry.epoch
 
 /** Validator sets by epoch, of a few validators each: a history's hand-overs go from one to the next. */
-export const validatorsOf = (pairs: ReadonlyArray<ValidatorKeyPair>, epoch: bigint): ReadonlyArray<ValidatorKeyPair> => {
+export const validatorsOf = (
+  pairs: ReadonlyArray<ValidatorKeyPair>,
+  epoch: bigint
+): ReadonlyArray<ValidatorKeyPair> => {
   const size = 1 + Number(epoch % 3n)
   const first = Number(epoch) % (pairs.length - size)
   return pairs.slice(first, first + size)
@@ -80,13 +87,22 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
   [1, "InstallSuccessor"]
 ]
 
-/** The same later in a history. Little can be proven after a verifier is switched off, so that comes late. Some refusals take several decisions. */
+/**
+ * The same later in a history. Little can be proven after a verifier is switched off, so that comes late. Some refusals
+ * take several decisions.
+ */
 const lateWeights = ({ office, registry: { governor = zeroAddress }, systems }: State): typeof weights => [
   ...weights,
   ...(governor === zeroAddress ? [] : [[5, "NameGovernor"], [5, "AcceptGovernor"]] as const),
   [governor === zeroAddress ? 1 : 8, "AnnounceEarlyRevert"],
-  office.named !== undefined ? [4, "InstallSuccessor"] : office.predecessors.length > 0 ? [8, "NameSuccessor"] : [0, "NameSuccessor"],
-  ...(systems.size === 0 ? [[20, "AnnounceRevert"], [20, "RevertUnproven"]] as const : [[systems.size === 1 ? 8 : 2, "SwitchOff"] as const])
+  office.named !== undefined
+    ? [4, "InstallSuccessor"]
+    : office.predecessors.length > 0
+    ? [8, "NameSuccessor"]
+    : [0, "NameSuccessor"],
+  ...(systems.size === 0
+    ? [[20, "AnnounceRevert"], [20, "RevertUnproven"]] as const
+    : [[systems.size === 1 ? 8 : 2, "SwitchOff"] as const])
 ]
 
 /** The first calls of a history: without them, little else can happen. */
@@ -110,7 +126,10 @@ const ledCall = (draft: Draft): Kind => {
 
 const drawSigners = (random: SeededRandom, validators: number, epoch: bigint) => {
   const all = (1n << BigInt(validators)) - 1n
-  const quorum = random.choose(quorumOf(validators), validators).reduce((bits, index) => bits | (1n << BigInt(index)), 0n)
+  const quorum = random.choose(quorumOf(validators), validators).reduce(
+    (bits, index) => bits | (1n << BigInt(index)),
+    0n
+  )
   const good = random.chance(1, 2) ? all : quorum
   return weighted(random, [
     [26, () => ({ signers: good, signing: { epoch, genuine: true } })],
@@ -125,7 +144,11 @@ const certified = (draft: Draft) => {
   const { registry: { epoch, validators } } = draft.state
   const { signers, signing } = drawSigners(draft.random, validators, epoch)
   // The bytes are filled in where there are keys.
-  return { certificate: new QuorumCertificate({ signers, signature: "0x" }), signatureHolds: signing.genuine && signing.epoch === epoch, signing }
+  return {
+    certificate: new QuorumCertificate({ signers, signature: "0x" }),
+    signatureHolds: signing.genuine && signing.epoch === epoch,
+    signing
+  }
 }
 
 /** Mostly the account that has a role, if there is one. */
@@ -142,7 +165,14 @@ const drawCheckpoint = (draft: Draft): Checkpoint => {
   const at = (height: number, parent = head.id) => {
     const { hash, stateRoot } = blockAt(draft, height)
     const { fees, gas } = totalsAt(draft, height)
-    return new Checkpoint({ parent, number: number(height), blockHash: hash, stateRoot, totalProverFees: fees, totalProverGas: gas })
+    return new Checkpoint({
+      parent,
+      number: number(height),
+      blockHash: hash,
+      stateRoot,
+      totalProverFees: fees,
+      totalProverGas: gas
+    })
   }
   const gone = checkpoints.find(({ number, parent }) => parent === headId && number > least)
   const next = () => at(least + 1 + random.integer(random.chance(1, 3) ? 6 : 2))
@@ -160,7 +190,10 @@ const drawCheckpoint = (draft: Draft): Checkpoint => {
 const drawHandOver = (draft: Draft, pairs: ReadonlyArray<ValidatorKeyPair>): Scripted => {
   const { at, random, state } = draft
   const { signing, ...signed } = certified(draft)
-  const next = validatorsOf(pairs, state.registry.epoch + 1n).map(({ publicKey }) => ({ key: publicKey, possessionHolds: true }))
+  const next = validatorsOf(pairs, state.registry.epoch + 1n).map(({ publicKey }) => ({
+    key: publicKey,
+    possessionHolds: true
+  }))
   const validators = weighted(random, [
     [8, () => next],
     [1, () => []],
@@ -168,25 +201,40 @@ const drawHandOver = (draft: Draft, pairs: ReadonlyArray<ValidatorKeyPair>): Scr
     [1, () => next.with(next.length - 1, { ...next[next.length - 1]!, possessionHolds: false })],
     [1, () => Array.from({ length: 65 }, () => next[0]!)]
   ])()
-  return { event: { _tag: "HandOver", sender: decider(draft), at, validators, validUntil: drawExpiry(draft), ...signed }, signing }
+  return {
+    event: { _tag: "HandOver", sender: decider(draft), at, validators, validUntil: drawExpiry(draft), ...signed },
+    signing
+  }
 }
 
 /** The last L1 time at which a decision of the validators can be carried out. */
-const drawExpiry = ({ at, random }: Draft): bigint => random.chance(1, 12) ? at - 1n - random.below(1_000n) : at + random.below(1_000n)
+const drawExpiry = ({ at, random }: Draft): bigint =>
+  random.chance(1, 12) ? at - 1n - random.below(1_000n) : at + random.below(1_000n)
 
 const drawSuccessor = (draft: Draft): Scripted => {
   const { at, candidates, random, state: { office } } = draft
   const { signing, ...signed } = certified(draft)
-  const used = candidates.filter(({ stateUpdate }) => stateUpdate === office.stateUpdate || office.predecessors.includes(stateUpdate))
+  const used = candidates.filter(({ stateUpdate }) =>
+    stateUpdate === office.stateUpdate || office.predecessors.includes(stateUpdate)
+  )
   const candidate = pick(random, used.length > 0 && random.chance(1, 2) ? used : candidates)
-  const successor = weighted<Candidate | Address | undefined>(random, [[8, candidate], [2, undefined], [1, pick(random, accounts)]])
-  return { event: { _tag: "NameSuccessor", sender: decider(draft), at, successor, validUntil: drawExpiry(draft), ...signed }, signing }
+  const successor = weighted<Candidate | Address | undefined>(random, [
+    [8, candidate],
+    [2, undefined],
+    [1, pick(random, accounts)]
+  ])
+  return {
+    event: { _tag: "NameSuccessor", sender: decider(draft), at, successor, validUntil: drawExpiry(draft), ...signed },
+    signing
+  }
 }
 
 const drawSwitchOff = (draft: Draft): Scripted => {
   const { at, random, state: { office, systems: inOffice } } = draft
   const { signing, ...signed } = certified(draft)
-  const { stateUpdate, systems } = office.named !== undefined && random.chance(1, 3) ? office.named : { stateUpdate: office.stateUpdate, systems: inOffice }
+  const { stateUpdate, systems } = office.named !== undefined && random.chance(1, 3)
+    ? office.named
+    : { stateUpdate: office.stateUpdate, systems: inOffice }
   const system = systems.size > 0 && random.chance(3, 4) ? pick(random, [...systems.keys()]) : 1 + random.integer(3)
   return {
     event: {
@@ -248,10 +296,21 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       return only(drawRevert(draft))
     case "RegisterProver": {
       const { bond } = state.parameters
-      return only({ _tag: kind, sender, at, value: random.chance(9, 10) ? bond : pick(random, [0n, bond - 1n, bond + 1n]) })
+      return only({
+        _tag: kind,
+        sender,
+        at,
+        value: random.chance(9, 10) ? bond : pick(random, [0n, bond - 1n, bond + 1n])
+      })
     }
     case "Deregister":
-      return only({ _tag: kind, sender: random.chance(4, 5) && state.provers.order.length > 0 ? pick(random, state.provers.order).prover : sender, at })
+      return only({
+        _tag: kind,
+        sender: random.chance(4, 5) && state.provers.order.length > 0
+          ? pick(random, state.provers.order).prover
+          : sender,
+        at
+      })
     case "Withdraw": {
       const leaving = [...state.provers.leaving]
       const due = leaving.filter(([, unlocksAt]) => unlocksAt <= at)
@@ -264,7 +323,12 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       return only({ _tag: kind, sender, at, amount: drawAmount(random) })
     case "FundSettlement":
       // Often about one refund, so that the fund runs dry within an update.
-      return only({ _tag: kind, sender, at, amount: random.chance(1, 2) ? random.below(10n ** 17n) : drawAmount(random) })
+      return only({
+        _tag: kind,
+        sender,
+        at,
+        amount: random.chance(1, 2) ? random.below(10n ** 17n) : drawAmount(random)
+      })
     case "Claim": {
       const owed = [...state.vault.accounts].filter(([, { credit }]) => credit > 0n).map(([account]) => account)
       const account = random.chance(4, 5) && owed.length > 0 ? pick(random, owed) : pick(random, everybody)
@@ -276,21 +340,33 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       const account = pick(random, everybody)
       const payee = payeeOf(state.vault, account)
       // No one can send from the zero address.
-      return only({ _tag: kind, sender: payee !== zeroAddress && random.chance(4, 5) ? payee : sender, at, account, receiver: anyone(random) })
+      return only({
+        _tag: kind,
+        sender: payee !== zeroAddress && random.chance(4, 5) ? payee : sender,
+        at,
+        account,
+        receiver: anyone(random)
+      })
     }
     case "Lapse":
       return only({ _tag: kind, sender, at })
     case "NameSender":
       return only({ _tag: kind, sender: leadOf(draft)?.leader ?? sender, at, account: caller(random) })
     case "Book": {
-      const prover = random.chance(5, 6) && state.provers.order.length > 0 ? pick(random, state.provers.order).prover : anyone(random)
+      const prover = random.chance(5, 6) && state.provers.order.length > 0
+        ? pick(random, state.provers.order).prover
+        : anyone(random)
       const own = prover === zeroAddress ? sender : pick(random, [prover, state.office.senders?.get(prover) ?? prover])
       return only({ _tag: kind, sender: random.chance(7, 8) ? own : sender, at, prover })
     }
     case "Petition":
     case "Flag": {
-      const known = [...state.vault.accounts].filter(([account, { reputation }]) => account !== zeroAddress && reputation.updates > 0)
-      const active = known.filter(([account, { reputation }]) => reputation.updates >= state.parameters.minUpdates && isRegistered(state.provers, account))
+      const known = [...state.vault.accounts].filter(([account, { reputation }]) =>
+        account !== zeroAddress && reputation.updates > 0
+      )
+      const active = known.filter(([account, { reputation }]) =>
+        reputation.updates >= state.parameters.minUpdates && isRegistered(state.provers, account)
+      )
       const from = random.chance(4, 5) && active.length > 0 ? active : known
       return only({ _tag: kind, sender: random.chance(6, 7) && from.length > 0 ? pick(random, from)[0] : sender, at })
     }
@@ -298,12 +374,18 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
 }
 
 /** What later calls can refer to, after one that succeeded. */
-const remember = (draft: Omit<Draft, "at">, { event }: Scripted, { effects, state }: Outcome<State>): Omit<Draft, "at"> => {
+const remember = (
+  draft: Omit<Draft, "at">,
+  { event }: Scripted,
+  { effects, state }: Outcome<State>
+): Omit<Draft, "at"> => {
   const next = { ...draft, state }
   if (event._tag === "RegisterCheckpoint") return { ...next, checkpoints: [...draft.checkpoints, event.checkpoint] }
   if (event._tag === "SwitchOff") {
     const candidates = draft.candidates.map((candidate) =>
-      candidate.stateUpdate === event.stateUpdate ? { ...candidate, systems: new Map([...candidate.systems].filter(([id]) => id !== event.system)) } : candidate
+      candidate.stateUpdate === event.stateUpdate
+        ? { ...candidate, systems: new Map([...candidate.systems].filter(([id]) => id !== event.system)) }
+        : candidate
     )
     return { ...next, candidates }
   }
@@ -315,7 +397,14 @@ const remember = (draft: Omit<Draft, "at">, { event }: Scripted, { effects, stat
   const leaves = event.update.leaves.slice(event.update.leaves.length - shares.length)
   return {
     ...next,
-    transitions: [...draft.transitions, { from: new BlockRef({ hash, number }), system: event.update.system, leaves, shares, holder, settledAt: event.at }]
+    transitions: [...draft.transitions, {
+      from: new BlockRef({ hash, number }),
+      system: event.update.system,
+      leaves,
+      shares,
+      holder,
+      settledAt: event.at
+    }]
   }
 }
 
@@ -333,9 +422,20 @@ export interface Beginning {
 }
 
 /** So many calls, in order. */
-export const drawHistory = ({ at: begin, candidates, genesis, pairs, seed, state }: Beginning, length: number): ReadonlyArray<Scripted> => {
+export const drawHistory = (
+  { at: begin, candidates, genesis, pairs, seed, state }: Beginning,
+  length: number
+): ReadonlyArray<Scripted> => {
   const random = seededRandom("history", seed)
-  let draft: Omit<Draft, "at"> = { random, jumps: pick(random, [6, 18, 45]), state, checkpoints: [genesis], floors: [], transitions: [], candidates }
+  let draft: Omit<Draft, "at"> = {
+    random,
+    jumps: pick(random, [6, 18, 45]),
+    state,
+    checkpoints: [genesis],
+    floors: [],
+    transitions: [],
+    candidates
+  }
   const ledShare = rulesOf(state.parameters).leadTime ? pick(random, [3, 8, 9]) : 0
   let at = begin
   const history: Array<Scripted> = []
@@ -343,7 +443,10 @@ export const drawHistory = ({ at: begin, candidates, genesis, pairs, seed, state
     const isLed = ledShare > random.integer(10)
     const next = isLed ? nextLedTime(draft, at) : nextTime(draft, at)
     at = next.at
-    const usual = weighted(random, history.length < earlyCalls ? early : history.length < length / 3 ? weights : lateWeights(draft.state))
+    const usual = weighted(
+      random,
+      history.length < earlyCalls ? early : history.length < length / 3 ? weights : lateWeights(draft.state)
+    )
     const kind = isLed ? ledCall({ ...draft, at }) : usual
     const scripted = draw({ ...draft, at }, next.kind !== undefined && random.chance(2, 3) ? next.kind : kind, pairs)
     if (scripted === undefined) continue

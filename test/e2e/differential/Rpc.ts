@@ -21,7 +21,10 @@ export interface Rpc {
 /** Connects to a chain at its HTTP address. */
 export const connect = async (url: string): Promise<Rpc> => {
   const socket = new WebSocket(url.replace(/^http/, "ws"))
-  const waiting = new Map<number, { readonly method: string; readonly resolve: (value: never) => void; readonly reject: (error: Error) => void }>()
+  const waiting = new Map<
+    number,
+    { readonly method: string; readonly resolve: (value: never) => void; readonly reject: (error: Error) => void }
+  >()
   await new Promise<void>((resolve, reject) => {
     socket.onopen = () => resolve()
     socket.onerror = () => reject(new Error(`no WebSocket at ${url}`))

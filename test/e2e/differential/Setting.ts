@@ -18,17 +18,29 @@ export const pairs = Array.from({ length: 7 }, (_, i) => validatorKeyPairFrom(`d
 
 const first = blockAt({ floors: [] }, 0)
 
-export const genesis = genesisCheckpoint(new BlockRef({ number: BlockNumber.make(0), hash: first.hash }), first.stateRoot)
+export const genesis = genesisCheckpoint(
+  new BlockRef({ number: BlockNumber.make(0), hash: first.hash }),
+  first.stateRoot
+)
 
 /** The proof systems that state updates are deployed with. */
 const bothSystems = new Map([[plainSystem, { bindsMergers: false }], [mergingSystem, { bindsMergers: true }]])
 
 /** Contracts that can replace the state update at these addresses. */
-export const candidatesAt = (addresses: ReadonlyArray<Address>, rules: ReadonlyArray<Candidate["rules"]> = []): ReadonlyArray<Candidate> =>
+export const candidatesAt = (
+  addresses: ReadonlyArray<Address>,
+  rules: ReadonlyArray<Candidate["rules"]> = []
+): ReadonlyArray<Candidate> =>
   addresses.map((stateUpdate, i) => ({ stateUpdate, systems: bothSystems, ...rules[i] && { rules: rules[i] } }))
 
 /** The state of a deployment. Times are L1 times in seconds. */
-export const deployed = (parameters: ProtocolParameters, stateUpdate: Address, registryAt: bigint, stateUpdateAt: bigint, governor?: Address): State =>
+export const deployed = (
+  parameters: ProtocolParameters,
+  stateUpdate: Address,
+  registryAt: bigint,
+  stateUpdateAt: bigint,
+  governor?: Address
+): State =>
   start({
     parameters,
     genesis,

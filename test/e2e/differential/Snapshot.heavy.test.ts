@@ -1,6 +1,7 @@
 // @module-tag realtime
 /**
- * A view that starts from the real contracts' state, against one that has followed all their events, over random histories.
+ * A view that starts from the real contracts' state, against one that has followed all their events, over random
+ * histories.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Result, Stream } from "effect"
@@ -8,7 +9,14 @@ import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.t
 import type { L1Event } from "../../../src/chains/l1/logs/Events.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../../src/chains/l1/view/RollupSnapshot.ts"
-import { afterEvent, assignmentOf, beforeDeployment, ifLed, type Deed, type RollupState } from "../../../src/chains/l1/RollupState.ts"
+import {
+  afterEvent,
+  assignmentOf,
+  beforeDeployment,
+  ifLed,
+  type Deed,
+  type RollupState
+} from "../../../src/chains/l1/RollupState.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import type { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
@@ -68,7 +76,8 @@ const ledgerAfter = (events: ReadonlyArray<L1Event>) => {
   let live: Array<Extract<L1Event, { _tag: "CheckpointRegistered" }>> = []
   for (const event of events) {
     if (event._tag === "CheckpointRegistered") live.push(event)
-    if (event._tag === "CheckpointsReverted") live = live.filter(({ checkpoint }) => checkpoint.number <= event.headNumber)
+    if (event._tag === "CheckpointsReverted")
+      live = live.filter(({ checkpoint }) => checkpoint.number <= event.headNumber)
   }
   return {
     genesis: Effect.succeed({ ref: genesis.block, stateRoot: genesis.stateRoot }),
@@ -109,7 +118,12 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
 /** What all accounts have paid for blocks. */
 const paidForBlocks = (events: ReadonlyArray<L1Event>) =>
   events.reduce(
-    (sum, event) => event._tag === "Funded" ? sum + event.amount : event._tag === "Reserved" && event.lastBlock === 0 ? sum - event.amount : sum,
+    (sum, event) =>
+      event._tag === "Funded"
+        ? sum + event.amount
+        : event._tag === "Reserved" && event.lastBlock === 0
+        ? sum - event.amount
+        : sum,
     0n
   )
 
@@ -124,10 +138,18 @@ describe("a view that starts from the contracts' state", () => {
       const check = Effect.fnUntraced(function*(i: number) {
         const { url } = yield* Anvil.start({ port: 0, chainId: l1ChainId })
         const rpc = yield* Effect.acquireRelease(Effect.promise(() => connect(url)), ({ close }) => Effect.sync(close))
-        const world = (yield* Effect.promise(() => deployWorlds(rpc, contracts, [parameterSets[i % parameterSets.length]!])))[0]!
+        const world =
+          (yield* Effect.promise(() => deployWorlds(rpc, contracts, [parameterSets[i % parameterSets.length]!])))[0]!
         const begin = Number(yield* Effect.promise(() => rpc.call("eth_blockNumber")))
         const { parameters } = world.state
-        const beginning = { seed: `snapshot/${i}`, state: world.state, genesis, at: world.at, pairs, candidates: world.candidates }
+        const beginning = {
+          seed: `snapshot/${i}`,
+          state: world.state,
+          genesis,
+          at: world.at,
+          pairs,
+          candidates: world.candidates
+        }
         const history = i < histories ? drawHistory(beginning, calls) : drawWithRevert(beginning)
         assert.isUndefined(yield* Effect.promise(() => world.run(history)))
         const account = accounts[i % accounts.length]!
@@ -137,8 +159,16 @@ describe("a view that starts from the contracts' state", () => {
         const last = fold(beforeDeployment, all, account)
         const findings = (state: RollupState, block) => {
           const head = (state.beyond.at(-1)?.checkpoint ?? state.behind)!.id
-          const facts = l1.factsAt(block, { head, withEther: true, withValidatorKeys: true, provers: state.provers.length })
-          return Effect.map(facts, (stored) => findingsOf({ ...state, books: booksWith(state.books, stored.vault) }, stored))
+          const facts = l1.factsAt(block, {
+            head,
+            withEther: true,
+            withValidatorKeys: true,
+            provers: state.provers.length
+          })
+          return Effect.map(
+            facts,
+            (stored) => findingsOf({ ...state, books: booksWith(state.books, stored.vault) }, stored)
+          )
         }
 
         const revertBlocks = all.flatMap(({ _tag, at }) => _tag === "CheckpointsReverted" ? [at.block] : [])
@@ -151,32 +181,68 @@ describe("a view that starts from the contracts' state", () => {
           // Every second snapshot gets no event at all.
           const hasLogs = number % 4 < 2
           const events = () => Effect.succeed(hasLogs ? before : [])
-          const snapshot = yield* readSnapshot({ l1: { ...l1, events }, ledger: ledgerAfter(before) }, block, beforeDeployment)
+          const snapshot = yield* readSnapshot(
+            { l1: { ...l1, events }, ledger: ledgerAfter(before) },
+            block,
+            beforeDeployment
+          )
           const followed = fold(beforeDeployment, before, account)
-          assert.deepStrictEqual(used(snapshot, parameters, block.timestamp), used(followed, parameters, block.timestamp), where)
+          assert.deepStrictEqual(
+            used(snapshot, parameters, block.timestamp),
+            used(followed, parameters, block.timestamp),
+            where
+          )
           // So does a view that has skipped all logs but the scarce ones.
           const read = { _tag: "StateRead", at: { block: number }, contracts: yield* l1.stateAt(block) }
-          const restated = fold(beforeDeployment, [...before.filter(({ _tag }) => scarceKinds.includes(_tag)), read], account)
-          assert.deepStrictEqual(used(restated, parameters, block.timestamp), used(followed, parameters, block.timestamp), where)
+          const restated = fold(
+            beforeDeployment,
+            [...before.filter(({ _tag }) => scarceKinds.includes(_tag)), read],
+            account
+          )
+          assert.deepStrictEqual(
+            used(restated, parameters, block.timestamp),
+            used(followed, parameters, block.timestamp),
+            where
+          )
           // The vault forgets what it lacked for a substitute's block, so a view counts that as paid (RW-13).
           const paid = paidFor(yield* l1.factsAt(block, {}))
           if (parameters.market?.assignedBlocks) assert.isTrue(paid >= paidForBlocks(before), where)
           else assert.strictEqual(paid, paidForBlocks(before), where)
-          if (hasLogs) assert.deepStrictEqual([snapshot.own.turns, snapshot.updates], [followed.own.turns, followed.updates], where)
-          const news = ({ reverts }: RollupState) => reverts.slice(-1).map(({ event, tip }) => [event.generation, event.head, event.tip, tip.hash])
-          const isOpen = before.findLast(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "CheckpointRegistered")!._tag === "CheckpointsReverted"
+          if (hasLogs)
+            assert.deepStrictEqual(
+              [snapshot.own.turns, snapshot.updates],
+              [followed.own.turns, followed.updates],
+              where
+            )
+          const news = ({ reverts }: RollupState) =>
+            reverts.slice(-1).map(({ event, tip }) => [event.generation, event.head, event.tip, tip.hash])
+          const isOpen =
+            before.findLast(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "CheckpointRegistered")!._tag ===
+            "CheckpointsReverted"
           assert.deepStrictEqual(news(snapshot), isOpen ? news(followed) : [], where)
 
           const continued = fold(snapshot, after, account)
-          assert.deepStrictEqual(used(continued, parameters, end.timestamp), used(last, parameters, end.timestamp), where)
+          assert.deepStrictEqual(
+            used(continued, parameters, end.timestamp),
+            used(last, parameters, end.timestamp),
+            where
+          )
           // A vault that assigns no blocks does not count the assignees. For the first update's time, see `used`.
           const audited = ({ update, ...deed }: Deed) => {
             const assignment = parameters.market?.assignedBlocks ? update?.assignment : null
-            return { ...deed, update: { ...update, assignment, updatedAt: update?.first === 1 ? null : update?.updatedAt } }
+            return {
+              ...deed,
+              update: { ...update, assignment, updatedAt: update?.first === 1 ? null : update?.updatedAt }
+            }
           }
-          assert.deepStrictEqual(continued.own.deeds.map(audited), last.own.deeds.filter(({ at }) => at.block > number).map(audited), where)
+          assert.deepStrictEqual(
+            continued.own.deeds.map(audited),
+            last.own.deeds.filter(({ at }) => at.block > number).map(audited),
+            where
+          )
           assert.deepStrictEqual(yield* findings(continued, end), noFindings, where)
-          for (const state of [followed, snapshot, restated]) assert.deepStrictEqual(yield* findings(state, block), noFindings, where)
+          for (const state of [followed, snapshot, restated])
+            assert.deepStrictEqual(yield* findings(state, block), noFindings, where)
 
           const cases = {
             "waiting checkpoints after a hand-over": snapshot.beyond.length > 0 && followed.validators.length > 1,

@@ -9,7 +9,21 @@ import { Leaf } from "../../../src/domain/Proof.ts"
 import { runningAt, turnAt } from "../../../src/domain/contracts/Turns.ts"
 import type { Update } from "../../../src/domain/contracts/Update.ts"
 import type { Event } from "../../../src/domain/contracts/Settlement.ts"
-import { anyone, blockAt, caller, type Draft, drawLeaves, highestBaseFee, leadOf, number, passed, pick, provable, strangeHash, weighted } from "./Draws.ts"
+import {
+  anyone,
+  blockAt,
+  caller,
+  type Draft,
+  drawLeaves,
+  highestBaseFee,
+  leadOf,
+  number,
+  passed,
+  pick,
+  provable,
+  strangeHash,
+  weighted
+} from "./Draws.ts"
 
 /** Blocks of one update at most. */
 const longest = 10
@@ -22,12 +36,15 @@ type Call<Tag extends Event["_tag"]> = Extract<Event, { readonly _tag: Tag }>
 
 const asProver = (leaf: Leaf, prover: Address) => new Leaf({ ...leaf, prover })
 
-const drawMergers = ({ random }: Draft): ReadonlyArray<Address> => Array.from({ length: random.integer(5) }, () => anyone(random))
+const drawMergers = ({ random }: Draft): ReadonlyArray<Address> =>
+  Array.from({ length: random.integer(5) }, () => anyone(random))
 
 /** Who is paid for an update: whoever holds the turn, if anybody does, or anybody. */
 const submitter = ({ at, random, state }: Draft): Address => {
   const { holder } = turnAt(state, at)
-  return holder !== zeroAddress && random.chance(runningAt(state.tip, at) === undefined ? 3 : 4, 5) ? holder : caller(random)
+  return holder !== zeroAddress && random.chance(runningAt(state.tip, at) === undefined ? 3 : 4, 5)
+    ? holder
+    : caller(random)
 }
 
 /** A good update from the tip; none where nothing is provable. */
@@ -42,7 +59,9 @@ const goodUpdate = (draft: Draft): Update | undefined => {
   const end = random.chance(1, 2) ? reach : tip.number + 1 + random.integer(reach - tip.number)
   const older = passed(draft).slice(1)
   // Naming checkpoints that the tip has passed already is no use and no harm.
-  const surplus = random.chance(1, 6) && older.length > 0 ? older.slice(-1 - random.integer(Math.min(2, older.length))) : []
+  const surplus = random.chance(1, 6) && older.length > 0
+    ? older.slice(-1 - random.integer(Math.min(2, older.length)))
+    : []
   const system = random.chance(1, 2) ? plainSystem : mergingSystem
   return {
     system,
@@ -69,7 +88,10 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
   const { checkpoints: known, random, state } = draft
   const { checkpoints, leaves } = update
   const last = checkpoints[checkpoints.length - 1]!
-  const withLast = (hash: Leaf["blockHash"]) => [...leaves.slice(0, -1), new Leaf({ ...leaves[leaves.length - 1]!, blockHash: hash })]
+  const withLast = (hash: Leaf["blockHash"]) => [
+    ...leaves.slice(0, -1),
+    new Leaf({ ...leaves[leaves.length - 1]!, blockHash: hash })
+  ]
   const as = (change: Partial<Update>) => ({ update: { ...update, ...change }, proofHolds: true })
   return weighted(random, [
     [4, () => ({ update, proofHolds: false })],
@@ -81,11 +103,26 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
       const place = (through?.leaves.length ?? 0) - leaves.length - 1
       return through === undefined
         ? as({ checkpoints: [] })
-        : as({ ...through, leaves: through.leaves.with(place, new Leaf({ ...through.leaves[place]!, blockHash: strangeHash(random) })) })
+        : as({
+          ...through,
+          leaves: through.leaves.with(place, new Leaf({ ...through.leaves[place]!, blockHash: strangeHash(random) }))
+        })
     }],
     [1, () => as({ checkpoints: [] })],
-    [2, () => as({ checkpoints: checkpoints.length > 2 ? checkpoints.toSpliced(1, 1) : [...checkpoints, pick(random, known)] })],
-    [2, () => as({ checkpoints: [...checkpoints, new Checkpoint({ ...last, parent: last.id, number: number(last.number + 1) })] })],
+    [
+      2,
+      () =>
+        as({
+          checkpoints: checkpoints.length > 2 ? checkpoints.toSpliced(1, 1) : [...checkpoints, pick(random, known)]
+        })
+    ],
+    [
+      2,
+      () =>
+        as({
+          checkpoints: [...checkpoints, new Checkpoint({ ...last, parent: last.id, number: number(last.number + 1) })]
+        })
+    ],
     // Reverted ones among them.
     [3, () => {
       const one = pick(random, known)
@@ -94,7 +131,13 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
     }],
     [4, () => as({ checkpoints: checkpoints.slice(-1) })],
     [2, () => as({ leaves: withLast(random.chance(1, 2) ? last.blockHash : strangeHash(random)) })],
-    [1, () => as({ leaves: drawLeaves(draft, state.tip.number + 1, Math.min(last.number + 1, state.tip.number + 2 * longest)) })],
+    [
+      1,
+      () =>
+        as({
+          leaves: drawLeaves(draft, state.tip.number + 1, Math.min(last.number + 1, state.tip.number + 2 * longest))
+        })
+    ],
     [2, () => as({ leaves: withLast(pick(random, [...state.boundaries.keys()])) })],
     [2, () => as({ system: pick(random, [0, 3, 255]) })],
     [2, () => as({ system: plainSystem, mergers: [anyone(random)] })]
@@ -102,7 +145,8 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
 }
 
 /** L1's base fee: none, a usual one, and some for which pots are too small (RW-10). */
-const drawBaseFee = (random: Draft["random"]): bigint => pick(random, [0n, 1n, 10n ** 9n, 10n ** 11n + 7n, highestBaseFee])
+const drawBaseFee = (random: Draft["random"]): bigint =>
+  pick(random, [0n, 1n, 10n ** 9n, 10n ** 11n + 7n, highestBaseFee])
 
 /** Any account, or in a led run mostly one that may send (ST-12). */
 const drawSender = (draft: Draft): Address => {
@@ -139,7 +183,10 @@ export const drawUpdate = (draft: Draft): Call<"SubmitUpdate"> | undefined => {
   if (good === undefined) return random.chance(1, 8) ? late() : undefined
   const through = random.chance(1, 5) ? overlapping(draft, good) ?? good : good
   return weighted(random, [
-    [18, () => ({ _tag: "SubmitUpdate" as const, sender, at, update: through, proofHolds: true, baseFee, revertIfLost })],
+    [
+      18,
+      () => ({ _tag: "SubmitUpdate" as const, sender, at, update: through, proofHolds: true, baseFee, revertIfLost })
+    ],
     [7, () => ({ _tag: "SubmitUpdate" as const, sender, at, baseFee, ...spoiltUpdate(draft, through) })],
     [1, late]
   ])()
@@ -156,16 +203,26 @@ export const drawRedundancy = (draft: Draft): Call<"SubmitRedundant"> | undefine
   const transition = pick(random, random.chance(9, 10) && open.length > 0 ? open : transitions)
   const { holder, leaves, shares } = transition
   const whole = leaves.map(() => holder)
-  const partial = leaves.map((leaf) => random.chance(1, 2) ? holder : random.chance(1, 2) ? leaf.prover : anyone(random))
+  const partial = leaves.map((leaf) =>
+    random.chance(1, 2) ? holder : random.chance(1, 2) ? leaf.prover : anyone(random)
+  )
   const system = random.chance(1, 2) ? plainSystem : mergingSystem
   const good: Call<"SubmitRedundant"> = {
     _tag: "SubmitRedundant",
     sender: holder,
     at,
-    redundancy: { transition, system, provers: random.chance(1, 2) ? whole : partial, mergers: system === mergingSystem ? drawMergers(draft) : [] },
+    redundancy: {
+      transition,
+      system,
+      provers: random.chance(1, 2) ? whole : partial,
+      mergers: system === mergingSystem ? drawMergers(draft) : []
+    },
     proofHolds: true
   }
-  const as = (change: Partial<Call<"SubmitRedundant">["redundancy"]>) => ({ ...good, redundancy: { ...good.redundancy, ...change } })
+  const as = (change: Partial<Call<"SubmitRedundant">["redundancy"]>) => ({
+    ...good,
+    redundancy: { ...good.redundancy, ...change }
+  })
   const place = random.integer(leaves.length)
   return weighted(random, [
     [14, () => good],
@@ -182,7 +239,10 @@ export const drawRedundancy = (draft: Draft): Call<"SubmitRedundant"> | undefine
     }],
     [1, () => as({ transition: { ...transition, settledAt: transition.settledAt + 1n } })],
     [1, () => as({ transition: { ...transition, shares: shares.with(place, shares[place]! + 1n) } })],
-    [1, () => as({ transition: { ...transition, leaves: leaves.with(place, asProver(leaves[place]!, anyone(random))) } })],
+    [
+      1,
+      () => as({ transition: { ...transition, leaves: leaves.with(place, asProver(leaves[place]!, anyone(random))) } })
+    ],
     [1, () => {
       const other = new Leaf({ ...leaves[place]!, proverFees: Wei.make(1n), proverGas: ProverGas.make(1n) })
       return as({ transition: { ...transition, leaves: leaves.with(place, other) } })
@@ -197,7 +257,13 @@ export const drawRevert = (draft: Draft): Call<"RevertUnproven"> | undefined => 
   const oldest = provable(draft)[0]
   const any = pick(random, checkpoints)
   const parent = checkpoints.find(({ id }) => id === any.parent)
-  const call = (fallback: Checkpoint, oldest: Checkpoint): Call<"RevertUnproven"> => ({ _tag: "RevertUnproven", sender: caller(random), at, fallback, oldest })
+  const call = (fallback: Checkpoint, oldest: Checkpoint): Call<"RevertUnproven"> => ({
+    _tag: "RevertUnproven",
+    sender: caller(random),
+    at,
+    fallback,
+    oldest
+  })
   if (oldest === undefined) return parent === undefined ? undefined : call(parent, any)
   return weighted(random, [
     [8, () => call(fallback, oldest)],

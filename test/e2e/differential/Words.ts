@@ -57,9 +57,15 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
     ["signal.epoch", observed.signal.epoch],
     ["signal.multiplier", observed.signal.multiplier],
     ["provers", BigInt(observed.provers.length)],
-    ...observed.provers.flatMap(({ prover, since }, i): ReadonlyArray<Word> => [[`prover ${i}`, BigInt(prover)], [`prover ${i} since`, since]]),
+    ...observed.provers.flatMap((
+      { prover, since },
+      i
+    ): ReadonlyArray<Word> => [[`prover ${i}`, BigInt(prover)], [`prover ${i} since`, since]]),
     // A place that has become empty stands for one of the rest since their number changed, if that was later.
-    ["place beyond the provers since", latest(0n, ...observed.provers.slice(0, 1).flatMap(({ since }) => [since, observed.proversSince]))],
+    [
+      "place beyond the provers since",
+      latest(0n, ...observed.provers.slice(0, 1).flatMap(({ since }) => [since, observed.proversSince]))
+    ],
     ...observed.checkpoints.flatMap((checkpoint): ReadonlyArray<Word> => [
       [`checkpoint ${checkpoint.id} number`, BigInt(checkpoint.number)],
       [`checkpoint ${checkpoint.id} registeredAt`, checkpoint.registeredAt],
@@ -74,7 +80,9 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
       [`boundary ${hash} number`, BigInt(number)],
       [`boundary ${hash} claim`, claim]
     ]),
-    ...observed.accounts.flatMap(({ account, credit, hasFlagged, receiver, registered, reputation, sender, unlocksAt, updates }): ReadonlyArray<Word> => [
+    ...observed.accounts.flatMap((
+      { account, credit, hasFlagged, receiver, registered, reputation, sender, unlocksAt, updates }
+    ): ReadonlyArray<Word> => [
       [`account ${account} registered`, yes(registered)],
       [`account ${account} unlocksAt`, unlocksAt],
       [`account ${account} credit`, credit],

@@ -1,8 +1,9 @@
 /**
- * Holds the contracts against the pure settlement: `npm run -s differential -- [--histories N] [--events N] [--seed S] [--json]`.
+ * Holds the contracts against the pure settlement: `npm run -s differential -- [--histories N] [--events N] [--seed S]
+ * [--json]`.
  *
- * Progress goes to stderr. With --json the last line of stdout is one JSON object. Ends with 0 when all histories agree, with 1
- * when one does not, and with 2 when it was called wrongly.
+ * Progress goes to stderr. With --json the last line of stdout is one JSON object. Ends with 0 when all histories
+ * agree, with 1 when one does not, and with 2 when it was called wrongly.
  */
 import { Effect } from "effect"
 import { parseArgs } from "node:util"
@@ -30,7 +31,9 @@ const readArguments = () => {
 
 const positive = (flag: string, text: string): number => {
   const value = Number(text)
-  return Number.isSafeInteger(value) && value > 0 ? value : usage(`--${flag} takes a whole number from 1 on, not "${text}"`)
+  return Number.isSafeInteger(value) && value > 0
+    ? value
+    : usage(`--${flag} takes a whole number from 1 on, not "${text}"`)
 }
 
 const values = readArguments()
@@ -44,10 +47,23 @@ options.progress(`seed ${options.seed}`)
 const { calls, coverage, failure, histories, seconds } = await Effect.runPromise(Effect.scoped(differential(options)))
 if (failure !== undefined) process.stderr.write(`${described(failure)}\n`)
 if (values.json) {
-  const result = { seed: options.seed, histories, calls, seconds, agree: failure === undefined, failure, coverage: coverage.counts }
+  const result = {
+    seed: options.seed,
+    histories,
+    calls,
+    seconds,
+    agree: failure === undefined,
+    failure,
+    coverage: coverage.counts
+  }
   process.stdout.write(`${JSON.stringify(result, plain)}\n`)
 } else {
-  for (const [name, count] of Object.entries(coverage.counts)) process.stdout.write(`${String(count).padStart(8)}  ${name}\n`)
-  process.stdout.write(`${histories} histories, ${calls} calls, ${seconds.toFixed(1)} s: ${failure === undefined ? "they agree" : "they differ"}\n`)
+  for (const [name, count] of Object.entries(coverage.counts))
+    process.stdout.write(`${String(count).padStart(8)}  ${name}\n`)
+  process.stdout.write(
+    `${histories} histories, ${calls} calls, ${seconds.toFixed(1)} s: ${
+      failure === undefined ? "they agree" : "they differ"
+    }\n`
+  )
 }
 process.exitCode = failure === undefined ? 0 : 1

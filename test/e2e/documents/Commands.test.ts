@@ -40,7 +40,9 @@ it.effect("every `lignum` command and flag in the manual exists", () =>
     assert.deepStrictEqual(unknownIn("npx lignum jobs list --state ready --gone", help), ["--gone"])
     assert.deepStrictEqual(unknownIn("lignum jobs gone", help), ["lignum jobs gone"])
     assert.isAbove(shown.filter(({ command }) => command.startsWith("lignum ")).length, 100)
-    const wrong = shown.flatMap(({ command, page }) => unknownIn(command, help).map((word) => `${page}: ${command}: ${word}`))
+    const wrong = shown.flatMap(({ command, page }) =>
+      unknownIn(command, help).map((word) => `${page}: ${command}: ${word}`)
+    )
     assert.deepStrictEqual(wrong, [])
   }).pipe(Effect.provide(NodeServices.layer)))
 

@@ -96,7 +96,9 @@ const listed = {
   },
   "docs/rollup/watch.md": {
     "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
-    "run by test/e2e/guides/Service.heavy.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]
+    "run by test/e2e/guides/Service.heavy.test.ts": [
+      "lignum watch --join join.json --l1 https://l1.example --port 4700"
+    ]
   },
   "docs/prover/your-prover.md": {
     "run by test/e2e/sp1/Checks.long.test.ts, with other paths, and stand-ins for GPUs and the service": [
@@ -137,12 +139,21 @@ const listed = {
 /** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
 const aboutTests = ["CONTRIBUTING.md", "docs/contributor/testing.md", "examples/sp1/README.md"]
 
-/** Their commands need an incident. `Commands.test.ts` checks each one's flags, and `guides/Lifecycle.long.test.ts` plays the rollup's. */
-const runbooks = ["docs/prover/keys.md", "docs/prover/troubleshooting.md", "docs/rollup/decisions.md", "docs/rollup/recovery.md"]
+/**
+ * Their commands need an incident. `Commands.test.ts` checks each one's flags, and `guides/Lifecycle.long.test.ts`
+ * plays the rollup's.
+ */
+const runbooks = [
+  "docs/prover/keys.md",
+  "docs/prover/troubleshooting.md",
+  "docs/rollup/decisions.md",
+  "docs/rollup/recovery.md"
+]
 
 const testnet = "docs/rollup/testnet.md"
 
-const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
+const shellBlocksOf = (page) =>
+  blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
 
 describe("the guides", () => {
@@ -175,7 +186,13 @@ describe("the guides", () => {
 
   it("include every page that has commands", () => {
     // The reference has the help's examples, which `Commands.test.ts` parses.
-    const known = new Set(["docs/reference/commands.md", ...Object.keys(followed), ...Object.keys(listed), ...aboutTests, ...runbooks])
+    const known = new Set([
+      "docs/reference/commands.md",
+      ...Object.keys(followed),
+      ...Object.keys(listed),
+      ...aboutTests,
+      ...runbooks
+    ])
     expect(pages.filter((page) => !known.has(page) && commandsIn(page).length > 0)).toEqual([])
   })
 })

@@ -29,6 +29,7 @@ it("no document runs `npx lignum` before it has installed the package", () => {
 })
 
 it("documents name the tarball of this version", () => {
-  const hasOther = (text) => [...text.matchAll(/lignum-(?:lean-)?([\d.]+)\.tgz/g)].some(([, version]) => version !== manifest.version)
+  const hasOther = (text) =>
+    [...text.matchAll(/lignum-(?:lean-)?([\d.]+)\.tgz/g)].some(([, version]) => version !== manifest.version)
   assert.deepStrictEqual(namesOf(hasOther).filter((name) => name !== "CHANGELOG.md"), [])
 })

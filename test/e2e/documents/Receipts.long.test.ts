@@ -28,7 +28,10 @@ const [leader] = accounts
 
 /** Led runs and a refund. A prover can flag, and get its bond back, after a second. */
 const parametersOf = (system, blocks) => {
-  const terms = { market: { highestBaseFee: "100 gwei", ledRuns: true }, settling: { blocksPerUpdate: blocks, maxBlocks: blocks } }
+  const terms = {
+    market: { highestBaseFee: "100 gwei", ledRuns: true },
+    settling: { blocksPerUpdate: blocks, maxBlocks: blocks }
+  }
   const { parameters } = marketOf(settingOf(1, { l1: { fork: "Amsterdam" } }, terms, system)).rollup
   return { ...parameters, turnLength: 1, leaveDelay: 1, market: { ...parameters.market, signalIdle: 1 } }
 }
@@ -128,7 +131,9 @@ it.live.skipIf(!hasGo)("the manual has the gas that geth charges under Amsterdam
     const geth = yield* startGeth("Amsterdam")
     for (const { address } of [account, l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
     const measured = {}
-    for (const [name, system] of Object.entries({ Groth16: builtInSystems.groth16, merged: builtInSystems.ultrahonk })) {
+    for (
+      const [name, system] of Object.entries({ Groth16: builtInSystems.groth16, merged: builtInSystems.ultrahonk })
+    ) {
       for (const blocks of [8, 64]) {
         const { others, updates } = yield* measure(geth, system, blocks)
         measured.others ??= others

@@ -17,7 +17,10 @@ Begin with [the design](/docs/design.md).
   [two](/examples/two/index.md).
 `
 
-const texts = { "docs/index.md": index, "docs/spec/index.md": "# Rules\n[Prices](/docs/spec/prices.md) [Join](/docs/join.md)" }
+const texts = {
+  "docs/index.md": index,
+  "docs/spec/index.md": "# Rules\n[Prices](/docs/spec/prices.md) [Join](/docs/join.md)"
+}
 const outlineOf = ({ items, link, text }) => items === undefined ? link : { [text]: items.map(outlineOf) }
 
 it("the site's sidebar has the index's groups, with each page once, in the index's order", () => {

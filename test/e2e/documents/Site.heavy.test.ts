@@ -1,6 +1,8 @@
 // @module-tag realtime
 // @module-tag browser
-/** The built site in a real browser. It installs the site's own packages, and a link to a missing page fails the build. */
+/**
+ * The built site in a real browser. It installs the site's own packages, and a link to a missing page fails the build.
+ */
 import { execFile } from "node:child_process"
 import { join } from "node:path"
 import { promisify } from "node:util"
@@ -24,7 +26,10 @@ beforeAll(async () => {
   browser = await startChromium()
   page = await browser.newPage({ viewport: { width: 390, height: 800 } })
   page.setDefaultTimeout(120_000)
-  await page.route("**/*", (route) => route.fulfill({ path: join(site, ".vitepress/dist", new URL(route.request().url()).pathname) }))
+  await page.route(
+    "**/*",
+    (route) => route.fulfill({ path: join(site, ".vitepress/dist", new URL(route.request().url()).pathname) })
+  )
 })
 
 afterAll(() => browser?.close())
@@ -52,20 +57,25 @@ it.each([
   expect(await search(words)).toContain(address)
 })
 
-it.each(["prover/hosts", "rollup/ceremony", "reference/conditions"])("a phone shows all commands and alarms of %s without scrolling sideways", async (name) => {
-  await page.goto(`${origin}/docs/${name}.html`)
-  const tooWide = await page.locator("html, .language-sh pre").evaluateAll((all) => {
-    return all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent.slice(0, 80))
-  })
-  expect(tooWide).toEqual([])
-})
+it.each(["prover/hosts", "rollup/ceremony", "reference/conditions"])(
+  "a phone shows all commands and alarms of %s without scrolling sideways",
+  async (name) => {
+    await page.goto(`${origin}/docs/${name}.html`)
+    const tooWide = await page.locator("html, .language-sh pre").evaluateAll((all) => {
+      return all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent.slice(0, 80))
+    })
+    expect(tooWide).toEqual([])
+  }
+)
 
 describe("in a window of 1,280 pixels", () => {
   beforeAll(() => page.setViewportSize({ width: 1_280, height: 800 }))
 
   /** Longer lines wrap. */
   const mostColumns = 136
-  const guides = pages.filter((name) => /^docs\/(start|prover|rollup)\//.test(name) && blocksIn(textOf(name)).length > 0)
+  const guides = pages.filter((name) =>
+    /^docs\/(start|prover|rollup)\//.test(name) && blocksIn(textOf(name)).length > 0
+  )
 
   it.each(guides)("%s shows its samples whole, and keeps its prose narrow", async (name) => {
     await page.goto(`${origin}/${name.replace(/md$/, "html")}`)

@@ -12,13 +12,17 @@ const parts = ["cli", "laboratory", "devnet", "prover", "rollup", "proofs", "cha
 const reported = (files: Record<string, string>) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-walls-"))
   try {
-    for (const name of [".oxlintrc.json", "test/support/lintRules.js"]) cpSync(join(packageRoot, name), join(folder, name))
+    for (const name of [".oxlintrc.json", "test/support/lintRules.js"])
+      cpSync(join(packageRoot, name), join(folder, name))
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true })
       writeFileSync(join(folder, name), text)
     }
     const oxlint = join(packageRoot, "node_modules/.bin/oxlint")
-    const { status, stdout } = spawnSync(oxlint, ["--deny-warnings", "--format", "json"], { cwd: folder, encoding: "utf8" })
+    const { status, stdout } = spawnSync(oxlint, ["--deny-warnings", "--format", "json"], {
+      cwd: folder,
+      encoding: "utf8"
+    })
     assert.strictEqual(status, 1)
     return JSON.parse(stdout).diagnostics.map(({ filename }) => filename).sort()
   } finally {
@@ -33,8 +37,12 @@ it("src has nine parts, main.ts, and the entry points lignum/abi and lignum/test
 })
 
 it("an import against the order fails the linter, and no other", () => {
-  const pairs = parts.flatMap((from) => parts.filter((to) => to !== from).map((to) => ({ from, to, file: `src/${from}/deep/${to}.ts` })))
-  const against = pairs.filter(({ from, to }) => parts.indexOf(to) < parts.indexOf(from) || from === "prover" && to === "rollup")
+  const pairs = parts.flatMap((from) =>
+    parts.filter((to) => to !== from).map((to) => ({ from, to, file: `src/${from}/deep/${to}.ts` }))
+  )
+  const against = pairs.filter(({ from, to }) =>
+    parts.indexOf(to) < parts.indexOf(from) || from === "prover" && to === "rollup"
+  )
   const files = Object.fromEntries(pairs.map(({ file, to }) => [file, importing(`../../${to}/x.ts`)]))
   assert.deepStrictEqual(reported(files), against.map(({ file }) => file).sort())
 })
@@ -71,12 +79,23 @@ it("no type in src imports a file by itself, which the linter would not see", ()
 })
 
 it("only the retry helper may retry", () => {
-  const using = (call: string) => `import { Effect, Stream } from "effect"\nexport const y = () => [Effect, Stream, ${call}]\n`
-  const files = { "src/chains/a.ts": using("Effect.retry"), "src/prover/b.ts": using("Stream.retry"), "src/rollup/c.ts": using("Effect.eventually") }
-  assert.deepStrictEqual(reported({ ...files, "src/platform/telemetry/Retry.ts": using("Stream.retry") }), Object.keys(files))
+  const using = (call: string) =>
+    `import { Effect, Stream } from "effect"\nexport const y = () => [Effect, Stream, ${call}]\n`
+  const files = {
+    "src/chains/a.ts": using("Effect.retry"),
+    "src/prover/b.ts": using("Stream.retry"),
+    "src/rollup/c.ts": using("Effect.eventually")
+  }
+  assert.deepStrictEqual(
+    reported({ ...files, "src/platform/telemetry/Retry.ts": using("Stream.retry") }),
+    Object.keys(files)
+  )
 })
 
 it("the linter wants one declaration for each name", () => {
-  const files = { "src/pair.ts": "export const [a, b] = [1, 2]\n", "src/parts.ts": "export const [a, b] = process.argv\n" }
+  const files = {
+    "src/pair.ts": "export const [a, b] = [1, 2]\n",
+    "src/parts.ts": "export const [a, b] = process.argv\n"
+  }
   assert.deepStrictEqual(reported(files), ["src/pair.ts"])
 })

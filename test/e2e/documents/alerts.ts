@@ -1,5 +1,6 @@
 /**
- * Makes the alert rules for Prometheus, `ops/alerts.yml`: one for each condition of the table, and some that a node cannot see itself.
+ * Makes the alert rules for Prometheus, `ops/alerts.yml`: one for each condition of the table, and some that a node
+ * cannot see itself.
  */
 import { conditionCodes, conditions, severitiesOf, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
 import { withRunbook } from "../../../src/domain/conditions/Runbooks.ts"
@@ -13,7 +14,10 @@ interface Rule {
   readonly description: string
 }
 
-/** A condition has lasted when the node raises it. With a fatal one, the node does not run, and there is nothing to read. */
+/**
+ * A condition has lasted when the node raises it. With a fatal one, the node does not run, and there is nothing to
+ * read.
+ */
 const ofConditions = conditionCodes.flatMap((code): ReadonlyArray<Rule> => {
   const severities = severitiesOf(code).filter((severity) => severity !== "fatal")
   return severities.map((severity) => ({
@@ -32,7 +36,8 @@ const others: ReadonlyArray<Rule> = [
     for: "5m",
     severity: "blocking",
     summary: "Prometheus cannot read the node's metrics.",
-    description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
+    description:
+      "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
   },
   {
     alert: "RollupProgramDown",
@@ -64,14 +69,16 @@ const others: ReadonlyArray<Rule> = [
     for: "10m",
     severity: "warning",
     summary: "Blocks have waited for half an hour in which none was proven, or one has waited for three hours.",
-    description: "The provers together are too slow, or the price is below their cost. `lignum jobs list` shows what this node's hosts do."
+    description:
+      "The provers together are too slow, or the price is below their cost. `lignum jobs list` shows what this node's hosts do."
   },
   {
     alert: "SettlingLate",
     expr: "prover_settled_block < prover_head_block offset 6h",
     for: "10m",
     severity: "blocking",
-    summary: "A block has not been settled within six hours of reaching the node. L1 reverts blocks that are not settled in time.",
+    summary:
+      "A block has not been settled within six hours of reaching the node. L1 reverts blocks that are not settled in time.",
     description: "The node's page says what the settler waits for: proofs, checkpoints, or cheaper gas."
   },
   {
@@ -81,7 +88,8 @@ const others: ReadonlyArray<Rule> = [
     for: "1h",
     severity: "warning",
     summary: "More than 30 % of the time spent on proofs was wasted.",
-    description: "If proofs failed, the log says why. If they were stopped, other provers were faster: see whether this node has peers and a right clock."
+    description:
+      "If proofs failed, the log says why. If they were stopped, other provers were faster: see whether this node has peers and a right clock."
   },
   {
     alert: "LignumAlone",

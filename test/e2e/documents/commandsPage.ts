@@ -18,7 +18,10 @@ const guides = [
   [["deploy", "check deployment"], "[Go live](../rollup/deployment.md)"],
   [["check source"], "[L2 nodes and batches](../rollup/sources.md#check-a-node)"],
   [["check ledger"], "[Serve a ledger](../rollup/ledger.md)"],
-  [["check prover"], "[Bring a proof system](../rollup/proof-systems.md), [Bring your prover](../prover/your-prover.md)"],
+  [
+    ["check prover"],
+    "[Bring a proof system](../rollup/proof-systems.md), [Bring your prover](../prover/your-prover.md)"
+  ],
   [["keys"], "[Bring a proof system](../rollup/proof-systems.md), [Hold a key ceremony](../rollup/ceremony.md)"],
   [["watch", "locate"], "[Operate a rollup](../rollup/watch.md)"],
   [["terms"], "[Change the price and the size of batches](../rollup/terms.md)"],
@@ -28,7 +31,8 @@ const guides = [
 const code = (text) => `\`${text}\``
 
 /** Outside code, Markdown would take `<name>` for a tag, and a URL for a link. */
-const prose = (text) => text.replace(/`[^`]*`|<[^>]*>|\bhttps?:\/\/[^\s),]+/g, (found) => found.startsWith("`") ? found : code(found))
+const prose = (text) =>
+  text.replace(/`[^`]*`|<[^>]*>|\bhttps?:\/\/[^\s),]+/g, (found) => found.startsWith("`") ? found : code(found))
 
 const cell = (text) => prose(text).replaceAll("|", "\\|").replaceAll(/\s*\n\s*/g, "<br>")
 
@@ -57,17 +61,22 @@ const groupLine = ({ commands, group }) => {
   return `- ${group.replace(/^t/, "T")}: ${links.join(", ")}.`
 }
 
-/** The options that at least two of some commands explain in the same words. Each name has its most frequent meaning. */
+/**
+ * The options that at least two of some commands explain in the same words. Each name has its most frequent meaning.
+ */
 const sharedBy = (commands) => {
   const alike = Map.groupBy(commands.flatMap(([, { flags }]) => flags), (flag) => flagRow(flag).join())
-  const frequent = [...alike.values()].filter(({ length }) => length >= 2).toSorted((one, other) => other.length - one.length)
+  const frequent = [...alike.values()].filter(({ length }) => length >= 2).toSorted((one, other) =>
+    other.length - one.length
+  )
   return Array.dedupeWith(frequent.map(([flag]) => flag), (one, other) => one.name === other.name)
 }
 
 /** A prover's `--config` and `--l1` differ from a team's, so each has its own table. */
 const readersOf = (root, commands) => {
   const { commands: ofProver } = root.subcommands.find((group) => group.commands.some(({ name }) => name === "node"))
-  const headingOf = ([path]) => ofProver.some(({ name }) => name === path.split(" ")[1]) ? "A prover's options" : "A team's options"
+  const headingOf = ([path]) =>
+    ofProver.some(({ name }) => name === path.split(" ")[1]) ? "A prover's options" : "A team's options"
   return [...Map.groupBy(commands, headingOf)].map(([heading, own]) => ({ heading, own, shared: sharedBy(own) }))
 }
 
@@ -85,7 +94,9 @@ const sectionOf = ([path, help], { heading, shared }) => {
     ...args.length === 0 ? [] : [`Usage: ${code(usage)}`],
     ...examples.length === 0 ? [] : [`\`\`\`sh\n${examples.map(exampleText).join("\n\n")}\n\`\`\``],
     ...tableOf(["option", "meaning"], [...args.map(argumentRow), ...own.map(flagRow)]),
-    ...common.length === 0 ? [] : [`[Shared options](${anchorOf(heading)}): ${common.map(({ name }) => code(`--${name}`)).join(", ")}.`]
+    ...common.length === 0
+      ? []
+      : [`[Shared options](${anchorOf(heading)}): ${common.map(({ name }) => code(`--${name}`)).join(", ")}.`]
   ]
 }
 
@@ -107,7 +118,13 @@ section lists which options of the other two tables it accepts.`
 export const commandsPage = ([[, root], ...commands]) => {
   const globals = tableOf(["option", "meaning"], root.globalFlags.map(flagRow))
   const readers = readersOf(root, commands)
-  const tables = readers.flatMap(({ heading, shared }) => [`### ${heading}`, ...tableOf(["option", "meaning"], shared.map(flagRow))])
+  const tables = readers.flatMap((
+    { heading, shared }
+  ) => [`### ${heading}`, ...tableOf(["option", "meaning"], shared.map(flagRow))])
   const sections = commands.flatMap((command) => sectionOf(command, readers.find(({ own }) => own.includes(command))))
-  return `${[introduction, root.subcommands.map(groupLine).join("\n"), sharedOptions, ...globals, ...tables, ...sections].join("\n\n")}\n`
+  return `${
+    [introduction, root.subcommands.map(groupLine).join("\n"), sharedOptions, ...globals, ...tables, ...sections].join(
+      "\n\n"
+    )
+  }\n`
 }

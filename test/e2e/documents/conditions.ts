@@ -11,7 +11,11 @@ import { watchingConditions } from "../../../src/domain/conditions/Watching.ts"
 const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
 
 const meaningOf = ({ after, attempts, expires, meaning }) =>
-  [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Ends unless it recurs within ${expires}.*`].filter(Boolean)
+  [
+    meaning,
+    after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`,
+    expires && `*Ends unless it recurs within ${expires}.*`
+  ].filter(Boolean)
     .join(" ")
 
 /** Their runbooks have each step of the advice that the alarm prints. */
@@ -48,7 +52,8 @@ ${lead}${meaningOf(conditions[code])}
 `
 
 const rollupSections = (kinds): string =>
-  Object.keys(kinds).map((code) => sectionOf("####", code, `**${capitalize(severitiesOf(code).join(" or "))}.** `)).join("\n")
+  Object.keys(kinds).map((code) => sectionOf("####", code, `**${capitalize(severitiesOf(code).join(" or "))}.** `))
+    .join("\n")
 
 const sections = (severity: Severity): string =>
   conditionCodes.filter((code) => !(code in ofRollup) && conditions[code].severity === severity)

@@ -30,8 +30,13 @@ const rowsOf = (schema, prefix = "") =>
     const below = rowsOf(field.anyOf?.[0].const === "none" ? field.anyOf[1] : field, `${prefix}${key}.`)
     if (field.description === undefined) return below
     const [meaning, stated] = field.description.split(". Default: ")
-    const choices = field.enum?.length > 1 && typeof field.enum[0] === "string" ? `: ${field.enum.map(code).join(", ")}` : ""
-    const usual = textOf(field.default).replace(/^(\d+) wei$/, (_, wei) => exactAmount(BigInt(wei))).replace(/^0x0+$/, "0x00…")
+    const choices = field.enum?.length > 1 && typeof field.enum[0] === "string"
+      ? `: ${field.enum.map(code).join(", ")}`
+      : ""
+    const usual = textOf(field.default).replace(/^(\d+) wei$/, (_, wei) => exactAmount(BigInt(wei))).replace(
+      /^0x0+$/,
+      "0x00…"
+    )
     return [[code(prefix + key), meaning + choices, stated ?? code(usual)], ...below]
   })
 

@@ -1,5 +1,6 @@
 /**
- * Makes `docs/reference/gas.md` from the receipts of `Receipts.long.test.ts`, and the snapshots of the contracts' tests.
+ * Makes `docs/reference/gas.md` from the receipts of `Receipts.long.test.ts`, and the snapshots of the contracts'
+ * tests.
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -18,7 +19,10 @@ const { others } = receipts
 
 const rounded = (gas: number | bigint): string => (100 * Math.round(Number(gas) / 100)).toLocaleString("en-US")
 
-const table = (heads: ReadonlyArray<string>, rows: Readonly<Record<string, number | ReadonlyArray<number>>>): string => {
+const table = (
+  heads: ReadonlyArray<string>,
+  rows: Readonly<Record<string, number | ReadonlyArray<number>>>
+): string => {
   const lines = Object.entries(rows).map(([what, gas]) => [what, ...[gas].flat().map(rounded)])
   const alignments = heads.map((_, column) => column === 0 ? "---" : "---:")
   return [heads, alignments, ...lines].map((cells) => `| ${cells.join(" | ")} |`).join("\n")
@@ -74,7 +78,9 @@ The merged proofs are UltraHonk's, and three provers have shared their merges. W
 less, and with a verifier that inherits WorkVerifier another 1,200 less.
 
 For a merged proof, add [its verifier's gas](measurements.md#the-gas-of-verifiers). An update in an
-open race takes ${rounded(forkGas.Amsterdam.booking)} less, and [new storage](../spec/limits.md#new-storage) costs extra.
+open race takes ${
+  rounded(forkGas.Amsterdam.booking)
+} less, and [new storage](../spec/limits.md#new-storage) costs extra.
 
 ## Other transactions
 

@@ -57,7 +57,9 @@ const fieldOf = ([name, ast], indent, partial) => {
   return [
     ...description === undefined ? [] : [`/** ${description}.${ending} */`],
     `readonly ${name}${isOptional ? "?" : ""}: ${typeOf(ast, name, indent, partial - 1)}${orUndefined}`,
-    ...itself === undefined ? [] : [`/** The ${itself} itself, in the place of \`${name}\`. */`, `readonly ${itself}?: ${secret}`]
+    ...itself === undefined
+      ? []
+      : [`/** The ${itself} itself, in the place of \`${name}\`. */`, `readonly ${itself}?: ${secret}`]
   ]
 }
 

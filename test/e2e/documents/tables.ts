@@ -9,6 +9,8 @@ const lineOf = (cells: Row): string => `|${cells.map((cell) => cell === "" ? " |
 export const withTables = (page: string, header: Row, tables: ReadonlyArray<ReadonlyArray<Row>>): string => {
   const head = lineOf(header) + lineOf(header.map(() => "---"))
   const [before, ...rests] = textOf(page).split(head)
-  if (rests.length !== tables.length) throw new Error(`${page} needs ${tables.length} tables with the header ${lineOf(header)}`)
-  return before + rests.map((rest, i) => head + tables[i].map(lineOf).join("") + rest.replace(/^(\|.*\n)+/, "")).join("")
+  if (rests.length !== tables.length)
+    throw new Error(`${page} needs ${tables.length} tables with the header ${lineOf(header)}`)
+  return before +
+    rests.map((rest, i) => head + tables[i].map(lineOf).join("") + rest.replace(/^(\|.*\n)+/, "")).join("")
 }

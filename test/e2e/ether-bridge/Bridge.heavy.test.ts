@@ -1,14 +1,24 @@
 // @module-tag realtime
 /**
- * The ether bridge as its README runs it, on real geths. The second test has anvil as its L1, which it reorganises. There,
- * SP1's program `evm`, compiled natively, judges each batch. The proofs on L1 are STAND-INS.
+ * The ether bridge as its README runs it, on real geths. The second test has anvil as its L1, which it reorganises.
+ * There, SP1's program `evm`, compiled natively, judges each batch. The proofs on L1 are STAND-INS.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { createWalletClient, getAddress, http, pad, parseAbi, parseEther, publicActions, testActions, toHex } from "viem"
+import {
+  createWalletClient,
+  getAddress,
+  http,
+  pad,
+  parseAbi,
+  parseEther,
+  publicActions,
+  testActions,
+  toHex
+} from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
@@ -43,7 +53,9 @@ const walletOf = (url, key) =>
 
 const mined = Effect.fnUntraced(function*(client, sending) {
   const hash = yield* wait(sending)
-  const receipt = yield* until("the transaction is mined", () => client.getTransactionReceipt({ hash }), { every: "100 millis" })
+  const receipt = yield* until("the transaction is mined", () => client.getTransactionReceipt({ hash }), {
+    every: "100 millis"
+  })
   assert.strictEqual(receipt.status, "success")
   return receipt
 })
@@ -51,9 +63,17 @@ const mined = Effect.fnUntraced(function*(client, sending) {
 /** The mock key folder, whose prover asks the program `evm` about each batch. */
 const writeJudgedKeys = (at) => {
   cpSync(join(packageRoot, "examples/evm/keys"), at("judged"), { recursive: true })
-  const judging = [join(import.meta.dirname, "../evm/nativeProver.ts"), buildSlowJudge(), at("bin/prover"), at("data/genesis.json")]
+  const judging = [
+    join(import.meta.dirname, "../evm/nativeProver.ts"),
+    buildSlowJudge(),
+    at("bin/prover"),
+    at("data/genesis.json")
+  ]
   const command = [process.execPath, ...judging, "--withdrawals=refuse"]
-  writeFileSync(at("judged/manifest.json"), JSON.stringify({ ...JSON.parse(readFileSync(at("judged/manifest.json"), "utf8")), command }))
+  writeFileSync(
+    at("judged/manifest.json"),
+    JSON.stringify({ ...JSON.parse(readFileSync(at("judged/manifest.json"), "utf8")), command })
+  )
 }
 
 it.live.skipIf(!hasGo)(
@@ -65,7 +85,10 @@ it.live.skipIf(!hasGo)(
     assert.include(yield* refusalOf(withdraw), "usage: node withdraw.ts")
     assert.include(yield* refusalOf(check), "Run start.ts first")
     const { stdout } = yield* run(`${play} ${anyPorts}`)
-    assert.match(stdout, /Building geth[^]*has 3 ETH on L2[^]*waiting until provers have settled[^]*The friend has 1.5 ETH on L1/)
+    assert.match(
+      stdout,
+      /Building geth[^]*has 3 ETH on L2[^]*waiting until provers have settled[^]*The friend has 1.5 ETH on L1/
+    )
     const { l1, l2 } = JSON.parse(readFileSync(at("data/bridge.json"), "utf8"))
     for (const url of [l1, l2]) yield* until("the chain has ended", () => fetch(url).then(() => false, () => true))
   })
@@ -99,14 +122,19 @@ it.live.skipIf(!hasGo || !hasRust)(
       assert.include(yield* refusalOf(`${play} ${anyPorts}`), "testnet is running")
       const file = JSON.parse(read("bridge.json"))
       const [l1, l2, follower] = [file.l1, file.l2, file.follower].map((url) => walletOf(url, read("user.key")))
-      const deposit = (to, value, more = {}) => l1.writeContract({ address: file.l1Bridge, abi, functionName: "deposit", args: [to], value, ...more })
-      const arrives = (address) => until(`${address} has ether`, () => l2.getBalance({ address }), { within: "5 minutes" })
+      const deposit = (to, value, more = {}) =>
+        l1.writeContract({ address: file.l1Bridge, abi, functionName: "deposit", args: [to], value, ...more })
+      const arrives = (address) =>
+        until(`${address} has ether`, () => l2.getBalance({ address }), { within: "5 minutes" })
       /** L1 finalizes after eight blocks, so it stands still while the test looks. */
       const dropAfter = Effect.fnUntraced(function*(before, landing) {
         yield* wait(l1.setIntervalMining({ interval: 0 }))
         const first = yield* wait(l1.getBlockNumber())
         yield* before
-        yield* until("the transaction is pending", async () => await l1.getTransactionCount({ ...l1.account, blockTag: "pending" }) > landing)
+        yield* until(
+          "the transaction is pending",
+          async () => await l1.getTransactionCount({ ...l1.account, blockTag: "pending" }) > landing
+        )
         yield* wait(l1.mine({ blocks: 3 }))
         return Effect.promise(async () => {
           await l1.request({ method: "anvil_reorg", params: [Number(await l1.getBlockNumber() - first), []] })
@@ -130,17 +158,34 @@ it.live.skipIf(!hasGo || !hasRust)(
       yield* arrives(refuser)
       kill(...programs)
       assert.strictEqual(yield* arrives(addressOf(41)), parseEther("1"))
-      const balances = yield* wait(Promise.all([refuser, ...Array.range(0, 40).map(addressOf)].map((address) => l2.getBalance({ address }))))
+      const balances = yield* wait(
+        Promise.all([refuser, ...Array.range(0, 40).map(addressOf)].map((address) => l2.getBalance({ address })))
+      )
       assert.deepStrictEqual(balances, [40n * least, 0n, ...Array.replicate(least, 40)])
       assert.notInclude(read("logs/relayer.log"), "reverted")
 
       const leave = (ether) =>
-        mined(l2, l2.writeContract({ address: l2Bridge, abi, functionName: "withdraw", args: [addressOf(50)], value: parseEther(ether) }))
+        mined(
+          l2,
+          l2.writeContract({
+            address: l2Bridge,
+            abi,
+            functionName: "withdraw",
+            args: [addressOf(50)],
+            value: parseEther(ether)
+          })
+        )
       const { blockNumber, transactionHash } = yield* leave("1.5")
       const finish = withdraw.replace("HASH", transactionHash)
       kill("sequencer-geth", "follower-geth")
-      const locate = Effect.map(run(`lignum locate ${blockNumber} --join data/join.json --l1 ${file.l1} --json || echo {}`), ({ stdout }) => JSON.parse(stdout))
-      const { batch } = yield* until("the withdrawal is final", locate, { holds: ({ isFinal }) => isFinal, within: "10 minutes" })
+      const locate = Effect.map(
+        run(`lignum locate ${blockNumber} --join data/join.json --l1 ${file.l1} --json || echo {}`),
+        ({ stdout }) => JSON.parse(stdout)
+      )
+      const { batch } = yield* until("the withdrawal is final", locate, {
+        holds: ({ isFinal }) => isFinal,
+        within: "10 minutes"
+      })
       const open = async () => (await (await fetch(`${file.ledger}/open-header`)).json()).header.number >= batch
       yield* until("the validator serves that batch as open", open)
 
@@ -159,7 +204,10 @@ it.live.skipIf(!hasGo || !hasRust)(
       const faults = {
         "the L2's bridge has other code": { relayer: l1.account.address },
         "was not made from L1Bridge.sol for this rollup": { registry: file.l1Bridge },
-        "start with 1 ETH, and L1 backs 0.9 ETH": { creation: poor.transactionHash, l1Bridge: getAddress(poor.contractAddress) },
+        "start with 1 ETH, and L1 backs 0.9 ETH": {
+          creation: poor.transactionHash,
+          l1Bridge: getAddress(poor.contractAddress)
+        },
         "L1 has the chain id 1.": { l1: (yield* Anvil.start({ port: 0, chainId: 1 })).url }
       }
       // A copy, because the running programs read `bridge.json`.
@@ -169,7 +217,8 @@ it.live.skipIf(!hasGo || !hasRust)(
         writeFileSync(at("../copy/data/bridge.json"), JSON.stringify({ ...file, ...changes }))
         return refusalOf(`cd ../copy && ${check}`)
       }
-      for (const [fault, changes] of Object.entries(faults)) assert.match(yield* checkCopy(changes), new RegExp(`${fault}[^✓]*$(?<!accepted\n)`))
+      for (const [fault, changes] of Object.entries(faults))
+        assert.match(yield* checkCopy(changes), new RegExp(`${fault}[^✓]*$(?<!accepted\n)`))
       assert.include((yield* run(check)).stdout, "✓ the key folder")
       writeFileSync(at("judged/rules.bin"), `{"allowWithdrawals":true}`)
       assert.include(yield* checkCopy({}), "a key folder lets validators create ether")
@@ -179,11 +228,18 @@ it.live.skipIf(!hasGo || !hasRust)(
       const args = [82n, [{ to: l1.account.address, amount: parseEther("1000") }]]
       const invented = yield* mined(l2, thief.writeContract({ address: l2Bridge, abi, functionName: "deliver", args }))
       const theft = yield* leave("500")
-      yield* until("the follower objects", () => read("logs/follower.log").includes(`block ${invented.blockNumber} is not final`))
+      yield* until(
+        "the follower objects",
+        () => read("logs/follower.log").includes(`block ${invented.blockNumber} is not final`)
+      )
       assert.include(yield* refusalOf(withdraw.replace("HASH", theft.transactionHash)), "L1 refuses this withdrawal")
       assert.strictEqual((yield* wait(follower.getBlock({ blockTag: "finalized" }))).number, invented.blockNumber - 1n)
     }).pipe(
-      Effect.onError(() => Effect.sync(() => console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`logs/${name}.log`).slice(-1_500)}`))))
+      Effect.onError(() =>
+        Effect.sync(() =>
+          console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`logs/${name}.log`).slice(-1_500)}`))
+        )
+      )
     )
   })
 )

@@ -7,7 +7,10 @@ import { expect, it } from "vitest"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
 const forge = (...words) =>
-  promisify(execFile)(join(packageRoot, "node_modules/.bin/forge"), words, { cwd: packageRoot, env: { ...process.env, FOUNDRY_PROFILE: "ether-bridge" } })
+  promisify(execFile)(join(packageRoot, "node_modules/.bin/forge"), words, {
+    cwd: packageRoot,
+    env: { ...process.env, FOUNDRY_PROFILE: "ether-bridge" }
+  })
     .catch(({ stderr, stdout }) => Promise.reject(new Error(stdout + stderr)))
 
 it("the ether bridge's contracts are formatted, and pass their tests and invariants", async () => {

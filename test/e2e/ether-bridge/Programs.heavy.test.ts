@@ -6,7 +6,17 @@ import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { commitmentToVersionedHash, concat, createPublicClient, fromRlp, http, pad, parseEther, toHex, toRlp } from "viem"
+import {
+  commitmentToVersionedHash,
+  concat,
+  createPublicClient,
+  fromRlp,
+  http,
+  pad,
+  parseEther,
+  toHex,
+  toRlp
+} from "viem"
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -21,7 +31,8 @@ const copied = Effect.gen(function*() {
   const example = join(packageRoot, "examples/ether-bridge")
   const folder = yield* temporaryFolder
   const at = (name) => join(folder, name)
-  for (const name of readdirSync(example).filter((each) => /\.(ts|json)$/.test(each))) cpSync(join(example, name), at(name))
+  for (const name of readdirSync(example).filter((each) => /\.(ts|json)$/.test(each)))
+    cpSync(join(example, name), at(name))
   symlinkSync(join(packageRoot, "node_modules"), at("node_modules"))
   for (const name of ["bin", "data/blocks"]) mkdirSync(at(name), { recursive: true })
   return { ...(yield* guideShell("", folder)), at }
@@ -32,7 +43,13 @@ const signWithBlob = async (account) => {
   const infinity = pad("0xc0", { dir: "right", size: 48 })
   const blobVersionedHashes = [commitmentToVersionedHash({ commitment: infinity })]
   const fees = { maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 10n ** 10n, maxFeePerBlobGas: 10n ** 10n }
-  const signed = await account.signTransaction({ chainId: 1337, to: account.address, gas: 100_000n, blobVersionedHashes, ...fees })
+  const signed = await account.signTransaction({
+    chainId: 1337,
+    to: account.address,
+    gas: 100_000n,
+    blobVersionedHashes,
+    ...fees
+  })
   const sidecar = ["0x01", [pad("0x", { size: 131_072 })], [infinity], Array(128).fill(infinity)]
   return concat(["0x03", toRlp([fromRlp(`0x${signed.slice(4)}`), ...sidecar])])
 }
@@ -74,7 +91,8 @@ it.live(
     // These STAND-INS fail, so the start ends at its first use of geth.
     for (const name of ["geth", "prover"]) writeFileSync(at(`bin/${name}`), "#!/bin/sh\nexit 1\n", { mode: 0o755 })
     writeFileSync(at("data/genesis.json"), "earlier")
-    const start = (flags) => Effect.map(run(`node start.ts --l1-port 0 --l2-port 0 ${flags} 2>&1 || true`), (it) => it.stdout)
+    const start = (flags) =>
+      Effect.map(run(`node start.ts --l1-port 0 --l2-port 0 ${flags} 2>&1 || true`), (it) => it.stdout)
     assert.include(yield* start(""), "Nothing is erased")
     assert.include(yield* start("--new"), "Starting L1 and the L2")
     const moved = readdirSync(at(".")).find((name) => name.endsWith("-data"))

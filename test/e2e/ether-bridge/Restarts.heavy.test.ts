@@ -35,7 +35,13 @@ const ask = (url, method) =>
   })
 
 const play = Effect.gen(function*() {
-  const { at, run, said, start } = yield* copyExample({ folder: "ether-bridge", files, ports: [1], changes: {}, guide: "" })
+  const { at, run, said, start } = yield* copyExample({
+    folder: "ether-bridge",
+    files,
+    ports: [1],
+    changes: {},
+    guide: ""
+  })
   mkdirSync(at("bin"))
   symlinkSync(buildGeth(), at("bin/geth"))
   symlinkSync(buildGo("prover", "./prover"), at("bin/prover"))
@@ -43,7 +49,8 @@ const play = Effect.gen(function*() {
   const read = (name) => readFileSync(at(`data/${name}`), "utf8").trim()
   const starts = () => said().match(/ {2}Rollup +\S+/g) ?? []
   const isGone = (name) => !readdirSync("/proc").includes(read(`logs/${name}.pid`))
-  const parentOf = (name) => Number(/PPid:\s+(\d+)/.exec(readFileSync(`/proc/${read(`logs/${name}.pid`)}/status`, "utf8"))[1])
+  const parentOf = (name) =>
+    Number(/PPid:\s+(\d+)/.exec(readFileSync(`/proc/${read(`logs/${name}.pid`)}/status`, "utf8"))[1])
 
   const begin = Effect.fnUntraced(function*(flags) {
     const earlier = starts().length
@@ -64,8 +71,10 @@ const play = Effect.gen(function*() {
     const options = { account: privateKeyToAccount(read("user.key")), transport: http(url), cacheTime: 0 }
     return createWalletClient(options).extend(publicActions)
   })
-  const deposit = (to, ether) => mined(l1, { address: file.l1Bridge, functionName: "deposit", args: [to], value: parseEther(ether) })
-  const withdraw = (to) => mined(l2, { address: l2Bridge, functionName: "withdraw", args: [to], value: parseEther("1") })
+  const deposit = (to, ether) =>
+    mined(l1, { address: file.l1Bridge, functionName: "deposit", args: [to], value: parseEther(ether) })
+  const withdraw = (to) =>
+    mined(l2, { address: l2Bridge, functionName: "withdraw", args: [to], value: parseEther("1") })
   assert.isNull((yield* wait(ask(file.l2, "eth_chainId"))).headers.get("access-control-allow-origin"))
   yield* deposit(l1.account.address, "10")
   yield* until("the deposit has arrived", () => l2.getBalance(l2.account))
@@ -77,9 +86,13 @@ const play = Effect.gen(function*() {
     assert.strictEqual(yield* wait(l2.getBalance({ address: addressOf(`1${i}0`) })), 0n)
     yield* end(signal, file)
     assert.strictEqual((yield* begin(i === 0 ? "" : "--host localhost")).l1Bridge, file.l1Bridge)
-    for (let twice = 0; twice < 2; twice++) assert.include((yield* run(`node withdraw.ts ${hash}`)).stdout, "L1 has paid 1 ETH")
+    for (let twice = 0; twice < 2; twice++)
+      assert.include((yield* run(`node withdraw.ts ${hash}`)).stdout, "L1 has paid 1 ETH")
     assert.strictEqual(yield* wait(l1.getBalance({ address: addressOf(`2${i}0`) })), parseEther("1"))
-    assert.strictEqual(yield* until("it has arrived", () => l2.getBalance({ address: addressOf(`1${i}0`) })), parseEther("2"))
+    assert.strictEqual(
+      yield* until("it has arrived", () => l2.getBalance({ address: addressOf(`1${i}0`) })),
+      parseEther("2")
+    )
   }
   assert.strictEqual(yield* wait(l1.getBalance({ address: file.l1Bridge })), parseEther("13"))
   assert.strictEqual(new Set(starts().map((line) => line.split("#")[1])).size, 1)

@@ -20,7 +20,11 @@ import { buildBlock, makeRandomBlocks } from "./randomBlocks.ts"
 import { number, signed } from "./signing.ts"
 import { assemble, genesisAccounts } from "./transactions.ts"
 
-const test = (name, body) => it.live.skipIf(!hasGo || !hasRust)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const test = (name, body) =>
+  it.live.skipIf(!hasGo || !hasRust)(
+    name,
+    () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
 
 /** Positions in a header. */
 const gasLimitAt = 9
@@ -30,13 +34,19 @@ const slotAt = 22
 
 /** A block's timestamp is its height. */
 const openChain = Effect.fnUntraced(function*({ amsterdamTime = 0, gasLimit = 30_000_000n }) {
-  const geth = yield* startChain({ alloc: { ...genesisAccounts(100), ...limitAccounts }, forks: { amsterdamTime }, gasLimit })
+  const geth = yield* startChain({
+    alloc: { ...genesisAccounts(100), ...limitAccounts },
+    forks: { amsterdamTime },
+    gasLimit
+  })
   const source = yield* sourceAt(geth.url)
   const { prove } = yield* startJudge
   const rules = { genesis: { config: geth.genesis.config }, allowWithdrawals: true }
   const sign = async (transactions) => {
     const next = await nextBlock(geth.client)
-    return Promise.all(transactions.map((each, i) => signed({ ...usualTerms(next), nonce: next.nonce + BigInt(i), ...each })))
+    return Promise.all(
+      transactions.map((each, i) => signed({ ...usualTerms(next), nonce: next.nonce + BigInt(i), ...each }))
+    )
   }
 
   /** Fails with geth's reason. Otherwise the program must accept the new block, which this returns. */
@@ -47,7 +57,8 @@ const openChain = Effect.fnUntraced(function*({ amsterdamTime = 0, gasLimit = 30
     assert.deepInclude(yield* prove(rules, source, block.height), { hash: block.hash })
     return block
   })
-  const refusalOf = ({ height }, change) => Effect.map(prove(rules, changingBlocks(source, change), height), ({ invalid }) => invalid)
+  const refusalOf = ({ height }, change) =>
+    Effect.map(prove(rules, changingBlocks(source, change), height), ({ invalid }) => invalid)
   return { addBlock, geth, prove, refusalOf, rules, sign, source }
 })
 
@@ -57,12 +68,18 @@ test("accepts a batch across the fork, but only under rules with the fork's time
   const { geth, prove, rules, source } = yield* openChain({ amsterdamTime: 11, gasLimit: 60_000_000n })
   const random = seededRandom("1", "fork")
   for (const hasStateGas of [false, true]) {
-    yield* Effect.promise(() => makeRandomBlocks(geth, random, 10, { bystanders: 100, hasDelegations: true, hasStateGas }))
+    yield* Effect.promise(() =>
+      makeRandomBlocks(geth, random, 10, { bystanders: 100, hasDelegations: true, hasStateGas })
+    )
   }
   const { hash } = yield* source.block(20)
   assert.deepInclude(yield* prove(rules, source, 1, 20), { hash })
   assert.deepInclude(yield* prove(rules, yield* sourceAt(yield* changingWitnesses(geth, omitAll)), 1, 20), { hash })
-  for (const [amsterdamTime, reason] of [[undefined, /block 11: .*the rules do not/], [12, /block 11: .*the rules do not/], [10, /block 10: .*access list/i]]) {
+  for (const [amsterdamTime, reason] of [
+    [undefined, /block 11: .*the rules do not/],
+    [12, /block 11: .*the rules do not/],
+    [10, /block 10: .*access list/i]
+  ]) {
     const { invalid } = yield* prove({ genesis: { config: { ...geth.genesis.config, amsterdamTime } } }, source, 1, 20)
     assert.match(invalid, reason)
   }
@@ -83,12 +100,16 @@ test("checks the new fields of a header, and takes only the slot's number on tru
     [/gas used/i, withField(gasUsedAt, number(21_000n))],
     [/gas used/i, withField(gasUsedAt, number(21_000n + newAccountGas))]
   ]
-  for (const [i, [reason, change]] of lies.entries()) assert.match(yield* refusalOf(transfer, change), reason, `lie ${i}`)
+  for (const [i, [reason, change]] of lies.entries())
+    assert.match(yield* refusalOf(transfer, change), reason, `lie ${i}`)
   assert.strictEqual(transfer.gas, newAccountGas)
 
   const otherSlot = withField(slotAt, number(2n ** 64n - 1n))
   assert.isUndefined(yield* refusalOf(transfer, otherSlot))
-  assert.include(yield* refusalOf(yield* addBlock([{ data: assemble("SLOTNUM", 0, "SSTORE") }]), otherSlot), "another state root")
+  assert.include(
+    yield* refusalOf(yield* addBlock([{ data: assemble("SLOTNUM", 0, "SSTORE") }]), otherSlot),
+    "another state root"
+  )
 })
 
 const idle = (gas) => ({ to: rich.address, gas })

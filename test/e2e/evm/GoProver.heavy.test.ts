@@ -24,7 +24,8 @@ import { buildGo } from "./builds.ts"
 import { changingWitnesses, mint, omitAll, omitOne, sourceAt, startChain } from "./chain.ts"
 import { genesisAccounts, randomTransaction } from "./transactions.ts"
 
-const test = (name, body) => it.live.skipIf(!hasGo)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const test = (name, body) =>
+  it.live.skipIf(!hasGo)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 const manifest = JSON.parse(readFileSync(join(packageRoot, "examples/evm/keys/manifest.json"), "utf8"))
 const decodeWitness = Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness))
@@ -33,29 +34,40 @@ const decodeWitness = Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness))
 const devChain = { forks: { amsterdamTime: 0, bogotaTime: 0 }, alloc: genesisAccounts(100) }
 
 /** Proves all blocks as one batch. Returns "proven", or why not. */
-const prove = Effect.fnUntraced(function*({ programs }, url, { hasLedger = true, words = manifest.command.slice(1) } = {}) {
-  const source = yield* sourceAt(url)
-  const [start, ...blocks] = yield* Effect.forEach(Array.range(0, yield* source.finalHeight), source.block)
-  programs.write("witness", Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString())
-  programs.write("keys/manifest.json", { ...manifest, command: [buildGo("prover", "./prover"), ...words] })
-  const parent = genesis(start.stateRoot, start.hash)
-  const { hash, stateRoot } = blocks.at(-1)
-  const header = childOf(parent, { gas: blocks.reduce((sum, { gas }) => sum + gas, 0n), stateRoot, transactionsRoot: hash })
-  const witness = decodeWitness({ parent, header, data: { source: "evm" }, file: { size: 0, sha256: hash } })
-  const ledger = { url: yield* listenHttp(partRoute(source), { host: "127.0.0.1", port: 0 }, streamLimits) }
-  return yield* ProofSystem.use(({ proveBlock }) => proveBlock(witness, alice, quiet)).pipe(
-    Effect.provideService(WitnessFiles, () => Effect.succeed(programs.at("witness"))),
-    Effect.provideContext(hasLedger ? yield* witnessFilesFrom({ ledger, data: programs.folder }, fetchOnce) : Context.empty()),
-    Effect.provide(CommandProofs.layer({ keys: programs.at("keys"), workers: 1 })),
-    Effect.match({ onSuccess: () => "proven", onFailure: ({ message }) => message })
-  )
-}, Effect.scoped)
+const prove = Effect.fnUntraced(
+  function*({ programs }, url, { hasLedger = true, words = manifest.command.slice(1) } = {}) {
+    const source = yield* sourceAt(url)
+    const [start, ...blocks] = yield* Effect.forEach(Array.range(0, yield* source.finalHeight), source.block)
+    programs.write("witness", Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString())
+    programs.write("keys/manifest.json", { ...manifest, command: [buildGo("prover", "./prover"), ...words] })
+    const parent = genesis(start.stateRoot, start.hash)
+    const { hash, stateRoot } = blocks.at(-1)
+    const header = childOf(parent, {
+      gas: blocks.reduce((sum, { gas }) => sum + gas, 0n),
+      stateRoot,
+      transactionsRoot: hash
+    })
+    const witness = decodeWitness({ parent, header, data: { source: "evm" }, file: { size: 0, sha256: hash } })
+    const ledger = { url: yield* listenHttp(partRoute(source), { host: "127.0.0.1", port: 0 }, streamLimits) }
+    return yield* ProofSystem.use(({ proveBlock }) => proveBlock(witness, alice, quiet)).pipe(
+      Effect.provideService(WitnessFiles, () => Effect.succeed(programs.at("witness"))),
+      Effect.provideContext(
+        hasLedger ? yield* witnessFilesFrom({ ledger, data: programs.folder }, fetchOnce) : Context.empty()
+      ),
+      Effect.provide(CommandProofs.layer({ keys: programs.at("keys"), workers: 1 })),
+      Effect.match({ onSuccess: () => "proven", onFailure: ({ message }) => message })
+    )
+  },
+  Effect.scoped
+)
 
 test("proves a batch whose witnesses lack parts, or have headers in RLP", function*() {
   const geth = yield* startChain(devChain)
   const random = seededRandom("parts")
   for (let i = 0; i < 8; i++) {
-    yield* Effect.promise(async () => geth.makeBlock([await randomTransaction(geth, random, { bystanders: 100, hasDelegations: true })]))
+    yield* Effect.promise(async () =>
+      geth.makeBlock([await randomTransaction(geth, random, { bystanders: 100, hasDelegations: true })])
+    )
   }
   // This reads the hash of block 5.
   yield* Effect.promise(() => geth.makeBlock([{ data: "0x600540" }]))
@@ -65,7 +77,10 @@ test("proves a batch whose witnesses lack parts, or have headers in RLP", functi
     assert.strictEqual(yield* prove(geth, url), "proven")
   }
   const rlpOf = ({ number }) => geth.client.request({ method: "debug_getRawHeader", params: [number] })
-  const likeReth = yield* changingWitnesses(geth, async (witness) => witness.headers = await Promise.all(witness.headers.map(rlpOf)))
+  const likeReth = yield* changingWitnesses(
+    geth,
+    async (witness) => witness.headers = await Promise.all(witness.headers.map(rlpOf))
+  )
   assert.strictEqual(yield* prove(geth, likeReth, { hasLedger: false }), "proven")
 })
 
@@ -74,7 +89,10 @@ test("refuses withdrawals, unless the key folder allows them, and does not start
   yield* mint(geth)
   assert.include(yield* prove(geth, geth.url), "it has withdrawals")
   assert.strictEqual(yield* prove(geth, geth.url, { words: ["dev", "--withdrawals=allow"] }), "proven")
-  assert.throws(() => execFileSync(buildGo("prover", "./prover"), ["dev"], { stdio: "pipe" }), /must state the rollup's rule/)
+  assert.throws(
+    () => execFileSync(buildGo("prover", "./prover"), ["dev"], { stdio: "pipe" }),
+    /must state the rollup's rule/
+  )
 })
 
 for (const [scheme, missing] of [["hash", []], ["path", ["missing parts of witnesses"]]]) {
@@ -84,7 +102,8 @@ for (const [scheme, missing] of [["hash", []], ["path", ["missing parts of witne
     geth.programs.write("rollup.json", { source: { kind: "evm", finality: "latest" } })
     const words = ["check", "source", "--source", geth.url, "--config", geth.programs.at("rollup.json"), "--json"]
     const ended = yield* Effect.promise(() => lignumHere(words))
-    const subjectsOf = (wanted) => lastLine(ended).checks.filter(({ result }) => result === wanted).map(({ subject }) => subject)
+    const subjectsOf = (wanted) =>
+      lastLine(ended).checks.filter(({ result }) => result === wanted).map(({ subject }) => subject)
     assert.deepStrictEqual(subjectsOf("missing"), missing)
     assert.deepStrictEqual(subjectsOf("unchecked"), ["start"])
     assert.strictEqual(ended.code === 0, missing.length === 0)

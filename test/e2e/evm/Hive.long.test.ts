@@ -29,11 +29,14 @@ const hiveFile = (name) => {
 }
 
 /** Outside of its development mode, geth would look for peers. */
-const withoutPeers = "[Node.P2P]\nListenAddr = \"\"\nNoDial = true\nNoDiscovery = true\nMaxPeers = 0\nBootstrapNodes = []\nBootstrapNodesV5 = []\n"
+const withoutPeers =
+  "[Node.P2P]\nListenAddr = \"\"\nNoDial = true\nNoDiscovery = true\nMaxPeers = 0\nBootstrapNodes = []\nBootstrapNodesV5 = []\n"
 
 const serveChain = Effect.gen(function*() {
   const programs = new Programs()
-  yield* Effect.addFinalizer(() => Effect.promise(() => programs.kill().then(() => rmSync(programs.folder, { recursive: true }))))
+  yield* Effect.addFinalizer(() =>
+    Effect.promise(() => programs.kill().then(() => rmSync(programs.folder, { recursive: true })))
+  )
   const [port, enginePort] = yield* freePorts(2)
   const url = `http://127.0.0.1:${port}`
   const geth = [buildGeth(), "--datadir=chain", "--state.scheme=hash", "--gcmode=archive", "--cache=64"]
@@ -41,22 +44,45 @@ const serveChain = Effect.gen(function*() {
   yield* Effect.promise(async () => {
     await programs.run([...geth, "init", hiveFile("genesis.json")])
     await programs.run([...geth, "import", hiveFile("chain.rlp")])
-    const alone = ["--config=geth.toml", "--networkid=1337", "--nodiscover", "--nat=none", "--ipcdisable", "--syncmode=full"]
-    programs.start("geth", [...geth, ...alone, `--authrpc.port=${enginePort}`, "--http", "--http.api=eth,debug,web3", `--http.port=${port}`])
+    const alone = [
+      "--config=geth.toml",
+      "--networkid=1337",
+      "--nodiscover",
+      "--nat=none",
+      "--ipcdisable",
+      "--syncmode=full"
+    ]
+    programs.start("geth", [
+      ...geth,
+      ...alone,
+      `--authrpc.port=${enginePort}`,
+      "--http",
+      "--http.api=eth,debug,web3",
+      `--http.port=${port}`
+    ])
     await until("geth", () => fetch(url))
   })
   return url
 })
 
-it.live.skipIf(!hasGo || !hasRust)("the program accepts all blocks from Cancun to Amsterdam, in batches of 17", () =>
-  Effect.gen(function*() {
-    const source = yield* sourceAt(yield* serveChain)
-    const judge = yield* startJudge
-    const { config } = JSON.parse(readFileSync(hiveFile("genesis.json"), "utf8"))
-    expect(config.amsterdamTime).toBeLessThan((yield* source.block(heights.at(-1))).timestamp)
-    for (const batch of Array.chunksOf(heights, 17)) {
-      const last = yield* source.block(batch.at(-1))
-      const answer = yield* judge.prove({ genesis: { config }, allowWithdrawals: true }, source, batch[0], last.height)
-      expect(answer, `the batch from block ${batch[0]} on`).toMatchObject({ hash: last.hash })
-    }
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), { timeout: 3_600_000 })
+it.live.skipIf(!hasGo || !hasRust)(
+  "the program accepts all blocks from Cancun to Amsterdam, in batches of 17",
+  () =>
+    Effect.gen(function*() {
+      const source = yield* sourceAt(yield* serveChain)
+      const judge = yield* startJudge
+      const { config } = JSON.parse(readFileSync(hiveFile("genesis.json"), "utf8"))
+      expect(config.amsterdamTime).toBeLessThan((yield* source.block(heights.at(-1))).timestamp)
+      for (const batch of Array.chunksOf(heights, 17)) {
+        const last = yield* source.block(batch.at(-1))
+        const answer = yield* judge.prove(
+          { genesis: { config }, allowWithdrawals: true },
+          source,
+          batch[0],
+          last.height
+        )
+        expect(answer, `the batch from block ${batch[0]} on`).toMatchObject({ hash: last.hash })
+      }
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)),
+  { timeout: 3_600_000 }
+)

@@ -20,7 +20,11 @@ import { buildBlock, makeRandomBlocks, missedLimits } from "./randomBlocks.ts"
 import { number, signed } from "./signing.ts"
 import { genesisAccounts, makeAwkwardBlocks } from "./transactions.ts"
 
-const test = (name, body) => it.live.skipIf(!hasGo || !hasRust)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const test = (name, body) =>
+  it.live.skipIf(!hasGo || !hasRust)(
+    name,
+    () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
 
 const seed = process.env.LIGNUM_TEST_SEED ?? "1"
 const bystanders = 1_000
@@ -48,9 +52,21 @@ const blobs = (target, max) => ({ target, max, baseFeeUpdateFraction: 3_338_477 
 const chains = [
   { fork: "Cancun", blocks: 300, baseFee: 2n ** 64n - 1n, forks: { pragueTime: undefined, osakaTime: undefined } },
   { fork: "Prague", blocks: 300, baseFee: 2n ** 64n, forks: { osakaTime: undefined } },
-  { fork: "Osaka", blocks: 500, baseFee: 2n ** 64n - 2n, forks: { blobSchedule: { cancun: blobs(3, 6), prague: blobs(1, 8) } } },
+  {
+    fork: "Osaka",
+    blocks: 500,
+    baseFee: 2n ** 64n - 2n,
+    forks: { blobSchedule: { cancun: blobs(3, 6), prague: blobs(1, 8) } }
+  },
   // The largest contract takes 100 million gas.
-  { fork: "Amsterdam", blocks: 500, baseFee: 2n ** 66n, forks: { amsterdamTime: 0 }, gasLimit: 150_000_000, limits: amsterdamLimits }
+  {
+    fork: "Amsterdam",
+    blocks: 500,
+    baseFee: 2n ** 66n,
+    forks: { amsterdamTime: 0 },
+    gasLimit: 150_000_000,
+    limits: amsterdamLimits
+  }
 ]
 
 for (const { baseFee, blocks, fork, forks, gasLimit = 30_000_000, limits = {} } of chains) {
@@ -68,7 +84,8 @@ for (const { baseFee, blocks, fork, forks, gasLimit = 30_000_000, limits = {} } 
     let incomplete = 0
     for (const { bytes, height, name, refusal } of drawn) {
       const { parts, ...answer } = yield* judge.prove(rules, source, height)
-      if (answer.hash !== (yield* source.block(height)).hash) differences.push(`block ${height}, ${name}: ${JSON.stringify(answer)}`)
+      if (answer.hash !== (yield* source.block(height)).hash)
+        differences.push(`block ${height}, ${name}: ${JSON.stringify(answer)}`)
       if (parts > 0) incomplete++
       if (refusal === undefined) continue
       const { invalid } = yield* judge.prove(rules, changingBlocks(source, withOnly(bytes)), height)
@@ -95,7 +112,11 @@ for (const { baseFee, blocks, fork, forks, gasLimit = 30_000_000, limits = {} } 
 test("accepts a fee cap of 2^64, and refuses each false input around it for its own reason", function*() {
   // The first block's base fee is 1 gwei, which ethrex assumes for a header that has none.
   const geth = yield* startChain({ alloc: limitAccounts, baseFee: 1_142_857_142n })
-  const terms = { ...usualTerms(yield* Effect.promise(() => nextBlock(geth.client))), to: recorder, maxFeePerGas: 2n ** 64n }
+  const terms = {
+    ...usualTerms(yield* Effect.promise(() => nextBlock(geth.client))),
+    to: recorder,
+    maxFeePerGas: 2n ** 64n
+  }
   const sign = (change) => Effect.promise(() => signed({ ...terms, ...change }))
   const honest = yield* sign({})
   yield* Effect.promise(() => buildBlock(geth, [honest]))
@@ -113,7 +134,12 @@ test("accepts a fee cap of 2^64, and refuses each false input around it for its 
     [/Transactions root/, ([header, , ...rest]) => [header, [otherCap], ...rest]],
     // Another cap under the same signature has another sender, who has nothing.
     [/Insufficient account funds/, withOnly(otherCap)],
-    [/Insufficient account funds/, withOnly(edited((fromRlp(slice(yield* sign({ maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }), 1))).with(3, fields[3])))],
+    [
+      /Insufficient account funds/,
+      withOnly(
+        edited((fromRlp(slice(yield* sign({ maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }), 1))).with(3, fields[3]))
+      )
+    ],
     [/Insufficient account funds/, withOnly(yield* sign({ maxFeePerGas: 2n ** 190n }))],
     [/signature/i, withOnly(edited(mirrored))],
     [/signature/i, withOnly(edited(fields.with(9, "0x02")))],
@@ -130,10 +156,13 @@ test("accepts a fee cap of 2^64, and refuses each false input around it for its 
     [/cannot be decoded/, inHeader((header) => header.toSpliced(16, 1))],
     [/cannot be decoded/, (block) => block.slice(0, 3)]
   ]
-  for (const [i, [reason, change]] of lies.entries()) assert.match((yield* answerTo(change)).invalid, reason, `lie ${i}`)
+  for (const [i, [reason, change]] of lies.entries())
+    assert.match((yield* answerTo(change)).invalid, reason, `lie ${i}`)
 
   // Osaka's limit counts the bytes of the true fee cap.
-  const block = fromRlp(yield* Effect.promise(() => geth.client.request({ method: "debug_getRawBlock", params: ["0x1"] })))
+  const block = fromRlp(
+    yield* Effect.promise(() => geth.client.request({ method: "debug_getRawBlock", params: ["0x1"] }))
+  )
   const withData = (length) => withOnly(edited(fields.with(7, filled(length))))
   const room = 8_000_000 + 2 ** 23 - size(toRlp(withData(8_000_000)(block)))
   assert.notInclude((yield* answerTo(withData(room))).invalid, "more bytes than Osaka allows")
@@ -177,12 +206,29 @@ test("the genesis check refuses unknown rules, and an account with only storage"
   const { ask } = yield* startJudge
   const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 0, terminalTotalDifficulty: 0 }
   const refusalOf = (genesis) => Effect.map(ask({ genesis }), ({ invalid }) => invalid)
-  for (const name of ["qbft", "clique", "zeroBaseFee", "contractSizeLimit", "ramanujanBlock", "allowWithdrawals", "bogotaTime", "hegotaTime"]) {
+  for (const name of [
+    "qbft",
+    "clique",
+    "zeroBaseFee",
+    "contractSizeLimit",
+    "ramanujanBlock",
+    "allowWithdrawals",
+    "bogotaTime",
+    "hegotaTime"
+  ]) {
     assert.include(yield* refusalOf({ config: { ...config, [name]: 1 } }), `\`config.${name}\` is unknown`)
   }
   assert.include(yield* refusalOf({ config: { ...config, amsterdamTime: 0 } }), "`config.osakaTime` must be a number")
-  const withAccount = (fields) => ({ config, alloc: { "0x01": { storage: { [pad("0x01")]: pad("0x01") }, ...fields } } })
-  for (const fields of [{}, { nonce: "0x00", code: "0x" }, { nonce: 0 }, { storage: undefined, Storage: { "0x01": "0x01" } }]) {
+  const withAccount = (fields) => ({
+    config,
+    alloc: { "0x01": { storage: { [pad("0x01")]: pad("0x01") }, ...fields } }
+  })
+  for (const fields of [
+    {},
+    { nonce: "0x00", code: "0x" },
+    { nonce: 0 },
+    { storage: undefined, Storage: { "0x01": "0x01" } }
+  ]) {
     assert.include(yield* refusalOf(withAccount(fields)), "EIP-7610")
   }
   for (const fields of [{ nonce: "0x1" }, { code: "0x00" }, { storage: { "0x01": "0x00" } }]) {
@@ -193,19 +239,37 @@ test("the genesis check refuses unknown rules, and an account with only storage"
 test("the genesis check warns of numbers that could overflow, and of a blob schedule that geth ignores", function*() {
   const { ask } = yield* startJudge
   const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 0 }
-  const warningsOf = (genesis) => Effect.map(ask({ genesis: { config, ...genesis } }), ({ warnings }) => warnings.join())
+  const warningsOf = (genesis) =>
+    Effect.map(ask({ genesis: { config, ...genesis } }), ({ warnings }) => warnings.join())
   const half = 2n ** 199n
   const scheduled = (osaka) => ({ config: { ...config, blobSchedule: { prague: blobs(6, 9), osaka } } })
-  assert.strictEqual(yield* warningsOf({ ...scheduled(blobs(6, 9)), alloc: { "0x01": { balance: toHex(half), nonce: 5 } } }), "")
-  assert.include(yield* warningsOf({ alloc: { "0x01": { balance: toHex(half) }, "0x02": { Balance: String(half + half / 100n) } } }), "2^200 wei")
+  assert.strictEqual(
+    yield* warningsOf({ ...scheduled(blobs(6, 9)), alloc: { "0x01": { balance: toHex(half), nonce: 5 } } }),
+    ""
+  )
+  assert.include(
+    yield* warningsOf({ alloc: { "0x01": { balance: toHex(half) }, "0x02": { Balance: String(half + half / 100n) } } }),
+    "2^200 wei"
+  )
   assert.include(yield* warningsOf({ alloc: { "0x01": { nonce: toHex(2n ** 63n) } } }), "nonce of 2^63")
   assert.include(yield* warningsOf(scheduled(blobs(9, 12))), "keeps Prague's schedule")
-  assert.include(yield* warningsOf({ config: { ...config, blobSchedule: { amsterdam: blobs(9, 12) } } }), "keeps the previous schedule")
+  assert.include(
+    yield* warningsOf({ config: { ...config, blobSchedule: { amsterdam: blobs(9, 12) } } }),
+    "keeps the previous schedule"
+  )
 })
 
 test("the genesis check warns if Amsterdam's system contracts are missing", function*() {
   const { ask } = yield* startJudge
-  const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 0, pragueTime: 0, osakaTime: 0, amsterdamTime: 9 }
+  const config = {
+    chainId: 1,
+    londonBlock: 0,
+    shanghaiTime: 0,
+    cancunTime: 0,
+    pragueTime: 0,
+    osakaTime: 0,
+    amsterdamTime: 9
+  }
   const warningsOf = (alloc) => Effect.map(ask({ genesis: { config, alloc } }), ({ warnings }) => warnings.join())
   const deposits = { "0x0000BFF46984e3725691FA540a8C7589300D8282": { code: "0x00" } }
   const exits = { "000064d678505ad48f8ccb093bc65613800e8282": { code: "0x00" } }

@@ -25,7 +25,13 @@ const settle = async (rollup, source) => {
   const { geth, programs } = rollup
   cpSync(join(evmExample, "keys"), programs.at("keys"), { recursive: true })
   programs.write("keys/genesis.json", { config: geth.genesis.config })
-  const command = [process.execPath, join(import.meta.dirname, "nativeProver.ts"), buildJudge(), buildGo("prover", "./prover"), "genesis.json"]
+  const command = [
+    process.execPath,
+    join(import.meta.dirname, "nativeProver.ts"),
+    buildJudge(),
+    buildGo("prover", "./prover"),
+    "genesis.json"
+  ]
   programs.write("keys/manifest.json", { ...JSON.parse(programs.read("keys/manifest.json")), command })
   await moveOn(geth, 1)
   await rollup.deploy({})
@@ -42,13 +48,26 @@ const settle = async (rollup, source) => {
   assert.isTrue(full.gasUsed > full.gasLimit * 98n / 100n)
   const began = Date.now()
   await rollup.awaitSettled(await moveOn(geth, 12))
-  console.log(`${full.gasUsed} gas of failing SELFDESTRUCTs, over ${bystanders} accounts, settled in ${(Date.now() - began) / 1_000} s`)
+  console.log(
+    `${full.gasUsed} gas of failing SELFDESTRUCTs, over ${bystanders} accounts, settled in ${
+      (Date.now() - began) / 1_000
+    } s`
+  )
   assert.deepStrictEqual((await rollup.audit()).provers.map(({ error }) => error), [0])
 }
 
-it.skipIf(!hasGo || !hasRust)("blocks settle although every witness lacks parts, and proving starts 200 blocks late", () =>
-  withRollup(
-    1,
-    (rollup) => runEffect(Effect.flatMap(changingWitnesses(rollup.geth, omitOne), (source) => Effect.promise(() => settle(rollup, source)))),
-    { program: buildGeth(), alloc: genesisAccounts(bystanders) }
-  ))
+it.skipIf(!hasGo || !hasRust)(
+  "blocks settle although every witness lacks parts, and proving starts 200 blocks late",
+  () =>
+    withRollup(
+      1,
+      (rollup) =>
+        runEffect(
+          Effect.flatMap(
+            changingWitnesses(rollup.geth, omitOne),
+            (source) => Effect.promise(() => settle(rollup, source))
+          )
+        ),
+      { program: buildGeth(), alloc: genesisAccounts(bystanders) }
+    )
+)

@@ -27,7 +27,8 @@ it.live("the command in the poster's alarm settles every block after a split of 
         renameSync(`${folder}/next`, `${folder}/${client}`)
       }
     }
-    const nodeOf = (client) => `"${process.execPath}" "${packageRoot}/test/rollup/validator/chain.mjs" "${folder}/${client}"`
+    const nodeOf = (client) =>
+      `"${process.execPath}" "${packageRoot}/test/rollup/validator/chain.mjs" "${folder}/${client}"`
     grow(102, () => counts.geth)
     const stage = yield* startValidators({
       nodes: ["geth", "geth", "reth", "reth"].map(nodeOf),
@@ -36,20 +37,28 @@ it.live("the command in the poster's alarm settles every block after a split of 
     })
     const config = stage.at("rollup.json")
     const post = yield* postRollup(config, { host: "127.0.0.1", port: 0 })
-    const settled = (last) => until(`batch ${last} on L1`, post.view.present, { holds: ({ tip }) => tip.number >= last, within })
+    const settled = (last) =>
+      until(`batch ${last} on L1`, post.view.present, { holds: ({ tip }) => tip.number >= last, within })
     yield* startReleasedNode(stage, packageRoot)
     yield* settled(2)
 
     grow(106, (client) => counts[client])
     const printed = /`lignum (terms change [^`]+)`/
-    const status = yield* until("the alarm", textAt(`${post.url}/status`), { holds: (text) => printed.test(text), within })
+    const status = yield* until("the alarm", textAt(`${post.url}/status`), {
+      holds: (text) => printed.test(text),
+      within
+    })
     const command = [...printed.exec(status)[1].split(" "), "--config", config]
     expect(yield* Effect.promise(() => lignumHere(command))).toMatchObject({ code: 0 })
 
     yield* settled(6)
-    for (const url of stage.urls) expect(JSON.parse(yield* textAt(`${url}/batches?from=6`))).toMatchObject([{ height: 106 }])
+    for (const url of stage.urls)
+      expect(JSON.parse(yield* textAt(`${url}/batches?from=6`))).toMatchObject([{ height: 106 }])
     expect(yield* textAt(`${post.url}/status`)).not.toContain("QuorumMissing")
 
     const again = ["terms", "change", "--schedule", "capped", "--in", "2 hours", "--config", config, "--json"]
-    expect(lastLine(yield* Effect.promise(() => lignumHere(again))).change.schedule).toEqual({ SHA256: 2, BULK_CALLS: 3 })
+    expect(lastLine(yield* Effect.promise(() => lignumHere(again))).change.schedule).toEqual({
+      SHA256: 2,
+      BULK_CALLS: 3
+    })
   }).pipe(Effect.provide([NodeServices.layer, Logger.layer([])])))

@@ -1,4 +1,7 @@
-/** The limits that Amsterdam adds or moves, in the form of `limits.ts`. Each changes whether a transaction is valid or succeeds. */
+/**
+ * The limits that Amsterdam adds or moves, in the form of `limits.ts`. Each changes whether a transaction is valid or
+ * succeeds.
+ */
 import { concat, keccak256, pad, parseEther, slice, toHex } from "viem"
 import { delegating, filled, recorder, rich } from "./limits.ts"
 import { assemble } from "./transactions.ts"
@@ -45,15 +48,31 @@ export const amsterdamLimits = {
   "intrinsic gas of a creation": (step) => ({ gas: 24_000n + step }),
   "gas of an authorization": (step) => ({ ...delegating({ chainId: 5 }), to: idle, gas: 15_000n + 7_816n + step }),
   "gas of an access list": (step) => {
-    return { to: idle, accessList: [{ address: recorder, storageKeys: [pad("0x01")] }], gas: 15_000n + 4_900n + 52n * 64n + step }
+    return {
+      to: idle,
+      accessList: [{ address: recorder, storageKeys: [pad("0x01")] }],
+      gas: 15_000n + 4_900n + 52n * 64n + step
+    }
   },
   "gas at the floor of 64 for a byte": (step) => ({ to: idle, data: filled(1_000), gas: 15_000n + 64_000n + step }),
   // EIP-8037 and EIP-8038
   "state gas of a creation": (step) => ({ gas: 24_000n + newAccountGas + step }),
-  "state gas of a new recipient": (step, { nonce }) => ({ to: unusedAddress(nonce), value: 1n, gas: 21_000n + newAccountGas + step }),
+  "state gas of a new recipient": (step, { nonce }) => ({
+    to: unusedAddress(nonce),
+    value: 1n,
+    gas: 21_000n + newAccountGas + step
+  }),
   "state gas of a new slot": (step) => ({ to: writer, gas: 15_004n + 12_100n + stateGas(64n) + step }),
-  "floor at the cap of execution": (step) => ({ to: idle, data: filled((executionCap - 15_000n) / 64n + step), gas: 2n * executionCap }),
-  "memory at the cap of execution": (step) => ({ to: expander, data: pad(toHex(32n * (91_874n + step))), gas: 2n * executionCap }),
+  "floor at the cap of execution": (step) => ({
+    to: idle,
+    data: filled((executionCap - 15_000n) / 64n + step),
+    gas: 2n * executionCap
+  }),
+  "memory at the cap of execution": (step) => ({
+    to: expander,
+    data: pad(toHex(32n * (91_874n + step))),
+    gas: 2n * executionCap
+  }),
   // EIP-8024
   ...stackLimits("DUPN", 90n, { immediate: 90n, words: 235n }),
   ...stackLimits("SWAPN", 90n, { immediate: 90n, words: 236n }),

@@ -18,16 +18,26 @@ export const buildGo = (name, source) => {
 
 export const buildGeth = () => buildGo("geth", "github.com/ethereum/go-ethereum/cmd/geth")
 
-/** The same program without optimisation, which builds in a fraction of the time. Enough for blocks with little work. */
+/**
+ * The same program without optimisation, which builds in a fraction of the time. Enough for blocks with little work.
+ */
 export const buildSlowJudge = () => {
   const target = join(buildFolder, "sp1/unoptimised")
   const words = ["build", "--locked", "--quiet", "--release", "--package", "evm-dry-run", "--example", "judge"]
-  const env = { ...process.env, CARGO_PROFILE_RELEASE_OPT_LEVEL: "0", CARGO_PROFILE_RELEASE_LTO: "false", CARGO_PROFILE_RELEASE_CODEGEN_UNITS: "16" }
+  const env = {
+    ...process.env,
+    CARGO_PROFILE_RELEASE_OPT_LEVEL: "0",
+    CARGO_PROFILE_RELEASE_LTO: "false",
+    CARGO_PROFILE_RELEASE_CODEGEN_UNITS: "16"
+  }
   execFileSync("cargo", [...words, "--target-dir", target], { cwd: join(packageRoot, "examples/sp1"), stdio, env })
   return join(target, "release/examples/judge")
 }
 
-/** Builds the example of a dry run's crate in `examples/sp1`. That takes minutes, unless `build.sh` has built the dry run. */
+/**
+ * Builds the example of a dry run's crate in `examples/sp1`. That takes minutes, unless `build.sh` has built the dry
+ * run.
+ */
 export const buildJudge = (crate = "evm-dry-run", example = "judge") => {
   const target = process.env.CARGO_TARGET_DIR ?? join(buildFolder, "sp1/native")
   const words = ["build", "--locked", "--quiet", "--release", "--package", crate, "--example", example]

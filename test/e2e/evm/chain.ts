@@ -15,7 +15,9 @@ import { number } from "./signing.ts"
 
 export const startChain = Effect.fnUntraced(function*(options) {
   const programs = new Programs()
-  yield* Effect.addFinalizer(() => Effect.promise(() => programs.kill().then(() => rmSync(programs.folder, { recursive: true }))))
+  yield* Effect.addFinalizer(() =>
+    Effect.promise(() => programs.kill().then(() => rmSync(programs.folder, { recursive: true })))
+  )
   const geth = new Geth(programs, ...yield* freePorts(1))
   yield* Effect.promise(() => geth.start({ ...options, program: buildGeth() }))
   return geth
@@ -36,24 +38,33 @@ export const changingWitnesses = Effect.fnUntraced(function*({ client, url }, ch
   const heightOf = async (blockHash) => Number((await client.getBlock({ blockHash })).number)
   const relay = async (request) => {
     const body = Buffer.concat(await request.toArray())
-    const answer = await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })).json()
+    const answer = await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body }))
+      .json()
     const { method, params } = JSON.parse(body)
     if (method === "debug_executionWitness") await change(answer.result, await heightOf(params[0]))
     return JSON.stringify(answer)
   }
-  const server = createServer((request, response) => relay(request).then((text) => response.end(text), () => response.destroy()))
+  const server = createServer((request, response) =>
+    relay(request).then((text) => response.end(text), () => response.destroy())
+  )
   yield* Effect.addFinalizer(() => Effect.sync(() => server.close().closeAllConnections()))
   yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
   return `http://127.0.0.1:${server.address().port}`
 })
 
-/** The source, with each block changed. `change` gets and returns the block's header, transactions, ommers and withdrawals. */
+/**
+ * The source, with each block changed. `change` gets and returns the block's header, transactions, ommers and
+ * withdrawals.
+ */
 export const changingBlocks = (source, change) => {
   const falsify = (bytes) => {
     const [{ block, witness }] = JSON.parse(Buffer.concat(bytes))
     return Buffer.from(JSON.stringify([{ block: toRlp(change(fromRlp(block))), witness }]))
   }
-  return { ...source, witness: (blocks) => Stream.fromEffect(Effect.map(Stream.runCollect(source.witness(blocks)), falsify)) }
+  return {
+    ...source,
+    witness: (blocks) => Stream.fromEffect(Effect.map(Stream.runCollect(source.witness(blocks)), falsify))
+  }
 }
 
 export const inHeader = (change) => ([header, ...body]) => [change(header), ...body]
@@ -62,7 +73,9 @@ export const inHeader = (change) => ([header, ...body]) => [change(header), ...b
 export const withOnly = (bytes) => ([header, , ...rest]) => {
   const blobs = bytes.startsWith("0x03") ? fromRlp(slice(bytes, 1))[10].length : 0
   const root = keccak256(toRlp(["0x2080", bytes]))
-  return [header.with(4, root).with(17, number(blobs * 2 ** 17)), [slice(bytes, 0, 1) < "0x80" ? bytes : fromRlp(bytes)], ...rest]
+  return [header.with(4, root).with(17, number(blobs * 2 ** 17)), [
+    slice(bytes, 0, 1) < "0x80" ? bytes : fromRlp(bytes)
+  ], ...rest]
 }
 
 /** Leaves out a random trie node or code, and the same one whenever a validator asks again. */
@@ -74,4 +87,8 @@ export const omitOne = (witness, height) => {
 
 /** Leaves only the parent's header. */
 export const omitAll = (witness, height) =>
-  Object.assign(witness, { state: [], codes: [], headers: witness.headers.filter(({ number }) => Number(number) === height - 1) })
+  Object.assign(witness, {
+    state: [],
+    codes: [],
+    headers: witness.headers.filter(({ number }) => Number(number) === height - 1)
+  })

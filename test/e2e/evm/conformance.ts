@@ -27,12 +27,15 @@ const unpack = (archive) => {
   return into
 }
 
-const testsIn = (top) => [top, ...filesIn(top, "*.tar.{gz,xz}").map(unpack)].flatMap((each) => filesIn(each, "**/*.json"))
+const testsIn = (top) =>
+  [top, ...filesIn(top, "*.tar.{gz,xz}").map(unpack)].flatMap((each) => filesIn(each, "**/*.json"))
 
 const [folder, ...others] = process.argv.slice(2)
 const files = folder === undefined ? [] : testsIn(folder)
 if (files.length === 0 || others.length > 0) {
-  console.error("usage: npm run -s conformance -- FOLDER\nThe folder must have blockchain tests of Ethereum, as JSON files or archives.")
+  console.error(
+    "usage: npm run -s conformance -- FOLDER\nThe folder must have blockchain tests of Ethereum, as JSON files or archives."
+  )
   process.exit(2)
 }
 
@@ -48,13 +51,16 @@ const sourceOf = (database, rlp, { ancestors: [parent], header, witness }) => {
   }
   return evmSource((schema, method, params) => {
     const result = methods[method]?.(...params)
-    return result === undefined ? Effect.fail(down("not found")) : Effect.orDie(Schema.decodeUnknownEffect(schema)(result))
+    return result === undefined
+      ? Effect.fail(down("not found"))
+      : Effect.orDie(Schema.decodeUnknownEffect(schema)(result))
   }, {})
 }
 
 /** A batch that lacks nothing, so that only a broken rule can be the reason for a refusal. */
 const withWholeState = (database, block, { ancestors: headers }) => {
-  const valuesOf = (keyBytes) => Object.keys(database).filter((key) => key.length === 2 + 2 * keyBytes).map((key) => database[key])
+  const valuesOf = (keyBytes) =>
+    Object.keys(database).filter((key) => key.length === 2 + 2 * keyBytes).map((key) => database[key])
   const witness = JSON.stringify([{ block, witness: { headers, state: valuesOf(32), codes: valuesOf(33) } }])
   return { parentHash: headers[0].hash, parentRoot: headers[0].stateRoot, witness, parts: [] }
 }
@@ -86,7 +92,8 @@ const play = Effect.fnUntraced(function*(judge, geth, name, { blocks, genesisBlo
       const proving = judge.prove(rules, sourceOf(database, rlp, imported[i]), Number(valid.number))
       const answer = yield* Effect.catch(proving, ({ message }) => Effect.succeed({ failed: message }))
       if (answer.hash !== valid.hash) wrong("valid, and not accepted", answer)
-      else count(answer.parts === 0 ? "valid, and accepted" : "valid, and accepted with parts that geth's witness lacked")
+      else
+        count(answer.parts === 0 ? "valid, and accepted" : "valid, and accepted with parts that geth's witness lacked")
     }
   }
 })
@@ -104,7 +111,8 @@ await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
   }
 })))
 
-for (const outcome of [...counts.keys()].toSorted()) console.log(`${String(counts.get(outcome)).padStart(7)}  ${outcome}`)
+for (const outcome of [...counts.keys()].toSorted())
+  console.log(`${String(counts.get(outcome)).padStart(7)}  ${outcome}`)
 if (counts.size === 0) {
   console.error(`${folder} has no blockchain test for the forks from Cancun to Amsterdam`)
   process.exitCode = 2

@@ -13,7 +13,16 @@ export const loop = (body, before = []) => {
   return concat([start, assemble("JUMPDEST", body, spareGas, "GAS", "GT", size(start), "JUMPI", "STOP")])
 }
 
-export const staticCall = (target, length, gas = "GAS") => ["PUSH0", "PUSH0", length, "PUSH0", target, gas, "STATICCALL", "POP"]
+export const staticCall = (target, length, gas = "GAS") => [
+  "PUSH0",
+  "PUSH0",
+  length,
+  "PUSH0",
+  target,
+  gas,
+  "STATICCALL",
+  "POP"
+]
 
 /** The input is the end of the contract's own code. */
 export const calling = ({ input, target }, gas = "GAS") => {
@@ -25,7 +34,8 @@ export const calling = ({ input, target }, gas = "GAS") => {
 const times = (count, words) => Array(count).fill(words)
 const large = maxUint256 - 4n
 const half = 2n ** 128n + 51n
-const unary = (opcode, ...operands) => loop(times(100, [...times(operands.length, `DUP${operands.length}`), opcode, "POP"]), operands)
+const unary = (opcode, ...operands) =>
+  loop(times(100, [...times(operands.length, `DUP${operands.length}`), opcode, "POP"]), operands)
 
 const addressOf = (number) => getAddress(toHex(number, { size: 20 }))
 const firstFull = 0xf00000
@@ -57,7 +67,8 @@ const deepStores = () => {
   const callItself = () => assemble(times(4, "PUSH0"), "ADDRESS", "GAS", "DELEGATECALL", "POP")
   const firstKey = assemble(2 ** 32, "MUL")
   const store = ["GAS", "DUP2", "ADD", "DUP1", "TSTORE"]
-  const fill = (at) => concat([firstKey, assemble("JUMPDEST", times(4, store), 1_000, "GAS", "GT", at + size(firstKey), "JUMPI")])
+  const fill = (at) =>
+    concat([firstKey, assemble("JUMPDEST", times(4, store), 1_000, "GAS", "GT", at + size(firstKey), "JUMPI")])
   const descent = guarded(assemble("GAS"), ["DUP1", 20_000, "GT"], callItself)
   return guarded(descent, [330_000, "DUP2", "GT"], fill)
 }
@@ -82,7 +93,11 @@ export const opcodeLoads = {
   "deep-stores": deepStores()
 }
 
-const codes = { idle: "0x00", ...Object.fromEntries(Object.entries(samples).map(([name, sample]) => [name, calling(sample)])), ...opcodeLoads }
+const codes = {
+  idle: "0x00",
+  ...Object.fromEntries(Object.entries(samples).map(([name, sample]) => [name, calling(sample)])),
+  ...opcodeLoads
+}
 
 export const loadNames = Object.keys(codes)
 
@@ -94,8 +109,13 @@ export const costlyAccounts = Object.fromEntries([
   ...loadNames.map((name) => [addressOfLoad(name), contract(codes[name])])
 ])
 
-/** A transaction that spends about so much gas on a load, or what one round of it takes. `most` is the chain's limit. */
-export const load = (name, gas, most = gasCap) => ({ to: addressOfLoad(name), gas: name === "deep-stores" ? most : 21_000n + spareGas + gas })
+/**
+ * A transaction that spends about so much gas on a load, or what one round of it takes. `most` is the chain's limit.
+ */
+export const load = (name, gas, most = gasCap) => ({
+  to: addressOfLoad(name),
+  gas: name === "deep-stores" ? most : 21_000n + spareGas + gas
+})
 
 const callNames = Object.keys(samples)
 

@@ -1,6 +1,6 @@
 /**
- * Transactions whose sizes and numbers are just below, at or just above a limit: of the protocol, or of a library's type.
- * The chain's client decides which of them are valid.
+ * Transactions whose sizes and numbers are just below, at or just above a limit: of the protocol, or of a library's
+ * type. The chain's client decides which of them are valid.
  *
  * A limit is a function of a step, which is -1, 0 or 1, and of the next block's `baseFee`, `blobFee`, `gasLimit`,
  * `chainId`, and the sender's `nonce` and `balance`.
@@ -40,7 +40,11 @@ const storing = (...words) => ({ data: assemble(words, 1, "ADD", 0, "SSTORE") })
 const halfOrder = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n
 const authorization = { address: recorder, chainId: 0, nonce: 0, yParity: 0, r: 1n, s: 1n }
 export const delegating = (change) => ({ to: recorder, authorizationList: [{ ...authorization, ...change }] })
-const paying = (maxFeePerGas, maxPriorityFeePerGas = maxFeePerGas) => ({ to: recorder, maxFeePerGas, maxPriorityFeePerGas })
+const paying = (maxFeePerGas, maxPriorityFeePerGas = maxFeePerGas) => ({
+  to: recorder,
+  maxFeePerGas,
+  maxPriorityFeePerGas
+})
 
 const forWidths = (widths, limitsAt) =>
   Object.fromEntries(widths.flatMap((bits) => {
@@ -75,7 +79,8 @@ export const signedLimits = {
     "gas price of type 1": (step) => ({ to: recorder, gasPrice: limit + step, accessList: [] }),
     "fee cap": (step) => paying(limit + step, 1n),
     "priority fee": (step) => paying(2n * limit, limit + step),
-    "priority fee and base fee": (step, { baseFee }) => paying(limit - 1n, limit > baseFee + 1n ? limit - baseFee + step : 0n),
+    "priority fee and base fee": (step, { baseFee }) =>
+      paying(limit - 1n, limit > baseFee + 1n ? limit - baseFee + step : 0n),
     "priority fee at a fee cap": (step) => paying(limit, limit + step),
     "price of type 4": (step) => ({ ...delegating({}), ...paying(limit + step) }),
     "value": (step) => ({ to: recorder, value: limit + step })
@@ -84,11 +89,19 @@ export const signedLimits = {
   "gas times fee cap of 2^256": (step) => ({ ...paying(2n ** 236n + step, 1n), gas: 2n ** 20n }),
   "fee cap of 2^256": (step) => paying(2n ** 256n + step, 1n),
   "fee cap at the base fee": (step, { baseFee }) => paying(baseFee + step < 0n ? 0n : baseFee + step, 0n),
-  "gas price at the base fee": (step, { baseFee }) => ({ to: recorder, gasPrice: baseFee + step < 0n ? 0n : baseFee + step }),
+  "gas price at the base fee": (step, { baseFee }) => ({
+    to: recorder,
+    gasPrice: baseFee + step < 0n ? 0n : baseFee + step
+  }),
   // `unknownFees` is more than a rollup charges besides gas.
   ...forWidths([63, 130], (maxFeePerGas) => ({
     "whole balance, for a fee cap": (step, { balance, unknownFees = 1n }) => {
-      return { ...paying(maxFeePerGas, 1n), to: rich.address, gas: 21_000n, value: balance - 21_000n * maxFeePerGas + step * unknownFees }
+      return {
+        ...paying(maxFeePerGas, 1n),
+        to: rich.address,
+        gas: 21_000n,
+        value: balance - 21_000n * maxFeePerGas + step * unknownFees
+      }
     }
   })),
   "gas of the whole block": (step, { gasLimit }) => ({ to: recorder, gas: gasLimit + step }),
@@ -97,7 +110,11 @@ export const signedLimits = {
   "nonce of 2^64 - 1": (step) => ({ to: recorder, privateKey: wornKey, nonce: 2n ** 64n - 1n + step }),
   "chain's id": (step, { chainId }) => ({ to: recorder, chainId: chainId + step }),
   "chain's id plus 2^64": (step, { chainId }) => ({ to: recorder, chainId: chainId + 2n ** 64n + step }),
-  "chain's id of a wide legacy transaction": (step, { chainId }) => ({ to: recorder, gasPrice: 2n ** 130n, chainId: chainId + step }),
+  "chain's id of a wide legacy transaction": (step, { chainId }) => ({
+    to: recorder,
+    gasPrice: 2n ** 130n,
+    chainId: chainId + step
+  }),
   "one authorization": (step) => ({ to: recorder, authorizationList: Array(Number(1n + step)).fill(authorization) }),
   "authorization's parity of 1": (step) => delegating({ yParity: 1n + step }),
   "authorization's parity of 255": (step) => delegating({ yParity: 255n + step }),

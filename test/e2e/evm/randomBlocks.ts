@@ -1,11 +1,17 @@
-/** Seeded blocks of a real geth. They bypass its pool of transactions, whose rules are stricter than those of a block. */
+/**
+ * Seeded blocks of a real geth. They bypass its pool of transactions, whose rules are stricter than those of a block.
+ */
 import { fromRlp, pad, slice, toHex, zeroHash } from "viem"
 import { blobLimits, drawLimits, filled, nextBlock, rich, signedLimits, usualTerms } from "./limits.ts"
 import { signed, withBlobs } from "./signing.ts"
 import { randomTransaction } from "./transactions.ts"
 
 /** Has geth build a block, and with `commit` also import it. Fails if a transaction is invalid. */
-export const buildBlock = async ({ client, genesis }, transactions, { commit = true, extraData = "0x", withdrawals = [] } = {}) => {
+export const buildBlock = async (
+  { client, genesis },
+  transactions,
+  { commit = true, extraData = "0x", withdrawals = [] } = {}
+) => {
   const parent = await client.getBlock()
   const isAmsterdam = genesis.config.amsterdamTime <= parent.timestamp + 1n
   const attributes = {
@@ -17,7 +23,9 @@ export const buildBlock = async ({ client, genesis }, transactions, { commit = t
     ...isAmsterdam && { slotNumber: toHex(BigInt(slice(parent.hash, 0, 8))), targetGasLimit: toHex(parent.gasLimit) }
   }
   const isOsaka = genesis.config.osakaTime !== undefined
-  const complete = transactions.map((bytes) => bytes.startsWith("0x03") ? withBlobs(bytes, fromRlp(slice(bytes, 1)), isOsaka) : bytes)
+  const complete = transactions.map((bytes) =>
+    bytes.startsWith("0x03") ? withBlobs(bytes, fromRlp(slice(bytes, 1)), isOsaka) : bytes
+  )
   const [method, ...first] = commit ? ["testing_commitBlockV1"] : ["testing_buildBlockV1", parent.hash]
   return client.request({ method, params: [...first, attributes, complete, extraData] }, { retryCount: 0 })
 }
@@ -52,7 +60,9 @@ export const makeRandomBlocks = async (geth, random, count, options) => {
 /** The limits at which geth has treated all steps alike. Such a limit has a wrong number, and tests nothing. */
 export const missedLimits = async ({ client }, drawn, limits) => {
   const outcomeOf = async ({ height, refusal }) => {
-    return refusal ? "refused" : (await client.request({ method: "eth_getBlockReceipts", params: [toHex(height)] }))[0].status
+    return refusal
+      ? "refused"
+      : (await client.request({ method: "eth_getBlockReceipts", params: [toHex(height)] }))[0].status
   }
   const missed = []
   for (const limit of Object.keys(limits)) {

@@ -41,7 +41,8 @@ export const startValidators = Effect.fnUntraced(function*({ nodes, rollup, sche
   addSchedule(at("keys"), schedule)
   const ports = yield* freePorts(nodes.length)
   const urls = ports.map((port) => `http://127.0.0.1:${port}`)
-  for (const [i, url] of urls.entries()) writeFileSync(at(`v${i}.json`), yield* run("validator", "create", "--key-file", at(`v${i}.key`), "--url", url))
+  for (const [i, url] of urls.entries())
+    writeFileSync(at(`v${i}.json`), yield* run("validator", "create", "--key-file", at(`v${i}.key`), "--url", url))
   writeFileSync(at("l1.key"), toHex(team.getHdKey().privateKey), { mode: 0o600 })
   writeFileSync(
     at("rollup.json"),
@@ -56,12 +57,22 @@ export const startValidators = Effect.fnUntraced(function*({ nodes, rollup, sche
     })
   )
   yield* run("deploy", "--config", at("rollup.json"), "--source", nodes[0])
-  for (const source of nodes) assert.match(yield* run("check", "source", "--join", at("join.json"), "--source", source), /✓ surcharges/)
+  for (const source of nodes)
+    assert.match(yield* run("check", "source", "--join", at("join.json"), "--source", source), /✓ surcharges/)
   const anvil = createTestClient({ mode: "anvil", transport: http(l1) })
-  yield* Effect.promise(() => anvil.mine({ blocks: 70, interval: 0 }).then(() => anvil.setIntervalMining({ interval: 1 })))
+  yield* Effect.promise(() =>
+    anvil.mine({ blocks: 70, interval: 0 }).then(() => anvil.setIntervalMining({ interval: 1 }))
+  )
 
   for (const [i, source] of nodes.entries()) {
-    yield* startValidator({ join: at("join.json"), source, l1, data: at(`v${i}`), keyFile: at(`v${i}.key`), listen: { host, port: ports[i] } })
+    yield* startValidator({
+      join: at("join.json"),
+      source,
+      l1,
+      data: at(`v${i}`),
+      keyFile: at(`v${i}.key`),
+      listen: { host, port: ports[i] }
+    })
   }
   return { ...stage, urls }
 })
@@ -73,8 +84,15 @@ export const startValidators = Effect.fnUntraced(function*({ nodes, rollup, sche
 export const signBatches = Effect.fnUntraced(function*({ height, ...options }) {
   const { at, urls } = yield* startValidators(options)
   const within = "20 minutes"
-  const reached = (url) => until(`${url} has block ${height}`, batchesAt(url), { holds: (all) => all.at(-1).height >= height, every: "2 seconds", within })
-  const [batches, ...others] = (yield* Effect.forEach(urls, reached)).map((all) => all.slice(0, all.findIndex((batch) => batch.height >= height) + 1))
+  const reached = (url) =>
+    until(`${url} has block ${height}`, batchesAt(url), {
+      holds: (all) => all.at(-1).height >= height,
+      every: "2 seconds",
+      within
+    })
+  const [batches, ...others] = (yield* Effect.forEach(urls, reached)).map((all) =>
+    all.slice(0, all.findIndex((batch) => batch.height >= height) + 1)
+  )
   for (const other of others) assert.deepStrictEqual(other, batches)
 
   const last = batches.length - 1

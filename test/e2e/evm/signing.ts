@@ -18,9 +18,17 @@ const fieldsOf = (type, it) => {
   const price = type < 2 ? [it.gasPrice] : [it.maxPriorityFeePerGas, it.maxFeePerGas]
   const common = [...[it.nonce, ...price, it.gas].map(number), it.to ?? "0x", number(it.value), it.data ?? "0x"]
   if (type === 0) return common
-  const typed = [number(it.chainId), ...common, (it.accessList ?? []).map(({ address, storageKeys }) => [address, storageKeys])]
+  const typed = [
+    number(it.chainId),
+    ...common,
+    (it.accessList ?? []).map(({ address, storageKeys }) => [address, storageKeys])
+  ]
   if (type === 3) return [...typed, number(it.maxFeePerBlobGas), Array(it.blobs).fill(blobHash)]
-  const authorization = ({ address, chainId, nonce, r, s, yParity }) => [number(chainId), address, ...[nonce, yParity, r, s].map(number)]
+  const authorization = ({ address, chainId, nonce, r, s, yParity }) => [
+    number(chainId),
+    address,
+    ...[nonce, yParity, r, s].map(number)
+  ]
   return type === 4 ? [...typed, it.authorizationList.map(authorization)] : typed
 }
 
@@ -41,5 +49,8 @@ export const withBlobs = (bytes, fields, isOsaka) => {
   const hashes = fields[10]
   const blobs = hashes.map(() => `0x${"00".repeat(2 ** 17)}`)
   const points = (each) => Array(each * hashes.length).fill(infinity)
-  return concat([slice(bytes, 0, 1), toRlp([fields, ...isOsaka ? ["0x01"] : [], blobs, points(1), points(isOsaka ? 128 : 1)])])
+  return concat([
+    slice(bytes, 0, 1),
+    toRlp([fields, ...isOsaka ? ["0x01"] : [], blobs, points(1), points(isOsaka ? 128 : 1)])
+  ])
 }

@@ -68,7 +68,8 @@ const push = (value) => {
 }
 
 /** Each word is an opcode's name, or a value to push. */
-export const assemble = (...words) => concat(words.flat(Infinity).map((word) => word in opcodes ? toHex(opcodes[word], { size: 1 }) : push(word)))
+export const assemble = (...words) =>
+  concat(words.flat(Infinity).map((word) => word in opcodes ? toHex(opcodes[word], { size: 1 }) : push(word)))
 
 const addressOf = (number) => toHex(number, { size: 20 })
 const first = [0, "CALLDATALOAD"]
@@ -107,12 +108,33 @@ const bystander = (number) => addressOf(firstBystander + number)
 export const genesisAccounts = (bystanders) => {
   const storage = Object.fromEntries(Array.from({ length: slots }, (_, slot) => [pad(toHex(slot)), pad("0x01")]))
   return Object.fromEntries([
-    ...toolNames.map((name) => [toolAt(name), { balance: "0xffff", nonce: "0x1", code: assemble(tools[name]), storage }]),
-    ...Array.from({ length: bystanders }, (_, i) => [bystander(i), { balance: "0x1", ...i % 2 === 0 && { code: assemble(i) } }])
+    ...toolNames.map((
+      name
+    ) => [toolAt(name), { balance: "0xffff", nonce: "0x1", code: assemble(tools[name]), storage }]),
+    ...Array.from(
+      { length: bystanders },
+      (_, i) => [bystander(i), { balance: "0x1", ...i % 2 === 0 && { code: assemble(i) } }]
+    )
   ])
 }
 
-const use = (tool, gas, subject, amount = 0) => [subject, 0, "MSTORE", amount, 32, "MSTORE", 0, 0, 64, 0, 0, tool, gas, "CALL", "POP"]
+const use = (tool, gas, subject, amount = 0) => [
+  subject,
+  0,
+  "MSTORE",
+  amount,
+  32,
+  "MSTORE",
+  0,
+  0,
+  64,
+  0,
+  0,
+  tool,
+  gas,
+  "CALL",
+  "POP"
+]
 
 const tooMuch = 10n ** 30n
 const wallets = Array.from({ length: 12 }, (_, i) => privateKeyToAccount(keccak256(toHex(i))))
@@ -120,7 +142,9 @@ const wallets = Array.from({ length: 12 }, (_, i) => privateKeyToAccount(keccak2
 /** Lets a wallet run the code at each address in turn (EIP-7702). */
 const delegation = async ({ client }, wallet, ...addresses) => {
   const nonce = await client.getTransactionCount(wallet)
-  const signing = addresses.map((address, i) => wallet.signAuthorization({ address, chainId: client.chain.id, nonce: nonce + i }))
+  const signing = addresses.map((address, i) =>
+    wallet.signAuthorization({ address, chainId: client.chain.id, nonce: nonce + i })
+  )
   return { to: wallet.address, authorizationList: await Promise.all(signing) }
 }
 
@@ -135,7 +159,12 @@ export const randomTransaction = async (geth, { chance, integer }, { bystanders,
       toolAt(oneOf(toolNames)),
       oneOf(wallets).address,
       // Once it has ether, `createAndDestroy` removes this account from the trie.
-      getContractAddress({ opcode: "CREATE2", from: toolAt("createAndDestroy"), salt: pad(toHex(integer(slots))), bytecode: fleeting })
+      getContractAddress({
+        opcode: "CREATE2",
+        from: toolAt("createAndDestroy"),
+        salt: pad(toHex(integer(slots))),
+        bytecode: fleeting
+      })
     ])
   // Under Amsterdam, new state costs more, and the gas beyond 2^24 pays for it first.
   const withStateGas = () => BigInt(oneOf([80_000 + integer(500_000), 3_000_000, 2 ** 24 + integer(600_000)]))
@@ -152,7 +181,11 @@ export const randomTransaction = async (geth, { chance, integer }, { bystanders,
   })
   const end = oneOf([[], [32, 0, "RETURN"], [0, 0, "REVERT"], [anyAccount(), "SELFDESTRUCT"]])
   const value = BigInt(integer(2))
-  return { data: assemble(steps, end), value, gas: hasStateGas ? withStateGas() : BigInt(oneOf([80_000 + integer(60_000), 1_000_000])) }
+  return {
+    data: assemble(steps, end),
+    value,
+    gas: hasStateGas ? withStateGas() : BigInt(oneOf([80_000 + integer(60_000), 1_000_000]))
+  }
 }
 
 /** Spends all its gas on SELFDESTRUCTs that run out of gas, each with the next bystander as its heir. */
@@ -170,9 +203,13 @@ export const makeAwkwardBlocks = async (geth) => {
 
   // One account goes and another comes, in a branch of the trie that has only one more.
   const { account } = geth.client
-  const going = getContractAddress({ from: account.address, nonce: BigInt(await geth.client.getTransactionCount(account) + 2) })
+  const going = getContractAddress({
+    from: account.address,
+    nonce: BigInt(await geth.client.getTransactionCount(account) + 2)
+  })
   const branch = [going]
-  const isBeside = (a, b) => keccak256(a).slice(0, 5) === keccak256(b).slice(0, 5) && keccak256(a)[5] !== keccak256(b)[5]
+  const isBeside = (a, b) =>
+    keccak256(a).slice(0, 5) === keccak256(b).slice(0, 5) && keccak256(a)[5] !== keccak256(b)[5]
   for (let number = BigInt(going); branch.length < 3; number++) {
     if (branch.every((other) => isBeside(other, addressOf(number)))) branch.push(addressOf(number))
   }

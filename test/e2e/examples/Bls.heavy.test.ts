@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** The rollup of the guide settles on BN254, and then moves to BLS12-381 as the example's README says. All proofs are real. */
+/**
+ * The rollup of the guide settles on BN254, and then moves to BLS12-381 as the example's README says. All proofs are
+ * real.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -18,7 +21,8 @@ const example = { folder: "bls12-381" }
 const within = "10 minutes"
 const bn254 = [0x06, 0x07, 0x08]
 
-const jsonIn = (page) => blocksIn(page).filter(({ language }) => language === "json").map(({ text }) => JSON.parse(text))
+const jsonIn = (page) =>
+  blocksIn(page).filter(({ language }) => language === "json").map(({ text }) => JSON.parse(text))
 const calleesOf = ({ calls = [], to }) => [Number(to), ...calls.flatMap(calleesOf)]
 
 /** Puts the first block's point C in the place of A, so that only the pairing fails. Three words precede the points. */
@@ -41,7 +45,11 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
     const chain = createPublicClient({ transport: http((yield* Anvil.start({ port: l1, chainId: 31_337 })).url) })
     const updates = () => chain.getContractEvents({ abi, eventName: "StateUpdated", fromBlock: 0n })
     const precompilesOf = ({ transactionHash }) =>
-      Effect.promise(() => chain.request({ method: "debug_traceTransaction", params: [transactionHash, { tracer: "callTracer" }] }).then(calleesOf))
+      Effect.promise(() =>
+        chain.request({ method: "debug_traceTransaction", params: [transactionHash, { tracer: "callTracer" }] }).then(
+          calleesOf
+        )
+      )
     yield* Effect.addFinalizer(({ _tag }) => Effect.sync(() => _tag === "Failure" && console.error(said())))
 
     const [rollup, prover] = jsonIn(guide)
@@ -80,10 +88,14 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
     yield* start("lignum node --config prover.json")
     yield* until("it settles during the timelock", updates, { holds: (all) => all.length > before, within })
     yield* run(install)
-    const later = yield* until("two updates settle on BLS12-381", async () => (await updates()).filter(({ address }) => address !== first.address), {
-      holds: (all) => all.length >= 2,
-      within
-    })
+    const later = yield* until(
+      "two updates settle on BLS12-381",
+      async () => (await updates()).filter(({ address }) => address !== first.address),
+      {
+        holds: (all) => all.length >= 2,
+        within
+      }
+    )
     for (const update of later) {
       const called = yield* precompilesOf(update)
       expect([called.includes(0x0f), called.filter((each) => bn254.includes(each))]).toEqual([true, []])
@@ -93,7 +105,15 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
       const { transactionHash: hash } = later.at(-1)
       const { blockNumber, from: account, input, to } = await chain.getTransaction({ hash })
       const { args: [update], functionName } = decodeFunctionData({ abi, data: input })
-      const send = (proof) => chain.simulateContract({ abi, account, address: to, functionName, args: [{ ...update, proof }], blockNumber: blockNumber - 1n })
+      const send = (proof) =>
+        chain.simulateContract({
+          abi,
+          account,
+          address: to,
+          functionName,
+          args: [{ ...update, proof }],
+          blockNumber: blockNumber - 1n
+        })
       await send(update.proof)
       await expect(send(forged(update.proof))).rejects.toThrow("ProofInvalid")
     })

@@ -11,11 +11,25 @@ import { copyExample } from "./copyExample.ts"
 
 const copied = copyExample({
   folder: "bridge",
-  files: ["README.md", "accounts.ts", "bridge.circom", "contract.ts", "deploy.ts", "node.json", "rollup.json", "rollup.ts", "user.ts"],
+  files: [
+    "README.md",
+    "accounts.ts",
+    "bridge.circom",
+    "contract.ts",
+    "deploy.ts",
+    "node.json",
+    "rollup.json",
+    "rollup.ts",
+    "user.ts"
+  ],
   ports: [8545, 4600],
   // The keys are built faster for updates that end at most one block before their checkpoint.
   // Blocks come slowly enough for a prover on a busy machine.
-  changes: { "6 seconds": "12 seconds", "10 seconds": "1 second", "bridge.circom --directory": "bridge.circom --max-headers 1 --directory" }
+  changes: {
+    "6 seconds": "12 seconds",
+    "10 seconds": "1 second",
+    "bridge.circom --directory": "bridge.circom --max-headers 1 --directory"
+  }
 })
 
 it.live("the README's commands move ether from L1 to a rollup, which is killed meanwhile, and back to L1 exactly once (ST-9)", () =>

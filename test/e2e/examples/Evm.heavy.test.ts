@@ -7,7 +7,20 @@ import { execFileSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { gunzipSync } from "node:zlib"
-import { concat, createPublicClient, encodePacked, fromRlp, http, keccak256, pad, parseAbi, sha256, slice, toHex, toRlp } from "viem"
+import {
+  concat,
+  createPublicClient,
+  encodePacked,
+  fromRlp,
+  http,
+  keccak256,
+  pad,
+  parseAbi,
+  sha256,
+  slice,
+  toHex,
+  toRlp
+} from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { compileContract } from "../../../src/chains/l1/contracts/ContractBuild.ts"
@@ -31,19 +44,41 @@ const sum = (amounts) => amounts.reduce((a, b) => a + b, 0n)
 const blockHashOf = (encoded) => toHex(BigInt.asUintN(253, BigInt(keccak256(encoded))), { size: 32 })
 
 const hashOf = (header) => {
-  const names = "parentHash number stateRoot transactionsRoot inbox proverGasUsed proverPrice proverFees signalMultiplier timestamp"
+  const names =
+    "parentHash number stateRoot transactionsRoot inbox proverGasUsed proverPrice proverFees signalMultiplier timestamp"
   const words = names.split(" ").map((name) => BigInt(header[name]))
   return blockHashOf(encodePacked(["uint256[]"], [words]))
 }
 
 /** Asks the prover for a batch, with a statement that fits the headers. */
 const prove = (at, { header, parent }, blocks) => {
-  const leaf = { blockHash: hashOf(header), prover: pad("0x01", { size: 20 }), proverFees: header.proverFees, proverGas: header.proverGasUsed }
-  const packed = encodePacked(["bytes32", "address", "uint96", "uint64"], [leaf.blockHash, leaf.prover, BigInt(leaf.proverFees), BigInt(leaf.proverGas)])
-  const statement = { from: hashOf(parent), to: leaf.blockHash, work: pad(slice(sha256(packed), 0, 31)), leaves: [leaf] }
+  const leaf = {
+    blockHash: hashOf(header),
+    prover: pad("0x01", { size: 20 }),
+    proverFees: header.proverFees,
+    proverGas: header.proverGasUsed
+  }
+  const packed = encodePacked(
+    ["bytes32", "address", "uint96", "uint64"],
+    [leaf.blockHash, leaf.prover, BigInt(leaf.proverFees), BigInt(leaf.proverGas)]
+  )
+  const statement = {
+    from: hashOf(parent),
+    to: leaf.blockHash,
+    work: pad(slice(sha256(packed), 0, 31)),
+    leaves: [leaf]
+  }
   writeFileSync(at("witness"), JSON.stringify(blocks))
-  const request = { id: 1, request: "prove", statement, witness: { parent, header, data: { source: "evm" }, file: at("witness") }, output: at("proof") }
-  return JSON.parse(execFileSync(at("bin/prover"), ["dev", "--withdrawals=refuse"], { input: JSON.stringify(request) }).toString())
+  const request = {
+    id: 1,
+    request: "prove",
+    statement,
+    witness: { parent, header, data: { source: "evm" }, file: at("witness") },
+    output: at("proof")
+  }
+  return JSON.parse(
+    execFileSync(at("bin/prover"), ["dev", "--withdrawals=refuse"], { input: JSON.stringify(request) }).toString()
+  )
 }
 
 const checkRefusals = (at, batch) => {
@@ -51,9 +86,19 @@ const checkRefusals = (at, batch) => {
   assert.deepStrictEqual(prove(at, batch, JSON.parse(file)), { id: 1, done: true })
   const other = toHex(1, { size: 32 })
   for (
-    const [name, value] of Object.entries({ parentHash: other, stateRoot: other, transactionsRoot: other, inbox: other, proverGasUsed: "1", proverFees: "1" })
+    const [name, value] of Object.entries({
+      parentHash: other,
+      stateRoot: other,
+      transactionsRoot: other,
+      inbox: other,
+      proverGasUsed: "1",
+      proverFees: "1"
+    })
   ) {
-    assert.include(prove(at, { ...batch, header: { ...batch.header, [name]: value } }, JSON.parse(file)).invalid, `the header's ${name} must be`)
+    assert.include(
+      prove(at, { ...batch, header: { ...batch.header, [name]: value } }, JSON.parse(file)).invalid,
+      `the header's ${name} must be`
+    )
   }
   const refusalOf = (change) => {
     const blocks = JSON.parse(file)
@@ -62,8 +107,14 @@ const checkRefusals = (at, batch) => {
   }
   assert.match(refusalOf(({ witness }) => witness.codes = []), /EVM block \d+: a part of its witness is missing/)
   assert.match(refusalOf(({ witness }) => witness.state = []), /EVM block \d+: missing trie node/)
-  assert.match(refusalOf((each) => each.block = toRlp(fromRlp(each.block).with(1, []))), /the root of its transactions must be/)
-  assert.match(prove(at, { ...batch, parent: { ...batch.parent, stateRoot: other } }, JSON.parse(file)).invalid, /the state root before it must be/)
+  assert.match(
+    refusalOf((each) => each.block = toRlp(fromRlp(each.block).with(1, []))),
+    /the root of its transactions must be/
+  )
+  assert.match(
+    prove(at, { ...batch, parent: { ...batch.parent, stateRoot: other } }, JSON.parse(file)).invalid,
+    /the state root before it must be/
+  )
 }
 
 it.live.skipIf(!hasGo)(
@@ -77,11 +128,14 @@ it.live.skipIf(!hasGo)(
       yield* Effect.gen(function*() {
         yield* run(build)
         yield* Effect.forEach(chains.split("\n"), start)
-        yield* until("both chains answer", () => Promise.all([l1.getChainId(), geth.getChainId()]), { every: "500 millis" })
+        yield* until("both chains answer", () => Promise.all([l1.getChainId(), geth.getChainId()]), {
+          every: "500 millis"
+        })
         yield* run(deployment)
         const { rollup: { parameters }, source, stateUpdate, vault } = yield* readJoinFile(at("join.json"))
         assert.isAtLeast(source.start.height, 5)
-        const tip = async () => Number((await l1.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1])
+        const tip = async () =>
+          Number((await l1.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1])
 
         yield* Effect.scoped(Effect.gen(function*() {
           yield* start(validator)
@@ -102,13 +156,20 @@ it.live.skipIf(!hasGo)(
 
         yield* Effect.promise(async () => {
           const batches = await readBatches(urls[2], geth, source.start.height, await tip())
-          const credits = await l1.getContractEvents({ address: vault, abi: rewardVaultAbi, eventName: "Credited", fromBlock: 0n })
+          const credits = await l1.getContractEvents({
+            address: vault,
+            abi: rewardVaultAbi,
+            eventName: "Credited",
+            fromBlock: 0n
+          })
           const earned = await earningsByTheRules(l1, stateUpdate, parameters, batches, credits)
           for (const key of ["1.key", "2.key", "3.key"]) {
             const account = privateKeyToAddress(readFileSync(at(key), "utf8").trim()).toLowerCase()
             const own = earned.filter((each) => each.account === account)
             const proven = own.filter(({ kind }) => kind === "leaf").length
-            const paid = sum(credits.filter(({ args }) => args.account.toLowerCase() === account).map(({ args }) => args.amount))
+            const paid = sum(
+              credits.filter(({ args }) => args.account.toLowerCase() === account).map(({ args }) => args.amount)
+            )
             console.log(`${account} has proven ${proven} of ${batches.length} batches, and earned ${paid} wei`)
             assert.isAbove(proven, 0)
             assert.strictEqual(paid, sum(own.map(({ amount }) => amount)))
@@ -129,7 +190,11 @@ it.live("the stand-in verifier binds leaves and ancestry, and deploys on develop
     const code = yield* compileContract(join(packageRoot, "examples/evm/keys/StandInVerifier.sol"))
     const [development, other] = yield* Effect.forEach(
       [31_337, 1],
-      (chainId) => Effect.map(Anvil.start({ port: 0, chainId }), ({ url }) => createPublicClient({ transport: http(url, { timeout: 60_000 }) }))
+      (chainId) =>
+        Effect.map(
+          Anvil.start({ port: 0, chainId }),
+          ({ url }) => createPublicClient({ transport: http(url, { timeout: 60_000 }) })
+        )
     )
     const refusal = yield* Effect.promise(() => other.call({ data: code }).then(() => "deployed", String))
     assert.include(refusal, slice(keccak256(toHex("ST3_DevelopmentOnly(uint256)")), 0, 4))
@@ -137,9 +202,18 @@ it.live("the stand-in verifier binds leaves and ancestry, and deploys on develop
     const from = pad("0x01")
     const blockHash = pad("0x02")
     const prover = pad("0x03", { size: 20 })
-    const seal = keccak256(encodePacked(["bytes32", "bytes32", "address", "uint96", "uint64"], [from, blockHash, prover, 5n, 6n]))
+    const seal = keccak256(
+      encodePacked(["bytes32", "bytes32", "address", "uint96", "uint64"], [from, blockHash, prover, 5n, 6n])
+    )
     const verify = (changes, ancestry = [], headers = []) => {
-      const args = [prover, from, [{ blockHash, prover, proverFees: 5n, proverGas: 6n, ...changes }], [], ancestry, concat([seal, ...headers])]
+      const args = [
+        prover,
+        from,
+        [{ blockHash, prover, proverFees: 5n, proverGas: 6n, ...changes }],
+        [],
+        ancestry,
+        concat([seal, ...headers])
+      ]
       return Effect.promise(() => development.readContract({ code, abi: verifierAbi, functionName: "verify", args }))
     }
     const [child, stranger] = [blockHash, from].map((parentHash) => pad(parentHash, { size: 320, dir: "right" }))

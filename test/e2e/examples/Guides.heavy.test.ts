@@ -25,7 +25,8 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   // The steps go on with the later sections of docs/prover/join.md.
   const guide = [stepByStep(), textOf("docs/prover/maintenance.md")].join("\n")
     .replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
-  const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
+  const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } =
+    yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
   const address = toAddress(/account is (0x\w{40})/.exec((yield* run(`${init} --proving-keys "${keys}"`)).stdout)[1])
@@ -34,8 +35,14 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   const funds = readFunds({ deployment, url }, address)
   yield* prints(price, /A day beside 1 other prover[^]*expect a (profit|loss) of .* a day\.\n$/)
   // Neither a stated speed nor a service needs the keys.
-  for (const flags of [`--cost-per-hour 6 --ether-price 3000 --proof-time "2 s"`, `--cost-per-proof "1 ETH" --other-provers 0`]) {
-    yield* prints(`lignum price ${flags} --proving-keys absent`, flags.includes("hour") ? /1800 an hour/ : /only prover[^]*does not pay/)
+  for (const flags of [
+    `--cost-per-hour 6 --ether-price 3000 --proof-time "2 s"`,
+    `--cost-per-proof "1 ETH" --other-provers 0`
+  ]) {
+    yield* prints(
+      `lignum price ${flags} --proving-keys absent`,
+      flags.includes("hour") ? /1800 an hour/ : /only prover[^]*does not pay/
+    )
   }
   yield* prints(register, /is registered with a bond/)
 
@@ -43,7 +50,10 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
     yield* start(`${node} --gossip-listen /ip4/127.0.0.1/tcp/0`)
     yield* until("the prover has a credit", funds, { holds: ({ claimable }) => claimable > 0n, every: "1 second" })
     // On a busy machine, `doctor` may find a warning that ends by itself.
-    yield* Effect.retry(Effect.sandbox(prints(watch, /^earnings /m)), { schedule: Schedule.spaced("5 seconds"), times: 12 })
+    yield* Effect.retry(Effect.sandbox(prints(watch, /^earnings /m)), {
+      schedule: Schedule.spaced("5 seconds"),
+      times: 12
+    })
     yield* prints(money, /was credited 0\.\d+ ETH[^]*has claimed 0\.\d+ ETH/)
     yield* run(jobs)
   }).pipe(Effect.scoped, Effect.onError(() => Effect.sync(() => console.error(said()))))

@@ -21,15 +21,28 @@ const copied = copyExample({
   changes: { "6 seconds": "500 millis", "10 seconds": "1 second" }
 })
 
-/** Appends a block to the events of a sequencer that has stopped, as if a defect had made it. Its state is not that of the counter. */
+/**
+ * Appends a block to the events of a sequencer that has stopped, as if a defect had made it. Its state is not that of
+ * the counter.
+ */
 const addWrongBlock = (file: string): Header => {
   const database = new DatabaseSync(file)
-  const { event } = database.prepare("SELECT event FROM events WHERE kind = 'block' ORDER BY rowid DESC LIMIT 1").get() as { readonly event: string }
+  const { event } = database.prepare("SELECT event FROM events WHERE kind = 'block' ORDER BY rowid DESC LIMIT 1")
+    .get() as { readonly event: string }
   const { data: { counter, increments }, header } = JSON.parse(event)
   const parent = Schema.decodeSync(Header)(header)
-  const wrong = { ...header, parentHash: parent.hash, number: parent.number + 1, stateRoot: toHex32(1n), proverGasUsed: "0", proverFees: "0" }
+  const wrong = {
+    ...header,
+    parentHash: parent.hash,
+    number: parent.number + 1,
+    stateRoot: toHex32(1n),
+    proverGasUsed: "0",
+    proverFees: "0"
+  }
   const data = { counter: String(BigInt(counter) + BigInt(increments)), increments: "0" }
-  database.prepare("INSERT INTO events VALUES ('block', ?)").run(JSON.stringify({ parent: header, header: wrong, data }))
+  database.prepare("INSERT INTO events VALUES ('block', ?)").run(
+    JSON.stringify({ parent: header, header: wrong, data })
+  )
   database.close()
   return Schema.decodeSync(Header)(wrong)
 }
@@ -54,7 +67,11 @@ it.live.skipIf(!hasPython)(
         yield* Effect.retry(Effect.tryPromise(() => fetch(l1!)), soon)
         yield* run(deployment!)
         const { genesis, registry, stateUpdate } = yield* readDeployment(at("join.json"))
-        const { chain: client, registered, revert } = l1Of(l1!, { registry, stateUpdate }, (yield* readRollupFile(at("rollup.json"))).genesis)
+        const { chain: client, registered, revert } = l1Of(
+          l1!,
+          { registry, stateUpdate },
+          (yield* readRollupFile(at("rollup.json"))).genesis
+        )
 
         yield* start(post!)
         const first = yield* Effect.scoped(Effect.gen(function*() {
@@ -67,12 +84,20 @@ it.live.skipIf(!hasPython)(
         yield* start(sequencer!)
         assert.deepStrictEqual((yield* witness(wrong.number)).header.stateRoot, wrong.stateRoot)
         yield* revert
-        yield* Effect.repeat(witness(wrong.number), { schedule: soon, until: ({ header }) => header.stateRoot !== wrong.stateRoot })
+        yield* Effect.repeat(witness(wrong.number), {
+          schedule: soon,
+          until: ({ header }) => header.stateRoot !== wrong.stateRoot
+        })
         assert.deepStrictEqual(yield* witness(1), first)
         // Another checkpoint replaces the first one.
-        yield* Effect.repeat(registered, { schedule: soon, until: (all) => all.filter(({ parentId }) => parentId === genesis).length > 1 })
+        yield* Effect.repeat(registered, {
+          schedule: soon,
+          until: (all) => all.filter(({ parentId }) => parentId === genesis).length > 1
+        })
         yield* start(node!)
-        yield* Effect.promise(() => client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" })).pipe(
+        yield* Effect.promise(() =>
+          client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" })
+        ).pipe(
           Effect.repeat({ schedule: soon, until: ([, number]) => number > 0n })
         )
       }).pipe(Effect.onError(() => Effect.sync(() => console.error(said()))))

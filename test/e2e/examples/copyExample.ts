@@ -22,13 +22,21 @@ export interface ExampleOptions {
 export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) {
   const root = yield* temporaryFolder
   const folder = join(root, "examples", options.folder)
-  for (const name of options.files) cpSync(join(packageRoot, "examples", options.folder, name), join(folder, name), { recursive: true })
+  for (const name of options.files)
+    cpSync(join(packageRoot, "examples", options.folder, name), join(folder, name), { recursive: true })
   for (const name of ["contracts", "node_modules", "src"]) symlinkSync(join(packageRoot, name), join(root, name))
   const ports = yield* freePorts(options.ports.length)
-  const changes: Readonly<Record<string, unknown>> = { ...options.changes, ...Object.fromEntries(options.ports.map((port, i) => [port, ports[i]])) }
+  const changes: Readonly<Record<string, unknown>> = {
+    ...options.changes,
+    ...Object.fromEntries(options.ports.map((port, i) => [port, ports[i]]))
+  }
   const changed = (name: string) =>
-    readFileSync(join(folder, name), "utf8").replace(new RegExp(`\\b(${Object.keys(changes).join("|")})\\b`, "g"), (found) => String(changes[found]))
-  for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file))) writeFileSync(join(folder, name), changed(name))
+    readFileSync(join(folder, name), "utf8").replace(
+      new RegExp(`\\b(${Object.keys(changes).join("|")})\\b`, "g"),
+      (found) => String(changes[found])
+    )
+  for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file)))
+    writeFileSync(join(folder, name), changed(name))
 
   return {
     ...(yield* guideShell(options.guide ?? changed("README.md"), folder)),

@@ -1,4 +1,7 @@
-/** What the provers of a chain of geth must earn. It is computed from geth's blocks and the manual's rules, without lignum's code. */
+/**
+ * What the provers of a chain of geth must earn. It is computed from geth's blocks and the manual's rules, without
+ * lignum's code.
+ */
 import { max, min } from "effect/BigInt"
 import assert from "node:assert/strict"
 import { decodeFunctionData } from "viem"
@@ -13,13 +16,20 @@ export const readBatches = async (ledger, geth, start, count) => {
     const last = await geth.getBlock({ blockHash: witness.header.transactionsRoot })
     let gas = 0n
     for (; next <= last.number; next++) gas += (await geth.getBlock({ blockNumber: next })).gasUsed
-    assert.partialDeepStrictEqual(witness.header, { stateRoot: last.stateRoot, proverGasUsed: String(gas), hashing: "keccak256" })
+    assert.partialDeepStrictEqual(witness.header, {
+      stateRoot: last.stateRoot,
+      proverGasUsed: String(gas),
+      hashing: "keccak256"
+    })
     batches.push({ ...witness, gas, fees: gas * BigInt(witness.header.proverPrice) })
   }
   return batches
 }
 
-/** What the updates on L1 must have earned each account, by RW-2 to RW-4 and RW-11. `credits` only say who has proven a batch again. */
+/**
+ * What the updates on L1 must have earned each account, by RW-2 to RW-4 and RW-11. `credits` only say who has proven a
+ * batch again.
+ */
 export const earningsByTheRules = async (l1, address, { market, shares }, batches, credits) => {
   const earned = []
   // The fund adds no more than the batches of a checkpoint lack together.
@@ -27,10 +37,19 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
   let deployedIn = 0n
   while (await l1.getCode({ address, blockNumber: deployedIn }) === undefined) deployedIn++
   let updatedAt = (await l1.getBlock({ blockNumber: deployedIn })).timestamp
-  for (const event of await l1.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })) {
+  for (
+    const event of await l1.getContractEvents({
+      address,
+      abi: stateUpdateAbi,
+      eventName: "StateUpdated",
+      fromBlock: 0n
+    })
+  ) {
     const { from, input } = await l1.getTransaction({ hash: event.transactionHash })
     const { baseFeePerGas, timestamp } = await l1.getBlock({ blockNumber: event.blockNumber })
-    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((each) => each.leaves)
+    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((
+      each
+    ) => each.leaves)
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
     const part = timestamp - updatedAt >= market.updateInterval ? 1 : Math.min(settled.length / market.updateBlocks, 1)
     const newMergers = mergers.slice(-settled.length)
@@ -49,13 +68,21 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
       const topUp = min(max(market.minPot - fees, 0n), allowance.left)
       allowance.left -= topUp
       const share = (points) => (fees + topUp) * BigInt(points) / 10_000n
-      earned.push({ account: prover.toLowerCase(), kind: "leaf", amount: share(shares.leaf + (mergers.length === 0 ? shares.merge : 0)) })
+      earned.push({
+        account: prover.toLowerCase(),
+        kind: "leaf",
+        amount: share(shares.leaf + (mergers.length === 0 ? shares.merge : 0))
+      })
       forMerges += share(shares.merge)
       earned.push({ account: from, kind: "submission", amount: share(shares.submission) })
-      const again = credits.find(({ args }) => creditKinds[args.kind] === "redundancy" && Number(args.number) === header.number)
-      if (again) earned.push({ account: again.args.account.toLowerCase(), kind: "redundancy", amount: share(shares.redundancy) })
+      const again = credits.find(({ args }) =>
+        creditKinds[args.kind] === "redundancy" && Number(args.number) === header.number
+      )
+      if (again)
+        earned.push({ account: again.args.account.toLowerCase(), kind: "redundancy", amount: share(shares.redundancy) })
     }
-    for (const merger of paidMergers) earned.push({ account: merger.toLowerCase(), kind: "merge", amount: forMerges / BigInt(paidMergers.length) })
+    for (const merger of paidMergers)
+      earned.push({ account: merger.toLowerCase(), kind: "merge", amount: forMerges / BigInt(paidMergers.length) })
   }
   return earned
 }

@@ -23,7 +23,9 @@ export const temporaryFolder = Effect.acquireRelease(
 const environment = Effect.map(temporaryFolder, (bin) => {
   const programs = { lignum: `"${bundledMain()}"`, node: `--import "${entryPoints}"` }
   for (const [name, words] of Object.entries(programs)) {
-    writeFileSync(join(bin, name), `#!/bin/sh\nexec "${process.execPath}" --no-warnings ${words} "$@"\n`, { mode: 0o755 })
+    writeFileSync(join(bin, name), `#!/bin/sh\nexec "${process.execPath}" --no-warnings ${words} "$@"\n`, {
+      mode: 0o755
+    })
   }
   const PATH = [bin, join(packageRoot, "node_modules", ".bin"), process.env.PATH].join(delimiter)
   // Another node on this machine may use the usual port of the API.
@@ -41,20 +43,29 @@ export const guideShell = Effect.fnUntraced(function*(guide: string, folder: str
   const typed: Array<string> = []
   const type = (text: string) => Effect.sync(() => void typed.push(...commandsOf(text)))
   yield* Effect.addFinalizer((exit) => {
-    const left = commands.flatMap(commandsOf).filter((command) => !typed.some((each) => `${each} `.startsWith(`${command} `)))
-    return Exit.isSuccess(exit) && left.length > 0 ? Effect.die(new Error(`never run: ${left.join("; ")}`)) : Effect.void
+    const left = commands.flatMap(commandsOf).filter((command) =>
+      !typed.some((each) => `${each} `.startsWith(`${command} `))
+    )
+    return Exit.isSuccess(exit) && left.length > 0
+      ? Effect.die(new Error(`never run: ${left.join("; ")}`))
+      : Effect.void
   })
   return {
     /** The guide's shell blocks, in order. */
     commands,
     /** Runs commands until all have ended. Fails if one of them fails. */
-    run: (text: string) => Effect.andThen(type(text), Effect.promise(() => promisify(execFile)("bash", ["-ec", text], { cwd: folder, env }))),
+    run: (text: string) =>
+      Effect.andThen(
+        type(text),
+        Effect.promise(() => promisify(execFile)("bash", ["-ec", text], { cwd: folder, env }))
+      ),
     /** Runs a program until the scope closes. */
     start: (line: string) =>
       type(line).pipe(
         Effect.andThen(runWatched(["bash", "-c", `cd "${folder}" && exec ${line}`], { env })),
         Effect.map((child) => {
-          for (const output of [child.stdout, child.stderr]) output.on("data", (chunk: Buffer) => said.push(String(chunk)))
+          for (const output of [child.stdout, child.stderr])
+            output.on("data", (chunk: Buffer) => said.push(String(chunk)))
         })
       ),
     /** What all programs have printed. */

@@ -41,11 +41,18 @@ const drawChanges = (random: SeededRandom): ReadonlyArray<Change> => {
 /** Samples that are tried as they are, and taken to pieces. */
 export const looked = 24
 
-export const casesOf = (decoder: string, seed: number | string, { longest = 128 * 1_024, mended = [], samples, words = [], write }: Target): Cases => {
+export const casesOf = (
+  decoder: string,
+  seed: number | string,
+  { longest = 128 * 1_024, mended = [], samples, words = [], write }: Target
+): Cases => {
   const encode = write ?? ((message: Json) => Buffer.from(print(message)))
   const first = samples.slice(0, looked).map(jsonOf)
   const sampleBytes = first.map(encode)
-  const around: Surroundings = { donors: [...first.flatMap(partsOf), ...words.flatMap((word) => Array.from({ length: 4 }, () => jsonOf(word)))], longest }
+  const around: Surroundings = {
+    donors: [...first.flatMap(partsOf), ...words.flatMap((word) => Array.from({ length: 4 }, () => jsonOf(word)))],
+    longest
+  }
   const caseOf = (number: number): Case => {
     if (number < mended.length) return { message: mended[number], changes: [] }
     const random = seededRandom(seed, decoder, number)
@@ -59,7 +66,8 @@ export const casesOf = (decoder: string, seed: number | string, { longest = 128 
       const wanted = changes ?? all
       const randomOf = ({ at }: Change) => seededRandom(seed, decoder, number, "change", at)
       const document = wanted.filter((change) => change.of !== "bytes").reduce(
-        (json, change) => change.of === "value" ? changeValue(randomOf(change), json) : changeStructure(randomOf(change), json, around),
+        (json, change) =>
+          change.of === "value" ? changeValue(randomOf(change), json) : changeStructure(randomOf(change), json, around),
         jsonOf(message)
       )
       return wanted.filter((change) => change.of === "bytes").reduce((bytes, change) => {

@@ -27,8 +27,8 @@ export interface Target {
   /** Bytes that a case may have, roughly; 128 KiB unless told. */
   readonly longest?: number
   /**
-   * Decodes a message, and does with it what the node does first. It fails with an error that is declared when it refuses the message.
-   * Everything else that is not a success is a defect.
+   * Decodes a message, and does with it what the node does first. It fails with an error that is declared when it
+   * refuses the message. Everything else that is not a success is a defect.
    */
   readonly use: (bytes: Uint8Array) => Effect.Effect<unknown, unknown>
 }
@@ -46,7 +46,10 @@ export const inRealTime = <A>(work: () => Promise<A>): Effect.Effect<A> =>
   })
 
 /** Opens a decoder for a program. What it logs is not what is looked at. */
-export const withTarget = async <A>({ name, open, real = false }: Decoder, program: (target: Target) => Effect.Effect<A>): Promise<A> => {
+export const withTarget = async <A>(
+  { name, open, real = false }: Decoder,
+  program: (target: Target) => Effect.Effect<A>
+): Promise<A> => {
   const whole = Effect.scoped(Effect.flatMap(open, program)).pipe(Effect.provide(Logger.layer([])))
   const exit = await (real ? Effect.runPromiseExit(whole) : runVirtual(whole, { seed: name, outside }))
   if (Exit.isSuccess(exit)) return exit.value

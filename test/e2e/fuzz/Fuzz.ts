@@ -1,6 +1,6 @@
 /**
- * Runs the cases of a decoder and says what became of them: whether each was accepted or refused as declared, how much work it took, and
- * whether anything is left of it in memory.
+ * Runs the cases of a decoder and says what became of them: whether each was accepted or refused as declared, how much
+ * work it took, and whether anything is left of it in memory.
  */
 import { Cause, Duration, Effect, Exit } from "effect"
 import { setTimeout } from "node:timers/promises"
@@ -58,7 +58,8 @@ const patience = { real: Duration.seconds(20), virtual: Duration.hours(1) }
 const enough = 30
 
 /** Everything that a defect is known by again: its message without numbers, and where it was thrown. */
-const signatureOf = (what: string): string => what.split(" at ").slice(0, 2).join().replace(/0x[0-9a-f]+|\d+(\.\d+)?(e\+\d+)?/gi, "#").slice(0, 300)
+const signatureOf = (what: string): string =>
+  what.split(" at ").slice(0, 2).join().replace(/0x[0-9a-f]+|\d+(\.\d+)?(e\+\d+)?/gi, "#").slice(0, 300)
 
 Error.stackTraceLimit = 60
 
@@ -76,7 +77,10 @@ type Ending = "accepted" | "refused" | { readonly defect: string }
 /** Tries one input. */
 export const attempt = ({ use }: Target, bytes: Uint8Array, real: boolean): Effect.Effect<Ending> =>
   Effect.suspend(() => use(bytes)).pipe(
-    Effect.timeoutOrElse({ duration: patience[real ? "real" : "virtual"], orElse: () => Effect.die(new Error("it does not end")) }),
+    Effect.timeoutOrElse({
+      duration: patience[real ? "real" : "virtual"],
+      orElse: () => Effect.die(new Error("it does not end"))
+    }),
     Effect.exit,
     Effect.map((exit): Ending => {
       if (Exit.isSuccess(exit)) return "accepted"
@@ -129,22 +133,32 @@ const runSamples = (decoder: Decoder, target: Target, { sampleBytes }: Cases) =>
     Effect.fnUntraced(function*(bytes, at) {
       const { ending, milliseconds } = yield* timedAttempt(target, bytes, decoder.real === true)
       if (ending !== "accepted") {
-        return yield* Effect.die(new Error(`${decoder.name}: sample ${at} is no valid message: ${ending === "refused" ? ending : ending.defect}`))
+        return yield* Effect.die(
+          new Error(
+            `${decoder.name}: sample ${at} is no valid message: ${ending === "refused" ? ending : ending.defect}`
+          )
+        )
       }
       return { bytes: bytes.length, milliseconds }
     })
   )
 
 /**
- * The case that took the most work over a valid message of its size. Cases are slow by chance, too, as other programs run on the machine:
- * so the slowest run again, in a decoder that has seen valid messages alone, and the shortest time counts.
+ * The case that took the most work over a valid message of its size. Cases are slow by chance, too, as other programs
+ * run on the machine: so the slowest run again, in a decoder that has seen valid messages alone, and the shortest time
+ * counts.
  */
 const findDearest = async (decoder: Decoder, seed: number, slowest: ReadonlyArray<Timed>): Promise<Work> => {
   let valid: ReadonlyArray<{ readonly bytes: number; readonly milliseconds: number }> = []
   const worked = ({ bytes, milliseconds, number }: Timed): Work => {
     const largest = valid.reduce((most, sample) => sample.bytes > most.bytes ? sample : most)
     const most = Math.max(...valid.map((sample) => sample.milliseconds))
-    return { case: number, bytes, milliseconds, ratio: milliseconds / Math.max(most, (largest.milliseconds * bytes) / largest.bytes) }
+    return {
+      case: number,
+      bytes,
+      milliseconds,
+      ratio: milliseconds / Math.max(most, (largest.milliseconds * bytes) / largest.bytes)
+    }
   }
   let times = slowest
   for (let round = 0; round < 6; round++) {
@@ -153,7 +167,10 @@ const findDearest = async (decoder: Decoder, seed: number, slowest: ReadonlyArra
       Effect.fnUntraced(function*(target) {
         const cases = casesOf(decoder.name, seed, target)
         const taken = yield* runSamples(decoder, target, cases)
-        valid = taken.map((sample, at) => ({ ...sample, milliseconds: Math.min(sample.milliseconds, valid[at]?.milliseconds ?? Infinity) }))
+        valid = taken.map((sample, at) => ({
+          ...sample,
+          milliseconds: Math.min(sample.milliseconds, valid[at]?.milliseconds ?? Infinity)
+        }))
         return yield* Effect.forEach(
           times,
           Effect.fnUntraced(function*(timed) {
@@ -174,7 +191,11 @@ export const legible = (bytes: Uint8Array): string => {
 }
 
 /** The smallest part of a case's changes that still has its defect. */
-const shorten = async (decoder: Decoder, seed: number, found: { readonly number: number; readonly signature: string }) => {
+const shorten = async (
+  decoder: Decoder,
+  seed: number,
+  found: { readonly number: number; readonly signature: string }
+) => {
   const inputOf = (changes?: Parameters<Cases["bytesOf"]>[1]) =>
     withTarget(decoder, (target) => {
       const cases = casesOf(decoder.name, seed, target)
@@ -201,7 +222,12 @@ interface Progress {
 }
 
 /** Goes on with the cases until one has a defect, after which nobody knows what state the decoder is in. */
-const runCases = (decoder: Decoder, { cases: count, onCase, seed }: FuzzOptions, progress: Progress, slowest: ReturnType<typeof makeSlowest>) =>
+const runCases = (
+  decoder: Decoder,
+  { cases: count, onCase, seed }: FuzzOptions,
+  progress: Progress,
+  slowest: ReturnType<typeof makeSlowest>
+) =>
   withTarget(
     decoder,
     Effect.fnUntraced(function*(target) {
@@ -236,7 +262,8 @@ export const fuzz = async (decoder: Decoder, options: FuzzOptions): Promise<Find
   const begun = performance.now()
   await withTarget(decoder, (target) => runSamples(decoder, target, casesOf(decoder.name, options.seed, target)))
   let left = 0
-  while (progress.next < options.cases && progress.defects.size < enough) left = await runCases(decoder, options, progress, slowest)
+  while (progress.next < options.cases && progress.defects.size < enough)
+    left = await runCases(decoder, options, progress, slowest)
   const defects: Array<Defect> = []
   for (const [signature, { cases, number, what }] of progress.defects) {
     defects.push({ case: number, cases, what, ...(await shorten(decoder, options.seed, { number, signature })) })

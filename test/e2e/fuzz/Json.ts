@@ -1,5 +1,6 @@
 /**
- * JSON as it is written. Unlike a JavaScript value it can have a name twice, the name `__proto__`, and numbers of any size.
+ * JSON as it is written. Unlike a JavaScript value it can have a name twice, the name `__proto__`, and numbers of any
+ * size.
  */
 
 export type Json =

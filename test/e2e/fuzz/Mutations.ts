@@ -1,6 +1,6 @@
 /**
- * Changes to valid messages: to what they say, and to their bytes. Each is drawn from a random sequence of its own, so that a case keeps
- * the others when one of them is left out.
+ * Changes to valid messages: to what they say, and to their bytes. Each is drawn from a random sequence of its own, so
+ * that a case keeps the others when one of them is left out.
  */
 import { getAddress } from "viem/utils"
 import { fieldOrder } from "../../../src/domain/Hash.ts"
@@ -10,7 +10,9 @@ import { type Json, jsonOf, type Member, print, raw, string } from "./Json.ts"
 export const pick = <A>(random: SeededRandom, from: ReadonlyArray<A>): A => from[random.integer(from.length)]!
 
 /** Numbers on both sides of what fits into a type, a field of the protocol or a JavaScript number. */
-const boundaries = [31n, 32n, 53n, 63n, 64n, 96n, 128n, 255n, 256n].flatMap((bits) => [(1n << bits) - 1n, 1n << bits, (1n << bits) + 1n])
+const boundaries = [31n, 32n, 53n, 63n, 64n, 96n, 128n, 255n, 256n].flatMap((
+  bits
+) => [(1n << bits) - 1n, 1n << bits, (1n << bits) + 1n])
   .concat(0n, 1n, 2n, 10n, 65_535n, 65_536n, fieldOrder - 1n, fieldOrder)
 
 const boundary = (random: SeededRandom): bigint => pick(random, boundaries) * (random.chance(1, 6) ? -1n : 1n)
@@ -18,10 +20,33 @@ const boundary = (random: SeededRandom): bigint => pick(random, boundaries) * (r
 /** Numbers that JavaScript keeps exactly. */
 const exact = [2n ** 53n - 1n, 2n ** 53n - 1n, 2n ** 53n - 2n, 2n ** 32n, 2n ** 31n, 1_000_000n, 1n, 0n]
 
-const oddNumbers = ["-0", "0.5", "-1.5", "1e21", "1e400", "-1e400", "5e-324", "1.7976931348623157e308", "9007199254740993.0"]
+const oddNumbers = [
+  "-0",
+  "0.5",
+  "-1.5",
+  "1e21",
+  "1e400",
+  "-1e400",
+  "5e-324",
+  "1.7976931348623157e308",
+  "9007199254740993.0"
+]
 
 /** Names that mean something to JavaScript objects. */
-const names = ["__proto__", "constructor", "prototype", "toString", "valueOf", "hasOwnProperty", "toJSON", "then", "length", "_tag", "0", ""]
+const names = [
+  "__proto__",
+  "constructor",
+  "prototype",
+  "toString",
+  "valueOf",
+  "hasOwnProperty",
+  "toJSON",
+  "then",
+  "length",
+  "_tag",
+  "0",
+  ""
+]
 
 const oddTexts = [
   "",
@@ -72,7 +97,8 @@ const hexWord = (random: SeededRandom): string =>
 const changeHex = (random: SeededRandom, text: string): string => {
   const length = text.length - 2
   if (length === 40 && random.chance(2, 3)) return getAddress(`0x${randomHex(random, 40)}`)
-  if (length === 64 && random.chance(2, 3)) return `0x${random.chance(1, 2) ? `00${randomHex(random, 62)}` : hexWord(random)}`
+  if (length === 64 && random.chance(2, 3))
+    return `0x${random.chance(1, 2) ? `00${randomHex(random, 62)}` : hexWord(random)}`
   const at = 2 + random.integer(Math.max(length, 1))
   switch (random.integer(6)) {
     case 0:
@@ -97,7 +123,8 @@ const changeText = (random: SeededRandom, text: string): string => {
     return random.chance(1, 3) ? String(BigInt(text) + pick(random, [1n, -1n, BigInt(text)])) : String(boundary(random))
   }
   // As in "30 seconds", or an address with a port.
-  if (/\d/.test(text) && random.chance(2, 3)) return text.replace(/\d+/, () => random.chance(1, 4) ? pick(random, oddNumbers) : String(boundary(random)))
+  if (/\d/.test(text) && random.chance(2, 3))
+    return text.replace(/\d+/, () => random.chance(1, 4) ? pick(random, oddNumbers) : String(boundary(random)))
   const at = random.integer(text.length + 1)
   switch (random.integer(5)) {
     case 0:
@@ -165,13 +192,20 @@ const vast = (random: SeededRandom, json: Json, { longest }: Surroundings): Json
       const text = json.kind === "object" ? "" : print(json)
       return {
         kind: "object",
-        members: Array.from({ length: times(`"123456":${text}`) }, (_, i): Member => [String(i), json.kind === "object" ? raw("0") : json])
+        members: Array.from(
+          { length: times(`"123456":${text}`) },
+          (_, i): Member => [String(i), json.kind === "object" ? raw("0") : json]
+        )
       }
     }
   }
 }
 
-const changeMembers = (random: SeededRandom, members: ReadonlyArray<Member>, around: Surroundings): ReadonlyArray<Member> => {
+const changeMembers = (
+  random: SeededRandom,
+  members: ReadonlyArray<Member>,
+  around: Surroundings
+): ReadonlyArray<Member> => {
   if (members.length === 0) return [[pick(random, names), anything(random, around)]]
   const at = random.integer(members.length)
   const other = random.integer(members.length)
@@ -208,7 +242,12 @@ const changeItems = (random: SeededRandom, items: ReadonlyArray<Json>, around: S
     case 5:
       return items.toSpliced(at, 0, anything(random, around))
     default:
-      return items.length < 2 ? [] : items.with(at % items.length, items[(at + 1) % items.length]!).with((at + 1) % items.length, items[at % items.length]!)
+      return items.length < 2
+        ? []
+        : items.with(at % items.length, items[(at + 1) % items.length]!).with(
+          (at + 1) % items.length,
+          items[at % items.length]!
+        )
   }
 }
 
@@ -236,7 +275,15 @@ const changeHere = (random: SeededRandom, json: Json, around: Surroundings): Jso
       const whole = /^-?\d+$/.test(json.text)
       if (!whole || random.chance(1, 8)) return anything(random, around)
       const number = BigInt(json.text)
-      return raw(String(pick(random, [() => number + pick(random, [1n, -1n, 2n, number]), () => pick(random, exact), () => boundary(random)])()))
+      return raw(
+        String(
+          pick(random, [
+            () => number + pick(random, [1n, -1n, 2n, number]),
+            () => pick(random, exact),
+            () => boundary(random)
+          ])()
+        )
+      )
     }
   }
 }
@@ -252,11 +299,25 @@ const leavesIn = (json: Json): number => {
 /** A value of the same type on the edge of what fits. */
 const edgeOf = (random: SeededRandom, json: Json): Json => {
   if (json.kind === "raw")
-    return raw(/^-?\d/.test(json.text) ? String(pick(random, [...exact, ...exact, -1n, 2n ** 53n])) : pick(random, ["true", "false", "null"]))
+    return raw(
+      /^-?\d/.test(json.text)
+        ? String(pick(random, [...exact, ...exact, -1n, 2n ** 53n]))
+        : pick(random, ["true", "false", "null"])
+    )
   if (json.kind !== "string") return json
   if (/^\d+$/.test(json.value)) return string(String(boundary(random)))
   if (/^\d+ [a-z]+$/.test(json.value))
-    return string(pick(random, ["0 seconds", "1 nano", "1 millis", "Infinity", "-1 seconds", "1000000 weeks", "9007199254740991 millis"]))
+    return string(
+      pick(random, [
+        "0 seconds",
+        "1 nano",
+        "1 millis",
+        "Infinity",
+        "-1 seconds",
+        "1000000 weeks",
+        "9007199254740991 millis"
+      ])
+    )
   return string(json.value.startsWith("0x") ? changeHex(random, json.value) : changeText(random, json.value))
 }
 
@@ -274,7 +335,10 @@ export const changeValue = (random: SeededRandom, json: Json): Json => {
   return walk(json)
 }
 
-/** Changes one place of a document. The way there is drawn step by step, so that a long list does not hide the fields beside it. */
+/**
+ * Changes one place of a document. The way there is drawn step by step, so that a long list does not hide the fields
+ * beside it.
+ */
 export const changeStructure = (random: SeededRandom, json: Json, around: Surroundings): Json => {
   if (json.kind === "object" && json.members.length > 0 && random.chance(5, 6)) {
     const at = random.integer(json.members.length)
@@ -286,7 +350,9 @@ export const changeStructure = (random: SeededRandom, json: Json, around: Surrou
     return { kind: "array", items: json.items.with(at, changeStructure(random, json.items[at]!, around)) }
   }
   const inside = json.kind === "string" && random.chance(9, 10) ? within(json.value) : undefined
-  return inside === undefined ? changeHere(random, json, around) : string(print(changeStructure(random, inside, around)))
+  return inside === undefined
+    ? changeHere(random, json, around)
+    : string(print(changeStructure(random, inside, around)))
 }
 
 /** Changes bytes whatever they mean: flips, cuts, repeats, inserts, or goes on with another message. */
@@ -303,7 +369,21 @@ export const changeBytes = (random: SeededRandom, bytes: Uint8Array, other: Uint
     }
     case 1: {
       const changed = Uint8Array.from(bytes)
-      if (at < changed.length) changed[at] = pick(random, [0x00, 0xff, 0x7f, 0x80, 0x0a, 0x0d, 0x22, 0x2c, 0x5c, 0x5d, 0x7b, random.integer(256)])
+      if (at < changed.length)
+        changed[at] = pick(random, [
+          0x00,
+          0xff,
+          0x7f,
+          0x80,
+          0x0a,
+          0x0d,
+          0x22,
+          0x2c,
+          0x5c,
+          0x5d,
+          0x7b,
+          random.integer(256)
+        ])
       return changed
     }
     case 2:

@@ -36,7 +36,12 @@ export const fuzzWatched = (decoder: string, { cases, seed }: FuzzOptions): Prom
     const file = join(folder, "case")
     writeFileSync(file, "0")
     const current = () => Number(readFileSync(file, "utf8"))
-    const child = fork(fileURLToPath(new URL("./child.ts", import.meta.url)), [decoder, String(cases), String(seed), file], {
+    const child = fork(fileURLToPath(new URL("./child.ts", import.meta.url)), [
+      decoder,
+      String(cases),
+      String(seed),
+      file
+    ], {
       execArgv: ["--expose-gc", "--no-warnings", "--max-semi-space-size=64", `--max-old-space-size=${megabytes}`]
     })
     let last = { number: -1, at: 0 }
@@ -52,7 +57,9 @@ export const fuzzWatched = (decoder: string, { cases, seed }: FuzzOptions): Prom
     child.once("message", (found: Findings) => (findings = found))
     child.once("exit", (code, signal) => {
       clearInterval(timer)
-      const what = hangs ? `it does not end: it took ${longest} s of processor time` : `its process ended with ${code ?? signal}: it may have taken all memory`
+      const what = hangs
+        ? `it does not end: it took ${longest} s of processor time`
+        : `its process ended with ${code ?? signal}: it may have taken all memory`
       resolve(findings ?? stoppedAt(decoder, current(), what))
       rmSync(folder, { recursive: true })
     })

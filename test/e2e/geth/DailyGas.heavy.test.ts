@@ -48,7 +48,8 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
   const state = { address: world.deployment.stateUpdate, abi: stateUpdateAbi, gas: 8_000_000n }
   const vault = { address: world.deployment.vault, abi: rewardVaultAbi }
   for (const account of accounts) yield* joinTurns(world, account)
-  for (const account of accounts) yield* send(world, { ...state, functionName: "book", args: [account.address] }, account)
+  for (const account of accounts)
+    yield* send(world, { ...state, functionName: "book", args: [account.address] }, account)
   let head = rootOf(headerOf(0))
 
   return Effect.fnUntraced(function*(mergers = 1) {

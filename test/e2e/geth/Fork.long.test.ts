@@ -18,25 +18,38 @@ import { payments } from "../shapes/payments.ts"
 import { startGeth } from "./Geth.ts"
 import { sentBy } from "./wholeLife.ts"
 
-const test = (name, body) => it.live.skipIf(!hasGo)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const test = (name, body) =>
+  it.live.skipIf(!hasGo)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 const until = untilWith({ every: "2 seconds", within: "10 minutes" })
 
 const size = 2
 const market = { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "10 minutes" }
-const led = { market, price: { floor: "0.001 gwei" }, blockGas: 22_000, checkpointInterval: size, settling: { blocksPerUpdate: size, maxBlocks: size } }
+const led = {
+  market,
+  price: { floor: "0.001 gwei" },
+  blockGas: 22_000,
+  checkpointInterval: size,
+  settling: { blocksPerUpdate: size, maxBlocks: size }
+}
 const settling = { redundancy: false, profitableOnly: false, maxLoss: "100 ETH", patience: "15 minutes" }
 
 const eventsOf = ({ client }, abi, eventName) => client.getContractEvents({ abi, eventName, fromBlock: 0n })
 
 const booked = (geth, { account }) =>
   until("the node has booked", async () => {
-    return (await eventsOf(geth, stateUpdateAbi, "RunBooked")).some(({ args }) => args.leader.toLowerCase() === account.toLowerCase())
+    return (await eventsOf(geth, stateUpdateAbi, "RunBooked")).some(({ args }) =>
+      args.leader.toLowerCase() === account.toLowerCase()
+    )
   })
 
 test("an update, a booking and a checkpoint that are pending at the fork are sent again", function*() {
   const geth = yield* startGeth("Osaka")
-  const rig = yield* startRig({ l1: geth, prover: { merges: true }, rollup: { ...led, market: { ...market, verifierGas: { update: 5_000 } } } })
+  const rig = yield* startRig({
+    l1: geth,
+    prover: { merges: true },
+    rollup: { ...led, market: { ...market, verifierGas: { update: 5_000 } } }
+  })
   const patient = { ...settling, replaceAfter: "10 minutes" }
   const [leader] = yield* rig.startNodes(1, { config: { settling: patient } })
   yield* booked(geth, leader)
@@ -47,13 +60,22 @@ test("an update, a booking and a checkpoint that are pending at the fork are sen
   const config = rig.rollup.at("node-2.json")
   writeFileSync(config, readFileSync(config, "utf8").replace(`"turns"`, `"race"`))
   yield* rig.addBlocks(size)
-  yield* until("L1 has the checkpoint", async () => (await eventsOf(geth, checkpointRegistryAbi, "CheckpointRegistered")).at(-1)?.args.number > 0n)
+  yield* until(
+    "L1 has the checkpoint",
+    async () => (await eventsOf(geth, checkpointRegistryAbi, "CheckpointRegistered")).at(-1)?.args.number > 0n
+  )
 
   // geth's builder now demands a higher tip than any sender offers.
-  yield* Effect.andThen(geth.stop, geth.start([`--miner.gasprice=${parseGwei("1000")}`, `--gpo.maxprice=${parseGwei("0.1")}`]))
+  yield* Effect.andThen(
+    geth.stop,
+    geth.start([`--miner.gasprice=${parseGwei("1000")}`, `--gpo.maxprice=${parseGwei("0.1")}`])
+  )
   yield* Effect.forEach([leader, newcomer], rig.restart, { concurrency: 2 })
   const pendingTo = (from, contract) =>
-    until(`${from} has a pending call`, Effect.map(geth.pendingOf(from), (all) => all.find(({ to }) => to === contract.toLowerCase())))
+    until(
+      `${from} has a pending call`,
+      Effect.map(geth.pendingOf(from), (all) => all.find(({ to }) => to === contract.toLowerCase()))
+    )
   const { registry, stateUpdate } = rig.deployment
   const pending = [yield* pendingTo(leader.account, stateUpdate), yield* pendingTo(newcomer.account, stateUpdate)]
   yield* rig.addBlocks(size)
@@ -71,7 +93,8 @@ test("an update, a booking and a checkpoint that are pending at the fork are sen
 /** The gas that the forecast of `deploy` counts for an update and its checkpoint. */
 const forecastGas = Effect.fnUntraced(function*({ at }) {
   let plan
-  const show = (preview) => Effect.sync(() => plan = { ...preview, gasPrice: { baseFee: parseGwei("1"), priorityFee: 0n } })
+  const show = (preview) =>
+    Effect.sync(() => plan = { ...preview, gasPrice: { baseFee: parseGwei("1"), priorityFee: 0n } })
   yield* Effect.provideService(deployRollup(at("rollup.json"), true), ShowPreview, show)
   const { posting, refunds } = costOf(plan)
   return { fork: plan.fork, gas: Number(posting + refunds) / 1e9 / loadOf(plan).updates }
@@ -80,7 +103,11 @@ const forecastGas = Effect.fnUntraced(function*({ at }) {
 test("RW-11: with real Groth16 proofs, the fork raises the alarm, and its remedy ends it", function*() {
   const geth = yield* startGeth("Osaka")
   const { contentOf, rollup } = payments(5 * size)
-  const rig = yield* startRig({ l1: geth, prover: devnetKeysDirectory, rollup: { ...rollup, ...led, parameters: { successionDelay: "90 seconds" } } })
+  const rig = yield* startRig({
+    l1: geth,
+    prover: devnetKeysDirectory,
+    rollup: { ...rollup, ...led, parameters: { successionDelay: "90 seconds" } }
+  })
   const { checking, joined, ok, pass } = commandsIn({ ...rig.rollup, url: geth.url })
   writeFileSync(rig.rollup.at("0.key"), toHex(rigValidator.secretKey))
   const watched = Effect.promise(() => ok(["watch", ...joined, "--once", "--json"]))
@@ -99,7 +126,10 @@ test("RW-11: with real Groth16 proofs, the fork raises the alarm, and its remedy
     const refund = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs })[0].args.amount / baseFeePerGas
     const posted = yield* sentBy(geth.client, rig.rollup.account.address, start + 1n)
     console.log(`the update to ${number} took ${gasUsed} gas, and the fund refunded ${refund}`)
-    return { cover: Number(refund) / Number(gasUsed), allGas: Number(posted.reduce((sum, { receipt }) => sum + receipt.gasUsed, gasUsed)) }
+    return {
+      cover: Number(refund) / Number(gasUsed),
+      allGas: Number(posted.reduce((sum, { receipt }) => sum + receipt.gasUsed, gasUsed))
+    }
   })
   const expectCovered = Effect.fnUntraced(function*(fork) {
     // A contract's first update pays for new storage.

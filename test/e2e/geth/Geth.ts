@@ -34,7 +34,10 @@ const geth = (...args) => promisify(execFile)(join(folder, "geth"), args)
 /** The genesis of geth's development chain, without the forks that Ethereum does not have yet. geth must be built. */
 export const genesisAt = async (fork: "Osaka" | "Amsterdam") => {
   const genesis = JSON.parse((await geth("--dev", "dumpgenesis")).stdout)
-  return { ...genesis, config: { ...genesis.config, amsterdamTime: fork === "Amsterdam" ? 0 : undefined, bogotaTime: undefined } }
+  return {
+    ...genesis,
+    config: { ...genesis.config, amsterdamTime: fork === "Amsterdam" ? 0 : undefined, bogotaTime: undefined }
+  }
 }
 
 const initAt = async (fork, data, chainId) => {
@@ -55,7 +58,8 @@ export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam"
   yield* Effect.promise(() => initAt(fork, data, chainId))
   const [port] = yield* freePorts(1)
   const url = `http://127.0.0.1:${port}`
-  const client = createWalletClient({ transport: http(url, { timeout: 60_000 }), cacheTime: 0, pollingInterval: 200 }).extend(publicActions)
+  const client = createWalletClient({ transport: http(url, { timeout: 60_000 }), cacheTime: 0, pollingInterval: 200 })
+    .extend(publicActions)
   let child
   let log = ""
 
@@ -66,11 +70,26 @@ export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam"
   /** Starts geth with its data so far. `flags` hold until the next start. */
   const start = Effect.fnUntraced(function*(flags: ReadonlyArray<string> = []) {
     const chain = ["--dev", "--dev.period=1", "--dev.gaslimit=60000000", `--datadir=${data}`, "--cache=128"]
-    const network = ["--nodiscover", "--maxpeers=0", "--ipcdisable", "--http", "--http.addr=127.0.0.1", `--http.port=${port}`]
+    const network = [
+      "--nodiscover",
+      "--maxpeers=0",
+      "--ipcdisable",
+      "--http",
+      "--http.addr=127.0.0.1",
+      `--http.port=${port}`
+    ]
     // On a busy machine, queries of logs can time out after a restart, and simulations after 5 seconds.
     const patience = ["--history.logs.disable", "--rpc.evmtimeout=60s"]
     // The limit ends a geth whose test was killed.
-    child = spawn("timeout", ["1800", join(folder, "geth"), ...chain, ...network, ...patience, "--http.api=eth,net,web3,txpool", ...flags])
+    child = spawn("timeout", [
+      "1800",
+      join(folder, "geth"),
+      ...chain,
+      ...network,
+      ...patience,
+      "--http.api=eth,net,web3,txpool",
+      ...flags
+    ])
     child.stderr.on("data", (text) => log = (log + text).slice(-4_000))
     yield* Effect.tryPromise(() => client.getChainId()).pipe(
       Effect.retry({ while: () => isRunning(child), ...patiently }),
@@ -95,7 +114,10 @@ export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam"
   })
 
   /** The account's transactions in geth's pool. */
-  const pendingOf = (account) => Effect.promise(async () => Object.values((await client.request({ method: "txpool_contentFrom", params: [account] })).pending))
+  const pendingOf = (account) =>
+    Effect.promise(async () =>
+      Object.values((await client.request({ method: "txpool_contentFrom", params: [account] })).pending)
+    )
 
   yield* Effect.addFinalizer(() => stop)
   yield* start()

@@ -30,21 +30,28 @@ const plainCall = (url) => (schema, method, params) =>
     return Schema.decodeUnknownSync(schema)((await answer.json()).result)
   })
 
-it.live.skipIf(!hasGo)("a block's witness that exceeds the heap is stored with the bytes of version 0.7.0", () =>
-  Effect.gen(function*() {
-    const alloc = {
-      ...limitAccounts,
-      ...Object.fromEntries(large.map((number) => [addressOf(number), contract(`0x00${randomBytes(65_535).toString("hex")}`)])),
-      [reader]: contract(assemble(large.map((number) => [number, "EXTCODESIZE", "POP"])))
-    }
-    // The manual raises this limit for large witnesses. A busy machine needs over 30 seconds for this one.
-    const geth = yield* startChain({ alloc, forks: { amsterdamTime: 0 }, gasLimit: 60_000_000, writeTimeout: 600 })
-    const { files: [file] } = yield* Effect.promise(async () => {
-      await buildBlock(geth, [])
-      await buildBlock(geth, [await signed({ ...usualTerms(await nextBlock(geth.client)), to: reader, gas: 2n ** 24n })])
-      return storeWitnesses(geth.url, [[1], [2]], { nodeFlags: [`--max-old-space-size=${heapMiB}`] })
-    })
-    assert.isAbove(file.size, heapMiB * 2 ** 20)
-    const entry = yield* wholeEntry(plainCall(geth.url), 2)
-    assert.strictEqual(file.sha256, `0x${createHash("sha256").update("[").update(entry).update("]").digest("hex")}`)
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+it.live.skipIf(!hasGo)(
+  "a block's witness that exceeds the heap is stored with the bytes of version 0.7.0",
+  () =>
+    Effect.gen(function*() {
+      const alloc = {
+        ...limitAccounts,
+        ...Object.fromEntries(
+          large.map((number) => [addressOf(number), contract(`0x00${randomBytes(65_535).toString("hex")}`)])
+        ),
+        [reader]: contract(assemble(large.map((number) => [number, "EXTCODESIZE", "POP"])))
+      }
+      // The manual raises this limit for large witnesses. A busy machine needs over 30 seconds for this one.
+      const geth = yield* startChain({ alloc, forks: { amsterdamTime: 0 }, gasLimit: 60_000_000, writeTimeout: 600 })
+      const { files: [file] } = yield* Effect.promise(async () => {
+        await buildBlock(geth, [])
+        await buildBlock(geth, [
+          await signed({ ...usualTerms(await nextBlock(geth.client)), to: reader, gas: 2n ** 24n })
+        ])
+        return storeWitnesses(geth.url, [[1], [2]], { nodeFlags: [`--max-old-space-size=${heapMiB}`] })
+      })
+      assert.isAbove(file.size, heapMiB * 2 ** 20)
+      const entry = yield* wholeEntry(plainCall(geth.url), 2)
+      assert.strictEqual(file.sha256, `0x${createHash("sha256").update("[").update(entry).update("]").digest("hex")}`)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+)

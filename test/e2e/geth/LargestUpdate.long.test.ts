@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** Whole nodes settle the largest update of the SP1 example's key folders on real geth. The proofs are STAND-INS that merge. */
+/**
+ * Whole nodes settle the largest update of the SP1 example's key folders on real geth. The proofs are STAND-INS that
+ * merge.
+ */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { startRig } from "../../../bench/rig/Rig.ts"
@@ -17,13 +20,24 @@ const rollup = {
   blockTime: "1 second",
   checkpointInterval: maxBlocks,
   settling: { blocksPerUpdate: maxBlocks, maxBlocks },
-  market: { highestBaseFee: "100 gwei", verifierGas: { update: Number(verifierGas) }, ledRuns: true, leadTime: "20 minutes" }
+  market: {
+    highestBaseFee: "100 gwei",
+    verifierGas: { update: Number(verifierGas) },
+    ledRuns: true,
+    leadTime: "20 minutes"
+  }
 }
 
 const settleLargest = Effect.fnUntraced(function*(fork, { config, l1 } = {}) {
   const geth = yield* startGeth(fork)
-  const rig = yield* startRig({ l1: geth, prover: { merges: true, manifest: { maxBlocks } }, rollup: { ...rollup, ...l1 && { l1 } } })
-  yield* rig.startNodes(2, { config: { ...config, settling: { ...config?.settling, patience: "20 minutes", redundancy: false } } })
+  const rig = yield* startRig({
+    l1: geth,
+    prover: { merges: true, manifest: { maxBlocks } },
+    rollup: { ...rollup, ...l1 && { l1 } }
+  })
+  yield* rig.startNodes(2, {
+    config: { ...config, settling: { ...config?.settling, patience: "20 minutes", redundancy: false } }
+  })
   yield* rig.addBlocks(maxBlocks)
   yield* rig.settled(maxBlocks, "15 minutes")
   const updates = yield* rig.updates
@@ -35,16 +49,25 @@ const settleLargest = Effect.fnUntraced(function*(fork, { config, l1 } = {}) {
 })
 
 for (const fork of ["Osaka", "Amsterdam"]) {
-  it.live.skipIf(!hasGo)(`a funded update of ${maxBlocks} batches fits one transaction under ${fork}`, () =>
-    Effect.gen(function*() {
-      const { debts, gasUsed } = yield* settleLargest(fork)
-      expect(debts).toBe(0)
-      expect(gasUsed + verifierGas).toBeLessThan(gasCap / 4n)
-    }))
+  it.live.skipIf(!hasGo)(
+    `a funded update of ${maxBlocks} batches fits one transaction under ${fork}`,
+    () =>
+      Effect.gen(function*() {
+        const { debts, gasUsed } = yield* settleLargest(fork)
+        expect(debts).toBe(0)
+        expect(gasUsed + verifierGas).toBeLessThan(gasCap / 4n)
+      })
+  )
 }
 
-it.live.skipIf(!hasGo)("with an empty vault, a node that accepts the loss settles it under Amsterdam, too", () =>
-  Effect.gen(function*() {
-    const { debts } = yield* settleLargest("Amsterdam", { l1: { dailyPayments: "1 wei" }, config: { settling: { profitableOnly: false, maxLoss: "100 ETH" } } })
-    expect(debts).toBe(maxBlocks)
-  }))
+it.live.skipIf(!hasGo)(
+  "with an empty vault, a node that accepts the loss settles it under Amsterdam, too",
+  () =>
+    Effect.gen(function*() {
+      const { debts } = yield* settleLargest("Amsterdam", {
+        l1: { dailyPayments: "1 wei" },
+        config: { settling: { profitableOnly: false, maxLoss: "100 ETH" } }
+      })
+      expect(debts).toBe(maxBlocks)
+    })
+)

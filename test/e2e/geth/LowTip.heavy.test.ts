@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * A whole node offers a low tip to geth's real mempool and block builder. STAND-INS: the provider's suggestion is fixed,
- * the verifier accepts any proof, and the relay's URL is geth's own.
+ * A whole node offers a low tip to geth's real mempool and block builder. STAND-INS: the provider's suggestion is
+ * fixed, the verifier accepts any proof, and the relay's URL is geth's own.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
@@ -10,7 +10,14 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { l1Port } from "../../../src/prover/node/Ports.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
-import { eventOf, gwei, proverAccount, registerCheckpoint, settlerWorldOn, startNode } from "../../prover/settlement/settlerWorld.ts"
+import {
+  eventOf,
+  gwei,
+  proverAccount,
+  registerCheckpoint,
+  settlerWorldOn,
+  startNode
+} from "../../prover/settlement/settlerWorld.ts"
 import { hasGo } from "../../support/go.ts"
 import { startGeth } from "./Geth.ts"
 
@@ -39,9 +46,12 @@ it.live.skipIf(!hasGo)("ND-3: geth includes the low offer at its usual least tip
     expect(included).toBeLessThan(gwei / 8n)
   }))
 
-it.live.skipIf(!hasGo)("ND-3: where geth wants the suggestion, the replacement gets through a relay", () =>
-  Effect.gen(function*() {
-    const { first, included } = yield* settle({ wanted: suggested, replaceAfter: "4 seconds", hasRelay: true })
-    expect(first).toBeLessThan(gwei / 8n)
-    expect(included).toBe(suggested)
-  }))
+it.live.skipIf(!hasGo)(
+  "ND-3: where geth wants the suggestion, the replacement gets through a relay",
+  () =>
+    Effect.gen(function*() {
+      const { first, included } = yield* settle({ wanted: suggested, replaceAfter: "4 seconds", hasRelay: true })
+      expect(first).toBeLessThan(gwei / 8n)
+      expect(included).toBe(suggested)
+    })
+)

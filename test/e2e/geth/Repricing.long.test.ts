@@ -39,10 +39,13 @@ const outliveRepricing = async (geth, its) => {
   assert.match(await ok(checking()), /^✓ the refund$/m)
 }
 
-it.live.skipIf(!hasGo)("RW-11: a successor that was proposed before Amsterdam covers an update after it", () =>
-  Effect.gen(function*() {
-    const geth = yield* startGeth("Osaka")
-    for (const { address } of accounts) yield* geth.fund(address)
-    const its = yield* settingOn(geth)
-    yield* Effect.promise(() => outliveRepricing(geth, its))
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+it.live.skipIf(!hasGo)(
+  "RW-11: a successor that was proposed before Amsterdam covers an update after it",
+  () =>
+    Effect.gen(function*() {
+      const geth = yield* startGeth("Osaka")
+      for (const { address } of accounts) yield* geth.fund(address)
+      const its = yield* settingOn(geth)
+      yield* Effect.promise(() => outliveRepricing(geth, its))
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+)

@@ -38,8 +38,16 @@ const replacesInThePool = Effect.fnUntraced(function*(geth, rig, node) {
   process.kill(node.pid, "SIGSTOP")
   yield* Effect.gen(function*() {
     yield* rig.addBlocks(8)
-    const checkpoints = { address: rig.deployment.registry, abi: checkpointRegistryAbi, eventName: "CheckpointRegistered", fromBlock: 0n }
-    yield* rig.until("block 16 has a checkpoint", Effect.promise(async () => (await geth.client.getContractEvents(checkpoints)).at(-1).args.number === 16n))
+    const checkpoints = {
+      address: rig.deployment.registry,
+      abi: checkpointRegistryAbi,
+      eventName: "CheckpointRegistered",
+      fromBlock: 0n
+    }
+    yield* rig.until(
+      "block 16 has a checkpoint",
+      Effect.promise(async () => (await geth.client.getContractEvents(checkpoints)).at(-1).args.number === 16n)
+    )
     yield* geth.stop
     // geth would otherwise suggest the tips of the last 20 blocks. From those, the node needs some 60 replacements.
     const tip = parseGwei("0.7")
@@ -61,7 +69,9 @@ const replacesInThePool = Effect.fnUntraced(function*(geth, rig, node) {
 /** A prover that is new to the rollup settles, although geth has dropped the state of all earlier updates. */
 const joinsWithoutOldState = Effect.fnUntraced(function*(geth, rig) {
   const blockNumber = yield* Effect.promise(() => geth.client.getBlockNumber())
-  const oldState = Effect.promise(() => geth.client.getCode({ address: rig.deployment.vault, blockNumber }).catch(String))
+  const oldState = Effect.promise(() =>
+    geth.client.getCode({ address: rig.deployment.vault, blockNumber }).catch(String)
+  )
   const isDropped = Effect.map(oldState, (answer) => /historical state|missing trie node/.test(answer))
   yield* rig.until("geth has dropped the old state", isDropped, "10 minutes")
   const [node] = yield* rig.startNodes(1, { config })
@@ -106,8 +116,13 @@ export const liveOnGeth = Effect.fnUntraced(function*({ isAmsterdam }) {
   const sent = yield* sentBy(geth.client, first.account)
   assert.deepStrictEqual(sent.filter(({ receipt }) => receipt.status !== "success"), [])
   const paid = sum(sent.map(({ receipt }) => receipt.gasUsed * receipt.effectiveGasPrice))
-  const earned = sum((yield* rig.credits).filter(({ account }) => account === first.account).map(({ amount }) => amount))
+  const earned = sum(
+    (yield* rig.credits).filter(({ account }) => account === first.account).map(({ amount }) => amount)
+  )
   assert.isTrue(earned > 0n)
-  assert.strictEqual(yield* Effect.promise(() => geth.client.getBalance({ address: first.account })), parseEther("100") + earned - paid)
+  assert.strictEqual(
+    yield* Effect.promise(() => geth.client.getBalance({ address: first.account })),
+    parseEther("100") + earned - paid
+  )
   console.log(`gas of the prover's transactions: ${sent.map(({ receipt }) => receipt.gasUsed).join(", ")}`)
 }, Effect.scoped)

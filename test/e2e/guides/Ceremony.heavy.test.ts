@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * The commands of docs/rollup/ceremony.md. Circuits of one constraint stand in for the real ones, whose steps take hours, and
- * powers of tau from this machine for the public ones.
+ * The commands of docs/rollup/ceremony.md. Circuits of one constraint stand in for the real ones, whose steps take
+ * hours, and powers of tau from this machine for the public ones.
  */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -97,9 +97,14 @@ const followGuide = Effect.gen(function*() {
   // The example's fees do not pay for an update, so the node would wait two minutes before it sends one.
   yield* start(`${node} --settling-patience 1s`)
   // The only prover finds no peers.
-  const milestones = [...guide.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, code]) => code).filter((code) => code !== "PeersFound")
+  const milestones = [...guide.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, code]) => code).filter((code) =>
+    code !== "PeersFound"
+  )
   assert.include(milestones, "RewardCredited")
-  yield* until("the node has logged each milestone", said, { holds: (log) => milestones.every((code) => log.includes(code)), every: "1 second" })
+  yield* until("the node has logged each milestone", said, {
+    holds: (log) => milestones.every((code) => log.includes(code)),
+    every: "1 second"
+  })
   // On a busy machine, `doctor` may find a warning that ends by itself.
   yield* until("the status is shown", run(...watch), { every: "1 second" })
   assert.match(yield* run(...rest.flat()), /was credited 0\.\d+ ETH[^]*has claimed 0\.\d+ ETH/)

@@ -33,18 +33,22 @@ beforeAll(async () => {
   return () => Effect.runPromise(Scope.close(scope, Exit.void))
 })
 
-const live = (name, test, options = {}) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), options)
+const live = (name, test, options = {}) =>
+  it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), options)
 
 /** Waits until the programs of a shell have printed a text so many times. */
-const logged = ({ said }, text, times = 1) => until(`the log has "${text}"`, said, { holds: (log) => log.split(text).length > times, every: "1 second" })
+const logged = ({ said }, text, times = 1) =>
+  until(`the log has "${text}"`, said, { holds: (log) => log.split(text).length > times, every: "1 second" })
 
 live("the requests of docs/reference/api.md get their answers", function*() {
   const [port, quotePort] = yield* freePorts(2)
   const node = yield* guideShell("", folder)
   yield* node.start(`lignum node --api-port ${port} --quote-port ${quotePort}`)
   const ask = (path) => Effect.promise(async () => (await fetch(`http://127.0.0.1:${port}/api/v1/${path}`)).json())
-  const [{ to }] =
-    (yield* until("the node knows an update", ask("state"), { holds: ({ forest }) => forest?.updates.length > 0, every: "1 second" })).forest.updates
+  const [{ to }] = (yield* until("the node knows an update", ask("state"), {
+    holds: ({ forest }) => forest?.updates.length > 0,
+    every: "1 second"
+  })).forest.updates
 
   const guide = textOf("docs/reference/api.md").replaceAll(":7710", `:${port}`).replaceAll(":7700", `:${quotePort}`)
     .replaceAll("jobs/JOB", "jobs/$job").replace("updates/120", `updates/${to}`)
@@ -52,9 +56,13 @@ live("the requests of docs/reference/api.md get their answers", function*() {
   const withCurl = (curl, commands) => run(`curl() { ${curl}; }\n${read.split("\n")[0]}\n${commands}`)
   // A node forgets a job when its block is settled, so each attempt takes the newest one.
   const withJob = (commands) =>
-    until("the requests for a job succeed", Effect.flatMap(ask("jobs"), ([{ id }]) => withCurl(`command curl --fail "$@"`, `job=${id}\n${commands}`)), {
-      every: "1 second"
-    })
+    until(
+      "the requests for a job succeed",
+      Effect.flatMap(ask("jobs"), ([{ id }]) => withCurl(`command curl --fail "$@"`, `job=${id}\n${commands}`)),
+      {
+        every: "1 second"
+      }
+    )
   yield* withJob(read)
   // A stream has no end.
   const { stdout } = yield* withCurl(`command curl --max-time 3 "$@" || test $? = 28`, follow)
@@ -66,7 +74,10 @@ live("the requests of docs/reference/api.md get their answers", function*() {
 live("the commands of docs/prover/money.md print a forecast and a table of rewards", function*() {
   const guide = textOf("docs/prover/money.md").replace("https://archive.example", rollup.l1)
   const { commands: [price, rewards], run } = yield* guideShell(guide, folder)
-  assert.match((yield* run(price)).stdout, /^Assumptions:[^]*workers +4 [^]*sample is too small[^]*expect a (profit|loss)/)
+  assert.match(
+    (yield* run(price)).stdout,
+    /^Assumptions:[^]*workers +4 [^]*sample is too small[^]*expect a (profit|loss)/
+  )
   assert.match((yield* run(rewards)).stdout, /^\w+,\w+,/)
 })
 
@@ -76,7 +87,10 @@ live("with the variables of docs/prover/providers.md, a node asks the proxy for 
     asked.push(url)
     socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n")
   })
-  yield* Effect.acquireRelease(Effect.promise(() => once(proxy.listen(0, "127.0.0.1"), "listening")), () => Effect.sync(() => proxy.close()))
+  yield* Effect.acquireRelease(
+    Effect.promise(() => once(proxy.listen(0, "127.0.0.1"), "listening")),
+    () => Effect.sync(() => proxy.close())
+  )
   const { port } = proxy.address()
   const guide = textOf("docs/prover/providers.md").replace("proxy.example:3128", `127.0.0.1:${port}`)
     .replace("\nNODE_USE_ENV_PROXY", "\nenv NODE_USE_ENV_PROXY")
@@ -92,9 +106,14 @@ live("the check of docs/rollup/proof-systems.md proves a ledger's blocks with a 
   mkdirSync(keys)
   writeStandIn(keys, { protocol: 1, manifest: { command: [process.execPath, "prover.mts"] } })
   copyFileSync(join(packageRoot, "bench/rig/stand-in/prover.ts"), join(keys, "prover.mts"))
-  const { text } = blocksIn(textOf("docs/rollup/proof-systems.md")).find(({ text }) => text.startsWith("lignum check prover"))
+  const { text } = blocksIn(textOf("docs/rollup/proof-systems.md")).find(({ text }) =>
+    text.startsWith("lignum check prover")
+  )
   const { run } = yield* guideShell("", own)
-  assert.include((yield* run(text.replace("http://127.0.0.1:4600", rollup.ledger))).stdout, "verify refuses another prover")
+  assert.include(
+    (yield* run(text.replace("http://127.0.0.1:4600", rollup.ledger))).stdout,
+    "verify refuses another prover"
+  )
 })
 
 live("by docs/prover/hosts.md, hosts join, and join a restored database, too", function*() {

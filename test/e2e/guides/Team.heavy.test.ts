@@ -9,19 +9,34 @@ import { guideShell } from "../examples/guideShell.ts"
 import { live } from "../../rollup/deploying.ts"
 import { until } from "../../support/until.ts"
 
-live("by docs/rollup/sequencer.md, a team asks for its next header, and has a checkpoint signed", (its) =>
-  Effect.gen(function*() {
-    const { at, configuration: { genesis }, configure } = its
-    // No ledger runs yet: `post` answers the sequencer all the same.
-    const [port, ledgerPort] = yield* freePorts(2)
-    configure({ validators: ["alice.json"], market: { highestBaseFee: "100 gwei" }, ledger: { url: `http://127.0.0.1:${ledgerPort}` } })
-    const guide = textOf("docs/rollup/sequencer.md").replaceAll("8081", port).replace(/(?<=--json ').*(?=')/, JSON.stringify(genesis))
-    const { commands: [post, ask, certify], run, start } = yield* guideShell(guide, at("."))
-    yield* run("lignum validator create --key-file validator.key > alice.json\nlignum deploy --config rollup.json")
+live(
+  "by docs/rollup/sequencer.md, a team asks for its next header, and has a checkpoint signed",
+  (its) =>
+    Effect.gen(function*() {
+      const { at, configuration: { genesis }, configure } = its
+      // No ledger runs yet: `post` answers the sequencer all the same.
+      const [port, ledgerPort] = yield* freePorts(2)
+      configure({
+        validators: ["alice.json"],
+        market: { highestBaseFee: "100 gwei" },
+        ledger: { url: `http://127.0.0.1:${ledgerPort}` }
+      })
+      const guide = textOf("docs/rollup/sequencer.md").replaceAll("8081", port).replace(
+        /(?<=--json ').*(?=')/,
+        JSON.stringify(genesis)
+      )
+      const { commands: [post, ask, certify], run, start } = yield* guideShell(guide, at("."))
+      yield* run("lignum validator create --key-file validator.key > alice.json\nlignum deploy --config rollup.json")
 
-    yield* start(post)
-    assert.strictEqual(JSON.parse((yield* until("the sequencer answers", run(ask), { every: "1 second" })).stdout).number, 1)
-    const { checkpoint } = JSON.parse(blocksIn(textOf("docs/rollup/ledger.md")).find(({ text }) => text.includes("\"certificate\"")).text)
-    writeFileSync(at("checkpoint.json"), JSON.stringify({ checkpoint }))
-    assert.strictEqual(JSON.parse((yield* run(certify)).stdout).certificate.signers, "1")
-  }).pipe(Effect.scoped))
+      yield* start(post)
+      assert.strictEqual(
+        JSON.parse((yield* until("the sequencer answers", run(ask), { every: "1 second" })).stdout).number,
+        1
+      )
+      const { checkpoint } = JSON.parse(
+        blocksIn(textOf("docs/rollup/ledger.md")).find(({ text }) => text.includes("\"certificate\"")).text
+      )
+      writeFileSync(at("checkpoint.json"), JSON.stringify({ checkpoint }))
+      assert.strictEqual(JSON.parse((yield* run(certify)).stdout).certificate.signers, "1")
+    }).pipe(Effect.scoped)
+)

@@ -36,7 +36,10 @@ const attach = (program, args) =>
         /** Waits until it has printed a text, and returns the match. */
         prints: (pattern) =>
           look.pipe(
-            Effect.repeat({ schedule: Schedule.spaced("200 millis"), until: ({ found, isOver }) => isOver || pattern.test(found) }),
+            Effect.repeat({
+              schedule: Schedule.spaced("200 millis"),
+              until: ({ found, isOver }) => isOver || pattern.test(found)
+            }),
             Effect.timeoutOrElse({
               duration: "5 minutes",
               orElse: () => Effect.die(new Cause.TimeoutError(`it did not print ${pattern}:\n${said}`))
@@ -44,7 +47,10 @@ const attach = (program, args) =>
             Effect.map(() => pattern.exec(said) ?? assert.fail(`it did not print ${pattern}:\n${said}`))
           ),
         /** Waits until it has succeeded, and returns what it printed. */
-        succeeds: Effect.map(Effect.promise(() => closed), ([code]) => code === 0 ? said : assert.fail(`${args.at(-1)}\n${said}`))
+        succeeds: Effect.map(
+          Effect.promise(() => closed),
+          ([code]) => code === 0 ? said : assert.fail(`${args.at(-1)}\n${said}`)
+        )
       }
     }),
     ({ child }) => Effect.sync(() => void child.stdin.end())

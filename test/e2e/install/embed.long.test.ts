@@ -68,7 +68,9 @@ it.live("two nodes in one process settle a devnet's blocks, and the process ends
       writeFileSync(join(project, name), Redacted.value(operatorAccount(i).privateKey), { mode: 0o600 })
     }
     // Without bonds, the nodes ignore each other's hints, and the first one wins every block.
-    yield* Effect.promise(() => shell.run("for i in 0 1; do npx lignum register --join join.json --data data-$i --l1-key-file $i.key; done"))
+    yield* Effect.promise(() =>
+      shell.run("for i in 0 1; do npx lignum register --join join.json --data data-$i --l1-key-file $i.key; done")
+    )
     writeFileSync(join(project, "two.mts"), twoNodes(yield* freePorts(2)))
     const nodes = JSON.parse(yield* Effect.promise(() => shell.run("node two.mts")))
     assert.deepStrictEqual(nodes.map(({ peers, tip }) => [peers, tip > 0]), [[1, true], [1, true]])
@@ -79,41 +81,51 @@ it.live("two nodes in one process settle a devnet's blocks, and the process ends
     assert.match(stdout, /0x\w{40} has earned [1-9]\d* wei/)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
-it.live("the manual's tool follows a cluster through a failover, then an embedded node, and a prover in virtual time", () =>
-  Effect.gen(function*() {
-    const [, tool, start, test] = libraryPrograms()
-    const embedded = start.replace("connectToNode,", "Prover,").replace("followTo(24)", "followTo(28)").replace(
-      /connectToNode\(.*?\)/,
-      `Prover.layer({ join: "devnet/join.json", data: "data-tool", l1: { keyFile: "tool.key" }, api: { port: 0 } })`
-    )
-    const files = { "follow.mts": tool, "start.mts": start, "embedded.mts": embedded, "manual.test.mts": test }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
-    writeFileSync(join(project, "tool.key"), Redacted.value(operatorAccount(1).privateKey), { mode: 0o600 })
-    const run = (commands) => Effect.promise(() => shell.run(commands))
-    yield* run(`npx tsc ${strictlyInPlace.join(" ")} ${Object.keys(files).join(" ")} && npx vitest run manual`)
+it.live(
+  "the manual's tool follows a cluster through a failover, then an embedded node, and a prover in virtual time",
+  () =>
+    Effect.gen(function*() {
+      const [, tool, start, test] = libraryPrograms()
+      const embedded = start.replace("connectToNode,", "Prover,").replace("followTo(24)", "followTo(28)").replace(
+        /connectToNode\(.*?\)/,
+        `Prover.layer({ join: "devnet/join.json", data: "data-tool", l1: { keyFile: "tool.key" }, api: { port: 0 } })`
+      )
+      const files = { "follow.mts": tool, "start.mts": start, "embedded.mts": embedded, "manual.test.mts": test }
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
+      writeFileSync(join(project, "tool.key"), Redacted.value(operatorAccount(1).privateKey), { mode: 0o600 })
+      const run = (commands) => Effect.promise(() => shell.run(commands))
+      yield* run(`npx tsc ${strictlyInPlace.join(" ")} ${Object.keys(files).join(" ")} && npx vitest run manual`)
 
-    // Postgres runs as another user than root.
-    chmodSync(folder, 0o711)
-    const devnet = yield* startDevnet({ ...defaultDevnet, operators: [defaultPolicy], hosts: 2, data: join(project, "devnet") })
-    const [{ hosts, shared }] = devnet.operators
-    const holderOf = (role) => Effect.flatMap(Stream.runHead(Stream.filter(shared.holder(role), Boolean)), Effect.fromOption)
-    const settled = () => Number(readFileSync(join(project, "log"), "utf8").match(/(?<=settled )\d+/g)?.at(-1) ?? 0)
-    const following = yield* Effect.forkChild(run("node start.mts > log"))
+      // Postgres runs as another user than root.
+      chmodSync(folder, 0o711)
+      const devnet = yield* startDevnet({
+        ...defaultDevnet,
+        operators: [defaultPolicy],
+        hosts: 2,
+        data: join(project, "devnet")
+      })
+      const [{ hosts, shared }] = devnet.operators
+      const holderOf = (role) =>
+        Effect.flatMap(Stream.runHead(Stream.filter(shared.holder(role), Boolean)), Effect.fromOption)
+      const settled = () => Number(readFileSync(join(project, "log"), "utf8").match(/(?<=settled )\d+/g)?.at(-1) ?? 0)
+      const following = yield* Effect.forkChild(run("node start.mts > log"))
 
-    // Each kill takes the host that serves the tool, or the one with the settler. The devnet starts it again.
-    for (const role of ["node", "settler"]) {
-      const before = yield* until("the tool runs", settled, { holds: () => true })
-      yield* until("the tool sees an update", settled, { holds: (block) => block > before })
-      const { host } = yield* holderOf(role)
-      yield* Effect.scoped(Effect.gen(function*() {
-        yield* hosts.find(({ name }) => name.endsWith(host)).takeDown("SIGKILL")
-        yield* until(`another host has the ${role}`, holderOf(role), { holds: (holder) => holder.host !== host })
-      }))
-    }
-    assert.isBelow(settled(), 24)
-    yield* Fiber.join(following)
-    assert.isAtLeast(settled(), 24)
+      // Each kill takes the host that serves the tool, or the one with the settler. The devnet starts it again.
+      for (const role of ["node", "settler"]) {
+        const before = yield* until("the tool runs", settled, { holds: () => true })
+        yield* until("the tool sees an update", settled, { holds: (block) => block > before })
+        const { host } = yield* holderOf(role)
+        yield* Effect.scoped(Effect.gen(function*() {
+          yield* hosts.find(({ name }) => name.endsWith(host)).takeDown("SIGKILL")
+          yield* until(`another host has the ${role}`, holderOf(role), { holds: (holder) => holder.host !== host })
+        }))
+      }
+      assert.isBelow(settled(), 24)
+      yield* Fiber.join(following)
+      assert.isAtLeast(settled(), 24)
 
-    yield* run("node embedded.mts > log")
-    assert.isAtLeast(settled(), 28)
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), { tags: ["postgres"] })
+      yield* run("node embedded.mts > log")
+      assert.isAtLeast(settled(), 28)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)),
+  { tags: ["postgres"] }
+)

@@ -17,7 +17,10 @@ const lignum = "node_modules/.bin/lignum"
 const versions = Struct.pick(manifest.devDependencies, ["effect", "@effect/vitest"])
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-library-"))
-const programs = [join(folder, "tools", "node_modules", ".bin"), join(packageRoot, "node_modules", `node-linux-${process.arch}`, "bin")]
+const programs = [
+  join(folder, "tools", "node_modules", ".bin"),
+  join(packageRoot, "node_modules", `node-linux-${process.arch}`, "bin")
+]
 
 const blockOf = (page, language) => blocksIn(textOf(page)).find((block) => block.language === language).text
 
@@ -55,8 +58,12 @@ describe.each([
   })
 
   it("has one Effect, with which the programs type-check and the tests pass", async () => {
-    const copies = "find node_modules -path '*/node_modules/effect/package.json' -o -path node_modules/effect/package.json"
-    assert.strictEqual(await shell.run(`${copies} | xargs grep --no-filename '^  "version"' | xargs`), `version: ${versions.effect},`)
+    const copies =
+      "find node_modules -path '*/node_modules/effect/package.json' -o -path node_modules/effect/package.json"
+    assert.strictEqual(
+      await shell.run(`${copies} | xargs grep --no-filename '^  "version"' | xargs`),
+      `version: ${versions.effect},`
+    )
 
     const [node, tool, start, test, reader] = libraryPrograms()
     const files = {
@@ -72,21 +79,32 @@ describe.each([
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
     await shell.run("node_modules/.bin/tsc --checkers 1")
-    await shell.run("node_modules/.bin/vitest run --no-isolate --maxWorkers=1 --no-color | tee log && grep -q 'Tests  2 passed' log")
+    await shell.run(
+      "node_modules/.bin/vitest run --no-isolate --maxWorkers=1 --no-color | tee log && grep -q 'Tests  2 passed' log"
+    )
     assert.include((await shell.attempt("node prover.mts")).stderr, "join.json: the file does not exist")
   })
 
   if (isLean)
     it("is small, and leaves the project's Node alone", async () => {
       assert.isAtMost(added, 300)
-      assert.strictEqual(await shell.run("find node_modules -name 'node-linux-*' -o -name '@aztec*' -o -name '@noir-lang*' -o -name '@foundry-rs*'"), "")
+      assert.strictEqual(
+        await shell.run(
+          "find node_modules -name 'node-linux-*' -o -name '@aztec*' -o -name '@noir-lang*' -o -name '@foundry-rs*'"
+        ),
+        ""
+      )
       await shell.run("test ! -e node_modules/.bin/node")
     })
 
   if (isLean && settles)
     it("says what a missing part needs", async () => {
       const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"
-      for (const words of ["devnet --until-updates 1", "devnet --proof-system ultrahonk --development-crs", `keys build ${noir} --directory keys`]) {
+      for (const words of [
+        "devnet --until-updates 1",
+        "devnet --proof-system ultrahonk --development-crs",
+        `keys build ${noir} --directory keys`
+      ]) {
         const { code, stderr } = await shell.attempt(`${lignum} ${words}`)
         assert.isAbove(code, 0)
         assert.match(stderr, /install lignum's full package/)

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
- * version of Node below. `npm run heavy` runs those for a tarball, on the newest.
+ * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on
+ * every version of Node below. `npm run heavy` runs those for a tarball, on the newest.
  */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -12,7 +12,16 @@ import { onTestFinished } from "vitest"
 import { l1Account } from "../../../src/devnet/Chain.ts"
 import { isRecentNode } from "../../../src/platform/process/NodeChoice.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { expectLockedVersions, expectSettlement, expectSoundReport, libraryPrograms, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
+import {
+  expectLockedVersions,
+  expectSettlement,
+  expectSoundReport,
+  libraryPrograms,
+  packClone,
+  shellIn,
+  smallDevnet,
+  versionOf
+} from "./user.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { hasGo } from "../../support/go.ts"
 import { buildGeth } from "../evm/builds.ts"
@@ -31,7 +40,8 @@ const tsc = join(packageRoot, "node_modules", ".bin", "tsc")
 const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
 
 /** The last block of commands in a section. */
-const commandsOf = (heading) => [...page.split(`### ${heading}\n`)[1].split("\n#")[0].matchAll(/```sh\n([^]*?)```/g)].at(-1)[1]
+const commandsOf = (heading) =>
+  [...page.split(`### ${heading}\n`)[1].split("\n#")[0].matchAll(/```sh\n([^]*?)```/g)].at(-1)[1]
 
 /** With default flags, a rehearsal settles the only transfer of a fresh anvil. */
 const expectRehearsalOfAnvil = async (shell) => {
@@ -44,7 +54,9 @@ const expectRehearsalOfAnvil = async (shell) => {
     until grep -q Listening anvil.log; do kill -0 $!; sleep 1; done
     node_modules/.bin/lignum devnet --source http://127.0.0.1:${port} 2> log &
     until grep -q 'waiting for the chain to make block 1' log; do kill -0 $!; sleep 1; done
-    node --eval 'fetch("http://127.0.0.1:${port}", { method: "POST", headers: { "content-type": "application/json" }, body: ${JSON.stringify(body)} })'
+    node --eval 'fetch("http://127.0.0.1:${port}", { method: "POST", headers: { "content-type": "application/json" }, body: ${
+      JSON.stringify(body)
+    } })'
     until grep -q 'L1 has settled batch 1, up to block 1' log; do kill -0 $!; sleep 1; done`)
   assert.strictEqual(await shell.run("grep -c 'real proofs would need' log"), "1")
   await shell.run("! grep -i witness log | grep WARN")
@@ -94,7 +106,10 @@ describe("an install", () => {
         kill $!
         wait`)
       )
-      assert.include(updates.map(({ to, toHash }) => `block ${to} is settled: ${toHash}`), await shell.run("cat settled"))
+      assert.include(
+        updates.map(({ to, toHash }) => `block ${to} is settled: ${toHash}`),
+        await shell.run("cat settled")
+      )
       await expectRehearsalOfAnvil(shell)
     })
 
@@ -112,7 +127,9 @@ describe("an install", () => {
       const shell = newShell()
       await shell.run(commandsOf("For the whole machine"))
       const [port] = await Effect.runPromise(freePorts(1))
-      const blocks = blocksIn(textOf("docs/rollup/rehearsal.md").replaceAll("9545", port)).map(({ text }) => text.trim())
+      const blocks = blocksIn(textOf("docs/rollup/rehearsal.md").replaceAll("9545", port)).map(({ text }) =>
+        text.trim()
+      )
       const wrong = await shell.attempt(blocks[0])
       assert.strictEqual(wrong.code, 2)
       assert.match(wrong.stdout, /✗ final block: .*\n +Name a running node/)
@@ -126,12 +143,17 @@ describe("an install", () => {
         kill $! && wait $!`)
       const { provers } = JSON.parse(status).rollup
       assert.deepStrictEqual(provers.map(({ earnedWei }) => BigInt(earnedWei) > 0n), [true, true])
-      await shell.run("grep -q MOCKS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid")
+      await shell.run(
+        "grep -q MOCKS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid"
+      )
     })
 
     it("from git settles an update", async () => {
       const shell = newShell()
-      assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
+      assert.strictEqual(
+        await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)),
+        versionOf(commit)
+      )
       await expectLockedVersions(shell, isLongForm)
       await shell.run("npx anvil --version && npx node --version | grep ^v24")
       await expectSettlement(shell, "npx lignum")
@@ -157,7 +179,9 @@ describe("an install", () => {
 
       assert.strictEqual(await shell.run(install), versionOf(commit))
       await expectLockedVersions(shell, isLongForm)
-      await shell.run(`node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`)
+      await shell.run(
+        `node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`
+      )
       await expectRefusal("npx lignum devnet --until-updates 1", /anvil was not found.*--omit=optional/)
       await expectRefusal("npx lignum devnet --proof-system ultrahonk --development-crs", /--omit=optional/)
       const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"

@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** When npm's scripts build the package. A stand-in for the build says that it ran; `test/e2e/install` runs the real one. */
+/**
+ * When npm's scripts build the package. A stand-in for the build says that it ran; `test/e2e/install` runs the real
+ * one.
+ */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -23,7 +26,11 @@ it.each([
   writeFileSync(join(root, "packaging", "build.ts"), `console.log("built")`)
   for (const tool of tools) mkdirSync(join(root, "node_modules", tool), { recursive: true })
   const env = { npm_lifecycle_event: event, npm_config_global: global, npm_config_local_prefix: project ?? root }
-  const { status, stderr, stdout } = spawnSync(process.execPath, ["packaging/prepare.js"], { cwd: root, env, encoding: "utf8" })
+  const { status, stderr, stdout } = spawnSync(process.execPath, ["packaging/prepare.js"], {
+    cwd: root,
+    env,
+    encoding: "utf8"
+  })
   assert.strictEqual(status, code)
   assert.match(stdout + stderr, output)
 })
@@ -39,14 +46,17 @@ it("restores the link to Node, which npm 10 deletes", () => {
   assert.strictEqual(readFileSync(join(root, "node_modules", ".bin", "node"), "utf8"), "the program")
 })
 
-it.each([["no other Node, as on a Mac", false, 1], ["the Node of npm's package", true, 0]])("an old Node with %s", (_, isBundled, code) => {
-  const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
-  onTestFinished(() => rmSync(root, { recursive: true }))
-  for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
-  const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
-  mkdirSync(programs, { recursive: true })
-  if (isBundled) writeFileSync(join(programs, "node"), "the program")
-  const words = ["--no-experimental-strip-types", "packaging/prepare.js"]
-  const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env: {}, encoding: "utf8" })
-  assert.deepStrictEqual([status, stderr.includes("needs Node 22.19 or newer")], [code, !isBundled])
-})
+it.each([["no other Node, as on a Mac", false, 1], ["the Node of npm's package", true, 0]])(
+  "an old Node with %s",
+  (_, isBundled, code) => {
+    const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
+    onTestFinished(() => rmSync(root, { recursive: true }))
+    for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
+    const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
+    mkdirSync(programs, { recursive: true })
+    if (isBundled) writeFileSync(join(programs, "node"), "the program")
+    const words = ["--no-experimental-strip-types", "packaging/prepare.js"]
+    const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env: {}, encoding: "utf8" })
+    assert.deepStrictEqual([status, stderr.includes("needs Node 22.19 or newer")], [code, !isBundled])
+  }
+)

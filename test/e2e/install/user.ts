@@ -19,7 +19,9 @@ const usualPath = process.env.PATH.split(delimiter).filter((folder) => !folder.i
 
 /** The variables of a user in a folder. `programs` are the first folders of the PATH. */
 export const userVariables = (cwd, { env = {}, programs = [] } = {}) => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))
+  ),
   PATH: [...programs, ...usualPath].join(delimiter),
   XDG_CACHE_HOME: join(cwd, ".cache"),
   npm_config_audit: "false",
@@ -102,12 +104,16 @@ export const installGlobally = async (folder: string): Promise<ReadonlyArray<str
 /** What `lignum --version` prints for a commit. */
 export const versionOf = (commit) => `lignum v${manifest.version} (commit ${commit.slice(0, 12)})`
 
-/** The packages that a registry's new release may bring: peers, those that cannot be pinned, and all that these need. */
+/**
+ * The packages that a registry's new release may bring: peers, those that cannot be pinned, and all that these need.
+ */
 const floatingAmong = (untested) => {
   const names = new Set(pinsOf(lock.packages).unpinned.map((each) => each.slice(0, each.lastIndexOf("@"))))
   for (const peer of Object.keys(manifest.peerDependencies)) names.add(peer)
   for (const name of names) {
-    const needed = untested.filter((each) => each.name === name).flatMap(({ dependencies = {} }) => Object.keys(dependencies))
+    const needed = untested.filter((each) => each.name === name).flatMap(({ dependencies = {} }) =>
+      Object.keys(dependencies)
+    )
     for (const each of needed) names.add(each)
   }
   return names
@@ -149,7 +155,9 @@ export const expectSoundReport = (last) => {
 
 /** The programs of the manual's pages about the library: a node, a tool, its start, a test, and a reader of L1. */
 export const libraryPrograms = (root = packageRoot): ReadonlyArray<string> => {
-  const pages = ["library", "roles", "virtual-time"].map((page) => readFileSync(join(root, `docs/start/${page}.md`), "utf8"))
+  const pages = ["library", "roles", "virtual-time"].map((page) =>
+    readFileSync(join(root, `docs/start/${page}.md`), "utf8")
+  )
   const [node, reader, ...others] = Array.from(pages.join("").matchAll(/```ts\n([^]*?)```/g), ([, text]) => text)
   return [node, ...others, reader]
 }

@@ -11,7 +11,8 @@ describe("a constraint that is lost or weakened is noticed", () => {
 
   it("and every kind of weakening is among them", () => {
     const names = circuits.mutants().map(({ name }) => name)
-    for (const ending of ["as <--", "left out", "one bit wider"]) assert.isAbove(names.filter((name) => name.endsWith(ending)).length, 7, ending)
+    for (const ending of ["as <--", "left out", "one bit wider"])
+      assert.isAbove(names.filter((name) => name.endsWith(ending)).length, 7, ending)
     assert.strictEqual(new Set(names).size, names.length)
   })
 })

@@ -12,10 +12,14 @@ export const shareOf = <M extends Mutant>(mutants: ReadonlyArray<M>, share: numb
 }
 
 /**
- * The names of the mutants that no test noticed. One that is said to be equivalent must survive: otherwise the reason is wrong, and its name
- * is among them, too.
+ * The names of the mutants that no test noticed. One that is said to be equivalent must survive: otherwise the reason
+ * is wrong, and its name is among them, too.
  */
-export const survivorsOf = async <M extends Mutant>(kind: Kind<M>, mutants: ReadonlyArray<M>, say: (line: string) => void): Promise<ReadonlyArray<string>> => {
+export const survivorsOf = async <M extends Mutant>(
+  kind: Kind<M>,
+  mutants: ReadonlyArray<M>,
+  say: (line: string) => void
+): Promise<ReadonlyArray<string>> => {
   await kind.prepare?.(mutants)
   const survivors = new Set<M>()
   const waiting = mutants.values()

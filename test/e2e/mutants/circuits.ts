@@ -1,9 +1,9 @@
 /**
  * Mutants of the circuits: a value computed but not constrained, an equation left out, a range one bit wider.
  *
- * A mutant dies by the degrees of freedom, by a public input that no constraint holds, so that it could be exchanged in a finished proof, or by
- * the tests of behaviour: a witness that it takes and the circuits refuse, or the other way round. Hashes and counts of the committed circuits
- * are not compared, because every edit changes them.
+ * A mutant dies by the degrees of freedom, by a public input that no constraint holds, so that it could be exchanged in
+ * a finished proof, or by the tests of behaviour: a witness that it takes and the circuits refuse, or the other way
+ * round. Hashes and counts of the committed circuits are not compared, because every edit changes them.
  */
 import { spawnSync } from "node:child_process"
 import fs from "node:fs"
@@ -11,7 +11,13 @@ import os from "node:os"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
 import { circuitsDirectory } from "../../../src/proofs/circom/CircuitCompiler.ts"
-import { type CircuitParameters, type CircuitName, devnetParameters, mainProgram, publicInputNames } from "../../../src/proofs/circom/CircuitParameters.ts"
+import {
+  type CircuitParameters,
+  type CircuitName,
+  devnetParameters,
+  mainProgram,
+  publicInputNames
+} from "../../../src/proofs/circom/CircuitParameters.ts"
 import { degreesOfFreedom, readConstraintSystem } from "../../proofs/circuits/ConstraintSystem.ts"
 import { compileHere } from "./circom.ts"
 import type { Kind, Mutant } from "./Kind.ts"
@@ -21,7 +27,10 @@ interface CircuitMutant extends Mutant {
   readonly source: string
 }
 
-/** Private inputs of a block that one component alone uses. Unconstrained, the component's own signal takes the place of the input, which was as free. */
+/**
+ * Private inputs of a block that one component alone uses. Unconstrained, the component's own signal takes the place of
+ * the input, which was as free.
+ */
 const handedOn = [
   "from",
   "to",
@@ -46,12 +55,18 @@ const handedOn = [
 
 /** Why no witness can tell some mutants from the circuits, by the name that they have without the line. */
 const equivalent: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(handedOn.map((name) => [name, "a private input that is used nowhere else; the component's own signal takes its place"])),
+  ...Object.fromEntries(
+    handedOn.map((
+      name
+    ) => [name, "a private input that is used nowhere else; the component's own signal takes its place"])
+  ),
   "transfer.circom: component feeWithinCap = Num2Bits(96) one bit wider":
     "cap and fee are below 2^96, so their difference is either below 2^96 or far beyond 97 bits"
 }
 
-const files: ReadonlyArray<string> = fs.readdirSync(circuitsDirectory).filter((file) => file.endsWith(".circom") && file !== "poseidon2_constants.circom")
+const files: ReadonlyArray<string> = fs.readdirSync(circuitsDirectory).filter((file) =>
+  file.endsWith(".circom") && file !== "poseidon2_constants.circom"
+)
 const read = (file: string) => fs.readFileSync(path.join(circuitsDirectory, file), "utf8")
 
 /** The text with comments blanked out, so that places stay where they are. */
@@ -73,7 +88,12 @@ const mutantsOf = (file: string): ReadonlyArray<CircuitMutant> => {
       : [`${statement.slice(0, -1)} one bit wider`, replace(match.index, end, `Num2Bits(${width} + 1);`)]
     const line = source.slice(0, match.index).split("\n").length
     const reason = equivalent[`${file}: ${what}`]
-    return { file, source: mutated, name: `${file}:${line}: ${what}`, ...(reason === undefined ? {} : { equivalent: reason }) }
+    return {
+      file,
+      source: mutated,
+      name: `${file}:${line}: ${what}`,
+      ...(reason === undefined ? {} : { equivalent: reason })
+    }
   })
 }
 
@@ -109,8 +129,9 @@ const parametersOf = ({ slots }: (typeof sizes)[number]): CircuitParameters => (
 })
 
 /**
- * Stands for circomlib's signature verifier where degrees of freedom are counted: most of a small circuit's constraints would be its own, and
- * no mutant touches them. It holds every input by one constraint. The tests of behaviour have the real one.
+ * Stands for circomlib's signature verifier where degrees of freedom are counted: most of a small circuit's constraints
+ * would be its own, and no mutant touches them. It holds every input by one constraint. The tests of behaviour have the
+ * real one.
  */
 const signatureStandIn = `pragma circom 2.1.6;
 template EdDSAPoseidonVerifier() {
@@ -130,7 +151,10 @@ const freedomOf = (mutant: CircuitMutant | undefined, size: (typeof sizes)[numbe
     main(folder, size.name, parametersOf(size))
     fs.writeFileSync(path.join(folder, "signature.circom"), signatureStandIn)
     const transfer = path.join(folder, "transfer.circom")
-    fs.writeFileSync(transfer, fs.readFileSync(transfer, "utf8").replace("circomlib/circuits/eddsaposeidon.circom", "signature.circom"))
+    fs.writeFileSync(
+      transfer,
+      fs.readFileSync(transfer, "utf8").replace("circomlib/circuits/eddsaposeidon.circom", "signature.circom")
+    )
     const { constraints, labels } = readConstraintSystem(await compileHere(folder))
     const held = new Set(constraints.flatMap(({ a, b, c }) => [...a.wires, ...b.wires, ...c.wires]))
     return {
@@ -162,7 +186,12 @@ const failingTest = (mutant: CircuitMutant): Promise<string | undefined> =>
       fs.renameSync(path.join(folder, "main_js", "main.wasm"), path.join(folder, `${name}.wasm`))
       const { status, stderr, stdout } = spawnSync(
         process.execPath,
-        [path.join(root, "node_modules", "vitest", "vitest.mjs"), "run", "--bail=1", ...tests.map((test) => `test/proofs/circuits/${test}.test.ts`)],
+        [
+          path.join(root, "node_modules", "vitest", "vitest.mjs"),
+          "run",
+          "--bail=1",
+          ...tests.map((test) => `test/proofs/circuits/${test}.test.ts`)
+        ],
         { cwd: root, encoding: "utf8", env: { ...process.env, LIGNUM_TEST_CIRCUITS: folder, NO_COLOR: "1" } }
       )
       if (status === 0) continue
@@ -180,7 +209,8 @@ export const circuits: Kind<CircuitMutant> = {
     for (const size of sizes.filter(({ files }) => files.includes(mutant.file))) {
       const expected = await freedomOfCircuits(size)
       const found = await freedomOf(mutant, size).catch((error: unknown) => String(error))
-      if (typeof found === "string") return /error\[T\d+\]/.test(found) ? "circom refuses it" : Promise.reject(new Error(found))
+      if (typeof found === "string")
+        return /error\[T\d+\]/.test(found) ? "circom refuses it" : Promise.reject(new Error(found))
       if (found.degrees > expected.degrees) return `${found.degrees} degrees of freedom instead of ${expected.degrees}`
       if (found.loose > expected.loose) return "a public input that can be exchanged"
     }

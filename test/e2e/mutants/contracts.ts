@@ -44,7 +44,8 @@ const runTests = (number: number, args: ReadonlyArray<string>, env: NodeJS.Proce
       env: { ...process.env, FORGE_SNAPSHOT_CHECK: "false", FOUNDRY_BLOCK_COINBASE: coinbase, NO_COLOR: "1", ...env }
     })
     let output = ""
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()))
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (chunk: Buffer) => (output += chunk.toString()))
     child.once("error", reject)
     child.once("close", (code) => resolve({ passed: code === 0, output }))
   })

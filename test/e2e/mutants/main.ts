@@ -2,10 +2,9 @@
  * Weakens sources one constraint or check at a time and demands that a test notices:
  * `npm run -s mutants -- KIND [--share N] [--seed N] [--only TEXT] [--json]`.
  *
- * --share takes so many mutants, drawn by the seed, instead of all. --only takes those whose name has the text,
- * or one of several texts between `|`. Progress goes to stderr, and
- * with --json the last line of stdout is one JSON object. Ends with 0 when no mutant survived, with 1 when one did, and with 2 when it was
- * called wrongly.
+ * --share takes so many mutants, drawn by the seed, instead of all. --only takes those whose name has the text, or one
+ * of several texts between `|`. Progress goes to stderr, and with --json the last line of stdout is one JSON object.
+ * Ends with 0 when no mutant survived, with 1 when one did, and with 2 when it was called wrongly.
  */
 import { parseArgs } from "node:util"
 import { circuits } from "./circuits.ts"
@@ -17,7 +16,9 @@ const kinds: Readonly<Record<string, Kind>> = { circuits, contracts }
 
 const usage = (complaint: string): never => {
   process.stderr.write(
-    `${complaint}\n\nnpm run -s mutants -- KIND [--share N] [--seed N] [--only TEXT] [--json]\nKIND is one of: ${Object.keys(kinds).join(", ")}\n`
+    `${complaint}\n\nnpm run -s mutants -- KIND [--share N] [--seed N] [--only TEXT] [--json]\nKIND is one of: ${
+      Object.keys(kinds).join(", ")
+    }\n`
   )
   process.exit(2)
 }
@@ -40,7 +41,8 @@ const readArguments = () => {
 
 const { positionals: [name, ...more], values } = readArguments()
 const kind = kinds[name ?? ""]
-if (kind === undefined || more.length > 0) usage(name === undefined ? "which kind of mutants?" : `there is no kind "${[name, ...more].join(" ")}"`)
+if (kind === undefined || more.length > 0)
+  usage(name === undefined ? "which kind of mutants?" : `there is no kind "${[name, ...more].join(" ")}"`)
 else {
   const share = values.share === undefined ? Number.POSITIVE_INFINITY : Number(values.share)
   if (!(share >= 1)) usage(`--share takes a whole number from 1 on, not "${values.share}"`)
@@ -49,6 +51,7 @@ else {
   if (chosen.length === 0) usage(`no mutant's name has "${values.only}"`)
   const survivors = await survivorsOf(kind, chosen, (line) => process.stderr.write(`${line}\n`))
   process.stdout.write(`${chosen.length} mutants, ${survivors.length} survived\n`)
-  if (values.json) process.stdout.write(`${JSON.stringify({ kind: name, seed: values.seed, mutants: chosen.length, survivors })}\n`)
+  if (values.json)
+    process.stdout.write(`${JSON.stringify({ kind: name, seed: values.seed, mutants: chosen.length, survivors })}\n`)
   process.exitCode = survivors.length === 0 ? 0 : 1
 }

@@ -55,7 +55,12 @@ export const mutantsOf = (file: string, source: string): ReadonlyArray<ContractM
     const limits = [...code.slice(from, to).matchAll(/(?<=\s)(<=?|>=?)(?=\s)/g)].map(({ 0: sign, index }, which) => {
       const at = from + index
       const condition = code.slice(from, at) + oneOff[sign] + code.slice(at + sign.length, to)
-      return mutant(at, `${call}, limit ${which + 1}: ${sign} as ${oneOff[sign]}`, { kind: "limit", from, to, condition })
+      return mutant(at, `${call}, limit ${which + 1}: ${sign} as ${oneOff[sign]}`, {
+        kind: "limit",
+        from,
+        to,
+        condition
+      })
     })
     const change: Change = { kind: "revert", from: match.index, to: match.index + statement.length }
     return [mutant(match.index, `${call} left out`, change), ...limits].map((each) => ({ ...each, error: error! }))

@@ -24,7 +24,14 @@ const channelOf = (parent, origin, transactions) => {
   const numbers = [origin.number, parent.timestamp + BigInt(blockSeconds)].map((number) => toHex(toBytes(number)))
   const batch = concat(["0x00", toRlp([parent.hash, numbers[0], origin.hash, numbers[1], transactions])])
   const data = deflateSync(toBytes(toRlp(batch)))
-  return concat(["0x00", slice(keccak256(batch), 0, 16), "0x0000", toHex(data.length, { size: 4 }), toHex(data), "0x01"])
+  return concat([
+    "0x00",
+    slice(keccak256(batch), 0, 16),
+    "0x0000",
+    toHex(data.length, { size: 4 }),
+    toHex(data),
+    "0x01"
+  ])
 }
 
 export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefined) {
@@ -38,7 +45,8 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
   let { origin } = chain
 
   /** Sends a transaction for L1's next block. */
-  const sendToL1 = (account, transaction) => wait(l1.sendTransaction({ account, gas: 3_000_000n, ...fees, ...transaction }))
+  const sendToL1 = (account, transaction) =>
+    wait(l1.sendTransaction({ account, gas: 3_000_000n, ...fees, ...transaction }))
 
   const mineL1 = Effect.fnUntraced(function*(seconds) {
     const { timestamp } = yield* wait(l1.getBlock())
@@ -48,7 +56,8 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
 
   /**
    * Makes a block with these transactions, which may be signed, or with none if its origin is too old. The block takes
-   * the next origin once that is old enough. Its batch is in a new L1 block, which comes `l1Seconds` after the last one.
+   * the next origin once that is old enough. Its batch is in a new L1 block, which comes `l1Seconds` after the last
+   * one.
    */
   const makeBlock = Effect.fnUntraced(function*(transactions, l1Seconds = blockSeconds, sender = batcher.account) {
     const parent = yield* wait(l2.getBlock())
@@ -67,9 +76,15 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
     const derived = async () => {
       const json = await l2.request({ method: "eth_getBlockByNumber", params: [toHex(parent.number + 1n), true] })
       // viem reads no nonce above 2^53.
-      return l2.chain.formatters.block.format({ ...json, transactions: json.transactions.map((it) => ({ ...it, nonce: undefined })) })
+      return l2.chain.formatters.block.format({
+        ...json,
+        transactions: json.transactions.map((it) => ({ ...it, nonce: undefined }))
+      })
     }
-    const block = yield* until(`op-node has derived block ${parent.number + 1n}`, derived, { every: "40 millis", within: "2 minutes" })
+    const block = yield* until(`op-node has derived block ${parent.number + 1n}`, derived, {
+      every: "40 millis",
+      within: "2 minutes"
+    })
     return { ...block, origin, signed }
   })
 

@@ -22,7 +22,21 @@ import { readVerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import { until } from "../../support/until.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import recorded from "./recorded.json" with { type: "json" }
-import { connect, deployedBy, eip2935, example, gameType, headerAt, keyOf, readJson, refusesFalseGames, standInKeys, wait, withField, write } from "./tools.ts"
+import {
+  connect,
+  deployedBy,
+  eip2935,
+  example,
+  gameType,
+  headerAt,
+  keyOf,
+  readJson,
+  refusesFalseGames,
+  standInKeys,
+  wait,
+  withField,
+  write
+} from "./tools.ts"
 
 const portalAbi = parseAbi([
   "function setImplementation(uint32, address, bytes)",
@@ -41,7 +55,8 @@ const gameAbi = parseAbi([
   "function wasRespectedGameTypeWhenCreated() view returns (bool)"
 ])
 
-const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const live = (name, test) =>
+  it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 const startRollup = Effect.gen(function*() {
   const genesis = genesisBatch({ height: 0, hash: zeroHash, stateRoot: zeroHash, timestamp: 0n }, 1n).header
@@ -188,7 +203,8 @@ live("the loop waits for owner and guardian, and finds the open batch beside a l
   write(join(folder, "games.key"), keyOf(l1Account(9)))
   write(join(folder, "join.json"), { registry: world.deployment.registry, source: { inbox: true }, validators })
   const { run, said, start } = yield* guideShell("", folder)
-  const says = (text) => until(`the loop says "${text}"`, said, { holds: (all) => all.includes(text), within: "1 minute" })
+  const says = (text) =>
+    until(`the loop says "${text}"`, said, { holds: (all) => all.includes(text), within: "1 minute" })
   const { implementation, proposer } = deployedBy(yield* run(`node "${example}/deploy.ts"`))
   yield* l1.refuses("ST9_NotProven", proposer, "propose", ...batches[1])
 

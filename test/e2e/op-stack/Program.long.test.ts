@@ -22,7 +22,10 @@ import { headerAt, wait, withField } from "./tools.ts"
 import { alloc, deposit, depositor, makeRandomBlocks } from "./traffic.ts"
 
 const test = (name, body) => {
-  it.live.skipIf(!hasGo || !hasRust)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+  it.live.skipIf(!hasGo || !hasRust)(
+    name,
+    () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
 }
 
 const seed = process.env.LIGNUM_TEST_SEED ?? "1"
@@ -39,7 +42,14 @@ const split = (hex) => {
 const decode = (witness) => {
   const [parent, transactions, origin, blocks, toInbox, ...parts] = split(toHex(witness))
   const block = (frame) => ({ signed: split(split(frame)[0]), l1: split(split(frame)[1]) })
-  return { parent, transactions: split(transactions), origin, blocks: split(blocks).map(block), toInbox: split(toInbox), parts }
+  return {
+    parent,
+    transactions: split(transactions),
+    origin,
+    blocks: split(blocks).map(block),
+    toInbox: split(toInbox),
+    parts
+  }
 }
 
 const encode = ({ blocks, origin, parent, parts, toInbox, transactions }) => {
@@ -75,7 +85,9 @@ test(`agrees with op-geth on 500 random blocks with all limits, one by one and i
   const lacked = yield* Effect.forEach(blocks, ({ number }) => expectAccepted(Number(number), Number(number)))
 
   // op-node replaces a block with an invalid transaction by one with only its deposits.
-  const refused = blocks.filter(({ signed, transactions }) => signed.length > 0 && transactions.at(-1).typeHex === "0x7e")
+  const refused = blocks.filter(({ signed, transactions }) =>
+    signed.length > 0 && transactions.at(-1).typeHex === "0x7e"
+  )
   for (const { limit, number, signed } of refused) {
     const witness = decode(yield* witnessOf(source, Number(number), Number(number)))
     witness.blocks[0].signed = signed
@@ -84,25 +96,31 @@ test(`agrees with op-geth on 500 random blocks with all limits, one by one and i
   }
   assert.deepStrictEqual(differences, [])
 
-  for (let from = 2, to; from <= 501; from = to + 1) yield* expectAccepted(from, to = Math.min(from + random.integer(60), 501))
+  for (let from = 2, to; from <= 501; from = to + 1)
+    yield* expectAccepted(from, to = Math.min(from + random.integer(60), 501))
   // The dry run finds every kind of part, not only those that this op-geth leaves out.
   yield* expectAccepted(300, 309, (witness) => encode({ ...decode(witness), parts: [] }))
   assert.deepStrictEqual(differences, [])
 
-  const deposits = blocks.flatMap(({ transactions }) => transactions.slice(1).filter(({ typeHex }) => typeHex === "0x7e"))
+  const deposits = blocks.flatMap(({ transactions }) =>
+    transactions.slice(1).filter(({ typeHex }) => typeHex === "0x7e")
+  )
   const receipts = yield* Effect.forEach(deposits, ({ hash }) => wait(chain.l2.getTransactionReceipt({ hash })))
   const kinds = (of) => new Set(blocks.map(of)).size - 1
   const info = (from, to) => kinds(({ transactions }) => slice(transactions[0].input, from, to))
-  const ofType = (type) => blocks.flatMap(({ transactions }) => transactions).filter(({ typeHex }) => typeHex === type).length
+  const ofType = (type) =>
+    blocks.flatMap(({ transactions }) => transactions).filter(({ typeHex }) => typeHex === type).length
   const seen = {
     incompleteWitnesses: lacked.filter(Boolean).length,
     ...Object.fromEntries(["0x0", "0x1", "0x2", "0x4"].map((type) => [`transactions of type ${type}`, ofType(type)])),
-    depositsThatCreate: receipts.filter(({ contractAddress, status }) => contractAddress && status === "success").length,
+    depositsThatCreate:
+      receipts.filter(({ contractAddress, status }) => contractAddress && status === "success").length,
     depositsThatFail: receipts.filter(({ status }) => status === "reverted").length,
     depositsThatOverdraw: deposits.filter(({ value }) => value === parseEther("1000")).length,
     depositsWithTooMuchInitCode: deposits.filter(({ input, to }) => to === null && size(input) > 49_152).length,
     wideMints: deposits.filter(({ mint }) => mint >= 2n ** 128n).length,
-    widePrices: blocks.flatMap(({ transactions }) => transactions).filter(({ gasPrice }) => gasPrice >= 2n ** 128n).length,
+    widePrices:
+      blocks.flatMap(({ transactions }) => transactions).filter(({ gasPrice }) => gasPrice >= 2n ** 128n).length,
     wideBaseFees: blocks.filter(({ baseFeePerGas }) => baseFeePerGas >= 2n ** 64n).length,
     validAtLimits: blocks.filter(({ signed }) => signed.length > 0).length - refused.length,
     invalidAtLimits: refused.length,
@@ -124,7 +142,12 @@ test(`agrees with op-geth on 500 random blocks with all limits, one by one and i
   const { bpo1Time } = chain.files.l1
   const [{ number: height }] = blocks.filter(({ origin }) => origin.timestamp > chain.files.l1.bpo1Time)
   const later = { ...chain.files, l1: { ...chain.files.l1, bpo1Time: 2 * bpo1Time } }
-  const { answer } = yield* judge.prove(later, source, Number(height), yield* witnessOf(source, Number(height), Number(height)))
+  const { answer } = yield* judge.prove(
+    later,
+    source,
+    Number(height),
+    yield* witnessOf(source, Number(height), Number(height))
+  )
   assert.notStrictEqual(answer.hash, blocks[Number(height) - 2].hash, "L1's fork has changed the first transaction")
 })
 
@@ -164,9 +187,17 @@ test("refuses each false input for its own reason", function*() {
   const [ofOtherChain, overdrawn] = yield* Effect.forEach([{ chainId: 1 }, { value: 10n ** 30n }], (change) => {
     return wait(chain.l2.account.signTransaction({ ...terms, ...change }))
   })
-  const wide = { ...usualTerms({ baseFee: 0n, chainId: chain.l2.chain.id, nonce: 0 }), to: recorder, maxFeePerGas: 2n ** 128n }
+  const wide = {
+    ...usualTerms({ baseFee: 0n, chainId: chain.l2.chain.id, nonce: 0 }),
+    to: recorder,
+    maxFeePerGas: 2n ** 128n
+  }
   const signWide = (change) => wait(sign({ ...wide, ...change }))
-  const [widely, tooWidely, free] = yield* Effect.forEach([{}, { maxFeePerGas: 2n ** 190n }, { maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }], signWide)
+  const [widely, tooWidely, free] = yield* Effect.forEach([
+    {},
+    { maxFeePerGas: 2n ** 190n },
+    { maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }
+  ], signWide)
   const withCap = (bytes, cap) => `0x02${toRlp(fromRlp(slice(bytes, 1)).with(3, cap)).slice(2)}`
   const lies = [
     ["another parent", (all) => all.parent = withField(all.parent, 3, keccak256("0x"))],
@@ -178,7 +209,11 @@ test("refuses each false input for its own reason", function*() {
     ["neither signed nor from L1", (_, { signed }) => signed.push(`0x00${realDeposit.slice(2)}`)],
     ["nonce 0 too low", (_, { signed }) => signed.push(signed[0])],
     ["a signature is invalid", (_, { signed }) => withSignature(signed, (odd, r) => [odd, r, "0x"])],
-    ["a signature is invalid", (_, { signed }) => withSignature(signed, (odd, r, s) => [odd === "0x" ? "0x01" : "0x", r, toHex(order - BigInt(s))])],
+    [
+      "a signature is invalid",
+      (_, { signed }) =>
+        withSignature(signed, (odd, r, s) => [odd === "0x" ? "0x01" : "0x", r, toHex(order - BigInt(s))])
+    ],
     ["invalid chain ID", (_, { signed }) => signed[0] = ofOtherChain],
     ["lack of funds", (_, { signed }) => signed[0] = overdrawn],
     ["lack of funds", (_, { signed }) => signed[0] = tooWidely],
@@ -217,7 +252,8 @@ test("refuses each false input for its own reason", function*() {
   // A deposit that fails is still valid, so a gap must never pass for its failure.
   const gaps = yield* Effect.forEach(honest.parts, (_, i) => answerTo(({ parts }) => parts[i] = `${parts[i]}00`))
   assert.isAbove(gaps.filter(({ invalid }) => invalid).length, 10)
-  for (const { hash, invalid } of gaps) assert.isTrue(hash === block.hash || invalid.includes("lacks the part"), invalid)
+  for (const { hash, invalid } of gaps)
+    assert.isTrue(hash === block.hash || invalid.includes("lacks the part"), invalid)
 
   // An invented L1 block passes, and shows in the inbox, which the portal's game compares with L1.
   const invented = yield* answerTo((all, { l1 }) => {

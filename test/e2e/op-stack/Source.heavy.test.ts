@@ -9,7 +9,8 @@ import { encodeFields, frames } from "../../../examples/op-stack/encoding.ts"
 import { sourceAt, witnessOf } from "./judge.ts"
 import { startStandInNodes } from "./standInNodes.ts"
 
-const test = (name, body) => it.live(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const test = (name, body) =>
+  it.live(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 test("asks L1 once for each header, when the batcher posts every 1,500 blocks", function*() {
   const { askedHeaders, l1, urls } = yield* startStandInNodes({ posted: 1_500 })

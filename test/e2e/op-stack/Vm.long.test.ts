@@ -18,18 +18,28 @@ import { alloc, makeRandomBlocks } from "./traffic.ts"
 
 const abi = parseAbi(["function record(address target, bytes input)"])
 
-it.live.skipIf(!hasGo || !canBuildSp1())("op-evm agrees with op-geth on each precompile, and on random blocks", () =>
-  Effect.gen(function*() {
-    buildSp1()
-    const chain = yield* startDrivenChain(alloc)
-    const to = getContractAddress({ from: chain.l2.account.address, nonce: 0n })
-    yield* chain.makeBlock([{ data: yield* compileContract(join(import.meta.dirname, "../sp1/Recorder.sol")) }])
-    for (const calls of precompileCalls) {
-      const record = ({ input, target }) => ({ to, gas: 500_000n, data: encodeFunctionData({ abi, args: [target, input] }) })
-      assert.lengthOf((yield* chain.makeBlock(calls.map(record))).transactions, 1 + calls.length)
-    }
-    const blocks = yield* makeRandomBlocks(chain, seededRandom("vm"), 30)
-    yield* chain.finalize
-    const { cycles, gas } = yield* executeBlocks(yield* opEvmOn(chain), 2, Number(blocks.at(-1).number))
-    console.log(`${precompileCalls.flat().length} calls and ${blocks.length} random blocks: ${gas} gas, ${cycles} cycles`)
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), { timeout: 2 * 3_600_000 })
+it.live.skipIf(!hasGo || !canBuildSp1())(
+  "op-evm agrees with op-geth on each precompile, and on random blocks",
+  () =>
+    Effect.gen(function*() {
+      buildSp1()
+      const chain = yield* startDrivenChain(alloc)
+      const to = getContractAddress({ from: chain.l2.account.address, nonce: 0n })
+      yield* chain.makeBlock([{ data: yield* compileContract(join(import.meta.dirname, "../sp1/Recorder.sol")) }])
+      for (const calls of precompileCalls) {
+        const record = ({ input, target }) => ({
+          to,
+          gas: 500_000n,
+          data: encodeFunctionData({ abi, args: [target, input] })
+        })
+        assert.lengthOf((yield* chain.makeBlock(calls.map(record))).transactions, 1 + calls.length)
+      }
+      const blocks = yield* makeRandomBlocks(chain, seededRandom("vm"), 30)
+      yield* chain.finalize
+      const { cycles, gas } = yield* executeBlocks(yield* opEvmOn(chain), 2, Number(blocks.at(-1).number))
+      console.log(
+        `${precompileCalls.flat().length} calls and ${blocks.length} random blocks: ${gas} gas, ${cycles} cycles`
+      )
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)),
+  { timeout: 2 * 3_600_000 }
+)

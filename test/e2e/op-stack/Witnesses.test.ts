@@ -19,7 +19,11 @@ const refuse = (reason) => Effect.fail(down(reason))
 
 const clients = {
   "op-geth": {
-    debug_executionWitness: () => ({ state: { [keccak256(node)]: node }, codes: [code], headers: [{ ...fields, hash: keccak256(header) }] }),
+    debug_executionWitness: () => ({
+      state: { [keccak256(node)]: node },
+      codes: [code],
+      headers: [{ ...fields, hash: keccak256(header) }]
+    }),
     debug_dbGet: (key) => key === codeKey ? code : refuse("not found")
   },
   "op-reth": {
@@ -41,6 +45,12 @@ it.each(Object.keys(clients))("reads witnesses and missing parts in the formats 
   const witnesses = new Witnesses(call, { header: async () => ({ rlp: header }), headersAfter: async () => [] })
   const chunks = await Effect.runPromise(Stream.runCollect(witnesses.of(batch, pad("0x"), tmpdir())))
   const block = [[signed], []]
-  expect(Buffer.concat(chunks)).toEqual(frames(["0xc0", [deposit, signed], header, [block, block], [], code, node, header]))
-  expect(await Promise.all([code, header, "0x01"].map((part) => witnesses.part(keccak256(part))))).toEqual([code, header, null])
+  expect(Buffer.concat(chunks)).toEqual(
+    frames(["0xc0", [deposit, signed], header, [block, block], [], code, node, header])
+  )
+  expect(await Promise.all([code, header, "0x01"].map((part) => witnesses.part(keccak256(part))))).toEqual([
+    code,
+    header,
+    null
+  ])
 })

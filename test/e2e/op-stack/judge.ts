@@ -28,7 +28,8 @@ export const startJudge = Effect.gen(function*() {
 
   /** Without `parts`, no dry run comes before the program. */
   const ask = (files, parent = undefined, witness = undefined, parts = undefined, leaf = undefined) => {
-    const batch = parent && { parentHash: parent.hash, parentRoot: parent.stateRoot, witness: `0x${witness.toString("hex")}`, parts, leaf }
+    const batch = parent &&
+      { parentHash: parent.hash, parentRoot: parent.stateRoot, witness: `0x${witness.toString("hex")}`, parts, leaf }
     return Effect.promise(() => program.ask({ ...files, batch }))
   }
 
@@ -36,7 +37,12 @@ export const startJudge = Effect.gen(function*() {
   const prove = Effect.fnUntraced(function*(files, source, from, witness, leaf = undefined) {
     const parent = yield* source.block(from - 1)
     const attempt = () => ask(files, parent, witness, readParts(), leaf)
-    const answer = yield* askWithParts({ header: { number: from }, data: { source: "command" } }, file, attempt, () => Effect.void).pipe(
+    const answer = yield* askWithParts(
+      { header: { number: from }, data: { source: "command" } },
+      file,
+      attempt,
+      () => Effect.void
+    ).pipe(
       Effect.provideService(WitnessParts, partsFrom({ witnessParts: (_, hashes) => find(source, hashes) }))
     )
     return { answer, lacked: readParts() }

@@ -1,4 +1,7 @@
-/** `npm run -s op-stack`: a local OP Stack chain goes from deposit to withdrawal. `examples/op-stack/README.md` describes it. */
+/**
+ * `npm run -s op-stack`: a local OP Stack chain goes from deposit to withdrawal. `examples/op-stack/README.md`
+ * describes it.
+ */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
@@ -24,7 +27,9 @@ if (!Object.hasOwn(modes, mode)) {
   process.exit(2)
 }
 const [run, needs] = modes[mode]
-console.error(`This needs Linux on x86-64, Rust 1.95, Go 1.25, gcc and micromamba. The first build takes about 40 minutes on two cores.
+console.error(
+  `This needs Linux on x86-64, Rust 1.95, Go 1.25, gcc and micromamba. The first build takes about 40 minutes on two cores.
 ${needs}
-${build} keeps SP1's builds, and ${built} has the logs.`)
+${build} keeps SP1's builds, and ${built} has the logs.`
+)
 NodeRuntime.runMain(run.pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

@@ -49,7 +49,8 @@ const compile = (folder, name) => {
 
 export const install = Effect.fnUntraced(function*({ run }) {
   mkdirSync(built, { recursive: true })
-  for (const [name, path] of Object.entries(programs)) yield* run(`go build -C "${example}" -o "${built}/${name}" ${path}`)
+  for (const [name, path] of Object.entries(programs))
+    yield* run(`go build -C "${example}" -o "${built}/${name}" ${path}`)
   if (!Object.keys(packages).every((name) => existsSync(installed(name)))) {
     const versions = Object.entries(packages).map((entry) => entry.join("@")).join(" ")
     yield* run(`npm install --prefix "${built}" --ignore-scripts --no-audit --save-exact ${versions}`)

@@ -1,6 +1,7 @@
 /**
- * A deposit, a higher fee and a withdrawal on a running chain. Provers execute every batch in SP1's VM, but the PROOFS ARE STAND-INS.
- * Each run leaves its logs in `build/op-stack`, with a `recorded.json` that can replace the one in this folder.
+ * A deposit, a higher fee and a withdrawal on a running chain. Provers execute every batch in SP1's VM, but the PROOFS
+ * ARE STAND-INS. Each run leaves its logs in `build/op-stack`, with a `recorded.json` that can replace the one in this
+ * folder.
  */
 import { Array, Effect } from "effect"
 import assert from "node:assert/strict"
@@ -16,14 +17,18 @@ import { connect, headerAt, refusesFalseGames, wait, write } from "./tools.ts"
 
 const rollup = { blockTime: "24 seconds", checkpointInterval: 1, settling: { blocksPerUpdate: 2, maxBlocks: 16 } }
 
-/** What the test of SP1's program `op-stack` needs of consecutive batches: op-node's outputs, and the headers of both chains. */
+/**
+ * What the test of SP1's program `op-stack` needs of consecutive batches: op-node's outputs, and the headers of both
+ * chains.
+ */
 const record = (batches, l1, l2, opNode) =>
   Effect.forEach(
     batches,
     Effect.fnUntraced(function*({ header, height }, i) {
       const parent = batches[i - 1] ?? batches[0]
       const numberOf = ({ inbox }) => wait(l1.getBlock({ blockHash: inbox }).then(({ number }) => Number(number)))
-      const headersOf = (client, after, last) => Effect.forEach(Array.range(after, last).slice(1), (n) => headerAt(client, n))
+      const headersOf = (client, after, last) =>
+        Effect.forEach(Array.range(after, last).slice(1), (n) => headerAt(client, n))
       const output = yield* opNode.rpc("optimism_outputAtBlock", toHex(height))
       return {
         header,
@@ -77,7 +82,8 @@ export const quickRun = Effect.gen(function*() {
 
   const [{ header, height }] = yield* readBatches(toNumber)
   const l1Head = yield* wait(l1.getBlock({ blockHash: header.inbox }))
-  const safeAt = (number) => Effect.map(opNode.rpc("optimism_safeHeadAtL1Block", toHex(number)), (it) => it.safeHead.number)
+  const safeAt = (number) =>
+    Effect.map(opNode.rpc("optimism_safeHeadAtL1Block", toHex(number)), (it) => it.safeHead.number)
   assert.ok((yield* safeAt(l1Head.number)) >= height && (yield* safeAt(l1Head.number - 1n)) < height)
   yield* refusesFalseGames(l1, proposer, factory, [header, yield* headerAt(l2, height), l1Head.number])
   yield* payOut(user, replica.opNode, receipt)

@@ -77,12 +77,17 @@ export const realRun = Effect.fnUntraced(function*({ isRehearsal }) {
   const chain = yield* startDrivenChain({}, copy.urls)
   const receipt = yield* makeBlocks(chain)
   const { l1, files, urls: [execution, opNode] } = chain
-  const { gas, timestamp, ...start } = yield* Effect.scoped(Effect.flatMap(sourceAt(chain.urls), (source) => source.block(1)))
+  const { gas, timestamp, ...start } = yield* Effect.scoped(
+    Effect.flatMap(sourceAt(chain.urls), (source) => source.block(1))
+  )
   yield* l1.rpc("evm_mine", Math.floor(Date.now() / 1_000))
   yield* l1.rpc("evm_setIntervalMining", isRehearsal ? 2 : 12)
 
   const verifier = isRehearsal ? { code: "0x" } : yield* deployVerifier(chain)
-  const changes = { ...changesFrom({ ...start, gas: String(gas), timestamp: String(timestamp) }), verifier: verifier.flags }
+  const changes = {
+    ...changesFrom({ ...start, gas: String(gas), timestamp: String(timestamp) }),
+    verifier: verifier.flags
+  }
   const { lastUpdate, readBatches, stops } = yield* startLignum(copy, [{ execution, files, opNode }], changes)
   yield* installGame(copy, chain)
 

@@ -29,7 +29,13 @@ export const copied = Effect.map(
     ports: [8545, 9545, 9547],
     changes: {}
   }),
-  ({ commands: [makeKeys, deploy, deployGame, propose], ...copy }) => ({ ...copy, makeKeys, deploy, deployGame, propose })
+  ({ commands: [makeKeys, deploy, deployGame, propose], ...copy }) => ({
+    ...copy,
+    makeKeys,
+    deploy,
+    deployGame,
+    propose
+  })
 )
 
 /** One user on both chains, with viem's own actions. */
@@ -39,8 +45,9 @@ export const userOf = ({ urls }, { l1Chain, l2Chain }) => ({
 })
 
 /**
- * Starts two provers, and a validator for each node. A checkpoint needs all validators, so they must agree on every inbox.
- * `changes` has fields of `rollup.json`, the provers' `settling`, `work` and `flagging`, and perhaps the flags of a real verifier.
+ * Starts two provers, and a validator for each node. A checkpoint needs all validators, so they must agree on every
+ * inbox. `changes` has fields of `rollup.json`, the provers' `settling`, `work` and `flagging`, and perhaps the flags
+ * of a real verifier.
  */
 export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, run, start, urls }, nodes, changes) {
   const { genesis, l1, rollup } = nodes[0].files
@@ -51,7 +58,8 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
 
   const ledgers = yield* Effect.forEach(nodes, () => freeUrl)
   const bootstrap = (yield* freePorts(2)).map((port) => gossipAddress(port))
-  for (const [i, url] of ledgers.entries()) yield* run(`lignum validator create --key-file v${i}.key --url ${url} > v${i}.json`)
+  for (const [i, url] of ledgers.entries())
+    yield* run(`lignum validator create --key-file v${i}.key --url ${url} > v${i}.json`)
   write(at("l1.key"), keyOf(l1Account(0)))
   const validators = nodes.map((_, i) => `v${i}.json`)
   const example = readJson(at("rollup.json"))
@@ -95,7 +103,8 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
   yield* start(logged("post", `lignum post --config rollup.json --port ${new URL(post).port}`))
 
   const stateUpdate = { abi: stateUpdateAbi, address: readJson(at("join.json")).stateUpdate }
-  const updates = () => connect(urls[0], 0).getContractEvents({ ...stateUpdate, eventName: "StateUpdated", fromBlock: 0n })
+  const updates = () =>
+    connect(urls[0], 0).getContractEvents({ ...stateUpdate, eventName: "StateUpdated", fromBlock: 0n })
   return {
     post,
     stops,
@@ -116,7 +125,9 @@ export const installGame = Effect.fnUntraced(function*({ at, deployGame, run }, 
 })
 
 const reaches = ({ l1, l2 }, receipt, status) => {
-  return until(status, () => l1.getWithdrawalStatus({ receipt, targetChain: l2.chain }), { holds: (seen) => seen === status })
+  return until(status, () => l1.getWithdrawalStatus({ receipt, targetChain: l2.chain }), {
+    holds: (seen) => seen === status
+  })
 }
 
 /** Runs the loop that creates games, until one has the withdrawal. */

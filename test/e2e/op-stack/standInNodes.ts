@@ -18,19 +18,35 @@ export const l1Headers = (count) => {
   return headers
 }
 
-/** `codes` yields the code in each block's witness. Returns the source's three URLs, and the headers that it asks for. */
+/**
+ * `codes` yields the code in each block's witness. Returns the source's three URLs, and the headers that it asks for.
+ */
 export const startStandInNodes = Effect.fnUntraced(function*({ codes = () => [], posted }) {
   const l1 = l1Headers(posted + 1)
   const askedHeaders = []
-  const record = (number, height) => ({ l1Block: { number, hash: l1[number].hash }, safeHead: { number: height, hash: pad(toHex(height)) } })
+  const record = (number, height) => ({
+    l1Block: { number, hash: l1[number].hash },
+    safeHead: { number: height, hash: pad(toHex(height)) }
+  })
   const first = record(0, 0)
   const last = record(posted, 6 * posted)
-  const l1Info = (height) => concat(["0x7e", toRlp([concat([pad("0x", { size: 100 }), l1[Math.floor(height / 6)].hash])])])
+  const l1Info = (height) =>
+    concat(["0x7e", toRlp([concat([pad("0x", { size: 100 }), l1[Math.floor(height / 6)].hash])])])
   const methods = {
     optimism_rollupConfig: () => ({ genesis: { l1: first.l1Block, l2: first.safeHead } }),
-    optimism_syncStatus: () => ({ finalized_l1: last.l1Block, finalized_l2: last.safeHead, unsafe_l2: { hash: zeroHash, number: last.safeHead.number + 7 } }),
+    optimism_syncStatus: () => ({
+      finalized_l1: last.l1Block,
+      finalized_l2: last.safeHead,
+      unsafe_l2: { hash: zeroHash, number: last.safeHead.number + 7 }
+    }),
     optimism_safeHeadAtL1Block: (number) => Number(number) < posted ? first : last,
-    eth_getBlockByNumber: (at) => ({ hash: pad(at), parentHash: pad(toHex(at - 1)), stateRoot: zeroHash, gasUsed: "0x0", timestamp: toHex(2 * at) }),
+    eth_getBlockByNumber: (at) => ({
+      hash: pad(at),
+      parentHash: pad(toHex(at - 1)),
+      stateRoot: zeroHash,
+      gasUsed: "0x0",
+      timestamp: toHex(2 * at)
+    }),
     debug_getRawBlock: (at) => toRlp([[], [l1Info(Number(at))]]),
     eth_getBlockReceipts: () => [],
     eth_getBlockByHash: (hash) => {

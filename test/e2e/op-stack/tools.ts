@@ -39,7 +39,8 @@ export const connect = (url, index, chain = { id: 31337 }) => {
     rpc: (method, ...params) => Effect.promise(() => client.request({ method, params })),
     read: (to, functionName, ...args) => Effect.promise(() => client.readContract({ ...to, functionName, args })),
     send: (to, functionName, ...args) => mined(client.writeContract({ ...to, functionName, args })),
-    create: ({ abi, bytecode }, ...args) => Effect.map(mined(client.deployContract({ abi, bytecode, args })), (it) => ({ abi, address: it.contractAddress })),
+    create: ({ abi, bytecode }, ...args) =>
+      Effect.map(mined(client.deployContract({ abi, bytecode, args })), (it) => ({ abi, address: it.contractAddress })),
     refuses: Effect.fnUntraced(function*(error, { abi, address }, functionName, ...args) {
       const call = client.simulateContract({ abi: [...abi, ...proposerAbi], address, functionName, args })
       const answer = yield* wait(call.then(() => "no error", (it) => it.cause?.data?.errorName ?? it.message))
@@ -48,7 +49,8 @@ export const connect = (url, index, chain = { id: 31337 }) => {
   }))
 }
 
-export const headerAt = (client, number) => Effect.map(client.rpc("eth_getBlockByNumber", toHex(number), false), encodeHeader)
+export const headerAt = (client, number) =>
+  Effect.map(client.rpc("eth_getBlockByNumber", toHex(number), false), encodeHeader)
 
 export const withField = (header, index, value) => toRlp(fromRlp(header).with(index, value))
 

@@ -1,9 +1,23 @@
-/** Seeded traffic of an OP Stack chain: deposits, settings, all types of transactions, their limits, and an L1 that stalls. */
+/**
+ * Seeded traffic of an OP Stack chain: deposits, settings, all types of transactions, their limits, and an L1 that
+ * stalls.
+ */
 import { Effect } from "effect"
 import { concat, encodeFunctionData, pad, parseAbi, parseEther, toHex, zeroAddress } from "viem"
 import { chainConfig } from "viem/op-stack"
 import { l1Account } from "../../../src/devnet/Chain.ts"
-import { drawLimits, executionLimits, filled, jovianLimits, limitAccounts, nextBlock, recorder, rich, signedLimits, usualTerms } from "../evm/limits.ts"
+import {
+  drawLimits,
+  executionLimits,
+  filled,
+  jovianLimits,
+  limitAccounts,
+  nextBlock,
+  recorder,
+  rich,
+  signedLimits,
+  usualTerms
+} from "../evm/limits.ts"
 import { signed } from "../evm/signing.ts"
 import { assemble, genesisAccounts, randomTransaction } from "../evm/transactions.ts"
 import { precompileCalls } from "../sp1/precompiles.ts"
@@ -14,11 +28,18 @@ import { wait } from "./tools.ts"
 const bystanders = 1_000
 const user = l1Account(6).account
 export const depositor = l1Account(5).account
-export const alloc = { ...genesisAccounts(bystanders), ...limitAccounts, [user.address]: { balance: toHex(parseEther("1000000")) } }
+export const alloc = {
+  ...genesisAccounts(bystanders),
+  ...limitAccounts,
+  [user.address]: { balance: toHex(parseEther("1000000")) }
+}
 
 const passerAbi = parseAbi(["function initiateWithdrawal(address, uint256, bytes) payable"])
 
-const call = ({ abi, address }, functionName, ...args) => ({ to: address, data: encodeFunctionData({ abi, functionName, args }) })
+const call = ({ abi, address }, functionName, ...args) => ({
+  to: address,
+  data: encodeFunctionData({ abi, functionName, args })
+})
 
 /** Without `to`, it creates a contract. */
 export const deposit = (portal, mint, { data = "0x", gas = 300_000n, to = undefined, value = 0n }) => ({
@@ -58,8 +79,8 @@ const settingLimits = {
 }
 
 /**
- * Returns the blocks, each with the name of the `limit` of its first signed transaction. L1 stalls once, within the first 200. The origins fall behind
- * L1, so a deposit or a setting reaches L2 about half as late again as it was sent.
+ * Returns the blocks, each with the name of the `limit` of its first signed transaction. L1 stalls once, within the
+ * first 200. The origins fall behind L1, so a deposit or a setting reaches L2 about half as late again as it was sent.
  */
 export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count) {
   const { chance, integer } = random
@@ -76,7 +97,8 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
     oneOf([
       ...Array(6).fill(() => ofEvm(true)),
       () => Effect.succeed({ to: stranger(), value: 1n, gasPrice }),
-      () => Effect.succeed({ to: stranger(), gasPrice, accessList: [{ address: stranger(), storageKeys: [pad("0x01")] }] }),
+      () =>
+        Effect.succeed({ to: stranger(), gasPrice, accessList: [{ address: stranger(), storageKeys: [pad("0x01")] }] }),
       () => Effect.succeed(withdrawal(stranger(), 5n)),
       () => Effect.succeed(precompileCall())
     ])()
@@ -106,7 +128,9 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
     setDAFootprintGasScalar: () => [oneOf([0, 1 + integer(2_000)])]
   })
 
-  const [ofSigned, ofDeposits, ofSettings] = [{ ...signedLimits, ...jovianLimits }, depositLimits, settingLimits].map((it) => drawLimits(it, random))
+  const [ofSigned, ofDeposits, ofSettings] = [{ ...signedLimits, ...jovianLimits }, depositLimits, settingLimits].map((
+    it
+  ) => drawLimits(it, random))
   const set = (name, args) => sendToL1(l1.account, call(system, name, ...args))
   // anvil takes no transaction with a value of 2^128, so this contract pays. Its input is the value, and then the call.
   const payer = pad("0x9a7e", { size: 20 })
@@ -120,9 +144,14 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
   for (let i = 0; i < count; i++) {
     if (i % 3 === 0) {
       const { mint = 0n, ...rest } = ofDeposits.next().value.make()
-      yield* sendToL1(depositor, { to: payer, data: concat([pad(toHex(mint)), deposit(portal, mint, rest).data]), gas: 45_000_000n })
+      yield* sendToL1(depositor, {
+        to: payer,
+        data: concat([pad(toHex(mint)), deposit(portal, mint, rest).data]),
+        gas: 45_000_000n
+      })
     } else {
-      while (chance(1, 2)) yield* sendToL1(depositor, deposit(portal, BigInt(oneOf([0, 1 + integer(1e9)])), yield* drawDeposit()))
+      while (chance(1, 2))
+        yield* sendToL1(depositor, deposit(portal, BigInt(oneOf([0, 1 + integer(1e9)])), yield* drawDeposit()))
     }
     if (i % 4 === 0) {
       const [name, draw] = settings[i / 4 % settings.length]
@@ -141,9 +170,15 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
     const atLimit = { ...usualTerms(next), ...make(next) }
     const transactions = [atLimit]
     let nonce = next.nonce + (atLimit.privateKey === rich.privateKey ? 1n : 0n)
-    for (let j = 0; j < 2; j++) transactions.push({ ...usualTerms({ ...next, nonce: nonce++ }), ...yield* drawSigned(next.baseFee + 1n) })
-    const l1Seconds = i === 60 ? maxDrift + 10 * blockSeconds : oneOf([1, 1, 1, 1, 2, 3]) * blockSeconds - integer(2) * 7
-    blocks.push({ ...yield* makeBlock(yield* wait(Promise.all(transactions.map(signed))), l1Seconds, sender), limit: name })
+    for (let j = 0; j < 2; j++)
+      transactions.push({ ...usualTerms({ ...next, nonce: nonce++ }), ...yield* drawSigned(next.baseFee + 1n) })
+    const l1Seconds = i === 60
+      ? maxDrift + 10 * blockSeconds
+      : oneOf([1, 1, 1, 1, 2, 3]) * blockSeconds - integer(2) * 7
+    blocks.push({
+      ...yield* makeBlock(yield* wait(Promise.all(transactions.map(signed))), l1Seconds, sender),
+      limit: name
+    })
   }
   return blocks
 })

@@ -26,20 +26,23 @@ for name in first second third; do
     ops/lignum.service > /etc/systemd/system/$name.service
 done`
 
-it.live.skipIf(missing !== undefined)("services take turns for memory, although each has a /tmp of its own", () =>
-  Effect.gen(function*() {
-    const { run, start } = yield* startMachine([packageRoot.replace(/\/$/, ""), `${packageRoot}node_modules`])
-    yield* run(install)
-    const expectStart = Effect.fnUntraced(function*(name, expected) {
-      const journal = yield* start(`systemctl start ${name} && journalctl --follow --no-tail --unit ${name}`)
-      const found = yield* journal.prints(/it waits|it proves|Failed/)
-      assert.strictEqual(found[0], expected, found.input)
-      return journal
-    })
-    yield* expectStart("first", "it proves")
-    const second = yield* expectStart("second", "it waits")
-    yield* run("systemctl stop first")
-    yield* second.prints(/it proves/)
-    // By default, systemd deletes a service's runtime folder at its stop, with the other services' locks.
-    yield* expectStart("third", "it waits")
-  }).pipe(Effect.scoped))
+it.live.skipIf(missing !== undefined)(
+  "services take turns for memory, although each has a /tmp of its own",
+  () =>
+    Effect.gen(function*() {
+      const { run, start } = yield* startMachine([packageRoot.replace(/\/$/, ""), `${packageRoot}node_modules`])
+      yield* run(install)
+      const expectStart = Effect.fnUntraced(function*(name, expected) {
+        const journal = yield* start(`systemctl start ${name} && journalctl --follow --no-tail --unit ${name}`)
+        const found = yield* journal.prints(/it waits|it proves|Failed/)
+        assert.strictEqual(found[0], expected, found.input)
+        return journal
+      })
+      yield* expectStart("first", "it proves")
+      const second = yield* expectStart("second", "it waits")
+      yield* run("systemctl stop first")
+      yield* second.prints(/it proves/)
+      // By default, systemd deletes a service's runtime folder at its stop, with the other services' locks.
+      yield* expectStart("third", "it waits")
+    }).pipe(Effect.scoped)
+)

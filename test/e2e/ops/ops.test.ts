@@ -33,19 +33,25 @@ describe("ops/", () => {
     assert.deepStrictEqual([...queries, readFileSync(at("alerts.yml"), "utf8")].flatMap(unknownIn), [])
   })
 
-  it.skipIf(!hasPromtool)("has rules, queries and a configuration that Prometheus takes, and the rules do what they say", () => {
-    assert.strictEqual(promtool(["check", "config", at("prometheus.yml")]), "")
-    assert.strictEqual(promtool(["test", "rules", fileURLToPath(new URL("alerts.yml", import.meta.url))]), "")
-    const folder = mkdtempSync(join(tmpdir(), "lignum-ops-"))
-    try {
-      // A recording rule is checked as a query is.
-      const rules = queries.map((query, i) => ({ record: `query_${i}`, expr: query.replaceAll("$__rate_interval", "5m") }))
-      writeFileSync(join(folder, "queries.yml"), JSON.stringify({ groups: [{ name: "queries", rules }] }))
-      assert.strictEqual(promtool(["check", "rules", join(folder, "queries.yml")]), "")
-    } finally {
-      rmSync(folder, { recursive: true })
+  it.skipIf(!hasPromtool)(
+    "has rules, queries and a configuration that Prometheus takes, and the rules do what they say",
+    () => {
+      assert.strictEqual(promtool(["check", "config", at("prometheus.yml")]), "")
+      assert.strictEqual(promtool(["test", "rules", fileURLToPath(new URL("alerts.yml", import.meta.url))]), "")
+      const folder = mkdtempSync(join(tmpdir(), "lignum-ops-"))
+      try {
+        // A recording rule is checked as a query is.
+        const rules = queries.map((query, i) => ({
+          record: `query_${i}`,
+          expr: query.replaceAll("$__rate_interval", "5m")
+        }))
+        writeFileSync(join(folder, "queries.yml"), JSON.stringify({ groups: [{ name: "queries", rules }] }))
+        assert.strictEqual(promtool(["check", "rules", join(folder, "queries.yml")]), "")
+      } finally {
+        rmSync(folder, { recursive: true })
+      }
     }
-  })
+  )
 
   it.skipIf(!hasSystemd)("has units that systemd takes", () => {
     const units = ["lignum", "lignum-watch", "lignum-post", "lignum-validator"].map((name) => at(`${name}.service`))

@@ -21,7 +21,8 @@ it.live("every command, flag, field, route, metric, condition, export and type o
     const offered = yield* surface
     const promised = new Set(readFileSync(list, "utf8").split(/\r?\n/).filter((line) => line !== ""))
     const added = [...offered].filter((line) => !promised.has(line) && isDocumented(line))
-    if (process.env["LIGNUM_TEST_SURFACE"] === "add") writeFileSync(list, `${[...promised, ...added].toSorted().join("\n")}\n`)
+    if (process.env["LIGNUM_TEST_SURFACE"] === "add")
+      writeFileSync(list, `${[...promised, ...added].toSorted().join("\n")}\n`)
     else if (added.length > 0) console.warn(`surface.txt lacks ${added.length} new entries. To add them: ${howToAdd}`)
 
     const gone = [...promised].filter((line) => !offered.has(line))

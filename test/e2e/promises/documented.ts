@@ -8,7 +8,8 @@ const userDocs = globSync(["README.md", "SECURITY.md", "docs/**/*.md", "examples
   exclude: ["docs/contributor/**"]
 }).map((path) => ({ path, text: readFileSync(join(packageRoot, path), "utf8") }))
 
-const wordsIn = (text: string, pattern: RegExp): Array<string> => [...text.matchAll(pattern)].flatMap(([, part]) => part.match(/(?<![\w./-])\w+/g) ?? [])
+const wordsIn = (text: string, pattern: RegExp): Array<string> =>
+  [...text.matchAll(pattern)].flatMap(([, part]) => part.match(/(?<![\w./-])\w+/g) ?? [])
 
 const withoutBlocks = (page: string): string => page.replace(/^```[^]*?^```/gm, "")
 

@@ -35,8 +35,13 @@ if (revision === undefined) throw new Error("usage: makeRollups.ts NUMBER REVISI
 
 const prepare = Effect.fnUntraced(function*(checkout) {
   const stage = yield* openStage()
-  const usual = { l1: { url: stage.l1, chainId: 31_337, keyFile: "l1.key" }, proofSystems: [{ keys: "keys" }], checkpointInterval: 2 }
-  const run = (args) => promisify(execFile)(process.execPath, [join(checkout, "src/main.ts"), ...args], { cwd: stage.folder })
+  const usual = {
+    l1: { url: stage.l1, chainId: 31_337, keyFile: "l1.key" },
+    proofSystems: [{ keys: "keys" }],
+    checkpointInterval: 2
+  }
+  const run = (args) =>
+    promisify(execFile)(process.execPath, [join(checkout, "src/main.ts"), ...args], { cwd: stage.folder })
   stage.addKeys(checkout)
   writeFileSync(stage.at("l1.key"), toHex(team.getHdKey().privateKey), { mode: 0o600 })
   return {
@@ -48,7 +53,9 @@ const prepare = Effect.fnUntraced(function*(checkout) {
 })
 
 const checkpointed = (view, number) =>
-  until(`L1 has checkpoint ${number}`, view.present, { holds: ({ beyond }) => beyond.at(-1)?.checkpoint.number === number })
+  until(`L1 has checkpoint ${number}`, view.present, {
+    holds: ({ beyond }) => beyond.at(-1)?.checkpoint.number === number
+  })
 
 /** Four blocks have checkpoints, a fifth has none, and the input 8 waits. */
 const saveSequencer = Effect.fnUntraced(function*(checkout, name) {
@@ -296,7 +303,10 @@ const saveAllowance = Effect.fnUntraced(function*(checkout, name) {
     writeFileSync(at("prover.json"), JSON.stringify({ ...written, work: costly }, undefined, 2))
     yield* lignum("register --config prover.json")
     yield* runReleased(checkout, folder, impatientNode)
-    yield* until("four batches are settled", view.present, { holds: ({ tip }) => tip.number === 4, within: "5 minutes" })
+    yield* until("four batches are settled", view.present, {
+      holds: ({ tip }) => tip.number === 4,
+      within: "5 minutes"
+    })
   })
   yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
   yield* validating(stage, { market }, work)

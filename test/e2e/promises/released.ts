@@ -21,7 +21,13 @@ export const runReleased = (checkout, folder, words) => {
 export const startReleasedNode = Effect.fnUntraced(function*({ at, chain, folder, l1 }, checkout) {
   const key = generatePrivateKey()
   const settling = { patience: "2 seconds", profitableOnly: false, redundancy: false, revertUnproven: false }
-  const config = { join: "join.json", data: "prover", l1: { url: l1, keyFile: "prover.key" }, api: { port: 0 }, settling }
+  const config = {
+    join: "join.json",
+    data: "prover",
+    l1: { url: l1, keyFile: "prover.key" },
+    api: { port: 0 },
+    settling
+  }
   writeFileSync(at("prover.key"), key, { mode: 0o600 })
   writeFileSync(at("node.json"), JSON.stringify(config))
   cpSync(join(checkout, "examples/cometbft/keys"), at("keys"), { recursive: true })

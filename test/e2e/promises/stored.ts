@@ -62,7 +62,10 @@ export const queryPostgres = (url, ...queries) =>
 
 /** Restores the database of an operator's hosts. Returns its URL. */
 export const restorePostgres = (format) =>
-  Effect.tap(freshDatabase, (url) => queryPostgres(url, ...storedText(format, "postgres.sql").trimEnd().split(/;$/m).slice(0, -1)))
+  Effect.tap(
+    freshDatabase,
+    (url) => queryPostgres(url, ...storedText(format, "postgres.sql").trimEnd().split(/;$/m).slice(0, -1))
+  )
 
 /** All tables with all their rows, and the transaction that wrote each row. */
 export const contentsOf = (url) =>

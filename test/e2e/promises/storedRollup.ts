@@ -26,7 +26,8 @@ export const team = mnemonicToAccount("test test test test test test test test t
 
 const placeOf = (format, name) => join(import.meta.dirname, "formats", String(format), name)
 
-const filesIn = (folder) => readdirSync(folder, { recursive: true }).filter((file) => statSync(join(folder, file)).isFile())
+const filesIn = (folder) =>
+  readdirSync(folder, { recursive: true }).filter((file) => statSync(join(folder, file)).isFile())
 
 const write = (path, content, options) => {
   mkdirSync(dirname(path), { recursive: true })
@@ -40,7 +41,10 @@ export const counting = {
   genesisState: 0n,
   stateRoot,
   execute: (before, [added]) =>
-    Effect.succeed(added && { state: before + added, proverGas: added, data: {}, file: Stream.make(Buffer.from(`adds ${added}`)), used: 1 }),
+    Effect.succeed(
+      added &&
+        { state: before + added, proverGas: added, data: {}, file: Stream.make(Buffer.from(`adds ${added}`)), used: 1 }
+    ),
   validators
 }
 
@@ -64,7 +68,9 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
     at: (name) => join(folder, name),
     ledger: `http://127.0.0.1:${port}`,
     chain: createTestClient({ mode: "anvil", transport: http(l1) }).extend(publicActions),
-    source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${join(outside, "chain.json")}"`,
+    source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${
+      join(outside, "chain.json")
+    }"`,
     setChain,
     setHeight: (final, usage = undefined, pause = undefined) => setChain({ final, pause, usage }),
     addKeys: (checkout) => cpSync(join(checkout, "examples/cometbft/keys"), join(folder, "keys"), { recursive: true })

@@ -60,7 +60,9 @@ const routesOf = Effect.fnUntraced(function*(layer) {
   const found = []
   const note = (routes) => Effect.sync(() => void found.push(...routes.map(({ method, path }) => `${method} ${path}`)))
   const router = { ...yield* HttpRouter.make, addAll: note, add: (method, path) => note([{ method, path }]) }
-  yield* Layer.build(Layer.provide(layer, [Layer.succeed(HttpRouter.HttpRouter, router), NodeHttpServer.layerHttpServices]))
+  yield* Layer.build(
+    Layer.provide(layer, [Layer.succeed(HttpRouter.HttpRouter, router), NodeHttpServer.layerHttpServices])
+  )
   return found.filter((route) => route !== "* *")
 })
 
@@ -72,10 +74,16 @@ const routeLines = Effect.gen(function*() {
   yield* node.start
   const supervisor = Option.getOrThrow(yield* node.supervisor)
   const ports = Context.add(Context.merge(node.ports, node.roles), Alarms, node.alarms)
-  const service = yield* Effect.provideContext(NodeService.make({ account, chainId: 1n }, supervisor, () => Effect.void), ports)
+  const service = yield* Effect.provideContext(
+    NodeService.make({ account, chainId: 1n }, supervisor, () => Effect.void),
+    ports
+  )
   let routes = []
   const port = { url: "", serve: (layer) => Effect.map(routesOf(layer), (found) => void (routes = found)) }
-  yield* Effect.provideContext(serveApi(port, Redacted.make(new Uint8Array(32))), Context.add(ports, NodeService, service))
+  yield* Effect.provideContext(
+    serveApi(port, Redacted.make(new Uint8Array(32))),
+    Context.add(ports, NodeService, service)
+  )
   const ofLedger = yield* Effect.provideContext(routesOf(ledgerRoutes), ports)
   return [...routes.map((route) => `route ${route}`), ...ofLedger.map((route) => `ledger-route ${route}`)]
 }).pipe(Effect.scoped, Effect.provide([worldOf("surface", { provers: [account] }), quietly]))

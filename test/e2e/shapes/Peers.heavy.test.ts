@@ -22,7 +22,8 @@ const storedPeers = ({ data }) =>
 
 const hasStored = (node, text: string) => Effect.map(storedPeers(node), (peers) => peers.includes(text))
 
-const havePeers = (nodes, count: number) => Effect.map(Effect.forEach(nodes, ({ gossip }) => gossip), (all) => all.every(({ peers }) => peers.length === count))
+const havePeers = (nodes, count: number) =>
+  Effect.map(Effect.forEach(nodes, ({ gossip }) => gossip), (all) => all.every(({ peers }) => peers.length === count))
 
 it.live("two provers that know only a stopped bootstrap peer find each other again after a restart of both", () =>
   Effect.gen(function*() {

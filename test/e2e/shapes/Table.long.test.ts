@@ -7,4 +7,6 @@ describe.each(["Groth16", "UltraHonk"])("%s", (name) => {
   it.live("settles on one host", () => settles(systems[name], false))
 })
 
-it.live("UltraHonk settles on several hosts with Postgres", () => settles(systems.UltraHonk, true), { tags: ["postgres"] })
+it.live("UltraHonk settles on several hosts with Postgres", () => settles(systems.UltraHonk, true), {
+  tags: ["postgres"]
+})

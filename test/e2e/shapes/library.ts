@@ -11,7 +11,12 @@ import { toHex32 } from "../../../src/domain/Hash.ts"
 import * as Prover from "../../../src/prover/index.ts"
 
 const hashOf = (...words: ReadonlyArray<string | bigint>) => sha256(concat(words.map((word) => toHex32(BigInt(word)))))
-const leafOf = ({ blockHash, prover, proverFees, proverGas }: Prover.BlockClaim) => [blockHash, prover, proverFees, proverGas]
+const leafOf = ({ blockHash, prover, proverFees, proverGas }: Prover.BlockClaim) => [
+  blockHash,
+  prover,
+  proverFees,
+  proverGas
+]
 const proofOf = (statement: Prover.BlockClaim) => hashOf(statement.parentHash, ...leafOf(statement))
 
 const proofSystem = Layer.effect(
@@ -27,9 +32,14 @@ const proofSystem = Layer.effect(
       if (file !== undefined && statSync(file).size === witness.file?.size) return proofOf(statement)
       return yield* new Prover.ProvingFailed({ subject: "the block", reason: "it has no witness file", retry: false })
     }, Effect.scoped),
-    verify: ({ proof, statement }) => proof === proofOf(statement) ? Effect.void : Effect.fail(new Prover.ProofInvalid({ reason: "it is another hash" })),
+    verify: ({ proof, statement }) =>
+      proof === proofOf(statement)
+        ? Effect.void
+        : Effect.fail(new Prover.ProofInvalid({ reason: "it is another hash" })),
     encode: ({ blocks, submitter }) =>
-      Effect.succeed(hashOf(submitter, blocks[0]!.statement.parentHash, ...blocks.flatMap(({ statement }) => leafOf(statement))))
+      Effect.succeed(
+        hashOf(submitter, blocks[0]!.statement.parentHash, ...blocks.flatMap(({ statement }) => leafOf(statement)))
+      )
   })
 )
 

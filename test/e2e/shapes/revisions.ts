@@ -17,9 +17,15 @@ export const expectSharing = Effect.fnUntraced(function*(checkout: string) {
   const startNew = yield* rig.prepareNode({ config })
   const old = yield* startOld
   // Up to 0.7.0, a node blames a peer for the hint of a prover whose registration it has not read yet.
-  yield* rig.until("the old node knows both provers", Effect.map(old.state, ({ peers }) => peers?.registered.length === 2))
+  yield* rig.until(
+    "the old node knows both provers",
+    Effect.map(old.state, ({ peers }) => peers?.registered.length === 2)
+  )
   const nodes = [old, yield* startNew]
-  yield* rig.until("both run", Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning"))))
+  yield* rig.until(
+    "both run",
+    Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning")))
+  )
   const peersOfEach = Effect.forEach(nodes, ({ state }) => Effect.map(state, ({ peers }) => peers?.connected ?? []))
   yield* rig.until("they are connected", Effect.map(peersOfEach, (all) => all.every(({ length }) => length === 1)))
 

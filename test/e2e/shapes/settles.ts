@@ -17,12 +17,24 @@ import { databaseFlags } from "../../support/postgres.ts"
 const lignum = bundledMain()
 const withFiles = (block: number) => withFile(String(block), 20_000_000)
 
-/** Each row has the options of its rig, its blocks, and the program of its nodes. Commands and the library are stand-ins. */
+/**
+ * Each row has the options of its rig, its blocks, and the program of its nodes. Commands and the library are
+ * stand-ins.
+ */
 export const systems = {
   "Groth16": Effect.sync(() => ({ ...payments(2), blocks: 2, prover: devnetKeysDirectory })),
-  "UltraHonk": Effect.map(prepareUltraHonk(new DevnetLedgerConfig({})), ({ keys, setup }) => ({ ...payments(1), blocks: 1, prover: keys, setup })),
+  "UltraHonk": Effect.map(prepareUltraHonk(new DevnetLedgerConfig({})), ({ keys, setup }) => ({
+    ...payments(1),
+    blocks: 1,
+    prover: keys,
+    setup
+  })),
   "a command of protocol 1": Effect.succeed({ blocks: 2, contentOf: withFiles, prover: { protocol: 1 } }),
-  "a command of protocol 2": Effect.succeed({ blocks: 2, contentOf: withFiles, prover: { protocol: 2, merges: true, proofBytes: 1_272_621 } }),
+  "a command of protocol 2": Effect.succeed({
+    blocks: 2,
+    contentOf: withFiles,
+    prover: { protocol: 2, merges: true, proofBytes: 1_272_621 }
+  }),
   "a library": Effect.succeed({
     blocks: 2,
     contentOf: withFiles,
@@ -40,7 +52,11 @@ export const settles = Effect.fnUntraced(
       rollup: { ...rollup, checkpointInterval: blocks, settling: { blocksPerUpdate: blocks, maxBlocks: blocks } }
     })
     const proving = { keys: main === lignum ? rig.keys : [], setup }
-    const config = { proving, settling: { profitableOnly: false, maxLoss: "100 ETH" }, ...(onSeveralHosts && { cluster: { roles: ["control"] } }) }
+    const config = {
+      proving,
+      settling: { profitableOnly: false, maxLoss: "100 ETH" },
+      ...(onSeveralHosts && { cluster: { roles: ["control"] } })
+    }
     const [node] = yield* rig.startNodes(1, { main, config, database: onSeveralHosts ? "postgres" : "sqlite" })
     const data = onSeveralHosts ? join(rig.folder, "second") : node.data
     const host = !onSeveralHosts ? node : yield* startProcess({

@@ -10,6 +10,8 @@ import { hasRust } from "../../support/rust.ts"
 it.skipIf(!hasRust)("lignum-sp1 counts failures by card and by kind of proof", () => {
   const program = join(buildFolder, "card-health")
   mkdirSync(buildFolder, { recursive: true })
-  execFileSync("rustc", ["--edition=2024", "--test", "examples/sp1/prover/src/gpu/health.rs", "-o", program], { cwd: packageRoot })
+  execFileSync("rustc", ["--edition=2024", "--test", "examples/sp1/prover/src/gpu/health.rs", "-o", program], {
+    cwd: packageRoot
+  })
   expect(execFileSync(program, { encoding: "utf8" })).toContain("2 passed; 0 failed")
 })

@@ -12,7 +12,11 @@ import { counterChain } from "./headers.ts"
 const check = ({ at, keys }, ...flags) => {
   fs.writeFileSync(at("witnesses.json"), JSON.stringify(counterChain([1, 2, 3].map((byte) => Uint8Array.of(byte)))))
   const [program, ...words] = lignum("check prover")
-  const { status, stderr, stdout } = spawnSync(program, [...words, keys, "--witnesses", at("witnesses.json"), ...flags], { encoding: "utf8" })
+  const { status, stderr, stdout } = spawnSync(
+    program,
+    [...words, keys, "--witnesses", at("witnesses.json"), ...flags],
+    { encoding: "utf8" }
+  )
   return { status, said: stdout + stderr }
 }
 
@@ -24,7 +28,12 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
       const stage = yield* openStage()
       yield* setVariables({ SP1_GPU: "9005,9006", SP1_GPU_SERVER: standIn })
       expect(check(stage)).toMatchObject({ status: 0 })
-      expect(stage.events("begin").slice(-4).map(({ mode }) => mode)).toEqual(["COMPRESSED", "COMPRESSED", "COMPRESSED", "GROTH16"])
+      expect(stage.events("begin").slice(-4).map(({ mode }) => mode)).toEqual([
+        "COMPRESSED",
+        "COMPRESSED",
+        "COMPRESSED",
+        "GROTH16"
+      ])
     }))
 
   it.live("passes with a manifest that was edited, and saved as UTF-16", () =>
@@ -41,7 +50,10 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
       const stage = yield* openStage()
       yield* startService(stage, "network")
       expect(check(stage)).toEqual({ status: 2, said: expect.stringMatching(/has no budget.*--budget/) })
-      expect(check(stage, "--budget", "1 gwei")).toEqual({ status: 2, said: expect.stringMatching(/(1 gwei|0\.000000001 ETH) is left of --budget/) })
+      expect(check(stage, "--budget", "1 gwei")).toEqual({
+        status: 2,
+        said: expect.stringMatching(/(1 gwei|0\.000000001 ETH) is left of --budget/)
+      })
       expect(stage.events("request")).toEqual([])
       expect(check(stage, "--budget", "0.01 ETH")).toMatchObject({ status: 0 })
       expect(stage.events("purchase").length).toBe(4)

@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** A rollup whose own chain activates Amsterdam. The real program runs in SP1's VM, under the quick mode's STAND-IN proofs. */
+/**
+ * A rollup whose own chain activates Amsterdam. The real program runs in SP1's VM, under the quick mode's STAND-IN
+ * proofs.
+ */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { writeFileSync } from "node:fs"
@@ -42,7 +45,15 @@ const crossFork = async (rollup) => {
 
   // A STAND-IN for the program of 0.6.0, with the message of its `block.rs`, by which `keys` recognises it.
   writeFileSync(programs.at("old.elf"), "the program knows only the forks from Cancun to Osaka")
-  const withOld = ["keys", programs.at("next"), "--program", programs.at("old.elf"), "--quick", "--genesis", programs.at("genesis.json")]
+  const withOld = [
+    "keys",
+    programs.at("next"),
+    "--program",
+    programs.at("old.elf"),
+    "--quick",
+    "--genesis",
+    programs.at("genesis.json")
+  ]
   assert.include(spawnSync("lignum-sp1", withOld, { encoding: "utf8" }).stderr, "would refuse every block of Amsterdam")
 
   makeKeys(programs.at("next"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
@@ -50,7 +61,8 @@ const crossFork = async (rollup) => {
   assert.deepInclude(read("next/schedule.json"), publishedSchedule("evm/schedule-amsterdam.json"))
   edit("rollup.json", { proofSystems: [{ keys: "next" }] })
   await programs.run(lignum("propose upgrade --config rollup.json --out proposal.json"))
-  const approve = `validator approve proposal.json --key-file validator.key --join join.json --l1 ${url} --keys next --yes`
+  const approve =
+    `validator approve proposal.json --key-file validator.key --join join.json --l1 ${url} --keys next --yes`
   programs.write("approval.json", await programs.run(lignum(approve)))
   await programs.run(lignum("decide approval.json --config rollup.json"))
   await programs.kill("node-1")
@@ -60,7 +72,10 @@ const crossFork = async (rollup) => {
 
   await l1.mine({ blocks: 1, interval: 7 * 86_400 + 100 })
   await programs.run(lignum("decide approval.json --config rollup.json"))
-  await until("the successor", async () => (await rollup.stateUpdate()).toLowerCase() !== rollup.join.stateUpdate.toLowerCase())
+  await until(
+    "the successor",
+    async () => (await rollup.stateUpdate()).toLowerCase() !== rollup.join.stateUpdate.toLowerCase()
+  )
   await settleTo(59)
 
   const [, ...batches] = await (await fetch(`${rollup.ledger}/batches?from=0`)).json()
@@ -69,7 +84,9 @@ const crossFork = async (rollup) => {
   assert.property(await geth.client.getBlock({ blockNumber: BigInt(amsterdamTime) }), "blockAccessListHash")
 }
 
-it.skipIf(!hasGo || !canBuildSp1())("a rollup installs a new key folder, and settles through its chain's fork", { timeout: 2 * 3_600_000 }, () => {
+it.skipIf(!hasGo || !canBuildSp1())("a rollup installs a new key folder, and settles through its chain's fork", {
+  timeout: 2 * 3_600_000
+}, () => {
   buildSp1()
   return withRollup(1, crossFork, { program: buildGeth(), alloc: limitAccounts, forks: { amsterdamTime } })
 })

@@ -2,7 +2,18 @@
 import { Effect } from "effect"
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs"
 import { dirname } from "node:path"
-import { createWalletClient, encodeFunctionData, getContractAddress, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex } from "viem"
+import {
+  createWalletClient,
+  encodeFunctionData,
+  getContractAddress,
+  http,
+  keccak256,
+  parseAbi,
+  parseEther,
+  publicActions,
+  slice,
+  toHex
+} from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { localhost } from "viem/chains"
 import { until } from "../../support/until.ts"
@@ -24,12 +35,26 @@ export class Geth {
   constructor(programs, port) {
     this.programs = programs
     this.url = `http://127.0.0.1:${port}`
-    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url, { timeout: 60_000 }), cacheTime: 0 }).extend(publicActions)
+    this.client = createWalletClient({
+      account,
+      chain: localhost,
+      transport: http(this.url, { timeout: 60_000 }),
+      cacheTime: 0
+    }).extend(publicActions)
   }
 
   /** Writes `genesis.json`, and starts geth with it. The chain has the fork Osaka, unless `forks` says otherwise. */
   async start(
-    { alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash", writeTimeout = 30 } = {}
+    {
+      alloc = {},
+      baseFee = undefined,
+      forks = {},
+      gasLimit = 11_500_000,
+      gcmode = "archive",
+      program = "geth",
+      scheme = "hash",
+      writeTimeout = 30
+    } = {}
   ) {
     const { programs } = this
     const usual = JSON.parse(await programs.run([program, "--dev", "dumpgenesis"]))
@@ -43,9 +68,10 @@ export class Geth {
     programs.write("genesis.json", this.genesis)
     const geth = [program, "--datadir", "chain", "--state.scheme", scheme]
     await programs.run([...geth, "init", "genesis.json"])
-    const flags = `--dev --gcmode ${gcmode} --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,testing,web3 --http.port ${
-      new URL(this.url).port
-    }`
+    const flags =
+      `--dev --gcmode ${gcmode} --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,testing,web3 --http.port ${
+        new URL(this.url).port
+      }`
     programs.write("geth.toml", `[Node.HTTPTimeouts]\nWriteTimeout = ${writeTimeout * 1e9}\n`)
     programs.start("geth", [...geth, "--config", "geth.toml", ...flags.split(" ")])
     await Effect.runPromise(until("geth answers", () => this.client.getChainId()))
@@ -59,11 +85,15 @@ export class Geth {
       hashes.unshift(await this.client.sendTransaction({ ...terms, ...transaction, nonce: first + i }))
     }
     // viem's own wait asks again only after another block, and so hangs if geth's index lags.
-    const receiptOf = (hash) => until("geth has a receipt", () => this.client.getTransactionReceipt({ hash }), { every: "40 millis" })
+    const receiptOf = (hash) =>
+      until("geth has a receipt", () => this.client.getTransactionReceipt({ hash }), { every: "40 millis" })
     return Effect.runPromise(Effect.forEach(hashes, receiptOf))
   }
 
-  /** Makes blocks and saves them, or imports the saved ones. New blocks would have other timestamps, and so need new proofs. */
+  /**
+   * Makes blocks and saves them, or imports the saved ones. New blocks would have other timestamps, and so need new
+   * proofs.
+   */
   async makeOnce(file, blocks) {
     if (existsSync(file)) return this.client.request({ method: "admin_importChain", params: [file] })
     for (const transactions of blocks) await this.makeBlock(transactions)

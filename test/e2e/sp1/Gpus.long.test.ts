@@ -16,7 +16,10 @@ const cards = [9_000, 9_001, 9_002, 9_003]
 const useCards = (list) => setVariables({ SP1_GPU: list, SP1_GPU_SERVER: standIn, SP1_GPU_MEMORY: "1000" })
 const [witness] = counterChain([Uint8Array.of(1)]).map(Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness)))
 const openProver = ({ keys }) =>
-  Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1 })), (built) => Context.get(built, ProofSystem).proveBlock(witness, alice, quiet))
+  Effect.map(
+    Layer.build(CommandProofs.layer({ keys, workers: 1 })),
+    (built) => Context.get(built, ProofSystem).proveBlock(witness, alice, quiet)
+  )
 
 describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
   beforeAll(buildEngines, 2 * 3_600_000)
@@ -51,10 +54,16 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       yield* rig.settled(40, "10 minutes")
       expect(stage.events("start").slice(4).map(({ device }) => device)).toEqual([killed.device, frozen.device])
       const warnings = node.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)
-      expect(warnings).toEqual([expect.stringMatching(/its server has ended/), expect.stringMatching(/its server has hung/)])
+      expect(warnings).toEqual([
+        expect.stringMatching(/its server has ended/),
+        expect.stringMatching(/its server has hung/)
+      ])
 
       yield* node.stop("SIGKILL")
-      yield* rig.until("all servers have ended", Effect.sync(() => !stage.events("start").some(({ pid }) => isRunning(pid))))
+      yield* rig.until(
+        "all servers have ended",
+        Effect.sync(() => !stage.events("start").some(({ pid }) => isRunning(pid)))
+      )
     }))
 
   it.live("a broken card takes no work from the others, and a second node cannot have a card", () =>
@@ -65,7 +74,9 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       const prove = yield* openProver(stage)
       yield* Effect.replicateEffect(prove, 3)
       yield* useCards(String(cards[1]))
-      expect((yield* Effect.flip(yield* openProver(stage))).message).toMatch(/another node on this machine uses GPU 9001. Stop it, or/)
+      expect((yield* Effect.flip(yield* openProver(stage))).message).toMatch(
+        /another node on this machine uses GPU 9001. Stop it, or/
+      )
     }))
 
   it.live("a card that cannot start, a false proof and a cancel each cost one attempt", () =>

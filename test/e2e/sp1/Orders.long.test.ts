@@ -33,7 +33,9 @@ const openBuyer = Effect.fnUntraced(function*({ at, keys }) {
   const manifest = JSON.parse(fs.readFileSync(join(keys, "manifest.json"), "utf8"))
   const command = ["sh", "-c", `echo $$ >> '${at("pids")}'; exec lignum-sp1 serve`]
   fs.writeFileSync(join(keys, "manifest.json"), JSON.stringify({ ...manifest, command }))
-  const built = yield* Layer.build(Layer.provideMerge(embeddedStore(":memory:"), CommandProofs.layer({ keys, workers: 1 })))
+  const built = yield* Layer.build(
+    Layer.provideMerge(embeddedStore(":memory:"), CommandProofs.layer({ keys, workers: 1 }))
+  )
   const system = Context.get(built, ProofSystem)
   const book = yield* Effect.provideContext(openPurchases({ dailyBudget, atLoss: true }), built)
   /** One attempt at a job. `change` replaces parts of its purse. */
@@ -42,17 +44,31 @@ const openBuyer = Effect.fnUntraced(function*({ at, keys }) {
     return yield* Effect.provideService(system.proveBlock(witness, prover, quiet), Purse, change(purse))
   })
   /** Only the process that proves has the threads that call the service. */
-  const isProver = (pid) => fs.globSync(`/proc/${pid}/task/*/comm`).some((file) => fs.readFileSync(file, "utf8").startsWith("tokio"))
+  const isProver = (pid) =>
+    fs.globSync(`/proc/${pid}/task/*/comm`).some((file) => fs.readFileSync(file, "utf8").startsWith("tokio"))
   const kill = () => {
     const pids = fs.readFileSync(at("pids"), "utf8").trim().split("\n")
     process.kill(pids.findLast(isProver), "SIGKILL")
   }
-  const prove = (witness, options) => Effect.retry(attempt(witness, options), { times: 4, schedule: Schedule.spaced("1 second") })
+  const prove = (witness, options) =>
+    Effect.retry(attempt(witness, options), { times: 4, schedule: Schedule.spaced("1 second") })
   return { attempt, prove, kill, system, counted: Effect.map(book.prices, ({ left }) => dailyBudget - left) }
 })
 
-const common = ["get_balance", "get_program", "create_artifact", "upload", "get_nonce", "request_proof", "get_proof_request_status", "download"]
-const calls = { network: [...common, "get_proof_request_params", "get_provers_by_uptime", "get_proof_request_details"], cluster: common }
+const common = [
+  "get_balance",
+  "get_program",
+  "create_artifact",
+  "upload",
+  "get_nonce",
+  "request_proof",
+  "get_proof_request_status",
+  "download"
+]
+const calls = {
+  network: [...common, "get_proof_request_params", "get_provers_by_uptime", "get_proof_request_details"],
+  cluster: common
+}
 
 describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
   beforeAll(buildEngines, 2 * 3_600_000)
@@ -82,7 +98,11 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
             stage.clear(`hold-${call}`)
           })
         const killAt = (step, isStored) => (witness) => {
-          const dying = (purse) => (...line) => Effect.andThen(isStored ? purse[step](...line) : Effect.void, Effect.andThen(Effect.sync(kill), Effect.never))
+          const dying = (purse) => (...line) =>
+            Effect.andThen(
+              isStored ? purse[step](...line) : Effect.void,
+              Effect.andThen(Effect.sync(kill), Effect.never)
+            )
           return Effect.flip(attempt(witness, { change: (purse) => ({ ...purse, [step]: dying(purse) }) }))
         }
         const setting = (file) => () => Effect.sync(() => stage.set(file))
@@ -94,7 +114,8 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
         }
         yield* expectOnePurchase("lost request", setting("drop-request_proof"))
         for (const step of ["buy", "correct"]) {
-          for (const isStored of [false, true]) yield* expectOnePurchase(`killed at ${step}, ${isStored}`, killAt(step, isStored))
+          for (const isStored of [false, true])
+            yield* expectOnePurchase(`killed at ${step}, ${isStored}`, killAt(step, isStored))
         }
 
         const purchases = stage.events("purchase")
@@ -111,13 +132,17 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       Effect.gen(function*() {
         const stage = yield* openStage()
         const url = yield* startService(stage, kind)
-        expect(execFileSync(standIn, ["sdk", kind, url, join(bin, "echo.elf")], { cwd: stage.keys, encoding: "utf8" })).toBe("echo\n")
+        expect(execFileSync(standIn, ["sdk", kind, url, join(bin, "echo.elf")], { cwd: stage.keys, encoding: "utf8" }))
+          .toBe("echo\n")
         yield* (yield* openBuyer(stage)).attempt(witnesses[0])
         const own = ["nonce", "vk_hash", "stdin_uri", "deadline", "cycle_limit", "gas_limit", "public_values_hash"]
-        const [sdk, lignum] = stage.events("request").map(({ body }) => Object.entries(body).filter(([field]) => !own.includes(field)))
+        const [sdk, lignum] = stage.events("request").map(({ body }) =>
+          Object.entries(body).filter(([field]) => !own.includes(field))
+        )
         expect(lignum).toEqual(sdk)
         // A gateway with a list of users checks who uploads.
-        if (kind === "cluster") expect(stage.events("artifact").at(-1).signer).toBe(stage.events("request")[1].requester)
+        if (kind === "cluster")
+          expect(stage.events("artifact").at(-1).signer).toBe(stage.events("request")[1].requester)
       }))
   }
 
@@ -126,14 +151,19 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       const stage = yield* openStage()
       yield* startService(stage, "network")
       const { attempt, counted } = yield* openBuyer(stage)
-      expect(yield* Effect.flip(attempt(new BlockWitness({ ...witnesses[0], data: "0x09" })))).toMatchObject({ retry: false })
+      expect(yield* Effect.flip(attempt(new BlockWitness({ ...witnesses[0], data: "0x09" })))).toMatchObject({
+        retry: false
+      })
       const prover = toAddress(privateKeyToAddress(fs.readFileSync(process.env.SP1_KEY_FILE, "utf8").trim()))
       expect((yield* Effect.flip(attempt(witnesses[0], { prover }))).message).toMatch(/has the node's L1 key/)
       expect(stage.events("call")).toEqual([])
 
       stage.set("no-bids")
       const waiting = yield* Effect.forkChild(attempt(witnesses[0]))
-      yield* until("the order waits", () => stage.events("call").some(({ call }) => call === "get_proof_request_status"))
+      yield* until(
+        "the order waits",
+        () => stage.events("call").some(({ call }) => call === "get_proof_request_status")
+      )
       expect(yield* counted).toBeGreaterThan(0n)
       yield* Fiber.interrupt(waiting)
       yield* until("it costs nothing", Effect.map(counted, (wei) => wei === 0n))
@@ -166,14 +196,20 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       yield* startService(stage, "network")
       const { attempt } = yield* openBuyer(stage)
       stage.set("missing")
-      expect(yield* Effect.flip(attempt(witnesses[0]))).toMatchObject({ byService: true, reason: expect.stringMatching(/does not deliver it/) })
+      expect(yield* Effect.flip(attempt(witnesses[0]))).toMatchObject({
+        byService: true,
+        reason: expect.stringMatching(/does not deliver it/)
+      })
       stage.clear("missing")
       yield* attempt(witnesses[0])
       for (const witness of witnesses.slice(1, 4)) {
         stage.set("false-proof")
         expect((yield* Effect.flip(attempt(witness))).reason).toMatch(/its proof is false/)
       }
-      expect(yield* Effect.flip(attempt(witnesses[4]))).toMatchObject({ byService: true, reason: expect.stringMatching(/nothing for an hour/) })
+      expect(yield* Effect.flip(attempt(witnesses[4]))).toMatchObject({
+        byService: true,
+        reason: expect.stringMatching(/nothing for an hour/)
+      })
       expect(stage.events("purchase").length).toBe(4)
     }))
 
@@ -186,7 +222,8 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
         yield* startService(stage, kind)
         const { attempt } = yield* openBuyer({ ...stage, keys })
         const proving = attempt(decode(opStackChain(1)[0]))
-        if (kind === "network") expect((yield* Effect.flip(proving)).message).toMatch(/has a range program, whose proofs name no prover/)
+        if (kind === "network")
+          expect((yield* Effect.flip(proving)).message).toMatch(/has a range program, whose proofs name no prover/)
         else yield* Effect.replicateEffect(proving, 2)
         expect(stage.events("purchase").length).toBe(kind === "network" ? 0 : 2)
       }))
@@ -198,9 +235,15 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       const source = fs.readFileSync(join(packageRoot, "examples/sp1/prover/src/step.rs"), "utf8")
       const forSmallHost = [...source.matchAll(/^ +\("(\w+)", "(.+)"\),$/gm)].map(([, name, value]) => [name, value])
       yield* Effect.scoped(Effect.gen(function*() {
-        yield* startService(stage, "cluster", Object.fromEntries(forSmallHost.filter(([name]) => !name.startsWith("GAS"))))
+        yield* startService(
+          stage,
+          "cluster",
+          Object.fromEntries(forSmallHost.filter(([name]) => !name.startsWith("GAS")))
+        )
         const { attempt, system } = yield* openBuyer(stage)
-        expect((yield* Effect.flip(attempt(witnesses[1]))).message).toMatch(/its proof is false: it is not a compressed proof/)
+        expect((yield* Effect.flip(attempt(witnesses[1]))).message).toMatch(
+          /its proof is false: it is not a compressed proof/
+        )
         stage.set("real")
         yield* system.verify(yield* attempt(witnesses[0]))
       }))

@@ -68,7 +68,10 @@ class Rollup {
     const { l1, ...example } = JSON.parse(readFileSync(join(evmExample, "rollup.json"), "utf8"))
     programs.write("rollup.json", { ...example, l1: { ...l1, url: this.url }, ...changes })
     programs.write("l1.key", toHex(accountOf(0).getHdKey().privateKey))
-    programs.write("validator.json", await programs.run(lignum(`validator create --key-file validator.key --url ${this.ledger}`)))
+    programs.write(
+      "validator.json",
+      await programs.run(lignum(`validator create --key-file validator.key --url ${this.ledger}`))
+    )
     await programs.run(lignum(`deploy --config rollup.json --source ${this.geth.url}`))
     this.join = await runEffect(readJoinFile(programs.at("join.json")))
   }
@@ -83,7 +86,11 @@ class Rollup {
         data: name,
         l1: { url: this.url, keyFile: `${name}.key` },
         proving: { keys: "keys" },
-        gossip: { listen: [address], bootstrap: nodes.slice(0, i).map((other) => other.address), startedWithin: "2 minutes" },
+        gossip: {
+          listen: [address],
+          bootstrap: nodes.slice(0, i).map((other) => other.address),
+          startedWithin: "2 minutes"
+        },
         api: { port: 0 },
         settling
       })
@@ -96,18 +103,26 @@ class Rollup {
     await until("the validator", async () => (await fetch(`${this.ledger}/genesis`)).ok)
     programs.start("post", lignum("post --config rollup.json"))
     for (const { name } of nodes) programs.start(name, lignum(`node --config ${name}.json --json`))
-    await until("the provers to meet", async () => nodes.length === 1 || nodes.every((node) => this.logOf(node).some(({ code }) => code === "PeersFound")))
+    await until(
+      "the provers to meet",
+      async () =>
+        nodes.length === 1 || nodes.every((node) => this.logOf(node).some(({ code }) => code === "PeersFound"))
+    )
     // Each prover has then heard a hint of the others.
     if (nodes.length > 1) await sleep(15_000)
   }
 
   logOf({ name }) {
-    return this.programs.read(`${name}.log`).split("\n").slice(0, -1).flatMap((line) => line.startsWith("{") ? [JSON.parse(line)] : [])
+    return this.programs.read(`${name}.log`).split("\n").slice(0, -1).flatMap((line) =>
+      line.startsWith("{") ? [JSON.parse(line)] : []
+    )
   }
 
   /** The warnings and errors of all provers, which include their alarms. */
   get complaints() {
-    return this.nodes.flatMap((node) => this.logOf(node).filter(({ level }) => level !== "INFO").map((line) => `${node.name}: ${plainLine(line)}`))
+    return this.nodes.flatMap((node) =>
+      this.logOf(node).filter(({ level }) => level !== "INFO").map((line) => `${node.name}: ${plainLine(line)}`)
+    )
   }
 
   /** Prints what the provers have logged since the last call. Fails if one has ended, or has given up a job. */
@@ -125,17 +140,24 @@ class Rollup {
     for (const { name } of this.nodes) {
       const asked = Effect.flatMap(connectApi(this.programs.read(`${name}/${apiFile}`)), ({ state }) => state)
       const jobs = await runEffect(asked).then(({ work }) => work.running, () => [])
-      for (const { block, fraction, kind, stage } of jobs) say(`${name}: ${kind} job to batch ${block}: ${stage}, ${Math.round(100 * fraction)} %`)
+      for (const { block, fraction, kind, stage } of jobs)
+        say(`${name}: ${kind} job to batch ${block}: ${stage}, ${Math.round(100 * fraction)} %`)
     }
   }
 
   /** The active contract, which an upgrade replaces. */
   stateUpdate() {
-    return this.l1.readContract({ address: this.join.registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
+    return this.l1.readContract({
+      address: this.join.registry,
+      abi: checkpointRegistryAbi,
+      functionName: "stateUpdate"
+    })
   }
 
   async tip() {
-    return Number((await this.l1.readContract({ address: await this.stateUpdate(), abi: stateUpdateAbi, functionName: "tip" }))[1])
+    return Number(
+      (await this.l1.readContract({ address: await this.stateUpdate(), abi: stateUpdateAbi, functionName: "tip" }))[1]
+    )
   }
 
   /** Waits until L1 has settled geth's block at this height. */
@@ -151,15 +173,27 @@ class Rollup {
     assert.fail(`L1 has not settled geth's block ${height} in half an hour`)
   }
 
-  /** Stops the provers. Compares the settled batches with geth's blocks, and each prover's credits with what the rules give it. */
+  /**
+   * Stops the provers. Compares the settled batches with geth's blocks, and each prover's credits with what the rules
+   * give it.
+   */
   async audit() {
     await this.programs.kill(...this.nodes.map(({ name }) => name))
     await this.l1.setIntervalMining({ interval: 0 })
     const { rollup: { parameters }, source, stateUpdate, vault } = this.join
     const batches = await readBatches(this.ledger, this.geth.client, source.start.height, await this.tip())
-    const events = await this.l1.getContractEvents({ address: vault, abi: rewardVaultAbi, eventName: "Credited", fromBlock: 0n })
+    const events = await this.l1.getContractEvents({
+      address: vault,
+      abi: rewardVaultAbi,
+      eventName: "Credited",
+      fromBlock: 0n
+    })
     const due = await earningsByTheRules(this.l1, stateUpdate, parameters, batches, events)
-    const credits = events.map(({ args }) => ({ account: args.account.toLowerCase(), kind: creditKinds[args.kind], amount: args.amount }))
+    const credits = events.map(({ args }) => ({
+      account: args.account.toLowerCase(),
+      kind: creditKinds[args.kind],
+      amount: args.amount
+    }))
     const provers = this.nodes.map(({ account: { address }, name }) => {
       const [paid, owed] = [credits, due].map((all) => all.filter(({ account }) => account === address.toLowerCase()))
       return { name, paid, error: Math.abs(Number(sum(paid) - sum(owed))) }

@@ -22,7 +22,10 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       const stage = yield* openStage()
       yield* startService(stage, "network")
       const rig = yield* startCounter(stage, 10)
-      const nodes = [...yield* rig.startNodes(1, { config }), ...yield* Effect.andThen(newKey(stage), rig.startNodes(1, { config }))]
+      const nodes = [
+        ...yield* rig.startNodes(1, { config }),
+        ...yield* Effect.andThen(newKey(stage), rig.startNodes(1, { config }))
+      ]
       yield* rig.acquainted
       yield* rig.addBlocks(50)
       yield* rig.settled(50, "30 minutes")
@@ -33,16 +36,25 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       expect(purchases.filter(({ expected, values }) => expected !== values)).toEqual([])
       expect(stage.events("unexecutable")).toEqual([])
       for (const { from, to } of yield* rig.updates) {
-        const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) => account)
+        const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) =>
+          account
+        )
         // A sole merger gets one credit.
         expect(mergers.length).toBe(new Set(mergers).size > 1 ? to - from - 1 : Math.min(to - from - 1, 1))
       }
       expect(new Set(credits.filter(({ kind }) => kind === "leaf").map(({ account }) => account)).size).toBe(2)
       const paid = credits.filter(({ kind }) => ["leaf", "merge", "submission"].includes(kind)).length
       console.log(`${purchases.length} proofs were bought, and L1 paid for ${paid}`)
-      const counted = Effect.map(Effect.forEach(nodes, ({ state }) => state), (all) => sumOf(all.map(({ earnings }) => earnings.profit.proofs)))
+      const counted = Effect.map(
+        Effect.forEach(nodes, ({ state }) => state),
+        (all) => sumOf(all.map(({ earnings }) => earnings.profit.proofs))
+      )
       // A proof that became superfluous keeps its highest cost.
-      yield* rig.until("the profits have all costs", Effect.map(counted, (wei) => wei >= chargedBy(purchases)), "6 minutes")
+      yield* rig.until(
+        "the profits have all costs",
+        Effect.map(counted, (wei) => wei >= chargedBy(purchases)),
+        "6 minutes"
+      )
     }))
 
   it.live("each fault of the service raises an alarm with its cause, and the node goes on when it ends", () =>
@@ -50,7 +62,9 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       const stage = yield* openStage()
       yield* startService(stage, "network")
       const rig = yield* startCounter(stage, 1)
-      const [node] = yield* rig.startNodes(1, { config: { ...config, proving: { workers: 1 }, settling: { blocksPerUpdate: 1 } } })
+      const [node] = yield* rig.startNodes(1, {
+        config: { ...config, proving: { workers: 1 }, settling: { blocksPerUpdate: 1 } }
+      })
       const faults = {
         "refuse-request_proof": /refuses to take the request: the requester is not on the list/,
         "no-bids": /no prover bids at 0.505 PROVE for a billion prover gas. Raise SP1_MAX_PRICE/,
@@ -68,7 +82,10 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       }
       const purchases = stage.events("purchase")
       expectOnceEach(purchases)
-      yield* rig.until("the profit has the costs", Effect.map(node.state, ({ earnings }) => earnings.profit.proofs === chargedBy(purchases)))
+      yield* rig.until(
+        "the profit has the costs",
+        Effect.map(node.state, ({ earnings }) => earnings.profit.proofs === chargedBy(purchases))
+      )
     }))
 
   it.live(
@@ -84,8 +101,25 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         const [node] = yield* rig.startNodes(1, { database: "postgres", config: own })
         fs.writeFileSync(stage.at("database.url"), Redacted.value(node.database), { mode: 0o600 })
         const startHost = (name) => {
-          const flags = ["--role", "prover", "--database-file", stage.at("database.url"), "--keys", stage.keys, "--name", name, "--listen", "127.0.0.1:0"]
-          return startProcess({ name, flags, main: join(packageRoot, "src/main.ts"), nodeFlags: [], logFile: stage.at(`${name}.log`) })
+          const flags = [
+            "--role",
+            "prover",
+            "--database-file",
+            stage.at("database.url"),
+            "--keys",
+            stage.keys,
+            "--name",
+            name,
+            "--listen",
+            "127.0.0.1:0"
+          ]
+          return startProcess({
+            name,
+            flags,
+            main: join(packageRoot, "src/main.ts"),
+            nodeFlags: [],
+            logFile: stage.at(`${name}.log`)
+          })
         }
 
         stage.set("hold-request_proof")
@@ -101,7 +135,9 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         stage.set("false-proof")
         yield* rig.addBlocks(1)
         yield* rig.settled(2)
-        expect(second.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)).toEqual([expect.stringMatching(/its proof is false/)])
+        expect(second.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)).toEqual([
+          expect.stringMatching(/its proof is false/)
+        ])
         expect(stage.events("purchase").length).toBe(5)
 
         yield* rig.addBlocks(40)

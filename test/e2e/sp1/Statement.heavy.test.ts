@@ -1,5 +1,7 @@
 // @module-tag realtime
-/** Runs the native tests of the SP1 example's statement, with vectors from lignum's own hashes. It does not build SP1. */
+/**
+ * Runs the native tests of the SP1 example's statement, with vectors from lignum's own hashes. It does not build SP1.
+ */
 import { pad, toHex } from "viem"
 import { expect, it } from "vitest"
 import { digestWork, unmerged } from "../../../src/proofs/WorkTree.ts"
@@ -28,6 +30,8 @@ const vectors = () => {
   }
 }
 
-it.skipIf(!hasRust)("the statement in Rust agrees with the TypeScript, and refuses what breaks a rule", { timeout: 600_000 }, () => {
+it.skipIf(!hasRust)("the statement in Rust agrees with the TypeScript, and refuses what breaks a rule", {
+  timeout: 600_000
+}, () => {
   expect(cargoTest("statement", "modes", { LIGNUM_TEST_VECTORS: JSON.stringify(vectors()) })).toBeGreaterThan(0)
 })

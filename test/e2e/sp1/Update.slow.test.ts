@@ -1,7 +1,8 @@
 // @module-tag realtime
 /**
- * Settles the updates of real runs of `npm run sp1` and `npm run op-stack`, without Rust. Each `update.json` has two batches,
- * the Groth16 proof, and the compiled verifier that SP1 (MIT, by Succinct Labs) generated for that run's development keys.
+ * Settles the updates of real runs of `npm run sp1` and `npm run op-stack`, without Rust. Each `update.json` has two
+ * batches, the Groth16 proof, and the compiled verifier that SP1 (MIT, by Succinct Labs) generated for that run's
+ * development keys.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -25,7 +26,8 @@ const rival = toAddress(pad("0x05", { size: 20 }))
 const proofInvalid = /ProofInvalid|0x7fcdd1f4/
 const parameters = new ProtocolParameters({ ...defaultParameters, submissionGas: 0 })
 
-const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+const live = (name, test) =>
+  it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 /** `recordedCodeHash` is the Keccak-256 of the code that the recorded verifier leaves on L1. */
 const runs = [
@@ -57,12 +59,27 @@ describe.each(runs)("the real run of $name", ({ name, recordedCodeHash }) => {
     const world = yield* freshWorld("sp1", genesis, 1, undefined, parameters, yield* verifierOf(changes))
     const { checkpoints } = yield* registerChain(world, genesis, batches)
     const statement = new Statement({ from: genesis.ref, leaves })
-    const update = { statement, submitter, system: 1, tooFew: 0, mergers, checkpoints, ancestry: [], proof: recorded.proof }
-    const refusalOf = (change) => Effect.map(Effect.flip(world.l1.dryRun({ kind: "update", update: { ...update, ...change } })), ({ error }) => error)
+    const update = {
+      statement,
+      submitter,
+      system: 1,
+      tooFew: 0,
+      mergers,
+      checkpoints,
+      ancestry: [],
+      proof: recorded.proof
+    }
+    const refusalOf = (change) =>
+      Effect.map(
+        Effect.flip(world.l1.dryRun({ kind: "update", update: { ...update, ...change } })),
+        ({ error }) => error
+      )
     return { world, update, refusalOf }
   })
 
-  const withLeaf = (change) => ({ statement: new Statement({ from: genesis.ref, leaves: [new Leaf({ ...leaves[0], ...change }), leaves[1]] }) })
+  const withLeaf = (change) => ({
+    statement: new Statement({ from: genesis.ref, leaves: [new Leaf({ ...leaves[0], ...change }), leaves[1]] })
+  })
 
   live("L1 refuses SP1's proof for any other work or account, and pays each account for the real one", function*() {
     const { refusalOf, update, world } = yield* rollupOf()
@@ -77,22 +94,36 @@ describe.each(runs)("the real run of $name", ({ name, recordedCodeHash }) => {
     for (const [what, change] of Object.entries(forgeries)) assert.match(yield* refusalOf(change), proofInvalid, what)
 
     const fees = leaves.map(({ proverFees }) => proverFees)
-    yield* send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: fees[0] + fees[1] })
+    yield* send(world, {
+      address: world.deployment.vault,
+      abi: rewardVaultAbi,
+      functionName: "fund",
+      value: fees[0] + fees[1]
+    })
     yield* settle(world, update)
     const share = (amount, percent) => amount * percent / 100n
-    assert.sameDeepMembers((yield* readSettlements(world).credits).map(({ account, amount, kind }) => [kind, account, amount]), [
-      ["leaf", provers[0], share(fees[0], 60n)],
-      ["leaf", provers[1], share(fees[1], 60n)],
-      ["merge", mergers[0], share(fees[0], 15n) + share(fees[1], 15n)],
-      ["submission", submitter, share(fees[0], 10n) + share(fees[1], 10n)]
-    ])
+    assert.sameDeepMembers(
+      (yield* readSettlements(world).credits).map(({ account, amount, kind }) => [kind, account, amount]),
+      [
+        ["leaf", provers[0], share(fees[0], 60n)],
+        ["leaf", provers[1], share(fees[1], 60n)],
+        ["merge", mergers[0], share(fees[0], 15n) + share(fees[1], 15n)],
+        ["submission", submitter, share(fees[0], 10n) + share(fees[1], 10n)]
+      ]
+    )
     assert.strictEqual((yield* readRoot(world, batches[1])).root, batches[1].stateRoot)
 
     // A gateway of SP1 names no circuit, and so fails the same check.
     const forOtherKeys = createVerifier(world, yield* verifierOf({ circuit: pad("0x01") }))
-    assert.match(yield* Effect.catchDefect(forOtherKeys, (error) => Effect.succeed(String(error))), /not SP1's Groth16 verifier for this circuit/)
+    assert.match(
+      yield* Effect.catchDefect(forOtherKeys, (error) => Effect.succeed(String(error))),
+      /not SP1's Groth16 verifier for this circuit/
+    )
     const forOtherCode = createVerifier(world, yield* verifierOf({ codeHash: pad("0x01") }))
-    assert.match(yield* Effect.catchDefect(forOtherCode, (error) => Effect.succeed(String(error))), /does not have --sp1-code-hash/)
+    assert.match(
+      yield* Effect.catchDefect(forOtherCode, (error) => Effect.succeed(String(error))),
+      /does not have --sp1-code-hash/
+    )
   })
 
   for (const key of ["program", "rules"]) {

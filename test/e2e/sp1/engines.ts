@@ -1,4 +1,7 @@
-/** The real command `lignum-sp1`, with the STAND-INS of `examples/sp1/prover/examples/stand-in` for GPUs and for a service. */
+/**
+ * The real command `lignum-sp1`, with the STAND-INS of `examples/sp1/prover/examples/stand-in` for GPUs and for a
+ * service.
+ */
 import { Effect } from "effect"
 import { spawn } from "node:child_process"
 import fs from "node:fs"
@@ -19,7 +22,8 @@ export const standIn = join(bin, "sp1-stand-in")
 
 /** With `LIGNUM_TEST_BUILT`, the tests use the programs that are there. */
 export const buildEngines = () => {
-  if (process.env.LIGNUM_TEST_BUILT === undefined) run(join(packageRoot, "examples/sp1/build.sh"), "stand-in", "programs", "tests")
+  if (process.env.LIGNUM_TEST_BUILT === undefined)
+    run(join(packageRoot, "examples/sp1/build.sh"), "stand-in", "programs", "tests")
 }
 
 /** Sets variables for the commands that start from now on, until the scope closes. */
@@ -39,14 +43,16 @@ export const openStage = Effect.fnUntraced(function*(...options) {
   fs.symlinkSync(join(build, "stand-in-proofs"), at("proofs"))
   makeKeys(at("keys"), "counter", "--rules", "0x", ...options.length === 0 ? ["--quick"] : options)
   yield* setVariables({ STAND_IN: folder, SP1_STAND_IN: "1" })
-  const events = (kind) => fs.readFileSync(at("events"), "utf8").split("\n").slice(0, -1).map(JSON.parse).filter(({ event }) => event === kind)
+  const events = (kind) =>
+    fs.readFileSync(at("events"), "utf8").split("\n").slice(0, -1).map(JSON.parse).filter(({ event }) => event === kind)
   return {
     at,
     keys: at("keys"),
     events,
     set: (name) => fs.writeFileSync(at(name), ""),
     clear: (name) => fs.rmSync(at(name), { force: true }),
-    seen: (kind, count) => until(`the stand-in has ${count} times ${kind}`, () => events(kind).length >= count, { within: "5 minutes" })
+    seen: (kind, count) =>
+      until(`the stand-in has ${count} times ${kind}`, () => events(kind).length >= count, { within: "5 minutes" })
   }
 })
 
@@ -62,7 +68,10 @@ const isOpen = (port) =>
     const socket = connect(port, "127.0.0.1", () => socket.end(() => resolve(true))).on("error", () => resolve(false))
   })
 
-/** Starts a `network` or a `cluster`, and returns its URL. One PROVE is worth one ETH, so that the stand-in's costs are wei. */
+/**
+ * Starts a `network` or a `cluster`, and returns its URL. One PROVE is worth one ETH, so that the stand-in's costs are
+ * wei.
+ */
 export const startService = Effect.fnUntraced(function*(stage, kind, variables = {}) {
   const [port] = yield* freePorts(1)
   yield* Effect.acquireRelease(

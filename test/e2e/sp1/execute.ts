@@ -15,13 +15,20 @@ export const execute = (keys, witness) => {
   const file = join(keys, "..", "request.json")
   writeFileSync(file, JSON.stringify(witness))
   return new Promise((resolve) => {
-    execFile("lignum-sp1", ["execute", keys, file], (error, stdout, said) => resolve({ ...error ? {} : JSON.parse(stdout), said }))
+    execFile(
+      "lignum-sp1",
+      ["execute", keys, file],
+      (error, stdout, said) => resolve({ ...error ? {} : JSON.parse(stdout), said })
+    )
   })
 }
 
 /** Fails unless the program reaches the last block's hash. Fetches missing parts as a node does. */
 export const executeBlocks = Effect.fnUntraced(function*({ keys, kind, source }, from, to) {
-  const [before, ...blocks] = yield* Effect.forEach(Array.from({ length: to - from + 2 }, (_, i) => from - 1 + i), source.block)
+  const [before, ...blocks] = yield* Effect.forEach(
+    Array.from({ length: to - from + 2 }, (_, i) => from - 1 + i),
+    source.block
+  )
   const { hash, inbox, stateRoot } = blocks.at(-1)
   const gas = Number(blocks.reduce((sum, block) => sum + block.gas, 0n))
   const parent = genesis(before.stateRoot, before.hash)
@@ -34,7 +41,12 @@ export const executeBlocks = Effect.fnUntraced(function*({ keys, kind, source },
       return run.said.startsWith("lignum-sp1: the witness lacks") ? { missing: run.said.match(/0x\w{64}/g) } : run
     })
   const witnessParts = (_, hashes) => partFinder(source.part)({ address: "" }, hashes)
-  const run = yield* askWithParts({ parent, header, data: { source: kind }, file }, join(folder, "parts"), attempt, () => Effect.void).pipe(
+  const run = yield* askWithParts(
+    { parent, header, data: { source: kind }, file },
+    join(folder, "parts"),
+    attempt,
+    () => Effect.void
+  ).pipe(
     Effect.provideService(WitnessParts, partsFrom({ witnessParts }))
   )
   assert.ok(run.cycles, `blocks ${from} to ${to}: ${run.said}`)

@@ -21,7 +21,9 @@ const mistakes = [
 ]
 
 export const checkMistakes = (files) => {
-  for (const [changes, reason, address = "0x5FbDB2315678afecb367f032d93F642f64180aa3", program = "absent.elf"] of mistakes) {
+  for (
+    const [changes, reason, address = "0x5FbDB2315678afecb367f032d93F642f64180aa3", program = "absent.elf"] of mistakes
+  ) {
     files.write("mistake.json", { config: { ...config, ...changes } })
     const words = ["keys", "refused", "--program", program, "--genesis", "mistake.json", "--sp1-verifier", address]
     assert.match(spawnSync("lignum-sp1", words, { cwd: files.folder, encoding: "utf8" }).stderr, reason)

@@ -35,7 +35,19 @@ const callerOf = (index) => addressOf(0xca0000 + index)
 const contract = (code) => ({ balance: "0x0", nonce: "0x1", code })
 
 /** Each copy of the template ends with its own address, so that no two have the same hash. */
-const creation = assemble(codeBytes, 0, 0, template, "EXTCODECOPY", "ADDRESS", codeBytes - 32, "MSTORE", codeBytes, 0, "RETURN")
+const creation = assemble(
+  codeBytes,
+  0,
+  0,
+  template,
+  "EXTCODECOPY",
+  "ADDRESS",
+  codeBytes - 32,
+  "MSTORE",
+  codeBytes,
+  0,
+  "RETURN"
+)
 const create = [size(creation), 0, 0, "CREATE", "POP"]
 
 const accountsFor = (callers) => ({
@@ -44,21 +56,38 @@ const accountsFor = (callers) => ({
   [factory]: contract(assemble("CALLDATASIZE", 0, 0, "CALLDATACOPY", Array.replicate(create, createdInTransaction))),
   ...Object.fromEntries(Array.makeBy(callers, (caller) => {
     const targetOf = (i) => getContractAddress({ from: factory, nonce: BigInt(1 + caller * callsInTransaction + i) })
-    return [callerOf(caller), contract(assemble(Array.makeBy(callsInTransaction, (i) => staticCall(targetOf(i), "PUSH0"))))]
+    return [
+      callerOf(caller),
+      contract(assemble(Array.makeBy(callsInTransaction, (i) => staticCall(targetOf(i), "PUSH0"))))
+    ]
   }))
 })
 
 const addBlock = (geth, transactions) =>
   Effect.promise(async () => {
     const next = await nextBlock(geth.client)
-    await buildBlock(geth, await Promise.all(transactions.map((each, i) => signed({ ...usualTerms(next), nonce: next.nonce + BigInt(i), ...each }))))
+    await buildBlock(
+      geth,
+      await Promise.all(
+        transactions.map((each, i) => signed({ ...usualTerms(next), nonce: next.nonce + BigInt(i), ...each }))
+      )
+    )
   })
 
 /** A chain under Amsterdam whose last blocks each have so many transactions of about 3 million gas. */
 export const largestOfEvm = Effect.fnUntraced(function*({ blocks, transactions }) {
-  const geth = yield* startChain({ alloc: accountsFor(transactions), forks: { amsterdamTime: 0 }, gasLimit: 50e9, writeTimeout: 3_600 })
+  const geth = yield* startChain({
+    alloc: accountsFor(transactions),
+    forks: { amsterdamTime: 0 },
+    gasLimit: 50e9,
+    writeTimeout: 3_600
+  })
   const creations = Array.replicate({ to: factory, data: creation, gas: 2n ** 32n - 1n }, 5)
-  for (let created = 0; created < transactions * callsInTransaction; created += creations.length * createdInTransaction) {
+  for (
+    let created = 0;
+    created < transactions * callsInTransaction;
+    created += creations.length * createdInTransaction
+  ) {
     yield* addBlock(geth, creations)
   }
   const source = yield* sourceAt(geth.url)
@@ -70,12 +99,20 @@ export const largestOfEvm = Effect.fnUntraced(function*({ blocks, transactions }
   return { keys, kind: "evm", source, first, last: first + blocks - 1 }
 })
 
-/** The program holds the parts of all blocks together, so their number does not matter. Each transaction has 2.6 million gas. */
+/**
+ * The program holds the parts of all blocks together, so their number does not matter. Each transaction has 2.6 million
+ * gas.
+ */
 export const largestOfOpEvm = Effect.fnUntraced(function*({ transactions }) {
   const targets = Array.makeBy(transactions * callsInTransaction, (i) => addressOf(0xf00000 + i))
   const codeOf = (target) => concat([`0x00${"5b".repeat(24_576 - 21)}`, target])
-  const callers = Array.chunksOf(targets, callsInTransaction).map((own) => assemble(own.map((target) => staticCall(target, "PUSH0"))))
-  const accounts = [...targets.map((target) => [target, contract(codeOf(target))]), ...callers.map((code, i) => [callerOf(i), contract(code)])]
+  const callers = Array.chunksOf(targets, callsInTransaction).map((own) =>
+    assemble(own.map((target) => staticCall(target, "PUSH0")))
+  )
+  const accounts = [
+    ...targets.map((target) => [target, contract(codeOf(target))]),
+    ...callers.map((code, i) => [callerOf(i), contract(code)])
+  ]
   const chain = yield* startDrivenChain({ ...alloc, ...Object.fromEntries(accounts) })
   // The program starts after the genesis.
   yield* chain.makeBlock([])
@@ -94,12 +131,15 @@ const readOrEmpty = (path) => {
 
 /** The MiB of a process and its descendants that the kernel cannot drop. SP1 keeps the program's memory in /dev/shm. */
 const memoryOf = (pid) => {
-  const own = [...readOrEmpty(`/proc/${pid}/status`).matchAll(/Rss(?:Anon|Shmem):\s+(\d+)/g)].map(([, kib]) => kib / 1_024)
+  const own = [...readOrEmpty(`/proc/${pid}/status`).matchAll(/Rss(?:Anon|Shmem):\s+(\d+)/g)].map(([, kib]) =>
+    kib / 1_024
+  )
   const children = childrenOf(pid).map(memoryOf)
   return [...own, ...children].reduce((sum, each) => sum + each, 0)
 }
 
-const childrenOf = (pid) => globSync(`/proc/${pid}/task/*/children`).flatMap((file) => readOrEmpty(file).match(/\d+/g) ?? [])
+const childrenOf = (pid) =>
+  globSync(`/proc/${pid}/task/*/children`).flatMap((file) => readOrEmpty(file).match(/\d+/g) ?? [])
 
 /** Asks the command as a node does. In the quick mode, it completes the witness and executes the program. */
 const prove = Effect.fnUntraced(function*(keys, request) {
@@ -110,7 +150,8 @@ const prove = Effect.fnUntraced(function*(keys, request) {
   yield* Effect.forkScoped(Effect.repeat(sample, Schedule.spaced("200 millis")))
   child.stdin.write(`{ "request": "start" }\n${JSON.stringify({ id: 1, request: "prove", ...request })}\n`)
   const answer = yield* Effect.promise(async () => {
-    for await (const line of createInterface(child.stdout)) if (/"(done|invalid|failed|missing)"/.test(line)) return JSON.parse(line)
+    for await (const line of createInterface(child.stdout))
+      if (/"(done|invalid|failed|missing)"/.test(line)) return JSON.parse(line)
   })
   return { answer, peakMemory }
 }, Effect.scoped)
@@ -132,9 +173,14 @@ export const executeAsNode = Effect.fnUntraced(function*({ first, keys, kind, la
   const chunks = yield* Stream.toAsyncIterableEffect(source.witness(blocks))
   yield* Effect.promise(() => pipeline(chunks, createWriteStream(file)))
   const statement = statementOf(parent, header)
-  const attempt = (witness) => Effect.map(prove(keys, { statement, output, witness }), (run) => run.answer.missing ? run.answer : run)
-  const run = yield* askWithParts({ parent, header, data: { source: kind }, file }, parts, attempt, () => Effect.void).pipe(
-    Effect.provideService(WitnessParts, partsFrom({ witnessParts: (_, hashes) => partFinder(source.part)({ address: "" }, hashes) }))
-  )
+  const attempt = (witness) =>
+    Effect.map(prove(keys, { statement, output, witness }), (run) => run.answer.missing ? run.answer : run)
+  const run = yield* askWithParts({ parent, header, data: { source: kind }, file }, parts, attempt, () => Effect.void)
+    .pipe(
+      Effect.provideService(
+        WitnessParts,
+        partsFrom({ witnessParts: (_, hashes) => partFinder(source.part)({ address: "" }, hashes) })
+      )
+    )
   return { ...run, gas, fileBytes: statSync(file).size }
 }, Effect.scoped)

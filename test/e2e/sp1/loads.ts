@@ -33,7 +33,10 @@ const transactionsOf = (names, mostGas) => ["idle", "idle", ...names].map((name)
 const measureLoads = Effect.fnUntraced(function*(program, names) {
   const counters = Object.keys(precompiles)
   const idle = yield* measureBlock(program, 2, counters)
-  return yield* Effect.forEach(names, (name, i) => Effect.map(measureBlock(program, 3 + i, counters), (block) => beyond(name, idle, block)))
+  return yield* Effect.forEach(
+    names,
+    (name, i) => Effect.map(measureBlock(program, 3 + i, counters), (block) => beyond(name, idle, block))
+  )
 })
 
 export const allLoads = loadNames.filter((name) => name !== "idle")
@@ -71,7 +74,10 @@ export const ofOpEvm = Effect.fnUntraced(function*(names) {
   const ofL1 = yield* Effect.forEach(
     Object.keys(l1Loads),
     Effect.fnUntraced(function*(name, i) {
-      const [quiet, busy] = yield* Effect.forEach(pairs[i], (height) => measureBlock(program, height, ["L1_RECEIPT_KIB"]))
+      const [quiet, busy] = yield* Effect.forEach(
+        pairs[i],
+        (height) => measureBlock(program, height, ["L1_RECEIPT_KIB"])
+      )
       return { ...beyond(name, quiet, busy), gas: 0 }
     })
   )

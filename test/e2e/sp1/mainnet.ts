@@ -29,7 +29,8 @@ const config = {
 const surchargeBar = async ({ gasUsed, number }, { ancestors, block, codes, nodes }) => {
   const counter = converseWith(buildGo("counter", join(import.meta.dirname, "../evm/counter.go")))
   const [state, contracts, headers] = [nodes, codes, ancestors].map((list) => list.map((each) => toHex(each)))
-  const results = await counter.ask({ script: callCounter, block: toHex(block), state, codes: contracts, headers }).finally(counter.end)
+  const results = await counter.ask({ script: callCounter, block: toHex(block), state, codes: contracts, headers })
+    .finally(counter.end)
   const usage = {}
   for (const [name, gas] of results.flatMap(Object.entries)) usage[name] = (usage[name] ?? 0) + gas
   say(`  its calls of precompiles have used ${JSON.stringify(usage)}`)
@@ -43,7 +44,11 @@ const blockBars = async (files, path, programs) => {
   const recorded = readBlock(path, file)
   const { ancestors, block, codes, nodes } = partsOf(file)
   const parent = genesis(recorded.parent.stateRoot, recorded.parent.hash)
-  const header = childOf(parent, { gas: recorded.gasUsed, stateRoot: recorded.stateRoot, transactionsRoot: recorded.hash })
+  const header = childOf(parent, {
+    gas: recorded.gasUsed,
+    stateRoot: recorded.stateRoot,
+    transactionsRoot: recorded.hash
+  })
   const executeWith = (program) => {
     const [state, contracts, headers] = [nodes, codes, ancestors].map((list) => list.map((each) => toHex(each)))
     files.write("answers.json", [{ block: toHex(block), witness: { state, codes: contracts, headers } }])
@@ -64,14 +69,17 @@ const blockBars = async (files, path, programs) => {
 
 /** Finds the blocks at once, so that a wrong folder fails before the build. The result executes them. */
 export const mainnetBars = (folder, programs) => {
-  const paths = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) => resolve(folder, name))
+  const paths = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) =>
+    resolve(folder, name)
+  )
   const blocks = paths.filter((path) => looksLikeBlock(readFileSync(path)))
   assert.notEqual(blocks.length, 0, `${folder} has no input of zisk-eth-client's stateless validator`)
   return async () => {
     const files = new Programs()
     process.on("exit", () => rmSync(files.folder, { recursive: true }))
     files.write("genesis.json", { config })
-    for (const program of programs) makeKeys(files.at(program), program, "--quick", "--allow-withdrawals", "--genesis", files.at("genesis.json"))
+    for (const program of programs)
+      makeKeys(files.at(program), program, "--quick", "--allow-withdrawals", "--genesis", files.at("genesis.json"))
     const bars = []
     for (const path of blocks) bars.push(...await blockBars(files, path, programs))
     return bars

@@ -4,7 +4,8 @@ import { childOf, genesis } from "./headers.ts"
 
 export const configuration = keccak256(toHex("the chain's configuration"))
 
-const frames = (...parts) => concat(["0x", ...parts.flatMap((part) => [toHex(numberToBytes(size(part), { size: 4 }).toReversed()), part])])
+const frames = (...parts) =>
+  concat(["0x", ...parts.flatMap((part) => [toHex(numberToBytes(size(part), { size: 4 }).toReversed()), part])])
 
 /** As bincode writes a number and a hash. */
 const u64 = (number) => toHex(numberToBytes(number, { size: 8 }).toReversed())
@@ -22,9 +23,16 @@ export const opStackChain = (length) => {
     const gas = 21_000 + i
     const l2 = headerAfter(parent.transactionsRoot, gas)
     const l1 = headerAfter(parent.inbox, 1_000)
-    const header = { ...childOf(parent, { gas, stateRoot: keccak256(toHex(i)), transactionsRoot: keccak256(l2) }), inbox: keccak256(l1) }
+    const header = {
+      ...childOf(parent, { gas, stateRoot: keccak256(toHex(i)), transactionsRoot: keccak256(l2) }),
+      inbox: keccak256(l1)
+    }
     const [before, after] = [parent, header].map(outputOf)
-    const outputs = concat([...[header.inbox, keccak256(before), keccak256(after)].map(withLength), u64(i + 1), withLength(configuration)])
+    const outputs = concat([
+      ...[header.inbox, keccak256(before), keccak256(after)].map(withLength),
+      u64(i + 1),
+      withLength(configuration)
+    ])
     const witness = { parent, header, data: frames(outputs, before, after, frames(l2), frames(l1)) }
     parent = header
     return witness

@@ -1,4 +1,7 @@
-/** Calls of every precompile of Osaka. A call that is `true` has a result in geth, and one that is `false` fails or returns nothing. */
+/**
+ * Calls of every precompile of Osaka. A call that is `true` has a result in geth, and one that is `false` fails or
+ * returns nothing.
+ */
 import { bls12_381 as bls } from "@noble/curves/bls12-381.js"
 import { bn254 } from "@noble/curves/bn254.js"
 import { p256 } from "@noble/curves/nist.js"
@@ -23,24 +26,40 @@ const recovery = () => {
     // Both terms of the key are the same point, and then opposite ones.
     [true, words(n - 5n, 27, x, 5)],
     [false, words(5, 27, x, 5)],
-    ...[[29, r, s], [27, 5, s], [27, 0, s], [27, r, 0], [27, n, s], [27, r, n], [27, p + 1n, s]].map((rest) => [false, words(message, ...rest)])
+    ...[[29, r, s], [27, 5, s], [27, 0, s], [27, r, 0], [27, n, s], [27, r, n], [27, p + 1n, s]].map((
+      rest
+    ) => [false, words(message, ...rest)])
   ]
 }
 
 const p256Calls = () => {
   const { n, p } = p256.Point.CURVE()
   const signed = (hash, key) => {
-    const { r, s } = p256.Signature.fromBytes(p256.sign(hexToBytes(words(hash)), hexToBytes(words(key)), { prehash: false }))
+    const { r, s } = p256.Signature.fromBytes(
+      p256.sign(hexToBytes(words(hash)), hexToBytes(words(key)), { prehash: false })
+    )
     return { hash, r, s, ...p256.Point.BASE.multiply(key).toAffine() }
   }
   const call = (hasResult, { hash, r, s, x, y }) => [hasResult, words(hash, r, s, x, y)]
   const usual = signed(message, BigInt(toHex(secret)))
-  const wrong = [{ hash: 1 }, { x: 0, y: 0 }, { y: usual.y + 1n }, { y: p - usual.y }, { x: p }, { r: 0 }, { r: n }, { s: 0 }, { s: n }]
+  const wrong = [
+    { hash: 1 },
+    { x: 0, y: 0 },
+    { y: usual.y + 1n },
+    { y: p - usual.y },
+    { x: p },
+    { r: 0 },
+    { r: n },
+    { s: 0 },
+    { s: n }
+  ]
   return [
     call(true, usual),
     call(true, { ...usual, s: n - usual.s }),
     // The hash is 0, or above the group's order. The key is the generator, or its opposite.
-    ...[[0, 7n], [maxUint256, 7n], [message, 1n], [message, n - 1n]].map(([hash, key]) => call(true, signed(hash, key))),
+    ...[[0, 7n], [maxUint256, 7n], [message, 1n], [message, n - 1n]].map(([hash, key]) =>
+      call(true, signed(hash, key))
+    ),
     // The two terms cancel.
     call(false, { ...signed(message, 1n), hash: n - 5n, r: 5 }),
     ...wrong.map((change) => call(false, { ...usual, ...change }))
@@ -48,7 +67,8 @@ const p256Calls = () => {
 }
 
 const bnG1 = (times) => words(...Object.values(bn254.G1.Point.BASE.multiply(times).toAffine()))
-const bnG2 = (times) => words(...Object.values(bn254.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c1, c0]))
+const bnG2 = (times) =>
+  words(...Object.values(bn254.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c1, c0]))
 
 const bnModulus = bn254.fields.Fp.ORDER
 const bnOrder = bn254.fields.Fr.ORDER
@@ -67,13 +87,15 @@ const modulus = bls.fields.Fp.ORDER
 const order = bls.fields.Fr.ORDER
 const fields = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 64 })))
 const g1 = (times) => fields(...Object.values(bls.G1.Point.BASE.multiply(times).toAffine()))
-const g2 = (times) => fields(...Object.values(bls.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c0, c1]))
+const g2 = (times) =>
+  fields(...Object.values(bls.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c0, c1]))
 /** This point is on the curve, and outside of the subgroup. */
 const outsider = fields(0, 2)
 
 /** Proves that the polynomial x has the value y at z. Its commitment is τ·G₁ of Ethereum's ceremony. */
 const evaluation = (z, y) => {
-  const commitment = "0xad3eb50121139aa34db1d545093ac9374ab7bca2c0f3bf28e27c8dcd8fc7cb42d25926fc0c97b336e9f0fb35e5a04c81"
+  const commitment =
+    "0xad3eb50121139aa34db1d545093ac9374ab7bca2c0f3bf28e27c8dcd8fc7cb42d25926fc0c97b336e9f0fb35e5a04c81"
   return concat(["0x01", slice(sha256(commitment), 1), words(z, y), commitment, toHex(bls.G1.Point.BASE.toBytes(true))])
 }
 
@@ -82,7 +104,11 @@ const curveCalls = (point, infinity) => ({
     ...[point(3n), point(2n), point(order - 2n), infinity].map((other) => [true, concat([point(2n), other])]),
     [false, concat([point(2n), slice(point(2n), 0, -1), "0x00"])]
   ],
-  sum: [[true, concat([point(2n), words(maxUint256), infinity, words(7), point(5n), words(0)])], [true, concat([point(3n), words(order)])], [false, "0x"]]
+  sum: [
+    [true, concat([point(2n), words(maxUint256), infinity, words(7), point(5n), words(0)])],
+    [true, concat([point(3n), words(order)])],
+    [false, "0x"]
+  ]
 })
 const inG1 = curveCalls(g1, fields(0, 0))
 const inG2 = curveCalls(g2, fields(0, 0, 0, 0))
@@ -105,7 +131,9 @@ const callsByAddress = {
     ...bnInvalid.map((point, i) => [false, concat(i % 2 === 0 ? [point, bnG1(1n)] : [words(0, 0), point])])
   ],
   0x07: [
-    ...[maxUint256, 0, 1, bnOrder - 1n, bnOrder, bnOrder + 1n, 2n * bnOrder + 2n].map((times) => [true, concat([bnG1(2n), words(times)])]),
+    ...[maxUint256, 0, 1, bnOrder - 1n, bnOrder, bnOrder + 1n, 2n * bnOrder + 2n].map((
+      times
+    ) => [true, concat([bnG1(2n), words(times)])]),
     ...[bnG1(1n), bnG1(bnOrder - 1n), words(0, 0)].map((point) => [true, concat([point, words(5)])]),
     ...bnInvalid.map((point) => [false, concat([point, words(0)])])
   ],
@@ -134,7 +162,12 @@ const callsByAddress = {
     [false, concat([outsider, g2(1n)])]
   ],
   0x10: [[true, fields(0)], [true, fields(message)], [true, fields(modulus - 1n)], [false, fields(modulus)]],
-  0x11: [[true, fields(0, 0)], [true, fields(message, 7)], [true, fields(0, modulus - 1n)], [false, fields(1, modulus)]],
+  0x11: [
+    [true, fields(0, 0)],
+    [true, fields(message, 7)],
+    [true, fields(0, modulus - 1n)],
+    [false, fields(1, modulus)]
+  ],
   0x100: p256Calls()
 }
 
@@ -145,10 +178,14 @@ export const precompileCalls = Object.entries(callsByAddress).map(([address, cal
 const sampleOf = (address, input = callsByAddress[address][0][1]) => ({ target: toHex(address, { size: 20 }), input })
 
 /** No byte is 0, and all differ from their neighbours, so that no arithmetic has a short cut. */
-const dense = (length, last) => toHex(Uint8Array.from({ length }, (_, i) => i === length - 1 ? last : 255 - (i * i + i) % 97))
+const dense = (length, last) =>
+  toHex(Uint8Array.from({ length }, (_, i) => i === length - 1 ? last : 255 - (i * i + i) % 97))
 
 const modexpOf = (base, exponent, modulus, last = 0xc5) =>
-  sampleOf(0x05, concat([words(base, exponent, modulus), dense(base, 0x9b), bytes(exponent, "ff"), dense(modulus, last)]))
+  sampleOf(
+    0x05,
+    concat([words(base, exponent, modulus), dense(base, 0x9b), bytes(exponent, "ff"), dense(modulus, last)])
+  )
 
 /** Lengths of base, exponent and modulus: the least gas for each kind of work, and each step of the price. */
 const modexpShapes = [[8, 32, 8], [8, 81, 8], [32, 4, 32], [32, 32, 32], [32, 64, 32], [40, 32, 40], [256, 1, 256]]
@@ -158,10 +195,14 @@ const modexps = modexpShapes.flatMap((shape) => [
   [`modexp-${shape.join("-")}-even`, modexpOf(...shape, 0xc6)]
 ])
 
-const terms = (point, count) => concat(Array.from({ length: count }, (_, i) => concat([point(BigInt(i + 2)), words(maxUint256 - BigInt(i))])))
-const pairs = (first, second, count) => concat(Array.from({ length: count }, (_, i) => concat([first(BigInt(i + 2)), second(BigInt(i + 3))])))
+const terms = (point, count) =>
+  concat(Array.from({ length: count }, (_, i) => concat([point(BigInt(i + 2)), words(maxUint256 - BigInt(i))])))
+const pairs = (first, second, count) =>
+  concat(Array.from({ length: count }, (_, i) => concat([first(BigInt(i + 2)), second(BigInt(i + 3))])))
 
-/** The inputs that may hold the most work for their gas: the shortest and long ones, dense scalars, and full discounts. */
+/**
+ * The inputs that may hold the most work for their gas: the shortest and long ones, dense scalars, and full discounts.
+ */
 export const samples = {
   ecrecover: sampleOf(0x01),
   "sha256-empty": sampleOf(0x02, "0x"),
@@ -192,4 +233,10 @@ export const samples = {
 }
 
 /** Operands of MULMOD, which the program also leaves to SP1. */
-export const products = [[maxUint256, maxUint256, 7n], [maxUint256, maxUint256 - 1n, maxUint256], [3n, 5n, 0n], [3n, 5n, 1n], [2n ** 255n, 6n, 2n ** 255n + 1n]]
+export const products = [
+  [maxUint256, maxUint256, 7n],
+  [maxUint256, maxUint256 - 1n, maxUint256],
+  [3n, 5n, 0n],
+  [3n, 5n, 1n],
+  [2n ** 255n, 6n, 2n ** 255n + 1n]
+]

@@ -27,12 +27,20 @@ const checkProgram = ({ programs }, name, witnesses, ...options) => {
 
 /** Makes a block for each precompile. The program settles them only if it has geth's result for every call. */
 export const callPrecompiles = async (geth) => {
-  const [{ contractAddress: to }] = await geth.makeBlock([{ data: await compile(join(import.meta.dirname, "Recorder.sol")) }])
+  const [{ contractAddress: to }] = await geth.makeBlock([{
+    data: await compile(join(import.meta.dirname, "Recorder.sol"))
+  }])
   const call = (functionName, args) => ({ to, gas: 500_000n, data: encodeFunctionData({ abi, functionName, args }) })
   for (const calls of precompileCalls) {
     const receipts = await geth.makeBlock(calls.map(({ input, target }) => call("record", [target, input])))
-    const results = receipts.map(({ logs }) => parseEventLogs({ abi, logs })[0].args).map(({ output, succeeded }) => succeeded && output !== "0x")
-    assert.deepEqual(results, calls.map(({ hasResult }) => hasResult), `the calls of ${calls[0].target} do not test what they should: ${results}`)
+    const results = receipts.map(({ logs }) => parseEventLogs({ abi, logs })[0].args).map(({ output, succeeded }) =>
+      succeeded && output !== "0x"
+    )
+    assert.deepEqual(
+      results,
+      calls.map(({ hasResult }) => hasResult),
+      `the calls of ${calls[0].target} do not test what they should: ${results}`
+    )
   }
   await geth.makeBlock(products.map((operands) => call("multiply", operands)))
 }
@@ -41,14 +49,22 @@ export const quickBars = () =>
   withRollup(3, async (rollup) => {
     const { geth, programs } = rollup
     checkMistakes(programs)
-    checkProgram(rollup, "counter", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]), "--rules", "0x")
+    checkProgram(
+      rollup,
+      "counter",
+      counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]),
+      "--rules",
+      "0x"
+    )
     checkProgram(rollup, "op-stack", opStackChain(3), "--rules", configuration, "--range", join(bin, "echo.elf"))
     await geth.makeBlock([{ data: await compile(join(evmExample, "Raffle.sol")) }])
     makeKeys(programs.at("keys"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
     await rollup.deploy({})
     await rollup.start({ l1BlockSeconds: 1, settling: { patience: "1 minute" } })
 
-    say("geth makes blocks that call every precompile, some with incomplete witnesses, and 200 with a transfer and a contract call")
+    say(
+      "geth makes blocks that call every precompile, some with incomplete witnesses, and 200 with a transfer and a contract call"
+    )
     await callPrecompiles(geth)
     await makeAwkwardBlocks(geth)
     for (let number = 0; number < 200; number++) await geth.makeBlock(traffic(number))
@@ -61,7 +77,9 @@ export const quickBars = () =>
     return [
       count("blocks-settled", batches.at(-1).data.to - rollup.join.source.start.height, { atLeast: 200 }),
       count("precompile-calls-as-in-geth", precompileCalls.flat().length, {}),
-      count("provers-paid", provers.filter(({ paid }) => paid.some(({ kind }) => kind === "leaf")).length, { atLeast: 3 }),
+      count("provers-paid", provers.filter(({ paid }) => paid.some(({ kind }) => kind === "leaf")).length, {
+        atLeast: 3
+      }),
       { id: "pay-error", value: provers.reduce((sum, { error }) => sum + error, 0), unit: "wei", atMost: 0 }
     ]
   }, { alloc: genesisAccounts(100) })

@@ -1,4 +1,6 @@
-/** Two nodes prove a batch of geth under Amsterdam each with SP1, one merges both, and L1 verifies the Groth16 proof. */
+/**
+ * Two nodes prove a batch of geth under Amsterdam each with SP1, one merges both, and L1 verifies the Groth16 proof.
+ */
 import { Schema } from "effect"
 import assert from "node:assert/strict"
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
@@ -33,11 +35,16 @@ const rollupChanges = {
 /** The two nodes share one machine, so a proof may wait as long as it takes. */
 const settling = { patience: "2 hours", profitableOnly: false, maxLoss: "100 ETH" }
 
-const readAll = (folder) => readdirSync(folder).filter((name) => name.endsWith(".json")).map((name) => JSON.parse(readFileSync(join(folder, name), "utf8")))
+const readAll = (folder) =>
+  readdirSync(folder).filter((name) => name.endsWith(".json")).map((name) =>
+    JSON.parse(readFileSync(join(folder, name), "utf8"))
+  )
 
 const createSp1Verifier = async ({ l1 }) => {
   const code = await compile(join(circuit, "SP1VerifierGroth16.sol"))
-  const { contractAddress } = await l1.waitForTransactionReceipt({ hash: await l1.sendTransaction({ account: accountOf(9), data: code }) })
+  const { contractAddress } = await l1.waitForTransactionReceipt({
+    hash: await l1.sendTransaction({ account: accountOf(9), data: code })
+  })
   return { code, address: contractAddress }
 }
 
@@ -54,10 +61,20 @@ const awaitUpdate = async (rollup) => {
 
 /** Records the update, and also returns its gas. */
 const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, verifier) => {
-  const [{ transactionHash: hash }] = await l1.getContractEvents({ address: stateUpdate, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })
+  const [{ transactionHash: hash }] = await l1.getContractEvents({
+    address: stateUpdate,
+    abi: stateUpdateAbi,
+    eventName: "StateUpdated",
+    fromBlock: 0n
+  })
   const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: (await l1.getTransaction({ hash })).input }).args
   const headers = [batches[0].parent, ...batches.map(({ header }) => header)]
-  const fixture = recordUpdate(join(kept, "update.json"), { headers, sent, keys: programs.at("keys"), sp1Verifier: verifier.code })
+  const fixture = recordUpdate(join(kept, "update.json"), {
+    headers,
+    sent,
+    keys: programs.at("keys"),
+    sp1Verifier: verifier.code
+  })
   return { fixture, gas: Number((await l1.getTransactionReceipt({ hash })).gasUsed) }
 }
 
@@ -71,9 +88,21 @@ const assertSucceeded = async ({ client }) => {
 
 const settle = async (rollup) => {
   const { geth, programs } = rollup
-  await geth.makeOnce(join(kept, "start.rlp"), [[{ data: await compile(join(evmExample, "Raffle.sol")), gas: 3_000_000n }]])
+  await geth.makeOnce(join(kept, "start.rlp"), [[{
+    data: await compile(join(evmExample, "Raffle.sol")),
+    gas: 3_000_000n
+  }]])
   const verifier = await createSp1Verifier(rollup)
-  makeKeys(programs.at("keys"), "evm", "--genesis", programs.at("genesis.json"), "--sp1-verifier", verifier.address, "--circuit", circuit)
+  makeKeys(
+    programs.at("keys"),
+    "evm",
+    "--genesis",
+    programs.at("genesis.json"),
+    "--sp1-verifier",
+    verifier.address,
+    "--circuit",
+    circuit
+  )
   await rollup.deploy(rollupChanges)
   await rollup.start({ l1BlockSeconds: 12, settling })
   say("geth makes two blocks, each with a transfer and a contract call")
@@ -93,15 +122,20 @@ export const realRun = () => {
     const { fixture, gas } = await saveUpdate(rollup, batches, verifier)
     const header = Schema.decodeUnknownSync(Schema.toCodecJson(Header))(batches[1].header)
     const { root } = await runEffect(readRoot({ url: rollup.url, deployment: rollup.join }, header))
-    const paidFor = (wanted) => provers.filter(({ paid }) => paid.some(({ amount, kind }) => kind === wanted && amount > 0n)).length
+    const paidFor = (wanted) =>
+      provers.filter(({ paid }) => paid.some(({ amount, kind }) => kind === wanted && amount > 0n)).length
     const steps = readAll(proofs)
-    const [nodeSeconds, provingSeconds] = [readAll(nodeTimes).flat(), steps.map((step) => step.cpuSeconds)].map((all) => all.reduce((a, b) => a + b))
+    const [nodeSeconds, provingSeconds] = [readAll(nodeTimes).flat(), steps.map((step) => step.cpuSeconds)].map((all) =>
+      all.reduce((a, b) => a + b)
+    )
     const bars = [
       count("provers-paid", paidFor("leaf"), { atLeast: 2 }),
       count("mergers-paid", paidFor("merge"), { atLeast: 1 }),
       count("submitters-paid", paidFor("submission"), { atLeast: 1 }),
       { id: "pay-error", value: provers[0].error + provers[1].error, unit: "wei", atMost: 0 },
-      count("contract-reads-state-root", Number(root === (await rollup.geth.client.getBlock()).stateRoot), { atLeast: 1 }),
+      count("contract-reads-state-root", Number(root === (await rollup.geth.client.getBlock()).stateRoot), {
+        atLeast: 1
+      }),
       count("warnings-and-alarms", complaints.length, { atMost: 0 }),
       ...await refusalBars(rollup.programs.at("keys"), proofs, fixture)
     ]

@@ -11,7 +11,9 @@ import { rangeClaim } from "../../../src/proofs/MergedProofs.ts"
 import { runEffect } from "./Rollup.ts"
 import { count, say } from "./tools.ts"
 
-/** Recorded proofs of other programs, which are not part of the project. The second program panicked after its commit. */
+/**
+ * Recorded proofs of other programs, which are not part of the project. The second program panicked after its commit.
+ */
 const recorded = [
   ["another-program", join(packageRoot, "../shared/real/sp1-proof.bin"), /vk hash mismatch/],
   ["panicked-run", join(packageRoot, "../shared/cases/sp1/z3-panicked.proof"), /exit code/]
@@ -26,10 +28,16 @@ export const refusalBars = (keys, cache, { headers, provers }) =>
     const [parent, header] = headers.map((each) => Schema.decodeUnknownSync(Schema.toCodecJson(Header))(each))
     const refusalOf = (proof, prover = provers[0]) => {
       const statement = rangeClaim(parent.hash, blockStatement(parent, header, toAddress(prover)).leaves)
-      return Effect.match(verify({ statement, proof }), { onSuccess: () => undefined, onFailure: ({ reason }) => reason })
+      return Effect.match(verify({ statement, proof }), {
+        onSuccess: () => undefined,
+        onFailure: ({ reason }) => reason
+      })
     }
     const cached = readdirSync(cache).map((name) => readFileSync(join(cache, name)))
-    const [proof] = yield* Effect.filter(cached, (bytes) => Effect.map(refusalOf(bytes), (reason) => reason === undefined))
+    const [proof] = yield* Effect.filter(
+      cached,
+      (bytes) => Effect.map(refusalOf(bytes), (reason) => reason === undefined)
+    )
     const cases = [
       ["another-prover", refusalOf(proof, provers[1]), /public values|digest/i],
       ["appended-byte", refusalOf(Buffer.concat([proof, Buffer.of(0)])), /appended/],
@@ -39,9 +47,12 @@ export const refusalBars = (keys, cache, { headers, provers }) =>
         return []
       })
     ]
-    return yield* Effect.forEach(cases, ([name, refusal, expected]) =>
-      Effect.map(refusal, (reason = "it is accepted") => {
-        say(`${name}: ${reason}`)
-        return count(`refuses-${name}`, Number(expected.test(reason)), { atLeast: 1 })
-      }))
+    return yield* Effect.forEach(
+      cases,
+      ([name, refusal, expected]) =>
+        Effect.map(refusal, (reason = "it is accepted") => {
+          say(`${name}: ${reason}`)
+          return count(`refuses-${name}`, Number(expected.test(reason)), { atLeast: 1 })
+        })
+    )
   }))

@@ -26,7 +26,8 @@ export const scheduleOf = (loads) => {
     }
   }
   const BULK_CALLS = Math.max(...Object.keys(precompiles).map((name) => surcharges[name] ?? 0))
-  const worstBy = (gasOf) => Math.ceil(Math.max(...loads.filter(({ gas }) => gas > 0).map((load) => multipleOf(load, gasOf(load)))))
+  const worstBy = (gasOf) =>
+    Math.ceil(Math.max(...loads.filter(({ gas }) => gas > 0).map((load) => multipleOf(load, gasOf(load)))))
   const costliest = { gas: worstBy(({ gas }) => gas), proverGas: worstBy((load) => proverGasOf(surcharges, load)) }
   return { surcharges: Object.fromEntries(Object.entries({ ...surcharges, BULK_CALLS }).toSorted()), costliest }
 }
@@ -36,7 +37,8 @@ export const proverGasOf = (surcharges, { gas, usage }) => {
   return gas + Number(Result.getOrThrow(surchargeOf(surcharges, counts)))
 }
 
-export const publishedSchedule = (file) => JSON.parse(readFileSync(join(packageRoot, "examples/sp1/programs", file), "utf8"))
+export const publishedSchedule = (file) =>
+  JSON.parse(readFileSync(join(packageRoot, "examples/sp1/programs", file), "utf8"))
 
 /** Writes the measured schedule into the build folder. The bars are for the published one. */
 export const scheduleBars = (file, loads) => {
@@ -53,8 +55,19 @@ export const scheduleBars = (file, loads) => {
     const isCounted = Object.keys(load.usage).length > 0
     const value = rounded(multipleOf(load, proverGasOf(published.surcharges, load)))
     return [
-      ...load.gas > 0 ? [{ id: `${name}-${load.name}-for-a-gas`, value: rounded(multipleOf(load, load.gas)), unit: "times the usual work" }] : [],
-      { id: `${name}-${load.name}-for-a-prover-gas`, value, unit: "times the usual work", ...isCounted && { atMost: 2 } }
+      ...load.gas > 0
+        ? [{
+          id: `${name}-${load.name}-for-a-gas`,
+          value: rounded(multipleOf(load, load.gas)),
+          unit: "times the usual work"
+        }]
+        : [],
+      {
+        id: `${name}-${load.name}-for-a-prover-gas`,
+        value,
+        unit: "times the usual work",
+        ...isCounted && { atMost: 2 }
+      }
     ]
   })
   return [...rows, count(`${name}-is-as-published`, Number(isSame), { atLeast: 1 })]

@@ -17,13 +17,22 @@ const rules = toHex(frames([toHex(11_155_420, { size: 8 }), toHex("holocene")]))
 const blockBars = async (files, path) => {
   const { attributes, hash, parent: before, parts } = JSON.parse(gunzipSync(readFileSync(path)))
   const { eip1559Params, gasLimit, parentBeaconBlockRoot, prevRandao, timestamp, transactions } = attributes
-  const fields = [pad(timestamp, { size: 8 }), prevRandao, parentBeaconBlockRoot, pad(gasLimit, { size: 8 }), concat(["0x00", eip1559Params])]
+  const fields = [
+    pad(timestamp, { size: 8 }),
+    prevRandao,
+    parentBeaconBlockRoot,
+    pad(gasLimit, { size: 8 }),
+    concat(["0x00", eip1559Params])
+  ]
   const number = Number(before.number) + 1
   say(`executing OP Sepolia's block ${number}`)
   const parent = genesis()
   const header = childOf(parent, { gas: 0, stateRoot: zeroHash, transactionsRoot: hash })
   const executeWith = (gas) => {
-    writeFileSync(files.at("witness"), frames([toHex(gas, { size: 8 }), encodeFields(before), ...fields, transactions, ...parts]))
+    writeFileSync(
+      files.at("witness"),
+      frames([toHex(gas, { size: 8 }), encodeFields(before), ...fields, transactions, ...parts])
+    )
     return execute(files.at("keys"), { parent, header, file: files.at("witness") })
   }
   const { said } = await executeWith(0)

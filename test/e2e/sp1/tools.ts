@@ -24,6 +24,7 @@ export const buildSp1 = (...more) => {
   run(join(packageRoot, "examples/sp1/build.sh"), "prover", "programs", ...more)
 }
 
-export const makeKeys = (folder, program, ...options) => run("lignum-sp1", "keys", folder, "--program", join(bin, `${program}.elf`), ...options)
+export const makeKeys = (folder, program, ...options) =>
+  run("lignum-sp1", "keys", folder, "--program", join(bin, `${program}.elf`), ...options)
 
 export const count = (id, value, limit) => ({ id, value, unit: "", ...limit })

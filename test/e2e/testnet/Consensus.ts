@@ -35,7 +35,9 @@ interface Waiting {
 const waitingAt = async ({ rpc }: ExecutionClient): Promise<ReadonlyArray<Waiting>> => {
   const all = Object.values((await rpc("txpool_content")).pending).flatMap(Object.values)
   const ofUsers = all.filter(({ to }) => to !== gasSink.address)
-  const waiting = await Promise.all(ofUsers.map(async (each) => ({ ...each, signed: await rpc("eth_getRawTransactionByHash", each.hash) })))
+  const waiting = await Promise.all(
+    ofUsers.map(async (each) => ({ ...each, signed: await rpc("eth_getRawTransactionByHash", each.hash) }))
+  )
   return waiting.filter(({ signed }) => signed !== null)
 }
 
@@ -86,7 +88,11 @@ export class Consensus {
   }
 
   async #choose({ engine }: ExecutionClient, { hash, slot }: Block, attributes: object | null = null): Promise<Hex> {
-    const state = { headBlockHash: hash, safeBlockHash: this.#checkpoint(slot, 1), finalizedBlockHash: this.#checkpoint(slot, 2) }
+    const state = {
+      headBlockHash: hash,
+      safeBlockHash: this.#checkpoint(slot, 1),
+      finalizedBlockHash: this.#checkpoint(slot, 2)
+    }
     const { payloadId, payloadStatus } = await engine("engine_forkchoiceUpdatedV4", state, attributes)
     expectValid(payloadStatus)
     return payloadId
@@ -135,7 +141,8 @@ export class Consensus {
   /** The nodes have no peers, so this passes their transactions on. As between peers, a refusal means nothing. */
   async #gossip(pools: ReadonlyArray<ReadonlyArray<Waiting>>): Promise<void> {
     for (const [index, pool] of pools.entries()) {
-      for (const { signed } of pool) await this.#nodes[1 - index].rpc("eth_sendRawTransaction", signed).catch(() => undefined)
+      for (const { signed } of pool)
+        await this.#nodes[1 - index].rpc("eth_sendRawTransaction", signed).catch(() => undefined)
     }
   }
 

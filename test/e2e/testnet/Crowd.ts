@@ -8,7 +8,10 @@ export const blockGasLimit = 200_000_000
 export const usualBaseFee: bigint = parseGwei("1")
 
 /** Its code is an invalid instruction, which uses all gas of a call, and no processor time. */
-export const gasSink: { readonly address: Address; readonly code: Hex } = { address: `0x${"5".repeat(40)}`, code: "0xfe" }
+export const gasSink: { readonly address: Address; readonly code: Hex } = {
+  address: `0x${"5".repeat(40)}`,
+  code: "0xfe"
+}
 
 export const bidders = Array.from({ length: 14 }, (_, i) => privateKeyToAccount(keccak256(toHex(`bidder ${i}`))))
 

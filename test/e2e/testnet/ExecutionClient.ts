@@ -1,4 +1,6 @@
-/** A geth that follows a consensus layer, as a provider runs it: with its default limits, fee cap, pool and log index. */
+/**
+ * A geth that follows a consensus layer, as a provider runs it: with its default limits, fee cap, pool and log index.
+ */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { createHmac, randomBytes } from "node:crypto"
@@ -43,8 +45,20 @@ export const startExecutionClient = Effect.fnUntraced(function*(geth: string, fo
 
   const [port, enginePort] = yield* freePorts(2)
   const files = [`--config=${at("config.toml")}`, `--datadir=${folder}`, "--cache=128"]
-  const network = [`--networkid=${genesis.config.chainId}`, "--syncmode=full", "--nodiscover", "--maxpeers=0", "--nat=none"]
-  const forUsers = ["--ipcdisable", "--http", "--http.addr=127.0.0.1", `--http.port=${port}`, "--http.api=eth,net,web3,txpool"]
+  const network = [
+    `--networkid=${genesis.config.chainId}`,
+    "--syncmode=full",
+    "--nodiscover",
+    "--maxpeers=0",
+    "--nat=none"
+  ]
+  const forUsers = [
+    "--ipcdisable",
+    "--http",
+    "--http.addr=127.0.0.1",
+    `--http.port=${port}`,
+    "--http.api=eth,net,web3,txpool"
+  ]
   const forConsensus = ["--authrpc.addr=127.0.0.1", `--authrpc.port=${enginePort}`, `--authrpc.jwtsecret=${at("jwt")}`]
   const child = yield* runWatched([geth, ...files, ...network, ...forUsers, ...forConsensus])
   child.stderr.pipe(createWriteStream(`${folder}.log`))

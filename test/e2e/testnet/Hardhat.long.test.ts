@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** The page "Deploy to a testnet" with real Hardhat as L1 and as L2. Proofs are mocks. A failure leaves the folder with all logs. */
+/**
+ * The page "Deploy to a testnet" with real Hardhat as L1 and as L2. Proofs are mocks. A failure leaves the folder with
+ * all logs.
+ */
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -16,7 +19,8 @@ import { callerOf } from "./ExecutionClient.ts"
 import { readerIn } from "./Reader.ts"
 
 /** The date fixes the versions of Hardhat's dependencies. */
-const install = "npm init --yes && npm pkg set type=module && npm install --ignore-scripts --before 2026-09-25 hardhat@3.18.0"
+const install =
+  "npm init --yes && npm pkg set type=module && npm install --ignore-scripts --before 2026-09-25 hardhat@3.18.0"
 
 const startHardhat = Effect.fnUntraced(function*(reader, chainId: number, port: number) {
   const node = { type: "edr-simulated", chainId, mining: { auto: false, interval: 2_000 }, loggingEnabled: false }
@@ -46,7 +50,11 @@ it.live("a batch settles, and `doctor` passes", () =>
       const l2 = yield* startHardhat(chains, 77_007, l2Port)
       const [from, to] = yield* Effect.promise(() => l2.rpc("eth_accounts"))
       const transfer = Effect.promise(() => l2.rpc("eth_sendTransaction", { from, to, value: "0x1" }))
-      const running = [l1.running, l2.running, yield* Effect.forkScoped(Effect.forever(Effect.delay(transfer, "2 seconds")))]
+      const running = [
+        l1.running,
+        l2.running,
+        yield* Effect.forkScoped(Effect.forever(Effect.delay(transfer, "2 seconds")))
+      ]
       yield* until("the L2 has traffic to measure", () => l2.rpc("eth_blockNumber"), { holds: (number) => number > 10 })
 
       const values = {
@@ -71,8 +79,13 @@ it.live("a batch settles, and `doctor` passes", () =>
 
       const { stateUpdate: address } = JSON.parse(readFileSync(join(team.folder, "join.json"), "utf8"))
       const client = createPublicClient({ transport: http(l1.url) })
-      const updates = () => client.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })
-      const settled = until("a batch has settled", updates, { holds: ({ length }) => length > 0, every: "2 seconds", within: "15 minutes" })
+      const updates = () =>
+        client.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })
+      const settled = until("a batch has settled", updates, {
+        holds: ({ length }) => length > 0,
+        every: "2 seconds",
+        within: "15 minutes"
+      })
       yield* Effect.raceAllFirst([settled, ...running.map(Fiber.join)])
       assert.include(yield* team.run("lignum doctor"), "✓ the requests to L1")
     })

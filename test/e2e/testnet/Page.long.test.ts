@@ -19,11 +19,15 @@ import { Pace } from "./Pace.ts"
 
 const speed = Number(process.env.LIGNUM_TEST_SPEED ?? 4)
 
-it.live.skipIf(!hasGo)("docs/rollup/testnet.md leads to a settled batch, and to a second prover that takes over, and is paid", () =>
-  Effect.gen(function*() {
-    const folder = mkdtempSync(join(tmpdir(), "lignum-testnet-"))
-    console.log(`the logs are in ${folder}`)
-    const programs = yield* Effect.promise(() => installGlobally(folder))
-    yield* Effect.scoped(followPage(textOf("docs/rollup/testnet.md"), folder, programs, new Pace(speed)))
-    rmSync(folder, { recursive: true })
-  }), (20 + 240 / speed) * 60_000)
+it.live.skipIf(!hasGo)(
+  "docs/rollup/testnet.md leads to a settled batch, and to a second prover that takes over, and is paid",
+  () =>
+    Effect.gen(function*() {
+      const folder = mkdtempSync(join(tmpdir(), "lignum-testnet-"))
+      console.log(`the logs are in ${folder}`)
+      const programs = yield* Effect.promise(() => installGlobally(folder))
+      yield* Effect.scoped(followPage(textOf("docs/rollup/testnet.md"), folder, programs, new Pace(speed)))
+      rmSync(folder, { recursive: true })
+    }),
+  (20 + 240 / speed) * 60_000
+)

@@ -31,10 +31,15 @@ export const readerIn = ({ amend, folder, ...options }: ReaderOptions) => {
   /** Runs a daemon until this effect is interrupted, and fails if it ends earlier. */
   const keepRunning = Effect.fnUntraced(function*(command: string) {
     const name = command.split(" ")[1]
-    const child = yield* runWatched(["bash", "-c", `cd '${folder}' && exec ${amend(command)}`], { env: userVariables(folder, options) })
+    const child = yield* runWatched(["bash", "-c", `cd '${folder}' && exec ${amend(command)}`], {
+      env: userVariables(folder, options)
+    })
     for (const output of [child.stdout, child.stderr]) output.on("data", logOf(name))
     return yield* Effect.callback<never>((resume) => {
-      child.once("exit", (code) => resume(Effect.die(new Error(`\`${command}\` has ended with ${code}: see ${name}.log in ${folder}`))))
+      child.once(
+        "exit",
+        (code) => resume(Effect.die(new Error(`\`${command}\` has ended with ${code}: see ${name}.log in ${folder}`)))
+      )
     })
   }, Effect.scoped)
 

@@ -29,18 +29,25 @@ export const startTestnet = Effect.fnUntraced(function*(folder: string, pace: Pa
     // The final block is as old as usual from the start.
     timestamp: toHex(Math.floor(pace.now) - 2 * epochSlots * slotTime)
   }
-  const nodes = yield* Effect.forEach(["geth-1", "geth-2"], (name) => startExecutionClient(geth, join(folder, name), genesis))
+  const nodes = yield* Effect.forEach(
+    ["geth-1", "geth-2"],
+    (name) => startExecutionClient(geth, join(folder, name), genesis)
+  )
   const { rpc } = nodes[0]
   const consensus = new Consensus(nodes, pace, yield* Effect.promise(() => rpc("eth_getBlockByNumber", "0x0", false)))
   const running = yield* Effect.forkScoped(Effect.promise((signal) => consensus.run(signal)))
-  const balanceOf = async (account: Address, node = nodes[0]): Promise<bigint> => BigInt(await node.rpc("eth_getBalance", account, "latest"))
+  const balanceOf = async (account: Address, node = nodes[0]): Promise<bigint> =>
+    BigInt(await node.rpc("eth_getBalance", account, "latest"))
 
   /** Sends ether to a new account, and waits until both providers show it. */
   const fund = Effect.fnUntraced(function*(to: Address, value: bigint) {
     yield* Effect.promise(async () => {
       const nonce = Number(await rpc("eth_getTransactionCount", faucet.address, "pending"))
       const fees = { gas: 300_000n, maxFeePerGas: parseGwei("10"), maxPriorityFeePerGas: parseGwei("0.3") }
-      await rpc("eth_sendRawTransaction", await faucet.signTransaction({ chainId: sepolia.id, nonce, to, value, ...fees }))
+      await rpc(
+        "eth_sendRawTransaction",
+        await faucet.signTransaction({ chainId: sepolia.id, nonce, to, value, ...fees })
+      )
     })
     yield* until("the faucet has paid", () => Promise.all(nodes.map((node) => balanceOf(to, node))), {
       holds: (balances) => balances.every((balance) => balance === value),

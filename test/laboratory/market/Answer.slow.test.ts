@@ -87,7 +87,10 @@ describe("the cost and the refund of an update", () => {
   it("differ for deploy, too, if the refund leaves out the way to a distant checkpoint", () => {
     const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
     const termsAt = (checkpointInterval) => settingOf(1, {}, { market, settling, checkpointInterval }).terms
-    expect([4, 320].map((each) => cautiousGasFor(termsAt(each), groth16, "Osaka").update)).toEqual([370_000n, 1_886_550n])
+    expect([4, 320].map((each) => cautiousGasFor(termsAt(each), groth16, "Osaka").update)).toEqual([
+      370_000n,
+      1_886_550n
+    ])
   })
 
   it.each([1, 4, 320, 2_048])("RW-11: are at most an eighth apart with a checkpoint every %i blocks", (interval) => {
@@ -109,7 +112,11 @@ const standIn = { encodeTime: "1 second" }
 
 describe("checkpoints", () => {
   const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
-  const fast = settingOf(0.001, { duration: "10 minutes", proving: standIn }, { blockTime: "1 second", checkpointInterval: 1, settling })
+  const fast = settingOf(
+    0.001,
+    { duration: "10 minutes", proving: standIn },
+    { blockTime: "1 second", checkpointInterval: 1, settling }
+  )
 
   it("cost their payment, too", async () => {
     const { perBlock } = await outcomeOf(settingOf(1, { duration: "612 seconds" }))
@@ -128,7 +135,11 @@ describe("checkpoints", () => {
 })
 
 it.each(["bridge", "cometbft", "evm", "python"])("examples/%s is live", async (name) => {
-  const scenario = Schema.decodeSync(Scenario)({ duration: "45 minutes", proving: standIn, l1: { baseFees: ["0.01 gwei"] } })
+  const scenario = Schema.decodeSync(Scenario)({
+    duration: "45 minutes",
+    proving: standIn,
+    l1: { baseFees: ["0.01 gwei"] }
+  })
   const study = Effect.provide(readStudy(`examples/${name}/rollup.json`, scenario), NodeServices.layer)
   expect(await answerTo(await Effect.runPromise(study))).toMatchObject({ cases: [{ isLate: false }], warnings: [] })
 })

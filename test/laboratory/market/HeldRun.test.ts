@@ -11,20 +11,28 @@ import { discoveryTime } from "../../../src/rollup/forecast/VoteTime.ts"
 
 const setting = configured(usualSetting(1), true)
 
-it.each([[2, 2], [6, 1]])("%i bonds beside %i raise the price by holding runs only under the default", async (bonds, rivals) => {
-  const play = (market) => {
-    const fleet = [provers(setting, bonds, { ...thrifty, player: "strikes" }), provers(setting, rivals, thrifty)]
-    return Effect.runPromise(holdingRuns(marketOf(varied(setting, { hours: 10, baseFee: 1, provers: fleet, terms: { market } }))))
-  }
-  const derived = await play(setting.terms.market)
-  expect(derived).toMatchObject({ flags: 0, highestPrice: 1 })
-  expect(derived.missedRuns).toBeGreaterThan(0)
-  expect((await play(Struct.omit(setting.terms.market, ["signalIdle"]))).highestPrice).toBeGreaterThan(1.5)
-}, 60_000)
+it.each([[2, 2], [6, 1]])(
+  "%i bonds beside %i raise the price by holding runs only under the default",
+  async (bonds, rivals) => {
+    const play = (market) => {
+      const fleet = [provers(setting, bonds, { ...thrifty, player: "strikes" }), provers(setting, rivals, thrifty)]
+      return Effect.runPromise(
+        holdingRuns(marketOf(varied(setting, { hours: 10, baseFee: 1, provers: fleet, terms: { market } })))
+      )
+    }
+    const derived = await play(setting.terms.market)
+    expect(derived).toMatchObject({ flags: 0, highestPrice: 1 })
+    expect(derived.missedRuns).toBeGreaterThan(0)
+    expect((await play(Struct.omit(setting.terms.market, ["signalIdle"]))).highestPrice).toBeGreaterThan(1.5)
+  },
+  60_000
+)
 
 it.each([
   ["led runs", true, 1, []],
-  ["led runs, beside a prover that dies", true, 1, [provers(setting, 1, { ...thrifty, name: "dying", stopsAt: Duration.minutes(220) })]],
+  ["led runs, beside a prover that dies", true, 1, [
+    provers(setting, 1, { ...thrifty, name: "dying", stopsAt: Duration.minutes(220) })
+  ]],
   ["led runs, with a slow final proof", true, 4, []],
   ["the open race", false, 1, []]
 ])("a fivefold cost reaches the headers in the time that configure prints: %s", async (_, ledRuns, minutes, others) => {

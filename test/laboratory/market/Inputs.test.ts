@@ -56,7 +56,9 @@ describe("a file of base fees", () => {
     ["p10_base_fee_gwei", "p90_base_fee_gwei"]
   ])("gets a warning for %s beside %s, until one is chosen", async (first, second) => {
     const load = (format) => feesOf(hourly(72, (time) => `${time},0.5,45`), `time,${first},${second}`, format)
-    expect((await load({})).warnings).toEqual([expect.stringContaining(`"${second}", and the simulation takes "${first}"`)])
+    expect((await load({})).warnings).toEqual([
+      expect.stringContaining(`"${second}", and the simulation takes "${first}"`)
+    ])
     expect(await load({ feeColumn: second })).toMatchObject({ read: { lowest: 45n * gwei }, warnings: [] })
   })
 

@@ -15,7 +15,9 @@ describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
     // Each of two provers leads a run, and the second run is an hour old before the end.
     const market = hindered(chain, name, { baseFee, count: 2, hours: 1.6 })
     const { blocks, longestWait, missedRuns, settledBlocks, updates } = await Effect.runPromise(nodeEngine(market))
-    console.log(`${chain}, ${name}, ${baseFee} gwei: ${Math.round(longestWait / 60)} min, ${settledBlocks} of ${blocks}`)
+    console.log(
+      `${chain}, ${name}, ${baseFee} gwei: ${Math.round(longestWait / 60)} min, ${settledBlocks} of ${blocks}`
+    )
     const runs = settledBlocks / market.rollup.checkpointInterval
     expect(longestWait).toBeLessThan(3_600)
     expect(runs).toBeGreaterThanOrEqual(2)

@@ -30,13 +30,20 @@ describe("bookings", () => {
 
   it.each(["replaces", "baits"])("%s copes with blocks that come more slowly than L1's", async (player) => {
     const rare = withRelay(settingOf(10, {}, { market, blockTime: "40 seconds" }, builtInSystems.ultrahonk))
-    const { honest } = await Effect.runPromise(seatIn(rare, { hours: 3, baseFee: 10, others: [provers(rare, 1, { player })] }))
+    const { honest } = await Effect.runPromise(
+      seatIn(rare, { hours: 3, baseFee: 10, others: [provers(rare, 1, { player })] })
+    )
     expect(honest.updates).toBeGreaterThan(2)
   })
 
   it("a node rests after two misses, and a player that only books does not", async () => {
     // Its updates are too small to end a run in time.
-    const settling = { ...provers(setting, 1).settling, maxBlocks: 1, maxFeePerGas: 10n ** 11n, patience: Duration.hours(1) }
+    const settling = {
+      ...provers(setting, 1).settling,
+      maxBlocks: 1,
+      maxFeePerGas: 10n ** 11n,
+      patience: Duration.hours(1)
+    }
     const unable = await seatWith({ hours: 5, others: [provers(setting, 1, { settling })] })
     const booker = await seatWith({ hours: 5, others: [provers(setting, 1, { player: "only-books" })] })
     expect(unable.honest.missedRuns).toBe(3)
@@ -54,12 +61,15 @@ describe("bookings", () => {
 })
 
 describe("players", () => {
-  it.each(["withholds", "grabs", "settles-late"] as const)("%s gains under 10 percent beside dead and slow provers", async (player) => {
-    const { play } = await seatWith({ hours: 12, others: [dead(setting, 1), slow(setting)] })
-    const { gain, kept } = await Effect.runPromise(play(player))
-    expect(gain).toBeLessThan(10)
-    expect(kept).toBeGreaterThan(90)
-  })
+  it.each(["withholds", "grabs", "settles-late"] as const)(
+    "%s gains under 10 percent beside dead and slow provers",
+    async (player) => {
+      const { play } = await seatWith({ hours: 12, others: [dead(setting, 1), slow(setting)] })
+      const { gain, kept } = await Effect.runPromise(play(player))
+      expect(gain).toBeLessThan(10)
+      expect(kept).toBeGreaterThan(90)
+    }
+  )
 
   it("one that outbids takes the run whose lead has ended in a spike, and its leader books again", async () => {
     const { play } = await seatWith({ shocks: [{ at: "73 minutes", for: "2 hours", baseFee: 25 }] })

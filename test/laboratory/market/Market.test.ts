@@ -7,8 +7,13 @@ it.each([
   ["Amsterdam", false, 400_000n],
   ["Amsterdam", true, 550_000n],
   ["Osaka", true, 448_000n]
-])("with stated gas, an update pays for the booking that its refund includes (%s, led runs: %s)", (fork, ledRuns, expected) => {
-  const market = { highestBaseFee: "100 gwei", gas: { update: 400_000, block: 20_000 }, ledRuns }
-  const { gas, rollup } = marketOf(settingOf(1, { l1: { fork } }, { market }, { ...builtInSystems.groth16, id: "own" }))
-  expect([gas.update, rollup.settlementGas.update]).toEqual([expected, expected])
-})
+])(
+  "with stated gas, an update pays for the booking that its refund includes (%s, led runs: %s)",
+  (fork, ledRuns, expected) => {
+    const market = { highestBaseFee: "100 gwei", gas: { update: 400_000, block: 20_000 }, ledRuns }
+    const { gas, rollup } = marketOf(
+      settingOf(1, { l1: { fork } }, { market }, { ...builtInSystems.groth16, id: "own" })
+    )
+    expect([gas.update, rollup.settlementGas.update]).toEqual([expected, expected])
+  }
+)

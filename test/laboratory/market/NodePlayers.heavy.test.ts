@@ -23,7 +23,11 @@ it("a node that gives no proofs earns less than those that share", async () => {
 }, 600_000)
 
 it("ST-12: leaders of merged proofs earn the same in both engines", async () => {
-  const terms = { blockTime: "30 seconds", settling: { blocksPerUpdate: 8, maxBlocks: 16 }, market: { highestBaseFee: "100 gwei", ledRuns: true } }
+  const terms = {
+    blockTime: "30 seconds",
+    settling: { blocksPerUpdate: 8, maxBlocks: 16 },
+    market: { highestBaseFee: "100 gwei", ledRuns: true }
+  }
   const setting = settingOf(10, { duration: "10 minutes", provers: [{ count: 2 }] }, terms, builtInSystems.ultrahonk)
   const pure = await outcomeOf(setting)
   const nodes = await outcomeOf(setting, nodeEngine)
@@ -32,7 +36,12 @@ it("ST-12: leaders of merged proofs earn the same in both engines", async () => 
 
 it("ST-12: whole nodes book as the pure engine's do, beside a dead prover and a visitor", async () => {
   const market = { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "8 minutes" }
-  const terms = { blockTime: "60 seconds", checkpointInterval: 1, settling: { blocksPerUpdate: 4, maxBlocks: 8 }, market }
+  const terms = {
+    blockTime: "60 seconds",
+    checkpointInterval: 1,
+    settling: { blocksPerUpdate: 4, maxBlocks: 8 },
+    market
+  }
   const visitor = { player: "visits", startsAt: "1 minute", stopsAt: "19 minutes" }
   const provers = [{}, { name: "dead", stopsAt: "1 second" }, visitor]
   const setting = settingOf(10, { duration: "27 minutes", provers }, terms, builtInSystems.ultrahonk)

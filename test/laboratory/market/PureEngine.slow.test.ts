@@ -20,7 +20,12 @@ describe("the pure engine", () => {
 
   it.each(Object.values(builtInSystems))("conserves money with $id", async (system) => {
     const { provers: [{ earned }], reserve, settledBlocks } = await outcomeOf(
-      settingOf(10, { duration: "20 minutes", provers: [{ count: 3, settling: anyLoss }] }, { reserve: "0 wei" }, system)
+      settingOf(
+        10,
+        { duration: "20 minutes", provers: [{ count: 3, settling: anyLoss }] },
+        { reserve: "0 wei" },
+        system
+      )
     )
     const pots = BigInt(settledBlocks) * 225n * 10n ** 12n
     // At this base fee, half of each pot is for gas. A tenth of the rest still waits for redundant proofs.
@@ -28,7 +33,12 @@ describe("the pure engine", () => {
   })
 
   it("loses no race when a spike of gas ends", async () => {
-    const setting = settingOf(10, { duration: "1 hour" }, { market: { highestBaseFee: "100 gwei" } }, builtInSystems.ultrahonk)
+    const setting = settingOf(
+      10,
+      { duration: "1 hour" },
+      { market: { highestBaseFee: "100 gwei" } },
+      builtInSystems.ultrahonk
+    )
     const baseFees = (second) => (second > 600 && second < 1_200 ? 1_000n : 10n) * 10n ** 9n
     const { lostRaces, updates } = await outcomeOf({ ...setting, baseFees })
     expect([lostRaces, updates]).toEqual([0, 4])
@@ -76,7 +86,8 @@ describe("the pure engine", () => {
 })
 
 describe("FM-2, FM-3: the price of a new rollup", () => {
-  const shock = (options) => Effect.runPromise(costShock(settingOf(0), { targets: 1, hours: 3, skipsLosses: false, ...options }))
+  const shock = (options) =>
+    Effect.runPromise(costShock(settingOf(0), { targets: 1, hours: 3, skipsLosses: false, ...options }))
 
   it("follows a fivefold cost within 90 minutes, and overshoots by less than 30 %", async () => {
     const { coveredAfter, peak } = await shock({ flags: true })
@@ -94,7 +105,8 @@ describe("FM-2, FM-3: the price of a new rollup", () => {
       demand: { elasticity: 0 },
       shocks: [{ at: "10 minutes", for: "1 hour", outage: "all" }]
     }
-    const priceWith = async (price) => (await outcomeOf(settingOf(0.1, scenario, { price: { floor: "0.01 gwei", ...price } }))).highestPrice
+    const priceWith = async (price) =>
+      (await outcomeOf(settingOf(0.1, scenario, { price: { floor: "0.01 gwei", ...price } }))).highestPrice
     expect(await priceWith({})).toBe(1)
     expect(await priceWith({ backlog: true })).toBeGreaterThan(2_900)
   })
@@ -103,12 +115,15 @@ describe("FM-2, FM-3: the price of a new rollup", () => {
 describe("a rollup with a settlement fund", () => {
   const market = { market: { highestBaseFee: "100 gwei" } }
 
-  it.each([["full", 1], ["empty", 0]])("RW-11: settles %s blocks at 80 gwei, and its provers earn", async (_, targets) => {
-    const setting = settingOf(80, { duration: "6 hours", demand: { targets } }, market, builtInSystems.ultrahonk)
-    const outcome = await outcomeOf(setting)
-    expect([isLate(marketOf(setting), outcome), losesMoney(outcome)]).toEqual([false, false])
-    expect([outcome.shortRefunds, outcome.lostRaces]).toEqual([0, 0])
-  })
+  it.each([["full", 1], ["empty", 0]])(
+    "RW-11: settles %s blocks at 80 gwei, and its provers earn",
+    async (_, targets) => {
+      const setting = settingOf(80, { duration: "6 hours", demand: { targets } }, market, builtInSystems.ultrahonk)
+      const outcome = await outcomeOf(setting)
+      expect([isLate(marketOf(setting), outcome), losesMoney(outcome)]).toEqual([false, false])
+      expect([outcome.shortRefunds, outcome.lostRaces]).toEqual([0, 0])
+    }
+  )
 
   it("ST-5: honest provers stop paying for races that a rival always wins", async () => {
     const provers = [{ player: "no-head-start" }, { count: 2 }]

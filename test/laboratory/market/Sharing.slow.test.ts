@@ -5,7 +5,12 @@ import { withRules } from "../../../src/laboratory/market/Variants.ts"
 import { dollars, hour, outcomeOf, settingOf } from "./markets.ts"
 
 const beside = async (player, { duration = "12 hours", honest = {}, relay = false, ...rules } = {}) => {
-  const setting = settingOf(0.1, { duration, l1: { relay }, provers: [{ count: 2, ...honest }, player] }, {}, builtInSystems.ultrahonk)
+  const setting = settingOf(
+    0.1,
+    { duration, l1: { relay }, provers: [{ count: 2, ...honest }, player] },
+    {},
+    builtInSystems.ultrahonk
+  )
   const outcome = await outcomeOf({ ...setting, terms: withRules(setting.terms, rules) })
   const [others, own] = outcome.provers.map(({ profitPerDay }) => dollars(profitPerDay))
   return { ...outcome, others, own }
@@ -22,12 +27,18 @@ describe("the open race", () => {
     expect(back.others).toBeGreaterThan(on.others / 10)
   })
 
-  it.each([false, true])("all provers are paid again within 30 minutes of its stop (assigned: %s)", async (assignedBlocks) => {
-    const { longestWait, provesAgainAfter } = await beside({ ...racer, stopsAt: "3 hours" }, { assignedBlocks, duration: "4 hours" })
-    expect(provesAgainAfter).toBeGreaterThan(0)
-    expect(provesAgainAfter).toBeLessThan(hour / 2)
-    expect(longestWait).toBeLessThan(hour / 2)
-  })
+  it.each([false, true])(
+    "all provers are paid again within 30 minutes of its stop (assigned: %s)",
+    async (assignedBlocks) => {
+      const { longestWait, provesAgainAfter } = await beside(
+        { ...racer, stopsAt: "3 hours" },
+        { assignedBlocks, duration: "4 hours" }
+      )
+      expect(provesAgainAfter).toBeGreaterThan(0)
+      expect(provesAgainAfter).toBeLessThan(hour / 2)
+      expect(longestWait).toBeLessThan(hour / 2)
+    }
+  )
 
   it("no prover stands back for bad luck beside one without gossip", async () => {
     const player = { player: "no-gossip" }
@@ -77,12 +88,15 @@ describe("ST-12: led runs", () => {
   /** The first run is an open race. Then each of three provers leads nine. */
   const led = { ledRuns: true, duration: "6 hours" }
 
-  it.each(["lone-racer", "withholds", "changes-accounts", "snipes"])("%s gains under 10 percent, and harms little", async (player) => {
-    const honest = await beside({}, led)
-    const { others, own } = await beside({ player }, led)
-    expect(own).toBeLessThan(1.1 * honest.own)
-    expect(others).toBeGreaterThan(0.95 * honest.others)
-  })
+  it.each(["lone-racer", "withholds", "changes-accounts", "snipes"])(
+    "%s gains under 10 percent, and harms little",
+    async (player) => {
+      const honest = await beside({}, led)
+      const { others, own } = await beside({ player }, led)
+      expect(own).toBeLessThan(1.1 * honest.own)
+      expect(others).toBeGreaterThan(0.95 * honest.others)
+    }
+  )
 
   it("an absent leader delays users by the lead", async () => {
     const { longestWait } = await beside({ stopsAt: "1 minute" }, led)

@@ -28,7 +28,9 @@ const teaching = (rival) => {
       const proving = model.proveForL1(proof, ...rest)
       if (account === rival) {
         if (move === undefined) return proving
-        return move.outbids ? Effect.tap(proving, Effect.andThen(move.isDue.open, Effect.sleep("1 second"))) : Effect.andThen(move.isDue.open, proving)
+        return move.outbids
+          ? Effect.tap(proving, Effect.andThen(move.isDue.open, Effect.sleep("1 second")))
+          : Effect.andThen(move.isDue.open, proving)
       }
       if (number < heldFrom) return proving
       teacher ??= account
@@ -51,7 +53,9 @@ it("FM-7: two bonds cannot teach a whole node to wait until flags count, even wi
 
   const held = blocks.filter(({ state }) => state.tip.number < heldTo)
   const waits = held.map(({ state, timestamp }) => Number(timestamp - (idleClock(state).since || timestamp)))
-  expect(new Set(held.map(({ state }) => state.tip.number)), "the operator made its moves").toEqual(new Set([0, 1, 2, 3, 4, 5, 6, 7]))
+  expect(new Set(held.map(({ state }) => state.tip.number)), "the operator made its moves").toEqual(
+    new Set([0, 1, 2, 3, 4, 5, 6, 7])
+  )
   expect(blocks.at(-1).state.tip.number).toBeGreaterThanOrEqual(heldTo)
   expect(Math.max(...waits)).toBeLessThan(rulesOf(market.rollup.parameters).signalIdle)
 })

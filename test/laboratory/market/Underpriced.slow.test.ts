@@ -17,8 +17,11 @@ const play = async (fleet, provingCost, floors = 1n) => {
   const market = marketOf(afterRise(setting, 9, { provers: fleet, shocks: [{ at: "2 hours", provingCost }] }))
   const { ceiling, floor } = market.rollup.price
   const price = { ...market.rollup.price }
-  const changeTerms = (done) => done >= 5 / 9 && Object.assign(price, { floor: floors * floor, ceiling: floors * ceiling })
-  const { samples } = await Effect.runPromise(pureEngine({ ...market, rollup: { ...market.rollup, price } }, changeTerms))
+  const changeTerms = (done) =>
+    done >= 5 / 9 && Object.assign(price, { floor: floors * floor, ceiling: floors * ceiling })
+  const { samples } = await Effect.runPromise(
+    pureEngine({ ...market, rollup: { ...market.rollup, price } }, changeTerms)
+  )
   return [5, 8.9].map((hours) => samples.find(({ second }) => second >= 3_600 * hours).lag / 3_600)
 }
 
@@ -37,8 +40,13 @@ it.each([
 })
 
 it("a lone prover's allowance bounds how much of a backlog it proves at a loss", async () => {
-  const market = marketOf(afterRise(setting, 5, { provers: [consenting(1), refusing(2)], shocks: [{ at: "2 hours", provingCost: 5 }] }))
-  const groups = market.groups.map((group) => ({ ...group, lossAllowance: (second) => group.lossAllowance(second) / 100n }))
+  const market = marketOf(
+    afterRise(setting, 5, { provers: [consenting(1), refusing(2)], shocks: [{ at: "2 hours", provingCost: 5 }] })
+  )
+  const groups = market.groups.map((group) => ({
+    ...group,
+    lossAllowance: (second) => group.lossAllowance(second) / 100n
+  }))
   const { samples } = await Effect.runPromise(pureEngine({ ...market, groups }))
   expect(samples.at(-1).lag / 3_600).toBeGreaterThan(2.5)
 })

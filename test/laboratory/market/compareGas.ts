@@ -9,7 +9,11 @@ import { startGeth } from "../../e2e/geth/Geth.ts"
 import { settingOf } from "./markets.ts"
 import { realRollup } from "./receipts.ts"
 
-export const compare = (system, updates: ReadonlyArray<readonly [blocks: number, interval: number]>, fork = "Osaka"): Promise<void> =>
+export const compare = (
+  system,
+  updates: ReadonlyArray<readonly [blocks: number, interval: number]>,
+  fork = "Osaka"
+): Promise<void> =>
   Effect.gen(function*() {
     const market = marketOf(settingOf(1, { l1: { fork } }, { market: { highestBaseFee: "100 gwei" } }, system))
     const settle = yield* realRollup(market, fork === "Osaka" ? undefined : yield* startGeth(fork))

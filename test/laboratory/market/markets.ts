@@ -1,4 +1,7 @@
-/** A rollup with Ethereum's blocks, whose pot at the target is 0.000225 ETH. Its L1 has Osaka, unless the scenario names a fork. */
+/**
+ * A rollup with Ethereum's blocks, whose pot at the target is 0.000225 ETH. Its L1 has Osaka, unless the scenario names
+ * a fork.
+ */
 import { Effect, Schema } from "effect"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
@@ -19,7 +22,13 @@ export const rollup = {
 export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => {
   const draft = Effect.runSync(draftOf(documentOf("rollup.json", { ...rollup, ...terms }), undefined))
   const baseFees = () => BigInt(Math.round(1e9 * gwei))
-  return { draft, terms: draft.terms, system, scenario: Schema.decodeSync(Scenario)({ ...scenario, l1: { fork: "Osaka", ...scenario.l1 } }), baseFees }
+  return {
+    draft,
+    terms: draft.terms,
+    system,
+    scenario: Schema.decodeSync(Scenario)({ ...scenario, l1: { fork: "Osaka", ...scenario.l1 } }),
+    baseFees
+  }
 }
 
 export const outcomeOf = (setting, engine = pureEngine) => Effect.runPromise(engine(marketOf(setting)))

@@ -14,7 +14,12 @@ import { costChart } from "../../../src/laboratory/market/PriceFigure.ts"
 import { withRules } from "../../../src/laboratory/market/Variants.ts"
 import { settingOf } from "./markets.ts"
 
-const setting = settingOf(1, { l1: { fork: "Amsterdam" } }, { market: { highestBaseFee: "100 gwei" } }, builtInSystems.ultrahonk)
+const setting = settingOf(
+  1,
+  { l1: { fork: "Amsterdam" } },
+  { market: { highestBaseFee: "100 gwei" } },
+  builtInSystems.ultrahonk
+)
 const led = { ...setting, terms: withRules(setting.terms, { ledRuns: true }) }
 
 /** Each picture is one chart of `simulate --figure`, with only the lines that the page discusses. */

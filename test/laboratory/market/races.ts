@@ -11,7 +11,9 @@ export const afterSpike = (seed, provers = [{ count: 3 }]) => {
   return marketOf(settingOf(10, { seed, duration: "54 minutes", shocks, provers }, terms, builtInSystems.ultrahonk))
 }
 
-/** An honest prover beside a slightly faster one that ignores the order. The manifest states a final proof of a minute. */
+/**
+ * An honest prover beside a slightly faster one that ignores the order. The manifest states a final proof of a minute.
+ */
 export const besideOutbidder = (duration) => {
   const provers = [{ count: 1 }, { count: 1, player: "no-head-start", speed: 1.02 }]
   const scenario = { duration, provers, proving: { encodeTime: "1 minute" } }

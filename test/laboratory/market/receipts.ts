@@ -32,7 +32,9 @@ export const headerOf = (number: number) => {
 }
 
 export const leavesOf = (numbers: ReadonlyArray<number>, payees = provers) =>
-  numbers.map((number) => new Leaf({ blockHash: hashOf(number), prover: payees[number % payees.length], proverFees, proverGas }))
+  numbers.map((number) =>
+    new Leaf({ blockHash: hashOf(number), prover: payees[number % payees.length], proverFees, proverGas })
+  )
 
 export const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
 

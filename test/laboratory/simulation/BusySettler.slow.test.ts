@@ -13,7 +13,11 @@ const account = simulatedAccount(1)
 const slot = 12
 const replaceAfter = 36
 
-const world = layer({ seed: "slow", provers: [account], ledger: { blockTime: "2 minutes", checkpointInterval: 1, length: 12 } })
+const world = layer({
+  seed: "slow",
+  provers: [account],
+  ledger: { blockTime: "2 minutes", checkpointInterval: 1, length: 12 }
+})
 
 /** The seconds until a condition holds. */
 const timeUntil = Effect.fnUntraced(function*(what, condition) {
@@ -28,7 +32,9 @@ const assembles = (node) => Effect.map(activityOf(node), ({ _tag }) => _tag === 
 const hasSent = Effect.fnUntraced(function*(node, kind, count = 1) {
   const stored = yield* node.store.allOutgoing
   const sent = yield* Ref.get(node.line.sent)
-  return stored.some((each) => each.kind === kind && each.variants.filter(({ hash }) => sent.includes(hash)).length >= count)
+  return stored.some((each) =>
+    each.kind === kind && each.variants.filter(({ hash }) => sent.includes(hash)).length >= count
+  )
 })
 
 /** A node that has settled once, and has just begun its next proof for L1. */
@@ -37,7 +43,13 @@ const nodeThatAssembles = Effect.fnUntraced(function*(fees = {}) {
     name: "a",
     account,
     proofs: { mergeTime: "5 minutes" },
-    settling: { blocksPerUpdate: 1, maxBlocks: 1, redundancy: false, profitableOnly: false, replaceAfter: replaceAfter * 1_000 },
+    settling: {
+      blocksPerUpdate: 1,
+      maxBlocks: 1,
+      redundancy: false,
+      profitableOnly: false,
+      replaceAfter: replaceAfter * 1_000
+    },
     auditing: { claimAtLeast: 10n ** 24n },
     fees
   })
@@ -74,7 +86,10 @@ describe("during a final proof of five minutes", () => {
       // L1 counts only the flags of provers with a record.
       yield* (yield* ModelChain).amend((state) => {
         const { credit } = state.vault.accounts.get(account)
-        const accounts = new Map([[account, { credit, reputation: { ...noReputation, amount: 10n ** 18n, updates: 3 } }]])
+        const accounts = new Map([[account, {
+          credit,
+          reputation: { ...noReputation, amount: 10n ** 18n, updates: 3 }
+        }]])
         return { state: { ...state, vault: { ...state.vault, accounts } }, effects: [] }
       })
       flagging.costPerGas = 10n ** 15n

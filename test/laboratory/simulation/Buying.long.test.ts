@@ -1,4 +1,7 @@
-/** A node that buys its proofs, beside honest provers of other speeds. A speed is the seconds for a block, and the workers. */
+/**
+ * A node that buys its proofs, beside honest provers of other speeds. A speed is the seconds for a block, and the
+ * workers.
+ */
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"
 import { buyBeside } from "./buyer.ts"
@@ -16,11 +19,14 @@ const fields = {
 const seed = process.env.LIGNUM_TEST_SEED ?? "first"
 
 for (const [name, field] of Object.entries(fields)) {
-  virtual(`OC-8: beside ${name}, a node buys at most 1.1 proofs for each one that L1 pays`, () =>
-    Effect.gen(function*() {
-      const { bought, paid } = yield* buyBeside({ ...field, blocks: 128, seed })
-      console.log(`beside ${name}: ${bought} bought, ${paid} paid`)
-      expect(paid).toBeGreaterThan(0)
-      expect(bought / paid).toBeLessThanOrEqual(1.1)
-    }))
+  virtual(
+    `OC-8: beside ${name}, a node buys at most 1.1 proofs for each one that L1 pays`,
+    () =>
+      Effect.gen(function*() {
+        const { bought, paid } = yield* buyBeside({ ...field, blocks: 128, seed })
+        console.log(`beside ${name}: ${bought} bought, ${paid} paid`)
+        expect(paid).toBeGreaterThan(0)
+        expect(bought / paid).toBeLessThanOrEqual(1.1)
+      })
+  )
 }

@@ -10,7 +10,9 @@ const ledger = { length: 273, checkpointInterval: 273 }
 
 virtual("ST-2: a checkpoint that no update reaches raises an alarm", () =>
   Effect.gen(function*() {
-    yield* until("a checkpoint", Effect.map(said("CheckpointRegistered"), (all) => all.length > 1), { every: 1_000 * minute })
+    yield* until("a checkpoint", Effect.map(said("CheckpointRegistered"), (all) => all.length > 1), {
+      every: 1_000 * minute
+    })
     const operator = yield* makeOperator({ name: "alice", account, proofs: { mergeTime: Duration.minutes(1) } })
     yield* operator.start
     yield* pass(minute)

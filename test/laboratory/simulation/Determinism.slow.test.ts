@@ -35,8 +35,15 @@ const historyOf = async (seed: string) => {
         yield* operators[1]!.start
         yield* (yield* ModelChain).reorg(2, () => false)
         yield* pass(hour)
-        return { lines: yield* history.lines, updates: (yield* said("StateUpdated")).length, redundant: (yield* said("RedundancyProven")).length }
-      }).pipe(Effect.provide(worldOf(seed, { provers: accounts, ledger: { length: 8 }, chain: { gasPrice: 10_000_000n } })), Effect.provide(quietly))
+        return {
+          lines: yield* history.lines,
+          updates: (yield* said("StateUpdated")).length,
+          redundant: (yield* said("RedundancyProven")).length
+        }
+      }).pipe(
+        Effect.provide(worldOf(seed, { provers: accounts, ledger: { length: 8 }, chain: { gasPrice: 10_000_000n } })),
+        Effect.provide(quietly)
+      )
     ),
     { seed }
   )

@@ -16,7 +16,9 @@ const account = simulatedAccount(1)
 const hashing = "keccak256"
 const rollup = Effect.flatMap(ModelLedger, (ledger) => ledger.rollup)
 const settledUpTo = (number: number) =>
-  until(`block ${number} is settled`, Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === number), { every: "60 seconds" })
+  until(`block ${number} is settled`, Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === number), {
+    every: "60 seconds"
+  })
 
 describe("a chain of keccak headers", () => {
   for (const [first, proofs] of [[24_628_606, {}], [2 ** 40 + 2, { mergeTime: Duration.seconds(5) }]] as const) {
@@ -40,27 +42,34 @@ describe("a chain of keccak headers", () => {
   const first = 24_628_606
   const parameters = { ...defaultParameters, proofDeadline: 2 * hour }
 
-  virtual("CP-4: falls back to its first block, and settles the blocks that replace the others", () =>
-    Effect.gen(function*() {
-      const node = yield* makeOperator({
-        name: "alice",
-        account,
-        settling: { blocksPerUpdate: 2, patience: "10 minutes" },
-        proofs: { blockTime: () => Duration.days(1) },
-        tick: "1 minute"
-      })
-      yield* node.start
-      yield* pass(hour)
-      const replaced = blockIn(yield* rollup, first + 2)!
-      yield* Ref.set(node.prover.blockTime, () => Duration.seconds(4))
-      yield* settledUpTo(first + 2)
-      yield* pass(hour)
-      const [update] = yield* said("StateUpdated")
-      assert.strictEqual(update!.to.hash, blockIn(yield* rollup, first + 2)!.hash)
-      assert.notStrictEqual(update!.to.hash, replaced.hash)
-      assert.deepStrictEqual(yield* deedsOf(account), ["announce", "revert", `update to ${first + 2}`])
-      yield* assertSound(node)
-    }).pipe(Effect.provide(worldOf("revert", { parameters, ledger: { first, hashing, length: 2, isProvable: () => false } }))))
+  virtual(
+    "CP-4: falls back to its first block, and settles the blocks that replace the others",
+    () =>
+      Effect.gen(function*() {
+        const node = yield* makeOperator({
+          name: "alice",
+          account,
+          settling: { blocksPerUpdate: 2, patience: "10 minutes" },
+          proofs: { blockTime: () => Duration.days(1) },
+          tick: "1 minute"
+        })
+        yield* node.start
+        yield* pass(hour)
+        const replaced = blockIn(yield* rollup, first + 2)!
+        yield* Ref.set(node.prover.blockTime, () => Duration.seconds(4))
+        yield* settledUpTo(first + 2)
+        yield* pass(hour)
+        const [update] = yield* said("StateUpdated")
+        assert.strictEqual(update!.to.hash, blockIn(yield* rollup, first + 2)!.hash)
+        assert.notStrictEqual(update!.to.hash, replaced.hash)
+        assert.deepStrictEqual(yield* deedsOf(account), ["announce", "revert", `update to ${first + 2}`])
+        yield* assertSound(node)
+      }).pipe(
+        Effect.provide(
+          worldOf("revert", { parameters, ledger: { first, hashing, length: 2, isProvable: () => false } })
+        )
+      )
+  )
 
   virtual("cannot go on with a Poseidon2 header, and the alarm says so", () =>
     Effect.gen(function*() {
@@ -71,7 +80,10 @@ describe("a chain of keccak headers", () => {
         return header.number > first + 1 ? new Header({ ...fields, ...roots }) : header
       }
       const node = yield* makeOperator({ name: "alice", account }).pipe(
-        Effect.provideService(LedgerSource, stubOf(ledger, { blocks: (from) => Stream.map(ledger.blocks(from), changed) }))
+        Effect.provideService(
+          LedgerSource,
+          stubOf(ledger, { blocks: (from) => Stream.map(ledger.blocks(from), changed) })
+        )
       )
       yield* node.start
       yield* pass(22 * 60)

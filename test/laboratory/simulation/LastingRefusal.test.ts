@@ -13,18 +13,33 @@ virtual("a claim that is refused for ten minutes raises an alarm, which ends by 
     let refuses = true
     const provider = (l1) => ({
       ...l1,
-      dryRun: (call) => refuses && call.kind === "claim" ? Effect.fail(new CallRefused({ error: "no ether, please" })) : l1.dryRun(call)
+      dryRun: (call) =>
+        refuses && call.kind === "claim" ? Effect.fail(new CallRefused({ error: "no ether, please" })) : l1.dryRun(call)
     })
     const settling = { blocksPerUpdate: 2, redundancy: false, profitableOnly: false }
     const node = yield* makeOperator({ name: "a", account, provider, settling, auditing: { claimAtLeast: 1n } })
-    const alarms = Effect.map(Stream.runHead(node.alarms.changes), (all) => Option.getOrThrow(all).map(({ message }) => message))
+    const alarms = Effect.map(
+      Stream.runHead(node.alarms.changes),
+      (all) => Option.getOrThrow(all).map(({ message }) => message)
+    )
     yield* node.start
-    yield* until("the update", Effect.map(deedsOf(account), (deeds) => deeds.includes("update to 2")), { every: "10 seconds" })
+    yield* until("the update", Effect.map(deedsOf(account), (deeds) => deeds.includes("update to 2")), {
+      every: "10 seconds"
+    })
     yield* pass("8 minutes")
     assert.isEmpty(yield* alarms)
     yield* pass("7 minutes")
-    assert.deepStrictEqual(yield* alarms, ["the node cannot claim its credit: L1 would refuse the call: no ether, please"])
+    assert.deepStrictEqual(yield* alarms, [
+      "the node cannot claim its credit: L1 would refuse the call: no ether, please"
+    ])
     refuses = false
     yield* pass("5 minutes")
     assert.isEmpty(yield* alarms)
-  }).pipe(Effect.provide(worldOf("refused claim", { ledger: { blockTime: "1 minute", length: 2 }, chain: { emptyBlocks: Duration.seconds(12) } }))))
+  }).pipe(
+    Effect.provide(
+      worldOf("refused claim", {
+        ledger: { blockTime: "1 minute", length: 2 },
+        chain: { emptyBlocks: Duration.seconds(12) }
+      })
+    )
+  ))

@@ -1,6 +1,6 @@
 /**
- * What a node needs and cannot run itself is away for an hour: L1, the ledger, or room for its database (ND-1). No role fails, one alarm
- * says so, the log stays short, and the node goes on within seconds.
+ * What a node needs and cannot run itself is away for an hour: L1, the ledger, or room for its database (ND-1). No role
+ * fails, one alarm says so, the log stays short, and the node goes on within seconds.
  */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Logger, Ref, Stream } from "effect"
@@ -26,10 +26,16 @@ interface Outage {
 
 const sqlOf = ({ ports }: Operator) => Context.get(ports, Database).sql
 const pagesOf = (node: Operator) => Effect.map(sqlOf(node)`PRAGMA page_count`.values, ([row]) => Number(row![0]))
-const allowPages = (node: Operator, pages: number) => sqlOf(node)`PRAGMA max_page_count = ${sqlOf(node).literal(String(pages))}`
+const allowPages = (node: Operator, pages: number) =>
+  sqlOf(node)`PRAGMA max_page_count = ${sqlOf(node).literal(String(pages))}`
 
 const outages: ReadonlyArray<Outage> = [
-  { what: "L1", code: "L1Unavailable", begins: ({ line }) => Ref.set(line.cut, true), ends: ({ line }) => Ref.set(line.cut, false) },
+  {
+    what: "L1",
+    code: "L1Unavailable",
+    begins: ({ line }) => Ref.set(line.cut, true),
+    ends: ({ line }) => Ref.set(line.cut, false)
+  },
   {
     what: "the ledger",
     code: "LedgerUnavailable",
@@ -74,7 +80,9 @@ describe("ND-1: an hour without", () => {
           assert.deepStrictEqual(codes, ["", code, ""], "one alarm, and its end")
           assert.isAtMost(lines.length, 5, lines.join("\n"))
           yield* assertSound(node)
-        }).pipe(Effect.provide([worldOf(what, { ledger: { blockTime: Duration.minutes(1), length: 1_000, price } }), noting]))
+        }).pipe(
+          Effect.provide([worldOf(what, { ledger: { blockTime: Duration.minutes(1), length: 1_000, price } }), noting])
+        )
       }))
   }
 })

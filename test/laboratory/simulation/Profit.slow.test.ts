@@ -27,24 +27,27 @@ const assertExact = Effect.fnUntraced(function*(node) {
   }
 })
 
-virtual("the profit is exact with lost races and claims, after a restart and after the store's pruning", () =>
-  Effect.gen(function*() {
-    const settings = { settling: { profitableOnly: false }, auditing: { claimAtLeast: 1n, claimGasShare: 1n } }
-    const nodes = yield* Effect.forEach(provers, (account) => makeOperator({ name: account, account, ...settings }))
-    for (const [runs, pause] of [["3 minutes", "10 seconds"], ["10 minutes", "25 hours"]]) {
+virtual(
+  "the profit is exact with lost races and claims, after a restart and after the store's pruning",
+  () =>
+    Effect.gen(function*() {
+      const settings = { settling: { profitableOnly: false }, auditing: { claimAtLeast: 1n, claimGasShare: 1n } }
+      const nodes = yield* Effect.forEach(provers, (account) => makeOperator({ name: account, account, ...settings }))
+      for (const [runs, pause] of [["3 minutes", "10 seconds"], ["10 minutes", "25 hours"]]) {
+        for (const node of nodes) yield* node.start
+        yield* Effect.sleep(runs)
+        for (const node of nodes) yield* node.stop
+        yield* Effect.sleep(pause)
+      }
       for (const node of nodes) yield* node.start
-      yield* Effect.sleep(runs)
-      for (const node of nodes) yield* node.stop
-      yield* Effect.sleep(pause)
-    }
-    for (const node of nodes) yield* node.start
-    yield* Effect.sleep("2 minutes")
-    for (const node of nodes) {
-      assert.isAtMost((yield* node.store.allOutgoing).length, 1)
-      yield* assertExact(node)
-    }
-    const deeds = (yield* Effect.forEach(provers, deedsOf)).flat()
+      yield* Effect.sleep("2 minutes")
+      for (const node of nodes) {
+        assert.isAtMost((yield* node.store.allOutgoing).length, 1)
+        yield* assertExact(node)
+      }
+      const deeds = (yield* Effect.forEach(provers, deedsOf)).flat()
 
-    assert.include(deeds, "claim")
-    assert.isAbove(deeds.filter((deed) => deed.startsWith("update")).length, (yield* said("StateUpdated")).length)
-  }).pipe(Effect.provide(world)))
+      assert.include(deeds, "claim")
+      assert.isAbove(deeds.filter((deed) => deed.startsWith("update")).length, (yield* said("StateUpdated")).length)
+    }).pipe(Effect.provide(world))
+)

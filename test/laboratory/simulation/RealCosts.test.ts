@@ -22,16 +22,19 @@ virtual("a node has the default configuration, and the tip is a tenth of the bas
     assert.deepStrictEqual(yield* (yield* ModelChain).gasMarket, { baseFee: 10_000_000n, priorityFee: 1_000_000n })
   }).pipe(inWorld()))
 
-virtual("ST-1: a node does not see its rival's pending update, and pays only for the bytes of its own", () =>
-  Effect.gen(function*() {
-    for (const account of [alice, bob]) {
-      yield* (yield* makeOperator({ name: account, account, settling: { headStart: 1_000 } })).start
-    }
-    yield* until("an update", Effect.map(said("StateUpdated"), ({ length }) => length > 0))
-    const { transactions } = yield* (yield* ModelChain).head
-    const updates = transactions.filter(({ transaction }) => transaction.call.kind === "update")
-    assert.deepStrictEqual(updates.map(({ gasUsed }) => gasUsed), [796_000n + forkGas.Osaka.newPayee, 120_760n])
-  }).pipe(inWorld({ provers: [alice, bob], ledger: { length: 8 } })))
+virtual(
+  "ST-1: a node does not see its rival's pending update, and pays only for the bytes of its own",
+  () =>
+    Effect.gen(function*() {
+      for (const account of [alice, bob]) {
+        yield* (yield* makeOperator({ name: account, account, settling: { headStart: 1_000 } })).start
+      }
+      yield* until("an update", Effect.map(said("StateUpdated"), ({ length }) => length > 0))
+      const { transactions } = yield* (yield* ModelChain).head
+      const updates = transactions.filter(({ transaction }) => transaction.call.kind === "update")
+      assert.deepStrictEqual(updates.map(({ gasUsed }) => gasUsed), [796_000n + forkGas.Osaka.newPayee, 120_760n])
+    }).pipe(inWorld({ provers: [alice, bob], ledger: { length: 8 } }))
+)
 
 virtual("a node's alarms end with its process", () =>
   Effect.gen(function*() {
@@ -44,13 +47,16 @@ virtual("a node's alarms end with its process", () =>
     assert.strictEqual(yield* active, 0)
   }).pipe(inWorld()))
 
-virtual("consensus goes on after a reorganisation has left a gap before its pending nonce", () =>
-  Effect.gen(function*() {
-    const chain = yield* ModelChain
-    yield* sendAs(consensusAccount, { kind: "nothing" })
-    yield* pass(62)
-    assert.strictEqual(yield* chain.pendingNonce(consensusAccount), 2, "the first checkpoint waits")
-    yield* chain.reorg(5, () => false)
-    yield* pass(60)
-    assert.include((yield* said("CheckpointRegistered")).map(({ checkpoint }) => checkpoint.number), 2)
-  }).pipe(inWorld({ ledger: { blockTime: Duration.seconds(30) } })))
+virtual(
+  "consensus goes on after a reorganisation has left a gap before its pending nonce",
+  () =>
+    Effect.gen(function*() {
+      const chain = yield* ModelChain
+      yield* sendAs(consensusAccount, { kind: "nothing" })
+      yield* pass(62)
+      assert.strictEqual(yield* chain.pendingNonce(consensusAccount), 2, "the first checkpoint waits")
+      yield* chain.reorg(5, () => false)
+      yield* pass(60)
+      assert.include((yield* said("CheckpointRegistered")).map(({ checkpoint }) => checkpoint.number), 2)
+    }).pipe(inWorld({ ledger: { blockTime: Duration.seconds(30) } }))
+)

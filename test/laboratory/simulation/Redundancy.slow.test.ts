@@ -26,7 +26,12 @@ const options = { ledger: { length: 2 }, provers: [alice, bob], chain: { gasPric
 /** Alice settles both blocks at once; the turn is Bob's, who only has to be faster than the window. */
 const settled = Effect.gen(function*() {
   const first = yield* makeOperator({ name: "alice", account: alice, settling: { blocksPerUpdate: 2 } })
-  const second = yield* makeOperator({ name: "bob", account: bob, settling: { blocksPerUpdate: 2 }, proofs: { blockTime: () => Duration.minutes(30) } })
+  const second = yield* makeOperator({
+    name: "bob",
+    account: bob,
+    settling: { blocksPerUpdate: 2 },
+    proofs: { blockTime: () => Duration.minutes(30) }
+  })
   yield* first.start
   yield* second.start
   yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
@@ -36,7 +41,10 @@ const settled = Effect.gen(function*() {
 })
 
 const waitsUntil = (second: number) =>
-  Effect.flatMap(Effect.clockWith((clock) => clock.currentTimeMillis), (now) => Effect.sleep(Duration.millis(second * 1_000 - now)))
+  Effect.flatMap(
+    Effect.clockWith((clock) => clock.currentTimeMillis),
+    (now) => Effect.sleep(Duration.millis(second * 1_000 - now))
+  )
 
 describe("RW-4: the holder's redundant proof", () => {
   /** Bob's line to L1 breaks down, and it gets what he signed at a second of the window. */
@@ -86,72 +94,106 @@ describe("RW-4: the holder's redundant proof", () => {
       yield* assertSound(second)
     }).pipe(Effect.provide(worldOf("cross-system", { ...options, parameters: crossSystem }))))
 
-  virtual("is not sent any more at 60 min 1 s, and its share lapses to the protocol reserve", () =>
-    Effect.gen(function*() {
-      const { first, opened, second } = yield* settled
-      yield* Ref.set(second.line.loses, true)
-      yield* waitsUntil(opened.time + redundancyWindow + 1)
-      yield* Ref.set(second.line.loses, false)
-      yield* pass(10 * minute)
-      assert.deepStrictEqual(yield* deedsOf(bob), ["nothing"], "it was undone: somebody may have it")
-      assertDoing(yield* redundancyOf(second), { _tag: "WindowClosed", last: 2 })
-      assert.deepStrictEqual(yield* said("RedundancyProven"), [])
-      yield* pass(hour)
-      yield* sendAs(simulatedAccount(9), { kind: "lapse" })
-      yield* pass(10 * minute)
-      assert.deepStrictEqual((yield* said("Lapsed")).map(({ amount }) => amount), [opened.shares[0]! + opened.shares[1]!])
-      yield* assertSound(first)
-      yield* assertSound(second)
-    }).pipe(Effect.provide(worldOf("over", options))))
+  virtual(
+    "is not sent any more at 60 min 1 s, and its share lapses to the protocol reserve",
+    () =>
+      Effect.gen(function*() {
+        const { first, opened, second } = yield* settled
+        yield* Ref.set(second.line.loses, true)
+        yield* waitsUntil(opened.time + redundancyWindow + 1)
+        yield* Ref.set(second.line.loses, false)
+        yield* pass(10 * minute)
+        assert.deepStrictEqual(yield* deedsOf(bob), ["nothing"], "it was undone: somebody may have it")
+        assertDoing(yield* redundancyOf(second), { _tag: "WindowClosed", last: 2 })
+        assert.deepStrictEqual(yield* said("RedundancyProven"), [])
+        yield* pass(hour)
+        yield* sendAs(simulatedAccount(9), { kind: "lapse" })
+        yield* pass(10 * minute)
+        assert.deepStrictEqual((yield* said("Lapsed")).map(({ amount }) => amount), [
+          opened.shares[0]! + opened.shares[1]!
+        ])
+        yield* assertSound(first)
+        yield* assertSound(second)
+      }).pipe(Effect.provide(worldOf("over", options)))
+  )
 
-  virtual("is given up when its window closes, even if the provider says that it would still succeed", () =>
-    Effect.gen(function*() {
-      const provider = (l1) => stubOf(l1, { dryRunSigned: ({ raw }) => Effect.succeed(estimateBehind(transactionOf(raw).gas)) })
-      const settling = { blocksPerUpdate: 2 }
-      const first = yield* makeOperator({ name: "alice", account: alice, settling })
-      const second = yield* makeOperator({ name: "bob", account: bob, settling, provider, proofs: { blockTime: () => Duration.minutes(30) } })
-      yield* Effect.all([first.start, second.start, Ref.set(second.line.loses, true)])
-      yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
-      const [opened] = yield* said("RedundancyOpened")
-      yield* waitsUntil(opened.time + redundancyWindow + minute)
-      yield* Ref.set(second.line.loses, false)
-      yield* pass(10 * minute)
-      assert.deepStrictEqual(yield* deedsOf(bob), ["nothing"])
-    }).pipe(Effect.provide(worldOf("expired", { ...options, chain: { ...options.chain, emptyBlocks: Duration.seconds(30) } }))))
+  virtual(
+    "is given up when its window closes, even if the provider says that it would still succeed",
+    () =>
+      Effect.gen(function*() {
+        const provider = (l1) =>
+          stubOf(l1, { dryRunSigned: ({ raw }) => Effect.succeed(estimateBehind(transactionOf(raw).gas)) })
+        const settling = { blocksPerUpdate: 2 }
+        const first = yield* makeOperator({ name: "alice", account: alice, settling })
+        const second = yield* makeOperator({
+          name: "bob",
+          account: bob,
+          settling,
+          provider,
+          proofs: { blockTime: () => Duration.minutes(30) }
+        })
+        yield* Effect.all([first.start, second.start, Ref.set(second.line.loses, true)])
+        yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
+        const [opened] = yield* said("RedundancyOpened")
+        yield* waitsUntil(opened.time + redundancyWindow + minute)
+        yield* Ref.set(second.line.loses, false)
+        yield* pass(10 * minute)
+        assert.deepStrictEqual(yield* deedsOf(bob), ["nothing"])
+      }).pipe(
+        Effect.provide(
+          worldOf("expired", { ...options, chain: { ...options.chain, emptyBlocks: Duration.seconds(30) } })
+        )
+      )
+  )
 
-  virtual("earns only the blocks that others were paid for, where some of the leaves were the holder's", () =>
-    Effect.gen(function*() {
-      // Block 1 takes Alice an hour; Bob's proof of it reaches her before.
-      const first = yield* makeOperator({
-        name: "alice",
-        account: alice,
-        settling: { blocksPerUpdate: 2 },
-        proofs: { blockTime: ({ header }) => header.number === 1 ? Duration.hours(1) : Duration.seconds(4) }
-      })
-      const second = yield* makeOperator({ name: "bob", account: bob, settling: { blocksPerUpdate: 2 }, proofs: { blockTime: () => Duration.minutes(30) } })
-      yield* first.start
-      yield* second.start
-      yield* pass(15 * minute)
-      const rollup = yield* (yield* ModelLedger).rollup
-      const planner = Context.get(first.roles, TreePlanner)
-      assert.isTrue(yield* planner.offer({ proof: modelBlockProof(blockIn(rollup, 0)!, headerIn(rollup, 1)!, bob) }))
-      yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
-      const [opened] = yield* said("RedundancyOpened")
-      assert.deepStrictEqual(opened!.provers, [bob, alice])
-      assert.strictEqual(opened!.holder, bob)
+  virtual(
+    "earns only the blocks that others were paid for, where some of the leaves were the holder's",
+    () =>
+      Effect.gen(function*() {
+        // Block 1 takes Alice an hour; Bob's proof of it reaches her before.
+        const first = yield* makeOperator({
+          name: "alice",
+          account: alice,
+          settling: { blocksPerUpdate: 2 },
+          proofs: { blockTime: ({ header }) => header.number === 1 ? Duration.hours(1) : Duration.seconds(4) }
+        })
+        const second = yield* makeOperator({
+          name: "bob",
+          account: bob,
+          settling: { blocksPerUpdate: 2 },
+          proofs: { blockTime: () => Duration.minutes(30) }
+        })
+        yield* first.start
+        yield* second.start
+        yield* pass(15 * minute)
+        const rollup = yield* (yield* ModelLedger).rollup
+        const planner = Context.get(first.roles, TreePlanner)
+        assert.isTrue(yield* planner.offer({ proof: modelBlockProof(blockIn(rollup, 0)!, headerIn(rollup, 1)!, bob) }))
+        yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
+        const [opened] = yield* said("RedundancyOpened")
+        assert.deepStrictEqual(opened!.provers, [bob, alice])
+        assert.strictEqual(opened!.holder, bob)
 
-      yield* pass(hour)
-      const [proven] = yield* said("RedundancyProven")
-      assert.strictEqual(proven!.earned, opened!.shares[1]!)
-      const redundant = (yield* said("Credited")).filter(({ kind }) => kind === "redundancy")
-      assert.deepStrictEqual(redundant.map(({ account, amount, block }) => ({ account, amount, block: Number(block) })), [
-        { account: bob, amount: opened!.shares[1]!, block: 2 }
-      ])
-      const { state: { vault } } = yield* (yield* ModelChain).head
-      assert.strictEqual(redundancyReserve(vault), opened!.shares[0]!, "nobody can earn the share of block 1, and in time it lapses")
-      yield* assertSound(first)
-      yield* assertSound(second)
-    }).pipe(Effect.provide(worldOf("partly", options))))
+        yield* pass(hour)
+        const [proven] = yield* said("RedundancyProven")
+        assert.strictEqual(proven!.earned, opened!.shares[1]!)
+        const redundant = (yield* said("Credited")).filter(({ kind }) => kind === "redundancy")
+        assert.deepStrictEqual(
+          redundant.map(({ account, amount, block }) => ({ account, amount, block: Number(block) })),
+          [
+            { account: bob, amount: opened!.shares[1]!, block: 2 }
+          ]
+        )
+        const { state: { vault } } = yield* (yield* ModelChain).head
+        assert.strictEqual(
+          redundancyReserve(vault),
+          opened!.shares[0]!,
+          "nobody can earn the share of block 1, and in time it lapses"
+        )
+        yield* assertSound(first)
+        yield* assertSound(second)
+      }).pipe(Effect.provide(worldOf("partly", options)))
+  )
 })
 
 describe("RW-4: a holder that cannot prove the whole update within the window", () => {
@@ -182,7 +224,11 @@ describe("RW-4: a holder that cannot prove the whole update within the window", 
       ["is paid for each block that it begins", { gasInShares: 1n }, { begun: 4, paid: 4 }],
       ["begins nothing if only the whole update would pay the gas", { gasInShares: 9n }, { begun: 0, paid: 0 }],
       ["begins nothing without copies of the other blocks", { gasInShares: 1n, isCutOff: true }, { begun: 0, paid: 0 }],
-      ["gives up once its first proof shows that it is slower than stated", { gasInShares: 9n, stated: 1 }, { begun: 2, paid: 0 }]
+      [
+        "gives up once its first proof shows that it is slower than stated",
+        { gasInShares: 9n, stated: 1 },
+        { begun: 2, paid: 0 }
+      ]
     ]
   ) virtual(name, () => Effect.map(playTurn(facts), (played) => assert.deepStrictEqual(played, outcome)).pipe(inWorld))
 })

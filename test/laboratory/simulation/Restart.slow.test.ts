@@ -1,6 +1,6 @@
 /**
- * A node that is restarted in the middle of each of its waits does what an undisturbed one does (ND-1, ND-3): the same updates, the
- * same transactions, and none of them twice.
+ * A node that is restarted in the middle of each of its waits does what an undisturbed one does (ND-1, ND-3): the same
+ * updates, the same transactions, and none of them twice.
  */
 import { assert, describe } from "@effect/vitest"
 import { Cause, Duration, Effect, Exit, Ref } from "effect"
@@ -12,11 +12,28 @@ import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { makeOperator } from "./EagerOperator.ts"
-import { type Operator, type OperatorOptions, simulatedAccount, type SimulationOptions } from "../../../src/laboratory/Simulation.ts"
+import {
+  type Operator,
+  type OperatorOptions,
+  simulatedAccount,
+  type SimulationOptions
+} from "../../../src/laboratory/Simulation.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
 import { type Expected, isDoing } from "../../prover/roles/activity.ts"
 import { pass, quietly } from "./virtual.ts"
-import { activityOf, assertSound, auditOf, deedsOf, hour, minute, redundancyOf, said, until, type World, worldOf } from "./world.ts"
+import {
+  activityOf,
+  assertSound,
+  auditOf,
+  deedsOf,
+  hour,
+  minute,
+  redundancyOf,
+  said,
+  until,
+  type World,
+  worldOf
+} from "./world.ts"
 
 const alice = simulatedAccount(1)
 const bob = simulatedAccount(2)
@@ -26,7 +43,9 @@ interface Wait {
   readonly world?: Partial<SimulationOptions>
   readonly node?: Partial<OperatorOptions>
   /** What happens beside the node, before it waits. */
-  readonly before?: (node: Operator) => Effect.Effect<unknown, unknown, World | Effect.Services<ReturnType<typeof makeOperator>>>
+  readonly before?: (
+    node: Operator
+  ) => Effect.Effect<unknown, unknown, World | Effect.Services<ReturnType<typeof makeOperator>>>
   /** Holds in the middle of the wait. */
   readonly inTheMiddle: (node: Operator) => Effect.Effect<boolean, unknown, World>
   /** What ends the wait, if time alone does not. */
@@ -38,10 +57,12 @@ interface Wait {
 }
 
 /** Holds from a virtual second on. */
-const from = (second: number) => Effect.clockWith((clock) => Effect.map(clock.currentTimeMillis, (now) => now >= second * 1_000))
+const from = (second: number) =>
+  Effect.clockWith((clock) => Effect.map(clock.currentTimeMillis, (now) => now >= second * 1_000))
 const setPrice = (price: bigint) => Effect.flatMap(ModelChain, ({ gasPrice }) => Ref.set(gasPrice, price))
 const gwei = 10n ** 9n
-const sends = (transaction: Expected) => (node: Operator) => Effect.map(activityOf(node), (activity) => isDoing(activity, { _tag: "Sending", transaction }))
+const sends = (transaction: Expected) => (node: Operator) =>
+  Effect.map(activityOf(node), (activity) => isDoing(activity, { _tag: "Sending", transaction }))
 const inTurnOnly = { blocksPerUpdate: 3, patience: "1000 days" } as const
 const twoBlocks = { ledger: { length: 2 } }
 
@@ -72,7 +93,10 @@ const waits: ReadonlyArray<Wait> = [
     name: "ST-2: for patience with a rest that is too small",
     node: { settling: { blocksPerUpdate: 3, patience: "2 hours" } },
     inTheMiddle: (node) =>
-      Effect.flatMap(from(hour), (late) => late ? Effect.map(activityOf(node), ({ _tag }) => _tag === "TooFewBlocks") : Effect.succeed(false)),
+      Effect.flatMap(
+        from(hour),
+        (late) => late ? Effect.map(activityOf(node), ({ _tag }) => _tag === "TooFewBlocks") : Effect.succeed(false)
+      ),
     // Less than patience: it does not begin anew.
     horizon: hour + 45 * minute,
     deeds: ["update to 3", "update to 4"]
@@ -89,7 +113,10 @@ const waits: ReadonlyArray<Wait> = [
     inTheMiddle: (node) =>
       Effect.flatMap(
         said("RedundancyOpened"),
-        ([opened]) => opened === undefined ? Effect.succeed(false) : Effect.map(redundancyOf(node), (activity) => activity?._tag === "Gathering")
+        ([opened]) =>
+          opened === undefined
+            ? Effect.succeed(false)
+            : Effect.map(redundancyOf(node), (activity) => activity?._tag === "Gathering")
       ),
     horizon: 50 * minute,
     deeds: ["redundant to 2"]
@@ -136,8 +163,13 @@ const waits: ReadonlyArray<Wait> = [
     name: "RW-5: for cheaper gas, to draw its credit",
     world: twoBlocks,
     node: { settling: { blocksPerUpdate: 2 }, auditing: { claimAtLeast: 1n, claimGasShare: 20n } },
-    before: () => Effect.andThen(until("the update", Effect.map(said("StateUpdated"), (all) => all.length > 0)), setPrice(50n * gwei)),
-    inTheMiddle: (node) => Effect.map(auditOf(node), ({ claiming }) => isDoing(claiming, { _tag: "Held", hold: { _tag: "GasTooDear" } })),
+    before: () =>
+      Effect.andThen(
+        until("the update", Effect.map(said("StateUpdated"), (all) => all.length > 0)),
+        setPrice(50n * gwei)
+      ),
+    inTheMiddle: (node) =>
+      Effect.map(auditOf(node), ({ claiming }) => isDoing(claiming, { _tag: "Held", hold: { _tag: "GasTooDear" } })),
     after: () => setPrice(gwei / 100n),
     horizon: hour,
     deeds: ["update to 2", "claim"]
@@ -151,7 +183,11 @@ const waits: ReadonlyArray<Wait> = [
         yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length > 0))
         yield* Ref.set(node.line.loses, true)
       }),
-    inTheMiddle: (node) => Effect.map(node.store.allOutgoing, (all) => all.some(({ kind, state }) => kind === "claim" && state === "pending")),
+    inTheMiddle: (node) =>
+      Effect.map(
+        node.store.allOutgoing,
+        (all) => all.some(({ kind, state }) => kind === "claim" && state === "pending")
+      ),
     after: (node) => Ref.set(node.line.loses, false),
     horizon: hour,
     deeds: ["update to 2", "claim"]
@@ -174,9 +210,21 @@ const waits: ReadonlyArray<Wait> = [
       Effect.flatMap(ModelChain, (chain) =>
         chain.amend((state) => {
           const provers = { ...state.provers, order: [{ prover: alice, since: 0n }] }
-          const accounts = new Map([[alice, { credit: 0n, reputation: { ...noReputation, amount: 10n ** 9n, updates: 3 } }]])
-          const effects = state.provers.order.length > 0 ? [] : [{ _tag: "ProverRegistered", prover: alice, position: 0 }]
-          return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation: { amount: 10n ** 10n, at: 0n } } }, effects }
+          const accounts = new Map([[alice, {
+            credit: 0n,
+            reputation: { ...noReputation, amount: 10n ** 9n, updates: 3 }
+          }]])
+          const effects = state.provers.order.length > 0
+            ? []
+            : [{ _tag: "ProverRegistered", prover: alice, position: 0 }]
+          return {
+            state: {
+              ...state,
+              provers,
+              vault: { ...state.vault, accounts, totalReputation: { amount: 10n ** 10n, at: 0n } }
+            },
+            effects
+          }
         })),
     // Three quarters of the first hour.
     inTheMiddle: () => from(45 * minute),
@@ -187,7 +235,11 @@ const waits: ReadonlyArray<Wait> = [
     name: "CP-4: for the deadline of what it cannot prove",
     world: { ...twoBlocks, parameters: { ...defaultParameters, proofDeadline: 8 * hour } },
     node: { settling: { blocksPerUpdate: 2, patience: "10 minutes" }, tick: "1 minute" },
-    before: (node) => Ref.set(node.prover.failure, (block) => new ProvingFailed({ subject: `block ${block}`, reason: "never", retry: false })),
+    before: (node) =>
+      Ref.set(
+        node.prover.failure,
+        (block) => new ProvingFailed({ subject: `block ${block}`, reason: "never", retry: false })
+      ),
     inTheMiddle: () => from(7 * hour),
     after: () => Effect.flatMap(ModelLedger, ({ halted }) => Ref.set(halted, true)),
     horizon: 3 * hour,
@@ -211,7 +263,10 @@ const outcomeOf = (wait: Wait, disturbed: boolean) =>
         if (wait.after !== undefined) yield* wait.after(node)
         yield* pass(wait.horizon)
         yield* assertSound(node)
-        return { deeds: yield* deedsOf(alice), updates: (yield* said("StateUpdated")).map(({ from, submitter, to }) => ({ from, submitter, to })) }
+        return {
+          deeds: yield* deedsOf(alice),
+          updates: (yield* said("StateUpdated")).map(({ from, submitter, to }) => ({ from, submitter, to }))
+        }
       }).pipe(Effect.provide(worldOf(wait.name, wait.world)), Effect.provide(quietly))
     ),
     { seed: wait.name }

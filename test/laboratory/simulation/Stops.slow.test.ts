@@ -30,30 +30,38 @@ const startProver = Effect.fnUntraced(function*(place: number, refuses: (block: 
 })
 
 for (const shares of [true, false]) {
-  virtual(`provers stop an update beyond it, and go on when ${shares ? "a peer has proven" : "a stranger has settled"} it`, () =>
-    Effect.gen(function*() {
-      const stopped = yield* Effect.forEach([1, 2], (place) => startProver(place, (block) => block === 3))
-      yield* pass(15 * minute)
-      assert.strictEqual(yield* tip, 2)
-      for (const { furthest } of stopped) assert.isAtMost(yield* furthest, 5)
-      yield* startProver(3, (block) => block > 4, shares)
-      yield* until("the last update", Effect.map(tip, (number) => number === length), { within: "20 minutes" })
-    }).pipe(Effect.provide(world("a stop"))))
+  virtual(
+    `provers stop an update beyond it, and go on when ${shares ? "a peer has proven" : "a stranger has settled"} it`,
+    () =>
+      Effect.gen(function*() {
+        const stopped = yield* Effect.forEach([1, 2], (place) => startProver(place, (block) => block === 3))
+        yield* pass(15 * minute)
+        assert.strictEqual(yield* tip, 2)
+        for (const { furthest } of stopped) assert.isAtMost(yield* furthest, 5)
+        yield* startProver(3, (block) => block > 4, shares)
+        yield* until("the last update", Effect.map(tip, (number) => number === length), { within: "20 minutes" })
+      }).pipe(Effect.provide(world("a stop")))
+  )
 }
 
-virtual("a prover goes on when a revert has replaced it, although a successor is pending", () =>
-  Effect.gen(function*() {
-    const chain = yield* ModelChain
-    yield* chain.amend((state, at) => {
-      const named = { stateUpdate: simulatedAccount(0x51), systems: state.systems, dueAt: at + BigInt(100 * hour) }
-      const event = { _tag: "SuccessorNamed", successor: named.stateUpdate, dueAt: named.dueAt }
-      return { state: { ...state, office: { ...state.office, named } }, effects: [event] }
-    })
-    let isReverted = false
-    const { furthest } = yield* startProver(1, (block) => block === 3 && !isReverted)
-    yield* pass(50 * minute)
-    assert.deepStrictEqual([yield* tip, yield* furthest], [2, 5])
-    yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length === 1), { within: "1 hour" })
-    isReverted = true
-    yield* until("later updates", Effect.map(tip, (number) => number >= 8), { within: "20 minutes" })
-  }).pipe(Effect.provide(world("a revert", (block) => block !== 3))))
+virtual(
+  "a prover goes on when a revert has replaced it, although a successor is pending",
+  () =>
+    Effect.gen(function*() {
+      const chain = yield* ModelChain
+      yield* chain.amend((state, at) => {
+        const named = { stateUpdate: simulatedAccount(0x51), systems: state.systems, dueAt: at + BigInt(100 * hour) }
+        const event = { _tag: "SuccessorNamed", successor: named.stateUpdate, dueAt: named.dueAt }
+        return { state: { ...state, office: { ...state.office, named } }, effects: [event] }
+      })
+      let isReverted = false
+      const { furthest } = yield* startProver(1, (block) => block === 3 && !isReverted)
+      yield* pass(50 * minute)
+      assert.deepStrictEqual([yield* tip, yield* furthest], [2, 5])
+      yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length === 1), {
+        within: "1 hour"
+      })
+      isReverted = true
+      yield* until("later updates", Effect.map(tip, (number) => number >= 8), { within: "20 minutes" })
+    }).pipe(Effect.provide(world("a revert", (block) => block !== 3)))
+)

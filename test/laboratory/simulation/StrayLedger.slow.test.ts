@@ -16,11 +16,15 @@ const forked = (ledger) => {
   const blocks = (from) =>
     Stream.suspend(() => {
       let parent
-      const other = (header) => parent = parent ? new Header({ ...header, parentHash: parent.hash, timestamp: header.timestamp + 1n }) : header
+      const other = (header) =>
+        parent = parent ? new Header({ ...header, parentHash: parent.hash, timestamp: header.timestamp + 1n }) : header
       return Stream.filter(Stream.map(ledger.blocks(0), other), ({ number }) => number >= from)
     })
   const witness = (number) =>
-    Effect.map(Stream.runCollect(Stream.take(blocks(number - 1), 2)), ([parent, header]) => new BlockWitness({ parent, header, data: null }))
+    Effect.map(
+      Stream.runCollect(Stream.take(blocks(number - 1), 2)),
+      ([parent, header]) => new BlockWitness({ parent, header, data: null })
+    )
   return { blocks, witness }
 }
 
@@ -53,7 +57,8 @@ const checkpoint = until("a checkpoint", Effect.map(said("CheckpointRegistered")
 const settled = (block) => until("an update", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number >= block))
 const slowly = { proofs: { blockTime: () => Duration.minutes(30) } }
 
-const test = (name, body) => virtual(name, () => Effect.provide(Effect.gen(body), worldOf(name, { ledger: { blockTime: Duration.minutes(2) } })))
+const test = (name, body) =>
+  virtual(name, () => Effect.provide(Effect.gen(body), worldOf(name, { ledger: { blockTime: Duration.minutes(2) } })))
 
 describe("the only ledger", () => {
   for (const what of ["stands still", "gives no witnesses", "has the witnesses of other blocks"]) {
@@ -68,7 +73,9 @@ describe("the only ledger", () => {
   test("is contradicted at the start: nothing is proven until it is right", function*() {
     let isRight = false
     yield* checkpoint
-    const node = yield* startNode([(ledger) => ({ blocks: (from) => (isRight ? ledger : forked(ledger)).blocks(from) })])
+    const node = yield* startNode([
+      (ledger) => ({ blocks: (from) => (isRight ? ledger : forked(ledger)).blocks(from) })
+    ])
     yield* pass(12)
     assert.isEmpty(yield* codesOf(node), "a validator may still follow a cut")
     yield* pass(6)
@@ -109,14 +116,20 @@ describe("the only ledger", () => {
 })
 
 describe("a node moves on within 30 seconds from a server that", () => {
-  const cases = [...Object.entries(strays).map(([what, stray]) => [what, [stray]]), ["is one of six strays", Object.values(strays)]]
+  const cases = [...Object.entries(strays).map(([what, stray]) => [what, [stray]]), [
+    "is one of six strays",
+    Object.values(strays)
+  ]]
   for (const [what, servers] of cases) {
     test(what, function*() {
       yield* checkpoint
       const node = yield* startNode([...servers, sound])
       yield* pass(30)
       assert.deepStrictEqual([yield* codesOf(node), yield* sorted(node.prover.begun)], [[], [1, 2]])
-      const price = yield* Effect.provideContext(Effect.flatMap(FeeController, ({ changes }) => present(changes())), node.roles)
+      const price = yield* Effect.provideContext(
+        Effect.flatMap(FeeController, ({ changes }) => present(changes())),
+        node.roles
+      )
       assert.strictEqual(price.block, 2)
       yield* settled(2)
     })

@@ -24,12 +24,17 @@ describe("ST-10: a successor while a revert is announced", () => {
         tick: "1 minute"
       })
       yield* node.start
-      yield* until("the announcement", Effect.map(said("RevertAnnounced"), (all) => all.length > 0), { every: "10 seconds" })
+      yield* until("the announcement", Effect.map(said("RevertAnnounced"), (all) => all.length > 0), {
+        every: "10 seconds"
+      })
       const { amend } = yield* ModelChain
       const at = BigInt(Math.ceil((yield* Clock.currentTimeMillis) / 1_000))
       yield* amend((state) =>
         Result.getOrThrow(
-          step({ ...state, office: { ...state.office, named: { ...successor, dueAt: at } } }, { _tag: "InstallSuccessor", sender: prover(8), at })
+          step(
+            { ...state, office: { ...state.office, named: { ...successor, dueAt: at } } },
+            { _tag: "InstallSuccessor", sender: prover(8), at }
+          )
         )
       )
       yield* pass(10 * hour)

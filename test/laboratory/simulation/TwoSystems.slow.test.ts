@@ -1,4 +1,7 @@
-/** Whole nodes with two proof systems: one proves updates, the other redundancy turns (RW-4), until the first is switched off (ST-11). */
+/**
+ * Whole nodes with two proof systems: one proves updates, the other redundancy turns (RW-4), until the first is
+ * switched off (ST-11).
+ */
 import { assert, describe } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Stream } from "effect"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
@@ -28,7 +31,10 @@ const world = (seed: string, length: number) =>
   })
 
 /** Merges take a minute in the second system, and nothing in the first. */
-const both: Pick<OperatorOptions, "settling" | "secondProofs"> = { settling: { blocksPerUpdate: 2 }, secondProofs: { mergeTime: Duration.minutes(1) } }
+const both: Pick<OperatorOptions, "settling" | "secondProofs"> = {
+  settling: { blocksPerUpdate: 2 },
+  secondProofs: { mergeTime: Duration.minutes(1) }
+}
 
 const now = <A, E>(changes: Stream.Stream<A, E>) => Effect.flatMap(Stream.runHead(changes), Effect.fromOption)
 
@@ -36,7 +42,12 @@ describe("a rollup with two proof systems", () => {
   virtual("RW-4: the holder's redundant proof is of the other system than the update's", () =>
     Effect.gen(function*() {
       const first = yield* makeOperator({ ...both, name: "alice", account: alice })
-      const second = yield* makeOperator({ ...both, name: "bob", account: bob, proofs: { blockTime: () => Duration.minutes(30) } })
+      const second = yield* makeOperator({
+        ...both,
+        name: "bob",
+        account: bob,
+        proofs: { blockTime: () => Duration.minutes(30) }
+      })
       yield* first.start
       yield* second.start
       yield* until("the redundant proof", Effect.map(said("RedundancyProven"), (all) => all.length === 1))
@@ -88,16 +99,23 @@ describe("a rollup with two proof systems", () => {
         account: alice,
         provider: (l1) =>
           stubOf(l1, {
-            takesProofs: (system, keys, contract) => contract === undefined ? l1.takesProofs(system, keys) : Effect.succeed(system === ultrahonk.id)
+            takesProofs: (system, keys, contract) =>
+              contract === undefined ? l1.takesProofs(system, keys) : Effect.succeed(system === ultrahonk.id)
           })
       })
       yield* operator.start
       yield* (yield* ModelChain).amend((state) => ({
-        state: { ...state, office: { ...state.office, named: { stateUpdate: bob, systems: state.systems, dueAt: 604_800n } } },
+        state: {
+          ...state,
+          office: { ...state.office, named: { stateUpdate: bob, systems: state.systems, dueAt: 604_800n } }
+        },
         effects: [{ _tag: "SuccessorNamed", successor: bob, dueAt: 604_800n }]
       }))
       yield* pass(minute)
-      assert.deepStrictEqual((yield* now(operator.alarms.changes)).map(({ cause }) => "takesProofs" in cause && cause.takesProofs), [true])
+      assert.deepStrictEqual(
+        (yield* now(operator.alarms.changes)).map(({ cause }) => "takesProofs" in cause && cause.takesProofs),
+        [true]
+      )
     }).pipe(Effect.provide(world("successor", 2))))
 
   virtual("OC-1: a prover that has only the other system is not blamed for its proofs", () =>
@@ -114,7 +132,10 @@ describe("a rollup with two proof systems", () => {
       const { gossip } = yield* now(Context.get(first.roles, ProofExchange).changes())
       assert.deepStrictEqual(gossip.cutOff, [])
     }).pipe(Effect.provide(Layer.merge(
-      worldOf("one system", { ledger: { length: 60, blockTime: Duration.seconds(10) }, chain: { proofSystems: ["groth16", "ultrahonk"] } }),
+      worldOf("one system", {
+        ledger: { length: 60, blockTime: Duration.seconds(10) },
+        chain: { proofSystems: ["groth16", "ultrahonk"] }
+      }),
       layerNetwork()
     ))))
 
@@ -157,7 +178,10 @@ describe("a rollup with two proof systems", () => {
       const capacity = Effect.map(now(Context.get(operator.roles, ProverPool).changes()), ({ capacity }) => capacity)
       assert.strictEqual(yield* capacity, 1, "one slot is for the proofs of updates")
       const proofSystems = [`groth16:${Context.get(operator.ports, ProofSystem).verifyingKeys}`]
-      yield* operator.jobs.host({ name: "another", can: { sizes: ["small", "big"], cores: 2, memory: 4_096, proofSystems, slots: 1 } })
+      yield* operator.jobs.host({
+        name: "another",
+        can: { sizes: ["small", "big"], cores: 2, memory: 4_096, proofSystems, slots: 1 }
+      })
       yield* pass(10)
       assert.strictEqual(yield* capacity, 2, "a host that does not merge has no such slot")
     }).pipe(Effect.provide(world("capacity", 2))))

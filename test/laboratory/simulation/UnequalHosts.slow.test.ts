@@ -23,7 +23,10 @@ const startCluster = Effect.fnUntraced(function*(first, second) {
   const scope = yield* Scope.fork(yield* Effect.scope)
   const worker = ProvingWorker.layer.pipe(
     Layer.provideMerge(ModelProofs.layer(second)),
-    Layer.provide([RoleFibers.layer, Layer.succeed(ProvingHost, { name: "second", sizes: ["small", "big"], cores: 2, memory: 1_000_000 })])
+    Layer.provide([
+      RoleFibers.layer,
+      Layer.succeed(ProvingHost, { name: "second", sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
+    ])
   )
   const built = yield* Effect.provideContext(Layer.buildWithScope(Layer.fresh(worker), scope), operator.ports)
   const view = Effect.flatMap(Stream.runHead(Context.get(operator.roles, TreePlanner).changes()), Effect.fromOption)
@@ -46,7 +49,12 @@ const startCluster = Effect.fnUntraced(function*(first, second) {
 })
 
 const blocksEvery = (seconds) =>
-  Effect.provide(worldOf("hosts", { ledger: { blockTime: Duration.seconds(seconds), length: 1_000 }, chain: { slot: Duration.seconds(12) } }))
+  Effect.provide(
+    worldOf("hosts", {
+      ledger: { blockTime: Duration.seconds(seconds), length: 1_000 },
+      chain: { slot: Duration.seconds(12) }
+    })
+  )
 
 virtual("ND-4: CPUs never hold up the tip beside a rig, and prove when the rig is gone", () =>
   Effect.gen(function*() {
@@ -62,12 +70,15 @@ virtual("ND-4: CPUs never hold up the tip beside a rig, and prove when the rig i
     expect(cluster.proofs()[0]).toBe(2)
   }).pipe(blocksEvery(24)))
 
-virtual("ND-4, OC-3: a rig and a farm keep up with a block every 12 s, which neither can alone", () =>
-  Effect.gen(function*() {
-    const cluster = yield* startCluster(rig, farm)
-    expect(yield* cluster.lagIn(15)).toBeLessThanOrEqual(14)
-    expect(Math.min(...cluster.proofs())).toBeGreaterThanOrEqual(15)
-  }).pipe(blocksEvery(12)))
+virtual(
+  "ND-4, OC-3: a rig and a farm keep up with a block every 12 s, which neither can alone",
+  () =>
+    Effect.gen(function*() {
+      const cluster = yield* startCluster(rig, farm)
+      expect(yield* cluster.lagIn(15)).toBeLessThanOrEqual(14)
+      expect(Math.min(...cluster.proofs())).toBeGreaterThanOrEqual(15)
+    }).pipe(blocksEvery(12))
+)
 
 virtual("ND-4: an equal host that seems very slow after a hard block gets work again", () =>
   Effect.gen(function*() {

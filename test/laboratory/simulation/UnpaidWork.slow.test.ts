@@ -30,7 +30,8 @@ describe("RW-4: a redundancy turn", () => {
       yield* pass(5 * minute)
       return (yield* Ref.get(second.prover.begun)).toSorted()
     })
-  const at = (gasPrice) => Effect.provide(worldOf("turn", { ledger: { length: 2 }, provers: [alice, bob], chain: { gasPrice } }))
+  const at = (gasPrice) =>
+    Effect.provide(worldOf("turn", { ledger: { length: 2 }, provers: [alice, bob], chain: { gasPrice } }))
 
   virtual("is proven and sent if it pays for gas and proving", () =>
     Effect.gen(function*() {
@@ -66,7 +67,11 @@ describe("OC-3: full blocks raise the price above a node's own", () => {
   const ledger = { length: 12, blockTime: Duration.seconds(30), demand: () => 64_000n }
   const provesFirst = (unblockAtLoss) =>
     Effect.gen(function*() {
-      const node = yield* makeOperator({ name: "alice", account: alice, planning: { ...asking(30n * gwei), unblockAtLoss } })
+      const node = yield* makeOperator({
+        name: "alice",
+        account: alice,
+        planning: { ...asking(30n * gwei), unblockAtLoss }
+      })
       yield* node.start
       yield* pass(15 * minute)
       return (yield* Ref.get(node.prover.begun)).includes(1)

@@ -27,46 +27,60 @@ const machine = ([seconds, capacity], seed) => ({
 
 /** A node with the product's defaults, which needs so many seconds for a block, and has so many workers. */
 const nodeOf = (i, speed, { proofs, seed = "", ...more } = {}) =>
-  makeOperator({ name: `prover-${i}`, account: accounts[i], proofs: { ...machine(speed, `${seed}${i}`), ...proofs }, ...more })
-
-export const startRival = (i, speed, more) => Effect.tap(Effect.flatMap(nodeOf(i, speed, more), connected(i)), ({ start }) => start)
-
-/** Its `service` has the price of each kind of proof and of single blocks, its fault if it has one, and the proofs that it has sold. */
-export const startBuyer = Effect.fnUntraced(function*(speed, { atLoss = false, dailyBudget = 10n ** 18n, prices, ...more } = {}) {
-  const service = { prices: { ...usualPrices, ...prices }, fault: undefined, loses: 0, sold: [], asked: 0 }
-  const bought = (kind, make) => (...inputs) =>
-    Effect.gen(function*() {
-      yield* Effect.sleep("1 second")
-      if (service.fault) return yield* new ProvingFailed({ subject: kind, reason: service.fault, retry: true, byService: true })
-      const purse = yield* Purse
-      const block = inputs[0].header?.number
-      if (purse.latest() === undefined || block === service.loses) {
-        service.asked++
-        const cost = service.prices[block] ?? service.prices[kind]
-        yield* purse.buy("an order", cost)
-        service.sold.push({ kind, cost, block })
-      }
-      if (block !== service.loses) return yield* make(...inputs)
-      yield* purse.conclude("lost")
-      return yield* new ProvingFailed({ subject: kind, reason: "the order gave no proof", retry: true })
-    })
-  const programs = (model) => ({
-    ...model,
-    proveBlock: bought("block", model.proveBlock),
-    merge: bought("merge", model.merge),
-    proveForL1: bought("submission", model.proveForL1)
+  makeOperator({
+    name: `prover-${i}`,
+    account: accounts[i],
+    proofs: { ...machine(speed, `${seed}${i}`), ...proofs },
+    ...more
   })
-  const node = yield* Effect.flatMap(nodeOf(0, speed, { ...more, programs }), connected(0))
-  const book = yield* Effect.provideContext(openPurchases({ dailyBudget, atLoss }), node.ports)
-  const start = Effect.provideService(node.start, Purchases, book)
-  yield* start
-  return { ...node, start, service, book }
-})
+
+export const startRival = (i, speed, more) =>
+  Effect.tap(Effect.flatMap(nodeOf(i, speed, more), connected(i)), ({ start }) => start)
+
+/**
+ * Its `service` has the price of each kind of proof and of single blocks, its fault if it has one, and the proofs that
+ * it has sold.
+ */
+export const startBuyer = Effect.fnUntraced(
+  function*(speed, { atLoss = false, dailyBudget = 10n ** 18n, prices, ...more } = {}) {
+    const service = { prices: { ...usualPrices, ...prices }, fault: undefined, loses: 0, sold: [], asked: 0 }
+    const bought = (kind, make) => (...inputs) =>
+      Effect.gen(function*() {
+        yield* Effect.sleep("1 second")
+        if (service.fault)
+          return yield* new ProvingFailed({ subject: kind, reason: service.fault, retry: true, byService: true })
+        const purse = yield* Purse
+        const block = inputs[0].header?.number
+        if (purse.latest() === undefined || block === service.loses) {
+          service.asked++
+          const cost = service.prices[block] ?? service.prices[kind]
+          yield* purse.buy("an order", cost)
+          service.sold.push({ kind, cost, block })
+        }
+        if (block !== service.loses) return yield* make(...inputs)
+        yield* purse.conclude("lost")
+        return yield* new ProvingFailed({ subject: kind, reason: "the order gave no proof", retry: true })
+      })
+    const programs = (model) => ({
+      ...model,
+      proveBlock: bought("block", model.proveBlock),
+      merge: bought("merge", model.merge),
+      proveForL1: bought("submission", model.proveForL1)
+    })
+    const node = yield* Effect.flatMap(nodeOf(0, speed, { ...more, programs }), connected(0))
+    const book = yield* Effect.provideContext(openPurchases({ dailyBudget, atLoss }), node.ports)
+    const start = Effect.provideService(node.start, Purchases, book)
+    yield* start
+    return { ...node, start, service, book }
+  }
+)
 
 /** The proofs for which L1 has paid an account, by kind. A redundant proof counts once for each of its paid blocks. */
 export const paidProofs = ({ account }) =>
   Effect.map(said("Credited"), (all) => {
-    const kinds = all.filter((credit) => credit.account === account && ["leaf", "merge", "submission", "redundancy"].includes(credit.kind))
+    const kinds = all.filter((credit) =>
+      credit.account === account && ["leaf", "merge", "submission", "redundancy"].includes(credit.kind)
+    )
     return Object.groupBy(kinds, ({ kind }) => kind)
   })
 
@@ -84,7 +98,10 @@ export const inMarket = ({ blocks, isLed = false, provers, seed = "buying" }) =>
   ))
 }
 
-/** Lets a buyer and its rivals settle some blocks. Returns how many proofs it has bought, and how many L1 has paid it for. */
+/**
+ * Lets a buyer and its rivals settle some blocks. Returns how many proofs it has bought, and how many L1 has paid it
+ * for.
+ */
 export const buyBeside = ({ blocks, buyer: speed, isLed, rivals, seed }) =>
   Effect.gen(function*() {
     const options = { seed, settling: { blocksPerUpdate: 8 } }

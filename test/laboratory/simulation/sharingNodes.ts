@@ -17,7 +17,13 @@ export const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 
 export const proofs = { blockTime: () => Duration.seconds(2), capacity: 2 }
 
 export const operatorOf = (i, settling, more = {}) =>
-  makeOperator({ name: `prover-${i}`, account: accounts[i], proofs, settling: { redundancy: false, ...settling }, ...more })
+  makeOperator({
+    name: `prover-${i}`,
+    account: accounts[i],
+    proofs,
+    settling: { redundancy: false, ...settling },
+    ...more
+  })
 
 /** Makes an operator's start join the network. */
 export const connected = (i) =>
@@ -29,13 +35,19 @@ export const connected = (i) =>
     return { ...operator, start }
   })
 
-export const startSharing = (i, settling, more = {}) => operatorOf(i, settling, more).pipe(Effect.flatMap(connected(i)), Effect.tap(({ start }) => start))
+export const startSharing = (i, settling, more = {}) =>
+  operatorOf(i, settling, more).pipe(Effect.flatMap(connected(i)), Effect.tap(({ start }) => start))
 
 const first = (stream) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
 export const alarmsOf = ({ alarms }) => Effect.map(first(alarms.changes), (all) => all.map(({ cause }) => cause._tag))
-export const idleOf = ({ roles }) => Effect.map(first(Context.get(roles, TreePlanner).changes()), ({ idle }) => explainIdle(idle))
+export const idleOf = ({ roles }) =>
+  Effect.map(first(Context.get(roles, TreePlanner).changes()), ({ idle }) => explainIdle(idle))
 export const begunBy = ({ prover }) => Ref.get(prover.begun)
 export const tip = Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number ?? 0)
-export const settledTo = (number) => until(`block ${number} is settled`, Effect.map(tip, (at) => at >= number), { every: "5 seconds" })
+export const settledTo = (number) =>
+  until(`block ${number} is settled`, Effect.map(tip, (at) => at >= number), { every: "5 seconds" })
 export const paidBlocks = ({ account }) =>
-  Effect.map(said("Credited"), (all) => all.flatMap((credit) => credit.account === account && credit.kind === "leaf" ? [credit.block] : []))
+  Effect.map(
+    said("Credited"),
+    (all) => all.flatMap((credit) => credit.account === account && credit.kind === "leaf" ? [credit.block] : [])
+  )

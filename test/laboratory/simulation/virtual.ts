@@ -14,4 +14,5 @@ export const virtual = <A, E>(name: string, program: () => Effect.Effect<A, E, S
   })
 
 /** Lets virtual time pass, and everything that happens in it. */
-export const pass = (time: number | Duration.Input) => Effect.andThen(Effect.sleep(typeof time === "number" ? Duration.seconds(time) : time), quiet)
+export const pass = (time: number | Duration.Input) =>
+  Effect.andThen(Effect.sleep(typeof time === "number" ? Duration.seconds(time) : time), quiet)

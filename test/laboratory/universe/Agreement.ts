@@ -57,7 +57,9 @@ const planner: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) 
 const pool: Part = Effect.fnUntraced(function*({ node }) {
   const status = yield* present(Context.get(node.operator.roles, ProverPool).changes())
   // Over SQLite, a host sends no heartbeat after its last job, so the other host would show that job for ever.
-  const running = node.hosts.length > 1 ? yield* node.operator.jobs.list({ states: ["running"], most: 9 }) : status.running
+  const running = node.hosts.length > 1
+    ? yield* node.operator.jobs.list({ states: ["running"], most: 9 })
+    : status.running
   return {
     hosts: [status.hosts.length, node.hosts.length],
     "running jobs": [running.length, 0],

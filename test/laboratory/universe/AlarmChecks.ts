@@ -5,7 +5,17 @@
 import type { Alarm } from "../../../src/domain/Alarm.ts"
 import type { ConditionCode } from "../../../src/domain/Condition.ts"
 import { mustRecover } from "./Economy.ts"
-import { endOf, type Fault, type FaultOf, faultsOf, hits, type LedgerFault, type Plan, type ProverFault, type ProviderFault } from "./Plan.ts"
+import {
+  endOf,
+  type Fault,
+  type FaultOf,
+  faultsOf,
+  hits,
+  type LedgerFault,
+  type Plan,
+  type ProverFault,
+  type ProviderFault
+} from "./Plan.ts"
 
 /** A node and its surroundings at one moment. Times are in seconds. */
 export interface Moment {
@@ -49,7 +59,10 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   // Only the next proof can show that the prover works again.
   ProverFailing: { by: [...provingFaults, "crashingData"], lingers: Infinity },
   JobQuarantined: { by: [...provingFaults, "LedgerWrong"], lingers: Infinity },
-  NodeUntimed: { by: [...provingFaults, "LedgerWrong", "LedgerOutage", "Underpriced", "CostlyBlock"], lingers: Infinity },
+  NodeUntimed: {
+    by: [...provingFaults, "LedgerWrong", "LedgerOutage", "Underpriced", "CostlyBlock"],
+    lingers: Infinity
+  },
   ProofServiceFailing: refusedOrders,
   // The same holds for the next update. `Agreement.ts` checks that a success ends these alarms.
   ProofRefused: { by: ["wrongBuild", "KeyUpgrade"], lingers: Infinity },
@@ -86,7 +99,9 @@ const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
 /** Whether an operator's own limits explain an alarm. It may then outlast the run. */
 export const followsFromLimits = (plan: Plan, prover: number, code: ConditionCode): boolean => {
   const { allowance, funds } = plan.provers[prover]!
-  return code === "LossAllowanceLow" ? allowance < 100 : funds !== undefined && ["AccountLow", "AccountEmpty"].includes(code)
+  return code === "LossAllowanceLow"
+    ? allowance < 100
+    : funds !== undefined && ["AccountLow", "AccountEmpty"].includes(code)
 }
 
 const hasCause = ({ lateAt, now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
@@ -116,7 +131,8 @@ const hasCause = ({ lateAt, now, plan, prover, stalledUntil, stallsSince }: Mome
   // A node without L1's news still believes in the checkpoints that a revert has ended.
   const missesCheckpoint = cause._tag === "LedgerContradicted" ||
     (cause._tag === "LedgerUnavailable" && cause.reason.startsWith("L1 has a checkpoint"))
-  const mayMissRevert = () => recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
+  const mayMissRevert = () =>
+    recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
   if (missesCheckpoint && mayMissRevert()) return true
   if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
   if (cause._tag === "ProviderFailing" && recently(refutedLogs)) return true
@@ -208,7 +224,8 @@ export const unnamedFault = (moment: Moment): string | undefined => {
   const isOutvoted = ({ provers }: FaultOf<"ClockJump">) => 2 * (provers.length - 1) <= plan.provers.length - 1
   const isClockOff = soleFaults(moment, 3 * minute)
     .some((fault) => fault._tag === "ClockJump" && Math.abs(fault.by) >= minute && isOutvoted(fault))
-  if (isClockOff && lacks(["ClockOff"])) return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
+  if (isClockOff && lacks(["ClockOff"]))
+    return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
   // A node need not notice a fault of a part that it has no work for.
   const [fault] = now - stallsSince > 10 * minute && mustRecover(plan) ? soleFaults(moment, 10 * minute) : []
   // Rows that a node deletes make room in its database, which then works for a while on a full disk.
@@ -222,5 +239,7 @@ export const needlessStall = (moment: Moment): string | undefined => {
   const { now, plan, stallsSince } = moment
   const [fault] = now - stallsSince > 15 * minute ? soleFaults(moment, 15 * minute) : []
   const isHarmless = fault?._tag === "ParkedUpdate" || fault?._tag === "HostDown" || fault?._tag === "ClockJump"
-  return isHarmless && mustRecover(plan) && faultsOf(plan, "UnprovableBlock").length === 0 ? `${fault._tag} stops the tip` : undefined
+  return isHarmless && mustRecover(plan) && faultsOf(plan, "UnprovableBlock").length === 0
+    ? `${fault._tag} stops the tip`
+    : undefined
 }

@@ -7,7 +7,16 @@ import { ProverPool } from "../../../src/prover/roles/pool/ProverPool.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { eventsIn } from "./ChainChecks.ts"
-import { atMost, type Comparison, isCalm, ownTransactions, type Part, present, timeOfBlock, type Truth } from "./Truth.ts"
+import {
+  atMost,
+  type Comparison,
+  isCalm,
+  ownTransactions,
+  type Part,
+  present,
+  timeOfBlock,
+  type Truth
+} from "./Truth.ts"
 
 const slowest = (seconds: ReadonlyArray<number>): number => Math.max(0, ...seconds)
 
@@ -48,8 +57,12 @@ const pace: Part = Effect.fnUntraced(function*(truth) {
 
 const slotsWithUnusedTurn = ({ blocks, node }: Truth): number => {
   const used = new Set(eventsIn(blocks, "RedundancyProven").map(({ to }) => to))
-  const turns = eventsIn(blocks, "RedundancyOpened").filter(({ holder, to }) => holder === node.operator.account && !used.has(to))
-  return blocks.filter(({ timestamp }) => turns.some(({ at, closesAt }) => at.timestamp <= timestamp && timestamp < closesAt)).length
+  const turns = eventsIn(blocks, "RedundancyOpened").filter(({ holder, to }) =>
+    holder === node.operator.account && !used.has(to)
+  )
+  return blocks.filter(({ timestamp }) =>
+    turns.some(({ at, closesAt }) => at.timestamp <= timestamp && timestamp < closesAt)
+  ).length
 }
 
 const thrift: Part = Effect.fnUntraced(function*(truth) {

@@ -33,10 +33,19 @@ const duringDispute = ({ journal }: Run, { alarms }: Node): string | undefined =
 const reverted = new WeakMap<object, ReadonlySet<string>>()
 
 /** A call gets a fifth more gas than it needs, with any of the plan's provers as new payees. */
-const wrongGas = ({ plan: { economy = "Osaka", provers } }: Run, { call, gas }: ModelTransaction, widens: boolean): string | undefined => {
-  const needs = Array.from({ length: provers.length + 2 }, (_, payees) => modelGas(call) + BigInt(payees) * forkGas[economy].newPayee)
+const wrongGas = (
+  { plan: { economy = "Osaka", provers } }: Run,
+  { call, gas }: ModelTransaction,
+  widens: boolean
+): string | undefined => {
+  const needs = Array.from(
+    { length: provers.length + 2 },
+    (_, payees) => modelGas(call) + BigInt(payees) * forkGas[economy].newPayee
+  )
   if (widens && gas >= needs[0]! * 12n / 10n && gas <= needs.at(-1)! * 108n / 10n) return undefined
-  return call.kind === "nothing" || needs.some((need) => gas === need * 12n / 10n) ? undefined : `with ${gas} gas for ${needs[0]}`
+  return call.kind === "nothing" || needs.some((need) => gas === need * 12n / 10n)
+    ? undefined
+    : `with ${gas} gas for ${needs[0]}`
 }
 
 /** A first offer has the usual tip, and lets the base fee double, unless the call is not worth that. */
@@ -45,7 +54,9 @@ const wrongFirstOffer = ({ call, maxFeePerGas, maxPriorityFeePerGas }: ModelTran
   const most = usualGasPrice + baseFee
   const least = ["update", "redundant", "claim"].includes(call.kind) ? usualGasPrice : most
   if (maxFeePerGas < least || maxFeePerGas > most) return `at ${maxFeePerGas} wei, while gas costs ${usualGasPrice}`
-  return maxPriorityFeePerGas === usualGasPrice - baseFee ? undefined : `with a priority fee of ${maxPriorityFeePerGas} wei`
+  return maxPriorityFeePerGas === usualGasPrice - baseFee
+    ? undefined
+    : `with a priority fee of ${maxPriorityFeePerGas} wei`
 }
 
 /** A replacement offers an eighth more of both fees. */
@@ -58,7 +69,8 @@ const wrongRaise = (next: ModelTransaction, before: ModelTransaction): string | 
 export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"] => {
   const { journal, plan } = run
   const wrongFirst = (signed: ModelTransaction) => {
-    const hasUsualPrice = [...faultsOf(plan, "FeeSpike"), ...faultsOf(plan, "TipSpike")].length === 0 && node.script === undefined
+    const hasUsualPrice = [...faultsOf(plan, "FeeSpike"), ...faultsOf(plan, "TipSpike")].length === 0 &&
+      node.script === undefined
     return duringDispute(run, node) ?? (hasUsualPrice ? wrongFirstOffer(signed) : undefined)
   }
   const check = (replaces: boolean, wrong: Rule) => ({ hash, raw }: SignedTransaction) =>
@@ -74,7 +86,8 @@ export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"
     sign: (...call) => Effect.tap(l1.sign(...call), check(false, wrongFirst)),
     receipt: (hash) =>
       Effect.map(l1.receipt(hash), (found) => {
-        if (found._tag === "Some" && !found.value.succeeded) reverted.set(node.records, new Set([...reverted.get(node.records) ?? [], hash]))
+        if (found._tag === "Some" && !found.value.succeeded)
+          reverted.set(node.records, new Set([...reverted.get(node.records) ?? [], hash]))
         return found
       }),
     resign: (before, gas, fees) => {

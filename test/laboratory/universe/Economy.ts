@@ -11,14 +11,17 @@ import { blockGas, blockTime, floorOf, parametersOf, usualGasPrice } from "./Wor
 /** Blocks at the floor pay it, and underpriced ones do not. */
 export const reservationPriceOf = (plan: Plan): bigint => floorOf(plan) * 2n / 5n
 
-export const allowanceOf = (plan: Plan, prover: number): bigint => BigInt(plan.provers[prover].allowance ?? 0) * reservationPriceOf(plan) * blockGas
+export const allowanceOf = (plan: Plan, prover: number): bigint =>
+  BigInt(plan.provers[prover].allowance ?? 0) * reservationPriceOf(plan) * blockGas
 
 export const fundsFor = (updates: number): bigint => BigInt(updates) * 1_000_000n * usualGasPrice
 
-export const isCostly = (plan: Plan, block: number): boolean => faultsOf(plan, "CostlyBlock").some(({ at }) => block === 1 + Math.floor(at / blockTime))
+export const isCostly = (plan: Plan, block: number): boolean =>
+  faultsOf(plan, "CostlyBlock").some(({ at }) => block === 1 + Math.floor(at / blockTime))
 
 /** What a service charges for a block. A costly one takes twice the fees of a full block. */
-export const chargeFor = (plan: Plan, block: number): bigint => isCostly(plan, block) ? 2n * floorOf(plan) * blockGas : prices.block
+export const chargeFor = (plan: Plan, block: number): bigint =>
+  isCostly(plan, block) ? 2n * floorOf(plan) * blockGas : prices.block
 
 /** Whether some prover can bear each of a plan's losses. Otherwise the limits may rightly stop the rollup. */
 export const mustRecover = ({ economy, provers }: Plan): boolean =>

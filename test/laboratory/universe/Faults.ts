@@ -36,7 +36,8 @@ const adjustWorld = Effect.fnUntraced(function*({ journal, plan }: Run, nodes: R
   yield* Ref.set((yield* ModelChain).gasPrice, usualGasPrice * BigInt(factor))
   const [spike] = active("TipSpike")
   const suggested = spike ? usualGasPrice * BigInt(spike.factor) : usualTips.suggested
-  if (plan.economy) yield* Ref.set((yield* ModelChain).tips, { suggested, wanted: spike?.wanted ? suggested : usualTips.wanted })
+  if (plan.economy)
+    yield* Ref.set((yield* ModelChain).tips, { suggested, wanted: spike?.wanted ? suggested : usualTips.wanted })
   yield* Ref.set((yield* ModelLedger).sick, active("LedgerOutage").length > 0)
   const partitions = active("Partition")
   const sides = new Map(nodes.map(({ name, prover }) => [name, partitions.map((each) => hits(each, prover)).join()]))
@@ -59,7 +60,9 @@ const adjustClock = ({ journal, plan }: Run, { prover, time }: Node) =>
 
 const adjustProcess = Effect.fnUntraced(function*({ journal, plan }: Run, node: Node, host: number) {
   const isDown = suffers(plan, "Kill", node.prover, journal.now) ||
-    faultsOf(plan, "HostDown").some((fault) => fault.host === host && hits(fault, node.prover) && isActive(fault, journal.now))
+    faultsOf(plan, "HostDown").some((fault) =>
+      fault.host === host && hits(fault, node.prover) && isActive(fault, journal.now)
+    )
   yield* isDown ? node.stopHost(host) : node.startHost(host)
 })
 

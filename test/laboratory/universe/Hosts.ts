@@ -80,7 +80,10 @@ export const makeHost = Effect.fnUntraced(function*(
   yield* Ref.set(Context.get(proofs, ModelProver).failure, machines.end)
   const leases = yield* Effect.provideContext(Layer.build(RoleLeases.layer), operator.ports)
   const roles = new Map<string, ChildStatus>()
-  const status = RoleStatus.of({ show: (_, role) => Effect.sync(() => void roles.set(role.name, role)), changes: Stream.never })
+  const status = RoleStatus.of({
+    show: (_, role) => Effect.sync(() => void roles.set(role.name, role)),
+    changes: Stream.never
+  })
 
   const run = Effect.gen(function*() {
     roles.clear()

@@ -120,7 +120,8 @@ export class Machines {
       ...append && {
         append: {
           ...append,
-          prove: (before, blocks, ...rest) => Effect.andThen(check([before], blocks.map(({ witness }) => witness)), append.prove(before, blocks, ...rest))
+          prove: (before, blocks, ...rest) =>
+            Effect.andThen(check([before], blocks.map(({ witness }) => witness)), append.prove(before, blocks, ...rest))
         }
       },
       restart: (part) => Effect.sync(() => void (this.#started[part] = this.#run.journal.now))
@@ -139,7 +140,10 @@ export class Machines {
     if (header?.number > this.#records.settled) this.#records.paidFor.set(header.hash, header)
     if (buys && header) this.#records.bought.add(header.hash)
     if (header) this.#records.abandoned.delete(header.hash)
-    const proof = yield* Effect.onError(proving, () => Effect.sync(() => header && this.#records.abandoned.add(header.hash)))
+    const proof = yield* Effect.onError(
+      proving,
+      () => Effect.sync(() => header && this.#records.abandoned.add(header.hash))
+    )
     if (header) this.#records.finished.add(header.hash)
     return proof
   })

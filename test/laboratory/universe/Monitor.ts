@@ -18,7 +18,9 @@ import { differencesOf, isCalm, ownTransactions } from "./Truth.ts"
 
 /** L1's times of the live checkpoints beyond its tip. */
 const waitingSince = ({ state: { registry, tip } }: ModelBlock): ReadonlyArray<bigint> =>
-  [...registry.records].flatMap(([id, { number, registeredAt }]) => number > tip.number && isLive(registry, id) ? [registeredAt] : [])
+  [...registry.records].flatMap(([id, { number, registeredAt }]) =>
+    number > tip.number && isLive(registry, id) ? [registeredAt] : []
+  )
 
 /** The defects that the faults `Crash` and `LedgerBreaks` end a role with. */
 const injectedDefect = /it was made to fail|the stream of blocks broke/
@@ -74,7 +76,11 @@ class Monitor {
       const moment = { plan, now, prover, runsSince, hasProven, storedAt, alarms, alarmedUntil, ...stall }
       const unexplained = alarms.filter(({ cause }) => !script?.explains.includes(cause._tag))
       const hasUpgrade = plan.faults.some(({ _tag }) => _tag === "KeyUpgrade")
-      const causes = [injectedDefect, ...plan.secondSystem ? [takeOver] : [], ...hasUpgrade ? [/keys that this node lacks/] : []]
+      const causes = [
+        injectedDefect,
+        ...plan.secondSystem ? [takeOver] : [],
+        ...hasUpgrade ? [/keys that this node lacks/] : []
+      ]
       const isDefect = (failure: string) => !causes.some((cause) => cause.test(failure))
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
       // A scenario has exact times of its own.

@@ -24,7 +24,12 @@ const waitingCheckpoints = (blocks: ReadonlyArray<ModelBlock>): ReadonlyArray<Ch
 }
 
 /** A rival's update from the tip to the newest checkpoint, if one waits. */
-export const rivalUpdate = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, rollup: ModelRollup, submitter: Address) => {
+export const rivalUpdate = (
+  { plan }: Run,
+  blocks: ReadonlyArray<ModelBlock>,
+  rollup: ModelRollup,
+  submitter: Address
+) => {
   const { systems, tip } = blocks.at(-1)!.state
   const checkpoints = waitingCheckpoints(blocks)
   const end = checkpoints.at(-1)?.number ?? 0
@@ -33,7 +38,14 @@ export const rivalUpdate = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, ro
   if (first === undefined) return undefined
   const statement = new Statement({ from: parent!.ref, leaves: [first, ...rest] })
   const { id: system } = modelProofSystems[firstSystemOf(plan)]
-  const claim = { system, keys: keysOnL1(systems, system), from: tip.hash, leaves: statement.leaves, mergers: [], path: [] }
+  const claim = {
+    system,
+    keys: keysOnL1(systems, system),
+    from: tip.hash,
+    leaves: statement.leaves,
+    mergers: [],
+    path: []
+  }
   return { statement, submitter, system, tooFew: 0, mergers: [], checkpoints, ancestry: [], proof: modelProofOf(claim) }
 }
 

@@ -45,16 +45,18 @@ export class Placement {
     return up.includes(preferred) ? preferred : up[0]
   }
 
-  readonly #runWhilePlaced = Effect.fnUntraced(function*(this: Placement, host: number, name: string, run: Effect.Effect<void>) {
-    const running = yield* FiberHandle.make()
-    const take = Effect.delay(FiberHandle.run(running, run, { onlyIfMissing: true }), takesAfter)
-    const giveUp = Effect.delay(FiberHandle.clear(running), yieldsAfter)
-    yield* SubscriptionRef.changes(this.#up).pipe(
-      Stream.map((up) => this.#hostOf(name, up) === host),
-      Stream.changes,
-      Stream.switchMap((isHere) => Stream.fromEffect<unknown, never, never>(isHere ? take : giveUp)),
-      Stream.runDrain,
-      Effect.forkScoped
-    )
-  })
+  readonly #runWhilePlaced = Effect.fnUntraced(
+    function*(this: Placement, host: number, name: string, run: Effect.Effect<void>) {
+      const running = yield* FiberHandle.make()
+      const take = Effect.delay(FiberHandle.run(running, run, { onlyIfMissing: true }), takesAfter)
+      const giveUp = Effect.delay(FiberHandle.clear(running), yieldsAfter)
+      yield* SubscriptionRef.changes(this.#up).pipe(
+        Stream.map((up) => this.#hostOf(name, up) === host),
+        Stream.changes,
+        Stream.switchMap((isHere) => Stream.fromEffect<unknown, never, never>(isHere ? take : giveUp)),
+        Stream.runDrain,
+        Effect.forkScoped
+      )
+    }
+  )
 }

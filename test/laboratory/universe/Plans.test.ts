@@ -21,7 +21,11 @@ describe("plans", () => {
     const plans = Array.from({ length: 200 }, (_, seed) => Schema.decodeUnknownSync(Plan)(planOf(seed)))
     const faults = plans.flatMap(({ faults }) => faults)
     assert.hasAllKeys(new Set(faults.map(({ _tag }) => _tag)), Object.keys(Fault.cases))
-    assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults, ...proverFaults, ...ledgerFaults])
+    assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [
+      ...providerFaults,
+      ...proverFaults,
+      ...ledgerFaults
+    ])
   })
 
   test("most seeds of each side play the default rollup, with its leads and its leader's proof time", () => {
@@ -35,7 +39,9 @@ describe("plans", () => {
   })
 
   test("any 100 seeds in a row have a valid plan for every scenario, runs without faults, and runs with a fund", () => {
-    const plans = Array.from({ length: 100 }, (_, at) => plansOf(77 + at)).flat().map((plan) => Schema.decodeUnknownSync(Plan)(plan))
+    const plans = Array.from({ length: 100 }, (_, at) => plansOf(77 + at)).flat().map((plan) =>
+      Schema.decodeUnknownSync(Plan)(plan)
+    )
     assert.hasAllKeys(new Set(plans.flatMap(({ scenario }) => scenario ?? [])), [...scenarioNames])
     const random = plans.filter(({ scenario }) => scenario === undefined)
     assert.isAtLeast(random.filter(isCalm).length, 14)
@@ -43,8 +49,12 @@ describe("plans", () => {
   })
 
   test("some have buyers, several workers, merges, unequal provers and a backlog together, and some a tight budget", () => {
-    const backlogs = Array.from({ length: 200 }, (_, seed) => planOf(seed)).filter(({ backlog, proofs }) => backlog && proofs !== "joined")
-    const fleets = backlogs.map(({ provers }) => provers).filter((all) => all.some(({ buys, workers }) => buys && workers > 2))
+    const backlogs = Array.from({ length: 200 }, (_, seed) => planOf(seed)).filter(({ backlog, proofs }) =>
+      backlog && proofs !== "joined"
+    )
+    const fleets = backlogs.map(({ provers }) => provers).filter((all) =>
+      all.some(({ buys, workers }) => buys && workers > 2)
+    )
     assert.isTrue(fleets.some((all) => all.some(({ slowness }) => slowness > 1)))
     assert.isTrue(fleets.some(([{ budget }]) => budget !== undefined))
   })

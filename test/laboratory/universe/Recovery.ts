@@ -110,8 +110,14 @@ const expectRest = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, World> {
   yield* expectWithin(run, catchUpTime + (yield* backlogTime(run)), "progress", unsettled)
   run.journal.write("RUN", "all checkpoints are settled")
-  const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => [...spareRefusal.by, ...refutedLogs.by].includes(how))
-  const limit = mayLinger ? spareRefusal.lingers : run.plan.provers.some(({ buys }) => buys) ? refusedOrders.lingers : restTime
+  const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) =>
+    [...spareRefusal.by, ...refutedLogs.by].includes(how)
+  )
+  const limit = mayLinger
+    ? spareRefusal.lingers
+    : run.plan.provers.some(({ buys }) => buys)
+    ? refusedOrders.lingers
+    : restTime
   yield* expectWithin(run, limit, "agreement", differing(run, nodes, atRest))
   run.journal.write("RUN", "all nodes are at rest")
 })
@@ -136,13 +142,17 @@ export const expectRecovery = Effect.fnUntraced(function*(
 })
 
 /** Takes the place of the recovery if the only prover's budget cannot pay for it. */
-export const expectBudgetUsed = Effect.fnUntraced(function*(run: Run, node: Node): Effect.fn.Return<void, never, World> {
-  yield* Effect.andThen(awaitEndOfFaults(run), finishLedger(run))
-  yield* Effect.sleep(Duration.seconds(catchUpTime))
-  yield* expectWithin(run, yield* backlogTime(run), "stranded money", strandedByBudget(run, node))
-})
+export const expectBudgetUsed = Effect.fnUntraced(
+  function*(run: Run, node: Node): Effect.fn.Return<void, never, World> {
+    yield* Effect.andThen(awaitEndOfFaults(run), finishLedger(run))
+    yield* Effect.sleep(Duration.seconds(catchUpTime))
+    yield* expectWithin(run, yield* backlogTime(run), "stranded money", strandedByBudget(run, node))
+  }
+)
 
-/** Takes the place of the recovery if no prover need bear a plan's losses. Then all settles, or each node says why not. */
+/**
+ * Takes the place of the recovery if no prover need bear a plan's losses. Then all settles, or each node says why not.
+ */
 export const expectSettledOrAlarmed = Effect.fnUntraced(function*(run: Run, nodes: ReadonlyArray<Node>) {
   yield* Effect.andThen(awaitEndOfFaults(run), finishLedger(run))
   const earliest = run.journal.now + 6 * minute

@@ -124,7 +124,8 @@ const traces: Part = Effect.fnUntraced(function*(truth) {
   const lastClaim = done.findLastIndex(({ transaction }) => transaction.call.kind === "claim")
   const paid = hashesOf(done.slice(0, Math.max(lastClaim, 0)).flatMap(leavesOf))
   const mistimed = done.filter((mined) => leavesOf(mined).length > 0).filter(({ block, hash }) => {
-    const endOf = (stage: Stage) => spans.find((span) => span.stage === stage && span.facts["transaction"] === hash)?.end
+    const endOf = (stage: Stage) =>
+      spans.find((span) => span.stage === stage && span.facts["transaction"] === hash)?.end
     const sent = endOf("sent") ?? Infinity
     const included = endOf("included") ?? Infinity
     const at = timeOfBlock(truth, block)

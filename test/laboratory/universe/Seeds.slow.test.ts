@@ -36,5 +36,8 @@ const folder = new URL("plans/", import.meta.url)
 
 test.each(readdirSync(folder))("the plan %s violates no invariant", async (file) => {
   const { violation } = await runner.run(readPlan(new URL(file, folder)))
-  assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --plan test/laboratory/universe/plans/${file}\``)
+  assert.isUndefined(
+    violation,
+    `${violation?.detail}; see \`npm run -s universe -- --plan test/laboratory/universe/plans/${file}\``
+  )
 })

@@ -23,8 +23,12 @@ export const aroundWork = (system, around) => {
 }
 
 /** Orders a proof, unless an earlier attempt has. */
-export const order = (kind, cost = prices[kind]) => Purse.use((purse) => purse.latest() === undefined ? purse.buy("an order", cost) : Effect.void)
+export const order = (kind, cost = prices[kind]) =>
+  Purse.use((purse) => purse.latest() === undefined ? purse.buy("an order", cost) : Effect.void)
 
 /** An attempt that gives no proof, and costs nothing. */
 export const refusal = (kind, byService) =>
-  Effect.delay(new ProvingFailed({ subject: `a ${kind}`, reason: "it is unfulfillable", retry: true, byService }), "10 seconds")
+  Effect.delay(
+    new ProvingFailed({ subject: `a ${kind}`, reason: "it is unfulfillable", retry: true, byService }),
+    "10 seconds"
+  )

@@ -81,7 +81,8 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   const lost = recent.filter(({ block }) => !stored.some(({ statement }) => statement.to.number === block))
   return {
     "proofs of final blocks": [stored.filter(({ statement }) => statement.to.number <= settled).length, 0],
-    ...!hadWrongVerifier(truth.plan, truth.node.prover) && { "its proofs of other blocks that are gone": [lost.length, 0] },
+    ...!hadWrongVerifier(truth.plan, truth.node.prover) &&
+      { "its proofs of other blocks that are gone": [lost.length, 0] },
     "final transactions without an audit": [unaudited.length, 0],
     "audits of transactions that are not final": [early.length, 0],
     "audited transactions that it keeps": [left.length, 0],

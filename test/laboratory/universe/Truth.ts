@@ -49,7 +49,8 @@ export const differencesOf = Effect.fnUntraced(function*(
 })
 
 /** Whether nothing disturbs a run. */
-export const isCalm = ({ faults, gossipLoss, provers }: Plan): boolean => faults.length === 0 && gossipLoss === 0 && !provers.some(({ twoHosts }) => twoHosts)
+export const isCalm = ({ faults, gossipLoss, provers }: Plan): boolean =>
+  faults.length === 0 && gossipLoss === 0 && !provers.some(({ twoHosts }) => twoHosts)
 
 /** The time of an L1 block in milliseconds. Infinite if it is not made yet. */
 export const timeOfBlock = ({ blocks }: Truth, number: number): number => {
@@ -65,7 +66,8 @@ export const present = <A, E>(changes: Stream.Stream<A, E>) => {
 }
 
 /** These faults restart a process, too. */
-const kindsOf = ({ _tag }: Fault): ReadonlyArray<Fault["_tag"]> => _tag === "HostDown" || _tag === "KeyUpgrade" ? [_tag, "Kill"] : [_tag]
+const kindsOf = ({ _tag }: Fault): ReadonlyArray<Fault["_tag"]> =>
+  _tag === "HostDown" || _tag === "KeyUpgrade" ? [_tag, "Kill"] : [_tag]
 
 /** Whether the node has met one of these kinds of faults. */
 export const hasMet = ({ node, plan }: Truth, ...kinds: ReadonlyArray<Fault["_tag"]>): boolean =>

@@ -47,7 +47,16 @@ const readOptions = () => {
   const numbers = { seeds: text, from: text, seed: text, workers: text }
   try {
     return parseArgs({
-      options: { ...numbers, plan: text, scenario: text, rollup: flag, cluster: flag, "no-shrink": flag, json: flag, help: flag }
+      options: {
+        ...numbers,
+        plan: text,
+        scenario: text,
+        rollup: flag,
+        cluster: flag,
+        "no-shrink": flag,
+        json: flag,
+        help: flag
+      }
     }).values
   } catch (error) {
     return refuse((error as Error).message)
@@ -87,7 +96,10 @@ const plansOfSeed = (seed: number): ReadonlyArray<Plan> => {
 const explain = async (plan: Plan, violation: Violation, log: ReadonlyArray<string>, runner: Runner) => {
   say(`seed ${plan.seed} violates "${violation.invariant}" at second ${violation.second}: ${violation.detail}`)
   const folder = join(root, "build", "universe")
-  const file = join(folder, `${[encodeURIComponent(plan.seed), plan.side ?? plan.scenario].filter(Boolean).join("-")}.json`)
+  const file = join(
+    folder,
+    `${[encodeURIComponent(plan.seed), plan.side ?? plan.scenario].filter(Boolean).join("-")}.json`
+  )
   mkdirSync(folder, { recursive: true })
   writeFileSync(file.replace(/json$/, "log"), `${log.join("\n")}\n`)
   if (options["no-shrink"]) return { ...violation, plan }
@@ -98,7 +110,9 @@ const explain = async (plan: Plan, violation: Violation, log: ReadonlyArray<stri
   writeFileSync(file, `${JSON.stringify(shrunk, undefined, 2)}\n`)
   const faults = shrunk.faults.map((fault) => `\n    ${JSON.stringify(fault)}`).join("")
   say(
-    `seed ${plan.seed} needs ${shrunk.faults.length} of its ${plan.faults.length} faults: --plan ${relative(root, file)}${faults}`
+    `seed ${plan.seed} needs ${shrunk.faults.length} of its ${plan.faults.length} faults: --plan ${
+      relative(root, file)
+    }${faults}`
   )
   return { ...violation, plan: shrunk }
 }
@@ -111,11 +125,18 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
     say(
       `seed ${plan.seed}: ${what}, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`
     )
-    return { cpu, seconds, faults: plan.faults.length, failure: violation && await explain(plan, violation, log, runner) }
+    return {
+      cpu,
+      seconds,
+      faults: plan.faults.length,
+      failure: violation && await explain(plan, violation, log, runner)
+    }
   })
   const sum = (name: "cpu" | "seconds" | "faults") => Math.round(runs.reduce((all, run) => all + run[name], 0))
   const failures = runs.flatMap(({ failure }) => failure ?? [])
-  const [seeds, failed] = [plans, failures.map(({ plan }) => plan)].map((all) => new Set(all.map(({ seed }) => seed)).size)
+  const [seeds, failed] = [plans, failures.map(({ plan }) => plan)].map((all) =>
+    new Set(all.map(({ seed }) => seed)).size
+  )
   if (!printsLog) console.log(`${seeds} seeds, ${sum("faults")} faults, ${failed} failed`)
   return {
     seed: plans[0]!.seed,
@@ -130,9 +151,12 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
 
 const run = () => {
   const given = ["plan", "seed", "seeds", "from"].filter((name) => name in options)
-  if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one seed or plan, so it takes no --${given[1]}`)
+  if (given.length > 1 && given[0] !== "seeds")
+    refuse(`--${given[0]} runs one seed or plan, so it takes no --${given[1]}`)
   if (options.plan !== undefined) {
-    return options.scenario === undefined ? runPlans([planIn(options.plan)], true) : refuse("--plan takes no --scenario")
+    return options.scenario === undefined
+      ? runPlans([planIn(options.plan)], true)
+      : refuse("--plan takes no --scenario")
   }
   if (options.seed !== undefined) return runPlans(plansOfSeed(numberOf("seed", 1, 0)), true)
   const seeds = Array.from({ length: numberOf("seeds", 10) }, (_, at) => numberOf("from", 1, 0) + at)

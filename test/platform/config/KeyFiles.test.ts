@@ -34,17 +34,26 @@ const keystoreOf = (password, secret = digits) => {
 
 const reading = (content, password) =>
   Effect.map(
-    readAccountKey({ keyFile: write("l1.key", content), passwordFile: password === undefined ? undefined : write("password", password) }),
+    readAccountKey({
+      keyFile: write("l1.key", content),
+      passwordFile: password === undefined ? undefined : write("password", password)
+    }),
     Redacted.value
   )
 
 describe("a plain key", () => {
-  it.each([digits, `0X${digits.toUpperCase()}`, `"${key}"\n`, ` ${key} \n\n`])("is read in the form %j", async (text) => {
-    expect(await run(reading(text))).toBe(key)
-    expect(Buffer.from(Redacted.value(await run(readSecret(at("l1.key"))))).toString("hex")).toBe(digits)
-  })
+  it.each([digits, `0X${digits.toUpperCase()}`, `"${key}"\n`, ` ${key} \n\n`])(
+    "is read in the form %j",
+    async (text) => {
+      expect(await run(reading(text))).toBe(key)
+      expect(Buffer.from(Redacted.value(await run(readSecret(at("l1.key"))))).toString("hex")).toBe(digits)
+    }
+  )
 
-  it.each(Object.entries(encodings))("is read in %s", async (_, encode) => expect(await run(reading(encode(`${key}\n`)))).toBe(key))
+  it.each(Object.entries(encodings))(
+    "is read in %s",
+    async (_, encode) => expect(await run(reading(encode(`${key}\n`)))).toBe(key)
+  )
 
   it.each([
     [`0x${"0".repeat(64)}`, /its number is 0/],
@@ -79,7 +88,9 @@ describe("an encrypted key", () => {
 
   it("is refused with the field that is damaged", async () => {
     const { crypto, version } = keystoreOf("open")
-    expect(await refusal(reading({ version, crypto: { ...crypto, mac: "00" } }, "open"))).toMatch(/it is damaged.*`crypto\.mac` is missing or wrong/)
+    expect(await refusal(reading({ version, crypto: { ...crypto, mac: "00" } }, "open"))).toMatch(
+      /it is damaged.*`crypto\.mac` is missing or wrong/
+    )
   })
 
   it("is refused if it has the key 0", async () => {
@@ -101,7 +112,10 @@ describe("an encrypted key", () => {
     ["from Windows-1252", "sésame", Buffer.from("sésame", "latin1")],
     ["from UTF-16 without a mark", "open", Buffer.from("open\n", "utf16le")],
     ["from UTF-16 that was taken for UTF-8", new TextDecoder().decode(utf16).trim(), utf16]
-  ])("opens with a password that is read %s", async (_, password, file) => expect(await run(reading(keystoreOf(password), file))).toBe(key))
+  ])(
+    "opens with a password that is read %s",
+    async (_, password, file) => expect(await run(reading(keystoreOf(password), file))).toBe(key)
+  )
 
   it("opens with a typed password, exactly or trimmed", async () => {
     const typing = Effect.provideService(AskPassword, () => Effect.succeedSome(Redacted.make("open ")))

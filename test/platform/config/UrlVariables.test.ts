@@ -7,7 +7,8 @@ import { ownVariables } from "../../../src/platform/config/Variables.ts"
 
 afterEach(() => void vi.unstubAllEnvs())
 
-const test = (name, body) => it.effect(name, () => Effect.provide(Effect.scoped(Effect.gen(body)), NodeFileSystem.layer))
+const test = (name, body) =>
+  it.effect(name, () => Effect.provide(Effect.scoped(Effect.gen(body)), NodeFileSystem.layer))
 
 const fromFile = Effect.fnUntraced(function*(text) {
   const fs = yield* FileSystem.FileSystem

@@ -1,4 +1,7 @@
-/** What a power cut would leave of the files that lignum writes. A spy notes each flush and rename of the real file system. */
+/**
+ * What a power cut would leave of the files that lignum writes. A spy notes each flush and rename of the real file
+ * system.
+ */
 import { Effect, FileSystem, Logger, Redacted } from "effect"
 import { existsSync, promises, readFileSync, statSync } from "node:fs"
 import { syncBuiltinESMExports } from "node:module"
@@ -37,7 +40,10 @@ const spied = (writing) =>
       open: (path, options) =>
         Effect.map(
           fs.open(path, options),
-          (file) => Object.create(file, { sync: { value: Effect.map(file.sync, () => void steps.push(`flush ${basename(path)}`)) } })
+          (file) =>
+            Object.create(file, {
+              sync: { value: Effect.map(file.sync, () => void steps.push(`flush ${basename(path)}`)) }
+            })
         ),
       rename: (from, to) => Effect.map(fs.rename(from, to), () => void steps.push(`rename ${basename(to)}`))
     })
@@ -78,8 +84,12 @@ describe("a file that a power cut has damaged", () => {
   })
 
   it("is otherwise kept, and gets a remedy that fits its origin", async () => {
-    expect(await refusal(provideSecret(write("api.token", "c0de")))).toMatch(/Delete the file, and the next start makes a new one/)
-    expect(await refusal(readSecret(write("rpc.secret", "")))).toMatch(/it is empty\. Copy the file again .* `openssl rand -hex 32`/)
+    expect(await refusal(provideSecret(write("api.token", "c0de")))).toMatch(
+      /Delete the file, and the next start makes a new one/
+    )
+    expect(await refusal(readSecret(write("rpc.secret", "")))).toMatch(
+      /it is empty\. Copy the file again .* `openssl rand -hex 32`/
+    )
     expect(await refusal(readPrivateKey(write("l1.key", "")))).toMatch(/it is empty\. Restore the key from a backup/)
     expect(await refusal(provideValidatorKey(at("l1.key")))).toMatch(/If it was never used, delete the file/)
     expect(readFileSync(at("l1.key"), "utf8")).toBe("")

@@ -14,7 +14,10 @@ const serve = async (mebibytes, status = 200) => {
     for (let i = 0; i < mebibytes; i++, seen.sent++) yield Buffer.alloc(2 ** 20, "a")
   }
   const server = createServer((_, response) => {
-    pipeline(Readable.from(body(), { objectMode: false }), response.writeHead(status, { "content-type": "text/event-stream" })).catch(() => {})
+    pipeline(
+      Readable.from(body(), { objectMode: false }),
+      response.writeHead(status, { "content-type": "text/event-stream" })
+    ).catch(() => {})
   })
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => server.close().closeAllConnections())
@@ -34,7 +37,9 @@ it.each([
 
 it("a stream of events may be longer, unless it is an error", async () => {
   const read = async (status) => {
-    const response = await fetchNearby(new URL((await serve(130, status)).url), { headers: { accept: "text/event-stream" } })
+    const response = await fetchNearby(new URL((await serve(130, status)).url), {
+      headers: { accept: "text/event-stream" }
+    })
     return response.body.pipeTo(new WritableStream())
   }
   await read(200)

@@ -22,7 +22,9 @@ it("an L1 provider's gzip is decoded, and its Brotli is not", async () => {
 })
 
 it("a redirect keeps the request, and shows no password to another server", async () => {
-  const other = await serve((request, response) => request.pipe(response.setHeader("seen", `${request.headers.authorization}`)))
+  const other = await serve((request, response) =>
+    request.pipe(response.setHeader("seen", `${request.headers.authorization}`))
+  )
   const url = await serve((_, response) => response.writeHead(307, { location: other }).end())
   const response = await gzipFetch(url, { method: "POST", body: "text", headers: { authorization: "secret" } })
   expect([await response.text(), response.headers.get("seen")]).toEqual(["text", "undefined"])

@@ -16,7 +16,9 @@ describe("listenHttp", () => {
         streams++
         return HttpServerResponse.stream(Stream.never)
       })
-      const { hostname, port } = new URL(yield* listenHttp(HttpRouter.add("GET", "/", stream), { host: "127.0.0.1", port: 0 }, { connections: 10 }))
+      const { hostname, port } = new URL(
+        yield* listenHttp(HttpRouter.add("GET", "/", stream), { host: "127.0.0.1", port: 0 }, { connections: 10 })
+      )
       const client = createConnection({ host: hostname, port: Number(port) }).resume()
       client.write("GET / HTTP/1.1\r\nHost: server\r\n\r\n".repeat(100))
       const closed = once(client, "close")
@@ -29,7 +31,9 @@ describe("listenHttp", () => {
     Effect.gen(function*() {
       const stream = Effect.succeed(HttpServerResponse.stream(Stream.never))
       const limits = { connections: 10, silence: 200 }
-      const { hostname, port } = new URL(yield* listenHttp(HttpRouter.add("GET", "/", stream), { host: "127.0.0.1", port: 0 }, limits))
+      const { hostname, port } = new URL(
+        yield* listenHttp(HttpRouter.add("GET", "/", stream), { host: "127.0.0.1", port: 0 }, limits)
+      )
       for (const upgrade of ["", "Connection: Upgrade\r\nUpgrade: websocket\r\n"]) {
         const client = createConnection({ host: hostname, port: Number(port) }).resume()
         client.write(`GET / HTTP/1.1\r\nHost: server\r\n${upgrade}\r\n`)

@@ -20,7 +20,10 @@ describe("an HTTP server's other work runs", () => {
           seen.push(turns)
           for (const end = performance.now() + 5; performance.now() < end;);
         })
-        const client = Effect.flatMap(respond(long), ({ body }) => body._tag === "Stream" ? Stream.runDrain(body.stream) : Effect.void)
+        const client = Effect.flatMap(
+          respond(long),
+          ({ body }) => body._tag === "Stream" ? Stream.runDrain(body.stream) : Effect.void
+        )
         yield* Effect.all(Array.from({ length: 10 }, () => client), { concurrency: "unbounded" })
         clearInterval(other)
         assert.strictEqual(new Set(seen).size, 10)

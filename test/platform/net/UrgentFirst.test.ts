@@ -24,7 +24,8 @@ it.live.each([
     let served = 0
     const sockets = Array.from({ length: readers }, () => connect(new URL(url).port, "127.0.0.1").on("error", () => {}))
     yield* Effect.addFinalizer(() => Effect.sync(() => sockets.forEach((socket) => socket.destroy())))
-    for (const socket of sockets) socket.once("data", () => served++).resume().write("GET /bulk HTTP/1.1\r\nHost: a\r\n\r\n")
+    for (const socket of sockets)
+      socket.once("data", () => served++).resume().write("GET /bulk HTTP/1.1\r\nHost: a\r\n\r\n")
     yield* Effect.promise(() => expect.poll(() => served, { timeout: 20_000 }).toBe(readers))
 
     const before = pulled

@@ -20,7 +20,9 @@ const restarted = (code, { args = [], flags = [], node = process.execPath } = {}
     `import { restartWith } from ${source}
 restartWith(${JSON.stringify(node)}, new URL("child.mjs", import.meta.url), ({ code }) => console.log(code))`
   )
-  const parent = spawn(process.execPath, [...flags, join(folder, "parent.mjs"), ...args], { stdio: ["pipe", "pipe", "inherit"] })
+  const parent = spawn(process.execPath, [...flags, join(folder, "parent.mjs"), ...args], {
+    stdio: ["pipe", "pipe", "inherit"]
+  })
   let output = ""
   parent.stdout.on("data", (chunk) => output += chunk)
   const ended = once(parent, "close").then(([code, signal]) => ({ code, signal, output }))

@@ -13,7 +13,9 @@ it("finds the commit of a checkout and of an archive, and none of a project arou
   const folder = mkdtempSync(join(tmpdir(), "lignum-commit-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const shell = (command) => execFileSync("bash", ["-e", "-c", command], { cwd: folder, encoding: "utf8" }).trim()
-  const shownIn = (place) => execFileSync(process.execPath, ["--no-warnings", "--eval", script], { cwd: join(folder, place), encoding: "utf8" }).trim()
+  const shownIn = (place) =>
+    execFileSync(process.execPath, ["--no-warnings", "--eval", script], { cwd: join(folder, place), encoding: "utf8" })
+      .trim()
   for (const file of [".gitattributes", "src/platform/process/Commit.ts", "src/platform/process/Folders.ts"]) {
     cpSync(join(packageRoot, file), join(folder, file))
   }

@@ -9,7 +9,12 @@ const messages = Effect.flatMap(Alarms, ({ changes }) => Stream.runHead(changes)
   Effect.map((all) => Option.getOrThrow(all).map(({ message }) => message))
 )
 
-const ends = { fails: Effect.fail("no"), dies: Effect.die("no"), ends: Effect.void, "interrupts itself": Effect.interrupt }
+const ends = {
+  fails: Effect.fail("no"),
+  dies: Effect.die("no"),
+  ends: Effect.void,
+  "interrupts itself": Effect.interrupt
+}
 
 for (const [what, end] of Object.entries(ends)) {
   virtual(`a loop that ${what} is restarted alone, with backoff and an alarm`, () =>

@@ -13,13 +13,17 @@ import { onceOnMachine, takeMachineLock, withMachineLock } from "../../../src/pl
 const name = `test-${process.pid}`
 
 afterAll(() => {
-  for (const file of readdirSync(tmpdir())) if (file.includes(`-${name}`) && file.endsWith(".lock")) rmSync(join(tmpdir(), file))
+  for (const file of readdirSync(tmpdir()))
+    if (file.includes(`-${name}`) && file.endsWith(".lock")) rmSync(join(tmpdir(), file))
 })
 
 /** Points `TMPDIR` to a path that does not exist yet. */
 const inTemporaryFolder = Effect.fnUntraced(function*(entry) {
   const folder = join(yield* scratchFolder(tmpdir()), entry)
-  yield* Effect.acquireRelease(Effect.sync(() => vi.stubEnv("TMPDIR", folder)), () => Effect.sync(() => vi.unstubAllEnvs()))
+  yield* Effect.acquireRelease(
+    Effect.sync(() => vi.stubEnv("TMPDIR", folder)),
+    () => Effect.sync(() => vi.unstubAllEnvs())
+  )
   return folder
 })
 
@@ -58,7 +62,9 @@ describe("a lock of the machine", () => {
         lines.push(String(message))
         if (lines.length === 1) rmSync(folder)
       })])
-      yield* Effect.provide(withMachineLock(name, false, Effect.die("it is not busy"))(Effect.void), noting).pipe(Effect.timeout("1 minute"))
+      yield* Effect.provide(withMachineLock(name, false, Effect.die("it is not busy"))(Effect.void), noting).pipe(
+        Effect.timeout("1 minute")
+      )
       assert.include(lines[0], `cannot take a lock in the temporary folder, and keeps trying: cannot write ${folder}/`)
     }).pipe(Effect.scoped))
 

@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** Key folders whose manifests state memory. Two proof systems stand for two nodes: they share only the temporary folder. */
+/**
+ * Key folders whose manifests state memory. Two proof systems stand for two nodes: they share only the temporary
+ * folder.
+ */
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"
 import { spawn } from "node:child_process"
@@ -16,12 +19,16 @@ import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
 import { alice } from "../../proofs/fixture.ts"
 
-const partOfMemory = (part) => Math.floor(part * Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20)
+const partOfMemory = (part) =>
+  Math.floor(part * Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20)
 
 /** Other tests on this machine have another temporary folder. */
 const ownFolder = Effect.gen(function*() {
   const folder = yield* scratchFolder(tmpdir())
-  yield* Effect.acquireRelease(Effect.sync(() => vi.stubEnv("TMPDIR", folder)), () => Effect.sync(() => vi.unstubAllEnvs()))
+  yield* Effect.acquireRelease(
+    Effect.sync(() => vi.stubEnv("TMPDIR", folder)),
+    () => Effect.sync(() => vi.unstubAllEnvs())
+  )
   return folder
 })
 
@@ -29,20 +36,33 @@ const ownFolder = Effect.gen(function*() {
 const reserving = Effect.fnUntraced(function*(part) {
   const first = Promise.withResolvers()
   const got = Promise.withResolvers()
-  const fiber = yield* reserveMemory({ mebibytes: partOfMemory(part), urgent: false, onBusy: Effect.sync(() => first.resolve("waits")) }).pipe(
+  const fiber = yield* reserveMemory({
+    mebibytes: partOfMemory(part),
+    urgent: false,
+    onBusy: Effect.sync(() => first.resolve("waits"))
+  }).pipe(
     Effect.tap(Effect.sync(() => [first, got].forEach(({ resolve }) => resolve("runs")))),
     Effect.andThen(Effect.never),
     Effect.scoped,
     Effect.forkScoped
   )
-  return { outcome: yield* Effect.promise(() => first.promise), runs: Effect.promise(() => got.promise), end: Fiber.interrupt(fiber) }
+  return {
+    outcome: yield* Effect.promise(() => first.promise),
+    runs: Effect.promise(() => got.promise),
+    end: Fiber.interrupt(fiber)
+  }
 })
 
 it.live("work that fits runs together, and large work keeps its place in the line", () =>
   Effect.gen(function*() {
     yield* ownFolder
     const [first, second, large, small] = yield* Effect.forEach([0.4, 0.4, 2, 0.1], reserving)
-    assert.deepStrictEqual([first, second, large, small].map(({ outcome }) => outcome), ["runs", "runs", "waits", "waits"])
+    assert.deepStrictEqual([first, second, large, small].map(({ outcome }) => outcome), [
+      "runs",
+      "runs",
+      "waits",
+      "waits"
+    ])
     yield* Effect.all([first.end, second.end, large.runs, large.end, small.runs])
   }).pipe(Effect.scoped))
 
@@ -54,7 +74,9 @@ it.live("a killed process leaves no reservation", () =>
       import { reserveMemory } from "./src/platform/process/MachineMemory.ts"
       const need = { mebibytes: ${partOfMemory(0.6)}, urgent: false, onBusy: Effect.void }
       Effect.runFork(Effect.scoped(Effect.all([reserveMemory(need), Effect.log("reserved"), Effect.sleep("1 minute")])))`
-    const child = spawn(process.execPath, ["--input-type=module", "--eval", script], { cwd: join(import.meta.dirname, "../../..") })
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", script], {
+      cwd: join(import.meta.dirname, "../../..")
+    })
     yield* Effect.promise(() => once(child.stdout, "data"))
     const next = yield* reserving(0.6)
     child.kill("SIGKILL")
@@ -62,20 +84,23 @@ it.live("a killed process leaves no reservation", () =>
     yield* next.runs
   }).pipe(Effect.scoped))
 
-it.live.each([1, 2])("two commands of protocol %i take turns if their proofs do not fit together", (protocol) =>
-  Effect.gen(function*() {
-    const keys = join(yield* ownFolder, "keys")
-    writeStandIn(keys, { protocol, seconds: { prove: 1 }, manifest: { memory: { prove: partOfMemory(0.6) } } })
-    const stages = new Set()
-    const prove = Effect.fnUntraced(function*(witness) {
-      const { proveBlock } = Context.get(yield* Layer.build(CommandProofs.layer({ keys, workers: 1 })), ProofSystem)
-      yield* proveBlock(witness, alice, ({ stage }) => Effect.sync(() => stages.add(stage)))
-    })
-    yield* Effect.forEach(counterBlocks(3n, 1n), prove, { concurrency: 2 })
-    const [first, second] = readRequests(keys).filter(({ request }) => request === "prove")
-    assert.isAtLeast(second.since, first.until)
-    assert.include([...stages], "waiting for memory")
-  }).pipe(Effect.scoped))
+it.live.each([1, 2])(
+  "two commands of protocol %i take turns if their proofs do not fit together",
+  (protocol) =>
+    Effect.gen(function*() {
+      const keys = join(yield* ownFolder, "keys")
+      writeStandIn(keys, { protocol, seconds: { prove: 1 }, manifest: { memory: { prove: partOfMemory(0.6) } } })
+      const stages = new Set()
+      const prove = Effect.fnUntraced(function*(witness) {
+        const { proveBlock } = Context.get(yield* Layer.build(CommandProofs.layer({ keys, workers: 1 })), ProofSystem)
+        yield* proveBlock(witness, alice, ({ stage }) => Effect.sync(() => stages.add(stage)))
+      })
+      yield* Effect.forEach(counterBlocks(3n, 1n), prove, { concurrency: 2 })
+      const [first, second] = readRequests(keys).filter(({ request }) => request === "prove")
+      assert.isAtLeast(second.since, first.until)
+      assert.include([...stages], "waiting for memory")
+    }).pipe(Effect.scoped)
+)
 
 it("a host in a container offers the memory of its limit", ({ onTestFinished }) => {
   // A stand-in for the limit of a cgroup, which a test cannot set without rights.

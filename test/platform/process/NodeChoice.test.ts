@@ -66,7 +66,8 @@ const start = (own, bundled) => {
   return { status, stderr, ranOn: stdout.trim() }
 }
 
-const nodeOf = (version) => `#!/bin/sh\n[ "$1" = --version ] && exec echo v${version}\nVERSION=${version} exec '${process.execPath}' "$@"`
+const nodeOf = (version) =>
+  `#!/bin/sh\n[ "$1" = --version ] && exec echo v${version}\nVERSION=${version} exec '${process.execPath}' "$@"`
 
 describe("the command", () => {
   it("prefers the bundled Node to one that lacks only later fixes, and runs on that one without a word", () => {
@@ -87,7 +88,10 @@ describe("the command", () => {
   ])("warns once and runs if the bundled Node %s", (_, bundled) => {
     const { ranOn, status, stderr } = start("22.19.0", bundled)
     assert.deepStrictEqual([status, ranOn], [0, "22.19.0"])
-    assert.match(stderr, /^lignum: warning: Node 22\.19\.0 lacks the fix of CVE-2026-111497.*Install Node 22\.23\.4.*\n$/)
+    assert.match(
+      stderr,
+      /^lignum: warning: Node 22\.19\.0 lacks the fix of CVE-2026-111497.*Install Node 22\.23\.4.*\n$/
+    )
   })
 
   it("refuses to run if neither Node can", () => {

@@ -47,7 +47,9 @@ it("looks a package up once for each folder, and keeps its versions and its two 
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), text)
   }
-  const { lookups, values } = JSON.parse(execFileSync(process.execPath, [join(folder, "main.mjs")], { encoding: "utf8" }))
+  const { lookups, values } = JSON.parse(
+    execFileSync(process.execPath, [join(folder, "main.mjs")], { encoding: "utf8" })
+  )
   expect(values).toEqual(["outer", "outer", "required outer", "inner"])
   // An older Node resolves by itself.
   if (isBundledNode) expect(lookups).toBe(2)

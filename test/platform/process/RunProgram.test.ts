@@ -10,7 +10,10 @@ import { isRunning } from "../../support/processes.ts"
 
 const shell = (script: string, ...args: ReadonlyArray<string>) => ["sh", "-c", script, "sh", ...args] as const
 
-/** A shell script that prints its process id and that of a process which it starts. Both ignore the signals that ask them to end. */
+/**
+ * A shell script that prints its process id and that of a process which it starts. Both ignore the signals that ask
+ * them to end.
+ */
 const family = "trap '' HUP INT TERM; sleep 1000 & echo $$ $! >&2; wait"
 
 /** Waits until processes are gone, whose parent may be told a moment later. */
@@ -52,9 +55,12 @@ describe("a program", () => {
     Effect.gen(function*() {
       assert.match((yield* Effect.flip(runProgram(["yes"]))).reason, /more than 1048576 characters/)
       const lines: Array<string> = []
-      const { lastWords } = yield* runProgram(shell("yes no newline | tr '\\n' ' ' | head -c 300000 >&2; yes | head -n 5000 >&2"), {
-        onLine: (line) => Effect.sync(() => lines.push(line))
-      })
+      const { lastWords } = yield* runProgram(
+        shell("yes no newline | tr '\\n' ' ' | head -c 300000 >&2; yes | head -n 5000 >&2"),
+        {
+          onLine: (line) => Effect.sync(() => lines.push(line))
+        }
+      )
       assert.isAtMost(lastWords.length, 2_000)
       assert.strictEqual(lines.length, 1_001)
       assert.isAtMost(lines[0]!.length, 400)
@@ -63,7 +69,9 @@ describe("a program", () => {
   it.live("OC-4: ends with all its processes when it is interrupted", () =>
     Effect.gen(function*() {
       const told = yield* Deferred.make<string>()
-      const fiber = yield* Effect.forkChild(runProgram(shell(family), { onLine: (line) => Deferred.succeed(told, line) }))
+      const fiber = yield* Effect.forkChild(
+        runProgram(shell(family), { onLine: (line) => Deferred.succeed(told, line) })
+      )
       const pids = (yield* Deferred.await(told)).split(" ").map(Number)
       assert.isTrue(pids.every(isRunning))
       yield* Fiber.interrupt(fiber)
@@ -72,7 +80,11 @@ describe("a program", () => {
 
   it.live("ends with all its processes when this process is killed", () =>
     Effect.gen(function*() {
-      const host = spawn(process.execPath, ["--no-warnings", fileURLToPath(new URL("runFamily.ts", import.meta.url)), family], {
+      const host = spawn(process.execPath, [
+        "--no-warnings",
+        fileURLToPath(new URL("runFamily.ts", import.meta.url)),
+        family
+      ], {
         stdio: ["ignore", "pipe", "inherit"]
       })
       const [line] = (yield* Effect.promise(() => once(host.stdout, "data"))) as [Buffer]

@@ -22,7 +22,8 @@ const temporary = (name: string) => {
   return join(folder, name)
 }
 
-const waitFor = (what, question) => Effect.runPromise(until(what, question, { every: "20 millis", within: "90 seconds" }))
+const waitFor = (what, question) =>
+  Effect.runPromise(until(what, question, { every: "20 millis", within: "90 seconds" }))
 
 const start = (program: string, args: ReadonlyArray<string>) => {
   const child = spawn(program, args)
@@ -38,7 +39,11 @@ const chatter = (kind: string, [program, ...before] = ["env"]) => {
     const { lines } = count()
     await waitFor("it logs on", () => count().lines > lines + more)
   }
-  return { ...start(program, [...before, process.execPath, join(import.meta.dirname, "chatter.ts"), file, kind]), count, goesOn }
+  return {
+    ...start(program, [...before, process.execPath, join(import.meta.dirname, "chatter.ts"), file, kind]),
+    count,
+    goesOn
+  }
 }
 
 /** Runs a program in a terminal that nobody reads. Closes the terminal at a line of input, and prints the exit code. */
@@ -53,21 +58,24 @@ print(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `
 
 describe("a lasting program", () => {
-  it.each(["text", "json", "library"])("goes on while the reader of its %s log stops reading, and after it has left", async (kind) => {
-    const { child, count, ended, goesOn } = chatter(kind)
-    await goesOn(100)
-    assert.isBelow(count().waiting, 1_200_000)
-    if (kind !== "library") {
-      let text = ""
-      child[kind === "json" ? "stdout" : "stderr"].on("data", (chunk) => text += chunk)
-      await waitFor("the log names its gap", () => /WARN.*the log has lost \d+ lines/.test(text))
+  it.each(["text", "json", "library"])(
+    "goes on while the reader of its %s log stops reading, and after it has left",
+    async (kind) => {
+      const { child, count, ended, goesOn } = chatter(kind)
+      await goesOn(100)
+      assert.isBelow(count().waiting, 1_200_000)
+      if (kind !== "library") {
+        let text = ""
+        child[kind === "json" ? "stdout" : "stderr"].on("data", (chunk) => text += chunk)
+        await waitFor("the log names its gap", () => /WARN.*the log has lost \d+ lines/.test(text))
+      }
+      for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
+      child.kill("SIGHUP")
+      await goesOn(20)
+      child.kill("SIGTERM")
+      assert.deepStrictEqual(await ended, [0, null])
     }
-    for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
-    child.kill("SIGHUP")
-    await goesOn(20)
-    child.kill("SIGTERM")
-    assert.deepStrictEqual(await ended, [0, null])
-  })
+  )
 
   it.skipIf(!hasPython)("goes on while its terminal stands still, and after it has closed", async () => {
     const { child, count, goesOn } = chatter("text", ["python3", "-c", terminal])
@@ -85,28 +93,47 @@ describe("a lasting program", () => {
     assert.strictEqual(said, "closed\n0\n")
   })
 
-  it.skipIf(!hasFullDisk)("runs as a node without its log, its working directory, its temporary folder and systemd", () =>
-    inFolder(async (folder, config) => {
-      const script = `mkdir "$0" && cd "$0" && TMPDIR=/dev/null/none NOTIFY_SOCKET="$0/none" exec "$@" > /dev/full`
-      const { child, ended } = start("sh", ["-c", script, join(folder, "work"), process.execPath, main, "node", "--config", config, "--json"])
-      let said = ""
-      child.stderr.on("data", (chunk) => said += chunk)
-      await waitFor("it has read its configuration", () => existsSync(join(folder, "data")))
-      rmSync(join(folder, "work"), { recursive: true })
-      await waitFor("it runs", () => child.exitCode !== null || existsSync(join(folder, "data", "rpc.json")))
-      await waitFor("it has failed to log", () => said !== "")
-      assert.match(said, /^lignum: cannot write to standard output, and goes on without it: its disk is full.*\n$/, said)
-      child.kill("SIGHUP")
-      const answer = await fetch(new URL("/livez", readFileSync(join(folder, "data", "api.url"), "utf8")))
-      assert.strictEqual(answer.status, 200)
-      child.kill("SIGTERM")
-      assert.deepStrictEqual(await ended, [0, null])
-    }))
+  it.skipIf(!hasFullDisk)(
+    "runs as a node without its log, its working directory, its temporary folder and systemd",
+    () =>
+      inFolder(async (folder, config) => {
+        const script = `mkdir "$0" && cd "$0" && TMPDIR=/dev/null/none NOTIFY_SOCKET="$0/none" exec "$@" > /dev/full`
+        const { child, ended } = start("sh", [
+          "-c",
+          script,
+          join(folder, "work"),
+          process.execPath,
+          main,
+          "node",
+          "--config",
+          config,
+          "--json"
+        ])
+        let said = ""
+        child.stderr.on("data", (chunk) => said += chunk)
+        await waitFor("it has read its configuration", () => existsSync(join(folder, "data")))
+        rmSync(join(folder, "work"), { recursive: true })
+        await waitFor("it runs", () => child.exitCode !== null || existsSync(join(folder, "data", "rpc.json")))
+        await waitFor("it has failed to log", () => said !== "")
+        assert.match(
+          said,
+          /^lignum: cannot write to standard output, and goes on without it: its disk is full.*\n$/,
+          said
+        )
+        child.kill("SIGHUP")
+        const answer = await fetch(new URL("/livez", readFileSync(join(folder, "data", "api.url"), "utf8")))
+        assert.strictEqual(answer.status, 200)
+        child.kill("SIGTERM")
+        assert.deepStrictEqual(await ended, [0, null])
+      })
+  )
 })
 
 describe("a command that ends by itself", () => {
   const run = (script: string, file = "") => {
-    const { status, stderr } = spawnSync("bash", ["-c", script, file, process.execPath, main, "--help"], { encoding: "utf8" })
+    const { status, stderr } = spawnSync("bash", ["-c", script, file, process.execPath, main, "--help"], {
+      encoding: "utf8"
+    })
     return { status, stderr }
   }
 

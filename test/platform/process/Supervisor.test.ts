@@ -1,7 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Ref, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../../src/platform/process/Supervisor.ts"
+import {
+  type Child,
+  RestartLimitReached,
+  supervise,
+  type SupervisorOptions
+} from "../../../src/platform/process/Supervisor.ts"
 
 const options: SupervisorOptions = {
   backoff: "1 second",
@@ -18,7 +23,9 @@ const noted = (name: string, notes: Ref.Ref<ReadonlyArray<string>>, failures = 0
     name,
     start: Effect.gen(function*() {
       yield* Effect.acquireRelease(note("start"), () => note("stop"))
-      return left-- > 0 ? Effect.andThen(Effect.sleep("100 millis"), Effect.die(new Error(`${name} broke`))) : Effect.never
+      return left-- > 0
+        ? Effect.andThen(Effect.sleep("100 millis"), Effect.die(new Error(`${name} broke`)))
+        : Effect.never
     })
   }
 }
@@ -29,7 +36,9 @@ describe("ND-1: the supervisor", () => {
   it.effect("starts in order and stops in reverse order", () =>
     Effect.gen(function*() {
       const notes = yield* Ref.make<ReadonlyArray<string>>([])
-      yield* Effect.scoped(Effect.andThen(supervise([noted("a", notes), noted("b", notes)], options), TestClock.adjust("1 second")))
+      yield* Effect.scoped(
+        Effect.andThen(supervise([noted("a", notes), noted("b", notes)], options), TestClock.adjust("1 second"))
+      )
       assert.deepStrictEqual(yield* Ref.get(notes), ["start a", "start b", "stop b", "stop a"])
     }))
 
@@ -90,7 +99,8 @@ describe("ND-1: the supervisor", () => {
       const { restartLimit: _, ...endless } = options
       const supervisor = yield* supervise([noted("a", notes), noted("b", notes, 900)], {
         ...endless,
-        onUnhealthy: (_, failure) => Effect.map(Clock.currentTimeMillis, (now) => void heard.push([Math.floor(now / 60_000), failure]))
+        onUnhealthy: (_, failure) =>
+          Effect.map(Clock.currentTimeMillis, (now) => void heard.push([Math.floor(now / 60_000), failure]))
       })
       yield* TestClock.adjust("1 hour")
       // Every 4.1 seconds, but for the first delays.
@@ -118,7 +128,10 @@ describe("ND-1: the supervisor", () => {
       const starts = yield* Ref.make(0)
       const child: Child = {
         name: "slow",
-        start: Effect.as(Ref.update(starts, (n) => n + 1), Effect.andThen(Effect.sleep("50 seconds"), Effect.die(new Error("again"))))
+        start: Effect.as(
+          Ref.update(starts, (n) => n + 1),
+          Effect.andThen(Effect.sleep("50 seconds"), Effect.die(new Error("again")))
+        )
       }
       const supervisor = yield* supervise([child], options)
       yield* TestClock.adjust("20 minutes")

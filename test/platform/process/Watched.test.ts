@@ -5,7 +5,8 @@ import { once } from "node:events"
 import { runWatched } from "../../../src/platform/process/Watched.ts"
 import { isRunning } from "../../support/processes.ts"
 
-const server = `process.on("SIGTERM", () => process.exit()); console.log(String(process.pid)); setTimeout(() => {}, 60_000)`
+const server =
+  `process.on("SIGTERM", () => process.exit()); console.log(String(process.pid)); setTimeout(() => {}, 60_000)`
 
 it("stops a program that is frozen", { timeout: 60_000 }, async () => {
   const pid = await Effect.gen(function*() {

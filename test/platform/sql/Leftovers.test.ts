@@ -11,7 +11,8 @@ import { useFolder } from "../../support/files.ts"
 const { at } = useFolder()
 
 const copy = (from, to) => Effect.sync(() => copyFileSync(at(from), at(to)))
-const using = (open, name, work) => Effect.provide(SqlClient.SqlClient.use((sql) => Effect.gen(() => work(sql))), open(at(name)))
+const using = (open, name, work) =>
+  Effect.provide(SqlClient.SqlClient.use((sql) => Effect.gen(() => work(sql))), open(at(name)))
 
 const add = Effect.fnUntraced(function*(sql, rows = 1) {
   yield* sql`CREATE TABLE IF NOT EXISTS things (body BLOB)`

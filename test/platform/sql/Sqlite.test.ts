@@ -11,8 +11,11 @@ const folder = Effect.acquireRelease(
   (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
 )
 
-const use = <A, E>(filename: string, body: (sql: SqlClient.SqlClient) => Effect.Effect<A, E>, options?: SqliteOptions) =>
-  SqlClient.SqlClient.use(body).pipe(Effect.provide(layerSqlite(filename, options)))
+const use = <A, E>(
+  filename: string,
+  body: (sql: SqlClient.SqlClient) => Effect.Effect<A, E>,
+  options?: SqliteOptions
+) => SqlClient.SqlClient.use(body).pipe(Effect.provide(layerSqlite(filename, options)))
 
 const refusal = (filename: string, options?: SqliteOptions) =>
   use(filename, () => Effect.void, options).pipe(
@@ -40,19 +43,26 @@ describe("layerSqlite", () => {
       assert.deepStrictEqual(yield* sql`PRAGMA synchronous`.values, [[1]])
       assert.deepStrictEqual(yield* sql`INSERT INTO t (name) VALUES ('three') RETURNING id`.values, [[3]])
     }))
-    yield* use(file, (sql) => Effect.map(sql`PRAGMA synchronous`.values, (rows) => assert.deepStrictEqual(rows, [[2]])), {
-      synchronous: "FULL"
-    })
+    yield* use(
+      file,
+      (sql) => Effect.map(sql`PRAGMA synchronous`.values, (rows) => assert.deepStrictEqual(rows, [[2]])),
+      {
+        synchronous: "FULL"
+      }
+    )
   }))
 
   it.effect("rolls back what fails, to the savepoint where it is nested, and goes on", () => Effect.gen(function*() {
     yield* use(":memory:", (sql) => Effect.gen(function*() {
       yield* sql`CREATE TABLE t (id INTEGER PRIMARY KEY)`
-      const failed = yield* sql.withTransaction(sql`INSERT INTO t VALUES (1)`.pipe(Effect.andThen(Effect.fail("no" as const)))).pipe(Effect.exit)
+      const failed = yield* sql.withTransaction(
+        sql`INSERT INTO t VALUES (1)`.pipe(Effect.andThen(Effect.fail("no" as const)))
+      ).pipe(Effect.exit)
       assert.isTrue(Exit.isFailure(failed))
       yield* sql.withTransaction(Effect.gen(function*() {
         yield* sql`INSERT INTO t VALUES (2)`
-        yield* sql.withTransaction(sql`INSERT INTO t VALUES (3)`.pipe(Effect.andThen(Effect.fail("inner" as const)))).pipe(Effect.ignore)
+        yield* sql.withTransaction(sql`INSERT INTO t VALUES (3)`.pipe(Effect.andThen(Effect.fail("inner" as const))))
+          .pipe(Effect.ignore)
       }))
       assert.deepStrictEqual(yield* sql`SELECT id FROM t`.values, [[2]])
     }))
@@ -70,18 +80,19 @@ describe("layerSqlite", () => {
     }))
   }))
 
-  it.effect("a statement is reused after it failed, and the reason of the failure is told", () => Effect.gen(function*() {
-    yield* use(":memory:", (sql) => Effect.gen(function*() {
-      yield* sql`CREATE TABLE t (id INTEGER PRIMARY KEY, name TEXT UNIQUE)`
-      const insert = (id: number, name: string) => sql`INSERT INTO t VALUES (${id}, ${name})`
-      yield* insert(1, "a")
-      const error = yield* Effect.flip(insert(2, "a"))
-      assert.strictEqual(error.reason._tag, "UniqueViolation")
-      yield* insert(2, "b")
-      assert.strictEqual((yield* Effect.flip(sql`SELECT * FROM nowhere`))._tag, "SqlError")
-      assert.strictEqual((yield* Effect.flip(sql`SELECT ${Symbol("no") as never}`))._tag, "SqlError")
+  it.effect("a statement is reused after it failed, and the reason of the failure is told", () =>
+    Effect.gen(function*() {
+      yield* use(":memory:", (sql) => Effect.gen(function*() {
+        yield* sql`CREATE TABLE t (id INTEGER PRIMARY KEY, name TEXT UNIQUE)`
+        const insert = (id: number, name: string) => sql`INSERT INTO t VALUES (${id}, ${name})`
+        yield* insert(1, "a")
+        const error = yield* Effect.flip(insert(2, "a"))
+        assert.strictEqual(error.reason._tag, "UniqueViolation")
+        yield* insert(2, "b")
+        assert.strictEqual((yield* Effect.flip(sql`SELECT * FROM nowhere`))._tag, "SqlError")
+        assert.strictEqual((yield* Effect.flip(sql`SELECT ${Symbol("no") as never}`))._tag, "SqlError")
+      }))
     }))
-  }))
 
   it.effect("integers, blobs, booleans and dates keep their values", () => Effect.gen(function*() {
     yield* use(":memory:", (sql) => Effect.gen(function*() {
@@ -90,7 +101,11 @@ describe("layerSqlite", () => {
         Effect.provideService(SqlClient.SafeIntegers, true)
       )
       assert.deepStrictEqual(values, [[big, new Uint8Array([1, 2]), 1n, "1970-01-01T00:00:00.000Z", null]])
-      assert.deepStrictEqual(yield* sql`SELECT typeof(${7}), typeof(${7.5}), typeof(${false})`.values, [["integer", "real", "integer"]])
+      assert.deepStrictEqual(yield* sql`SELECT typeof(${7}), typeof(${7.5}), typeof(${false})`.values, [[
+        "integer",
+        "real",
+        "integer"
+      ]])
       assert.deepStrictEqual(yield* sql`SELECT ${big}`.values, [[big]], "a number cannot hold it")
     }))
   }))

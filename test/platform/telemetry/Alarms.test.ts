@@ -13,17 +13,22 @@ const present = Effect.gen(function*() {
   return Option.getOrThrow(yield* Stream.runHead(changes))
 })
 
-const codesAfter = (time) => Effect.andThen(TestClock.adjust(time), Effect.map(present, (on) => on.map(({ cause }) => cause._tag)))
+const codesAfter = (time) =>
+  Effect.andThen(TestClock.adjust(time), Effect.map(present, (on) => on.map(({ cause }) => cause._tag)))
 const failing = (role: string, failure: string) => ({ _tag: "RoleFailing", role, failure })
 const stuck = { _tag: "JobsStuck", jobs: 1, first: "a job", missing: "keys" }
 const outage = { _tag: "L1Unavailable", reason: "silence" }
 
-const test = (name: string, body) => it.effect(name, () => Effect.provide(Effect.flatMap(Alarms, Effect.fnUntraced(body)), Alarms.layer))
+const test = (name: string, body) =>
+  it.effect(name, () => Effect.provide(Effect.flatMap(Alarms, Effect.fnUntraced(body)), Alarms.layer))
 
 describe("Alarms", () => {
   test("begin in the log as a warning if the node works on, and else as an error", function*({ observe }) {
     const levels: Array<string> = []
-    yield* observe("a check", [{ _tag: "NotRegistered", account: zeroAddress, flags: [] }, failing("settler", "no disk")]).pipe(
+    yield* observe("a check", [
+      { _tag: "NotRegistered", account: zeroAddress, flags: [] },
+      failing("settler", "no disk")
+    ]).pipe(
       withLog("Info", ({ code, level }) => void levels.push(`${level} ${code}`))
     )
     assert.deepStrictEqual(levels, ["WARN NotRegistered", "ERROR RoleFailing"])
@@ -36,7 +41,9 @@ describe("Alarms", () => {
       yield* withLog("Info", ({ level }) => void levels.push(level))(observe("the watcher", seen))
     }
     const series = conditionFamily((on) => on.map(activeAlarm)).read(yield* present)
-    const own = series.filter(([{ code }]) => code === "CheckpointsStalled").map(([{ severity }, value]) => `${severity} ${value}`)
+    const own = series.filter(([{ code }]) => code === "CheckpointsStalled").map(([{ severity }, value]) =>
+      `${severity} ${value}`
+    )
     assert.deepStrictEqual([levels, own], [["WARN", "ERROR"], ["warning 0", "blocking 1"]])
   })
 
@@ -65,15 +72,18 @@ describe("Alarms", () => {
     assert.deepStrictEqual(yield* told, [])
   })
 
-  test("begin without another report when the table's time has passed, which a break starts anew", function*({ observe }) {
-    yield* observe("pool", stuck)
-    yield* TestClock.adjust("50 seconds")
-    yield* observe("pool", undefined)
-    yield* observe("pool", stuck)
-    assert.deepStrictEqual(yield* codesAfter("59 seconds"), [])
-    assert.deepStrictEqual(yield* codesAfter("1 second"), ["JobsStuck"])
-    assert.deepStrictEqual(yield* codesAfter("1 day"), ["JobsStuck"])
-  })
+  test(
+    "begin without another report when the table's time has passed, which a break starts anew",
+    function*({ observe }) {
+      yield* observe("pool", stuck)
+      yield* TestClock.adjust("50 seconds")
+      yield* observe("pool", undefined)
+      yield* observe("pool", stuck)
+      assert.deepStrictEqual(yield* codesAfter("59 seconds"), [])
+      assert.deepStrictEqual(yield* codesAfter("1 second"), ["JobsStuck"])
+      assert.deepStrictEqual(yield* codesAfter("1 day"), ["JobsStuck"])
+    }
+  )
 
   test("do not begin before the third failed attempt, and expire when nobody tries any more", function*({ observe }) {
     yield* observe("logs", outage, { isSample: true })
@@ -88,7 +98,9 @@ describe("Alarms", () => {
   test("end two minutes after their role, unless its next life finds them again", function*({ observe }) {
     const gone = { _tag: "ClockOff", behind: 30 }
     const lasting = { _tag: "ProofsNotTaken", system: "groth16" }
-    yield* Effect.scoped(asPart(Effect.all([observe("clock", gone), observe("office", lasting), observe("pool", stuck)])))
+    yield* Effect.scoped(
+      asPart(Effect.all([observe("clock", gone), observe("office", lasting), observe("pool", stuck)]))
+    )
     assert.deepStrictEqual(yield* codesAfter("1 minute"), ["ClockOff", "ProofsNotTaken"])
     yield* asPart(observe("office", lasting))
     yield* TestClock.adjust("1 minute")

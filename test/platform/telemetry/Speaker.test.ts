@@ -24,7 +24,10 @@ describe("with a source", () => {
 
   it.effect("the first alarm of a prover that fails at a large batch leads to the team's procedure", () =>
     Effect.gen(function*() {
-      const { cure } = yield* alarmOf({ _tag: "ProverFailing", failures: 5, failure: "out of cycles" }, { hasSource: true })
+      const { cure } = yield* alarmOf(
+        { _tag: "ProverFailing", failures: 5, failure: "out of cycles" },
+        { hasSource: true }
+      )
       assert.include(cure, "\"A batch that cannot be proven\" in docs/rollup/recovery.md")
     }))
 

@@ -3,7 +3,10 @@ import { Effect, Schema } from "effect"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 
-const Value = Schema.Struct({ stringValue: Schema.optionalKey(Schema.String), intValue: Schema.optionalKey(Schema.Union([Schema.Int, Schema.String])) })
+const Value = Schema.Struct({
+  stringValue: Schema.optionalKey(Schema.String),
+  intValue: Schema.optionalKey(Schema.Union([Schema.Int, Schema.String]))
+})
 const Attributes = Schema.Array(Schema.Struct({ key: Schema.String, value: Value }))
 const Id = (bytes: number) => Schema.String.check(Schema.isPattern(new RegExp(`^(?!0*$)[0-9a-f]{${2 * bytes}}$`)))
 
@@ -27,7 +30,9 @@ const Request = Schema.Struct({
 })
 
 /** A span with the host that sent it. */
-export type ReceivedSpan = (typeof Request.Type)["resourceSpans"][number]["scopeSpans"][number]["spans"][number] & { readonly host: string | undefined }
+export type ReceivedSpan = (typeof Request.Type)["resourceSpans"][number]["scopeSpans"][number]["spans"][number] & {
+  readonly host: string | undefined
+}
 
 /** Listens until the scope closes. `spans` and `authorizations` grow with each request. */
 export const startReceiver = Effect.gen(function*() {
@@ -38,7 +43,9 @@ export const startReceiver = Effect.gen(function*() {
     request.setEncoding("utf8").on("data", (part: string) => (text += part)).on("end", () => {
       if (request.method !== "POST" || request.url !== "/v1/traces") return response.writeHead(404).end()
       authorizations.push(request.headers.authorization)
-      for (const { resource, scopeSpans } of Schema.decodeUnknownSync(Schema.fromJsonString(Request))(text).resourceSpans) {
+      for (
+        const { resource, scopeSpans } of Schema.decodeUnknownSync(Schema.fromJsonString(Request))(text).resourceSpans
+      ) {
         const host = resource.attributes.find(({ key }) => key === "host.name")?.value.stringValue
         spans.push(...scopeSpans.flatMap((scope) => scope.spans.map((span) => ({ ...span, host }))))
       }

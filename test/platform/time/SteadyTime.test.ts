@@ -22,7 +22,8 @@ const program = (isSteady) => `
   }
   console.log(JSON.stringify([seen, +new Date(5), new Date() instanceof Date]))`
 
-const run = (isSteady) => execFileSync(process.execPath, ["--input-type=module", "-e", program(isSteady)], { encoding: "utf8", stdio: "pipe" })
+const run = (isSteady) =>
+  execFileSync(process.execPath, ["--input-type=module", "-e", program(isSteady)], { encoding: "utf8", stdio: "pipe" })
 
 test("libp2p's timeouts survive steps of the wall clock, which lignum still sees", () => {
   expect(() => run(false)).toThrow(/must be an integer. Received NaN/)

@@ -27,7 +27,8 @@ const block = (...pairs: ReadonlyArray<readonly [from: number, to: number]>) => 
       new Transfer({
         from: AccountIndex.make(from),
         to: AccountIndex.make(to),
-        toOwner: genesis.tree.account(AccountIndex.make(to))?.owner ?? genesis.tree.account(AccountIndex.make(0))!.owner,
+        toOwner: genesis.tree.account(AccountIndex.make(to))?.owner ??
+          genesis.tree.account(AccountIndex.make(0))!.owner,
         amount: Wei.make(1_000n),
         maxProverFee: Wei.make(config.rules.schedule.transfer * proverPrice),
         nonce: Nonce.make(nonce)
@@ -36,7 +37,11 @@ const block = (...pairs: ReadonlyArray<readonly [from: number, to: number]>) => 
       config.chainId
     )
   })
-  const made = executeBlock(config.rules, genesis.block.header, genesis.tree, transfers, { proverPrice, signalMultiplier, timestamp })
+  const made = executeBlock(config.rules, genesis.block.header, genesis.tree, transfers, {
+    proverPrice,
+    signalMultiplier,
+    timestamp
+  })
   assert.lengthOf(made.block.transfers, pairs.length)
   return made.witness
 }
@@ -58,7 +63,14 @@ const publicSignals = async (circuit: WebAssembly.Module, input: CircuitInput, c
 
 describe("blocks as circuit inputs", () => {
   it("satisfy the circuit with no, one and two transfers, to oneself and to new accounts", async () => {
-    for (const witness of [block(), block([0, 1]), block([0, 1], [1, 2]), block([3, 3]), block([0, 200], [0, 200]), ...payments]) {
+    for (const witness of [
+      block(),
+      block([0, 1]),
+      block([0, 1], [1, 2]),
+      block([3, 3]),
+      block([0, 200], [0, 200]),
+      ...payments
+    ]) {
       const { header } = witness.block
       const input = Result.getOrThrow(blockInput(witness.sealed, alice))
       assert.deepStrictEqual(
@@ -70,19 +82,29 @@ describe("blocks as circuit inputs", () => {
 
   it("do not satisfy it when any single value is another", () => {
     const input = Result.getOrThrow(blockInput(block([0, 1], [1, 200]).sealed, alice))
-    const raise = (signal: CircuitInput[string]): CircuitInput[string] => typeof signal === "bigint" ? signal + 1n : [raise(signal[0]!), ...signal.slice(1)]
+    const raise = (signal: CircuitInput[string]): CircuitInput[string] =>
+      typeof signal === "bigint" ? signal + 1n : [raise(signal[0]!), ...signal.slice(1)]
     // The prover is bound by the proof alone: any name makes a satisfying witness, but its own proof.
     for (const name of Object.keys(input).filter((each) => each !== "prover")) {
-      assert.throws(() => calculateWitness(blockCircuit, { ...input, [name]: raise(input[name]!) }), WitnessError, undefined, name)
+      assert.throws(
+        () => calculateWitness(blockCircuit, { ...input, [name]: raise(input[name]!) }),
+        WitnessError,
+        undefined,
+        name
+      )
     }
   })
 
   it("have 0 in the slots that a witness leaves out", async () => {
     const { sealed } = block([0, 1])
-    const { data: { enabled, ...others } } = sealed as { readonly data: Readonly<Record<string, ReadonlyArray<string>>> }
+    const { data: { enabled, ...others } } = sealed as {
+      readonly data: Readonly<Record<string, ReadonlyArray<string>>>
+    }
     assert.deepStrictEqual(enabled, ["1"])
     const full = new BlockWitness({ ...sealed, data: { ...others, enabled: [...enabled!, "0"] } })
-    const [short, long] = [sealed, full].map((witness) => calculateWitness(blockCircuit, Result.getOrThrow(blockInput(witness, alice))))
+    const [short, long] = [sealed, full].map((witness) =>
+      calculateWitness(blockCircuit, Result.getOrThrow(blockInput(witness, alice)))
+    )
     assert.deepStrictEqual(short, long)
   })
 
@@ -96,7 +118,12 @@ describe("blocks as circuit inputs", () => {
     const deep = JSON.parse(`${"[".repeat(60)}${"]".repeat(60)}`) as Schema.Json
     for (const value of ["", "1.5", "-1", "0x", "1n", -1, 0.5, null, { a: "1" }, ["1", null], deep])
       assert.match(refusal({ state: value }), /input "state" of its witness is not a number/)
-    const input = Result.getOrThrow(blockInput(new BlockWitness({ ...sealed, data: { ...(sealed.data as object), prover: "7", header: ["8"] } }), alice))
+    const input = Result.getOrThrow(
+      blockInput(
+        new BlockWitness({ ...sealed, data: { ...(sealed.data as object), prover: "7", header: ["8"] } }),
+        alice
+      )
+    )
     assert.strictEqual(input["prover"], BigInt(alice))
     assert.deepStrictEqual(input["header"], sealed.header.fields)
   })
@@ -106,7 +133,10 @@ describe("headers as circuit inputs", () => {
   it("satisfy the circuit for every length it takes", async () => {
     for (let to = 1; to <= 8; to++) {
       const input = ancestryInput(headers.slice(0, to + 1), devnetParameters.ancestry)
-      assert.deepStrictEqual(await publicSignals(ancestryCircuit, input, 2), [headers[0]!.hash, headers[to]!.hash].map(BigInt))
+      assert.deepStrictEqual(
+        await publicSignals(ancestryCircuit, input, 2),
+        [headers[0]!.hash, headers[to]!.hash].map(BigInt)
+      )
     }
   })
 })
@@ -124,9 +154,17 @@ describe("the witness generator", () => {
     const input = ancestryInput(headers.slice(0, 4), devnetParameters.ancestry)
     const { endHash: _, ...partial } = input
     assert.throws(() => calculateWitness(ancestryCircuit, partial), WitnessError, "inputs are missing")
-    assert.throws(() => calculateWitness(ancestryCircuit, { ...input, endHash: [1n, 2n] }), WitnessError, "takes 1 values, not 2")
+    assert.throws(
+      () => calculateWitness(ancestryCircuit, { ...input, endHash: [1n, 2n] }),
+      WitnessError,
+      "takes 1 values, not 2"
+    )
     assert.throws(() => calculateWitness(ancestryCircuit, { ...input, other: 1n }), WitnessError, "no input \"other\"")
     assert.throws(() => calculateWitness(ancestryCircuit, { ...input, endHash: -1n }), WitnessError, "not an element")
-    assert.throws(() => calculateWitness(ancestryCircuit, { ...input, endHash: 1n << 254n }), WitnessError, "not an element")
+    assert.throws(
+      () => calculateWitness(ancestryCircuit, { ...input, endHash: 1n << 254n }),
+      WitnessError,
+      "not an element"
+    )
   })
 })

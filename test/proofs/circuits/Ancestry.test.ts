@@ -10,7 +10,12 @@ const chain = (count: number): ReadonlyArray<Header> => {
   const headers = [parentOf(new Ledger(), { number: 41n })]
   while (headers.length <= count) {
     const parent = headers[headers.length - 1]!
-    headers.push({ ...parent, parentHash: headerHash(parent), number: parent.number + 1n, timestamp: parent.timestamp + 12n })
+    headers.push({
+      ...parent,
+      parentHash: headerHash(parent),
+      number: parent.number + 1n,
+      timestamp: parent.timestamp + 12n
+    })
   }
   return headers
 }
@@ -60,7 +65,8 @@ describe("ST-2: ancestry", () => {
     return refuses(link, inputsOf([end!, { ...first!, stateRoot: 1n }, second!]))
   })
 
-  it("refuses no headers at all, by which anything descends from itself", () => refuses("active[0] === 1;", inputsOf(chain(0))))
+  it("refuses no headers at all, by which anything descends from itself", () =>
+    refuses("active[0] === 1;", inputsOf(chain(0))))
 
   it("refuses a header in use after an unused one", () => {
     const headers = chain(2)

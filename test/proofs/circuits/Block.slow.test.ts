@@ -24,14 +24,19 @@ const ether = 10n ** 18n
 const price = 1_000n
 const fee = TRANSFER_GAS * price
 
-const ledgerOf = (...accounts: ReadonlyArray<readonly [index: number, owner: Wallet, balance: bigint, nonce: bigint]>) =>
-  new Ledger(accounts.map(([index, { owner }, balance, nonce]) => [index, { owner, balance, nonce }]))
+const ledgerOf = (
+  ...accounts: ReadonlyArray<readonly [index: number, owner: Wallet, balance: bigint, nonce: bigint]>
+) => new Ledger(accounts.map(([index, { owner }, balance, nonce]) => [index, { owner, balance, nonce }]))
 
 const pay = (signer: Wallet, transfer: Partial<Transfer>): SignedTransfer =>
   sign(signer, { from: 3, to: 7, toOwner: bob.owner, amount: 5n, maxProverFee: fee, nonce: 0n, ...transfer })
 
 /** Proves that the circuit takes a block and that its witness carries the expected public inputs. */
-const accepts = async (ledger: Ledger, transfers: ReadonlyArray<SignedTransfer>, options?: BlockOptions): Promise<Block> => {
+const accepts = async (
+  ledger: Ledger,
+  transfers: ReadonlyArray<SignedTransfer>,
+  options?: BlockOptions
+): Promise<Block> => {
   const parent = parentOf(ledger)
   const block = buildBlock(ledger, parent, transfers, options)
   assert.isUndefined(await noirRefusal(block.inputs), "the Noir circuit refuses it")
@@ -55,8 +60,16 @@ describe("blocks that the circuit takes", () => {
       pay(bob, { from: 7, to: 3, toOwner: alice.owner, amount: ether / 2n, nonce: 4n })
     ])
     assert.strictEqual(header.proverFees, 2n * fee)
-    assert.deepStrictEqual(after.accounts.get(3), { owner: alice.owner, balance: ether - 5n - fee + ether / 2n, nonce: 1n })
-    assert.deepStrictEqual(after.accounts.get(7), { owner: bob.owner, balance: ether + 5n - ether / 2n - fee, nonce: 5n })
+    assert.deepStrictEqual(after.accounts.get(3), {
+      owner: alice.owner,
+      balance: ether - 5n - fee + ether / 2n,
+      nonce: 1n
+    })
+    assert.deepStrictEqual(after.accounts.get(7), {
+      owner: bob.owner,
+      balance: ether + 5n - ether / 2n - fee,
+      nonce: 5n
+    })
   })
 
   it("one transfer beside an unused slot", async () => {
@@ -111,6 +124,8 @@ describe("blocks that the circuit takes", () => {
   it("FM-5: prices from nothing to the widest", async () => {
     await accepts(ledgerOf([3, alice, ether, 0n]), [pay(alice, { maxProverFee: 0n })], { price: 0n })
     const highest = 2n ** 64n - 1n
-    await accepts(ledgerOf([3, alice, 2n ** 90n, 0n]), [pay(alice, { maxProverFee: TRANSFER_GAS * highest })], { price: highest })
+    await accepts(ledgerOf([3, alice, 2n ** 90n, 0n]), [pay(alice, { maxProverFee: TRANSFER_GAS * highest })], {
+      price: highest
+    })
   })
 })

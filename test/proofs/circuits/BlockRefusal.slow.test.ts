@@ -36,7 +36,8 @@ const base8 = [
 ] as const
 
 const transfer: Transfer = { from: 3, to: 7, toOwner: bob.owner, amount: 5n, maxProverFee: fee, nonce: 0n }
-const pay = (changes: Partial<Transfer> = {}, signer: Wallet = alice): SignedTransfer => sign(signer, { ...transfer, ...changes })
+const pay = (changes: Partial<Transfer> = {}, signer: Wallet = alice): SignedTransfer =>
+  sign(signer, { ...transfer, ...changes })
 const standard = () =>
   [
     [3, { owner: alice.owner, balance: ether, nonce: 0n }],
@@ -51,7 +52,10 @@ interface Case extends BlockOptions {
   readonly inputs?: CircuitInput
 }
 
-/** Both circuits refuse the block: the one in circom at the named line of its source, the one in Noir for the same reason. */
+/**
+ * Both circuits refuse the block: the one in circom at the named line of its source, the one in Noir for the same
+ * reason.
+ */
 const refuses = async (line: string, { accounts, inputs, parent, transfers, ...options }: Case) => {
   const ledger = new Ledger(accounts ?? standard())
   const block = buildBlock(ledger, parentOf(ledger, parent), transfers ?? [pay()], options)
@@ -68,13 +72,15 @@ const signatureEquation = "(1 - isz.out)*enabled === 0;"
 const stateAfter = "header[HEADER_STATE_ROOT()] === stateAfter.out;"
 
 describe("signatures", () => {
-  it("a signature of other contents", () => refuses(signatureEquation, { transfers: [{ ...pay({ amount: 4n }), amount: 5n }] }))
+  it("a signature of other contents", () =>
+    refuses(signatureEquation, { transfers: [{ ...pay({ amount: 4n }), amount: 5n }] }))
 
   it("a signature with another S", () => refuses(signatureEquation, { slots: [{ signatureS: 5n }] }))
 
   it("a stranger's key over somebody's account", () => refuses(senderOpening, { transfers: [pay({}, mallory)] }))
 
-  it("a transfer signed for another chain", () => refuses(signatureEquation, { transfers: [sign(alice, transfer, CHAIN_ID + 1n)] }))
+  it("a transfer signed for another chain", () =>
+    refuses(signatureEquation, { transfers: [sign(alice, transfer, CHAIN_ID + 1n)] }))
 
   it("S beyond the group's order, which is the same signature again", () => {
     const signed = pay()
@@ -92,7 +98,8 @@ describe("signatures", () => {
     })
   })
 
-  it("a key that is no point of the curve", () => refuses("keyOnCurve.y <== publicKey[1];", { transfers: [{ ...pay(), publicKey: [1n, 1n] }] }))
+  it("a key that is no point of the curve", () =>
+    refuses("keyOnCurve.y <== publicKey[1];", { transfers: [{ ...pay(), publicKey: [1n, 1n] }] }))
 
   it("a commitment R8 that is no point of the curve", () =>
     refuses("noncePointOnCurve.y <== signatureR8[1];", { transfers: [{ ...pay(), signatureR8: [1n, 1n] }] }))
@@ -106,7 +113,11 @@ describe("nonces", () => {
 
 describe("widths of what the digest packs", () => {
   const samePacking = (signed: Transfer, shown: Transfer) => {
-    assert.strictEqual(transferDigest(shown), transferDigest(signed), "the digests must be equal for the case to mean anything")
+    assert.strictEqual(
+      transferDigest(shown),
+      transferDigest(signed),
+      "the digests must be equal for the case to mean anything"
+    )
     return { ...pay(signed), ...shown }
   }
 
@@ -134,7 +145,8 @@ describe("widths of what the digest packs", () => {
 })
 
 describe("balances", () => {
-  it("spending a wei more than there is", () => refuses("senderBalanceBits.in <== senderBalanceAfter;", { transfers: [pay({ amount: ether - fee + 1n })] }))
+  it("spending a wei more than there is", () =>
+    refuses("senderBalanceBits.in <== senderBalanceAfter;", { transfers: [pay({ amount: ether - fee + 1n })] }))
 
   it("a balance that is still 2^96 after paying, which no block leads to", () =>
     refuses("senderBalanceBits.in <== senderBalanceAfter;", {
@@ -151,34 +163,47 @@ describe("balances", () => {
       ]
     }))
 
-  it("a recipient's balance that the leaf does not hold", () => refuses(recipientOpening, { slots: [{ recipientBalance: 2n * ether }] }))
+  it("a recipient's balance that the leaf does not hold", () =>
+    refuses(recipientOpening, { slots: [{ recipientBalance: 2n * ether }] }))
 
-  it("a recipient's nonce set back, to replay its transfers", () => refuses(recipientOpening, { slots: [{ recipientNonce: 0n }] }))
+  it("a recipient's nonce set back, to replay its transfers", () =>
+    refuses(recipientOpening, { slots: [{ recipientNonce: 0n }] }))
 })
 
 describe("recipients", () => {
   it("a leaf of another owner", () => refuses(recipientOpening, { transfers: [pay({ toOwner: mallory.owner })] }))
 
-  it("an account created over a filled leaf", () => refuses(recipientOpening, { slots: [{ recipientCreated: 1n, recipientBalance: 0n, recipientNonce: 0n }] }))
+  it("an account created over a filled leaf", () =>
+    refuses(recipientOpening, { slots: [{ recipientCreated: 1n, recipientBalance: 0n, recipientNonce: 0n }] }))
 
-  it("an empty leaf passed off as an account", () => refuses(recipientOpening, { transfers: [pay({ to: 9 })], slots: [{ recipientCreated: 0n }] }))
+  it("an empty leaf passed off as an account", () =>
+    refuses(recipientOpening, { transfers: [pay({ to: 9 })], slots: [{ recipientCreated: 0n }] }))
 
   it("an account created with money in it", () =>
-    refuses("recipientCreated * recipientBalance === 0;", { transfers: [pay({ to: 9 })], slots: [{ recipientBalance: 1n }] }))
+    refuses("recipientCreated * recipientBalance === 0;", {
+      transfers: [pay({ to: 9 })],
+      slots: [{ recipientBalance: 1n }]
+    }))
 
   it("an account created with a nonce", () =>
-    refuses("recipientCreated * recipientNonce === 0;", { transfers: [pay({ to: 9 })], slots: [{ recipientNonce: 1n }] }))
+    refuses("recipientCreated * recipientNonce === 0;", {
+      transfers: [pay({ to: 9 })],
+      slots: [{ recipientNonce: 1n }]
+    }))
 
-  it("an account created by halves", () => refuses("recipientCreated * (recipientCreated - 1) === 0;", { slots: [{ recipientCreated: 2n }] }))
+  it("an account created by halves", () =>
+    refuses("recipientCreated * (recipientCreated - 1) === 0;", { slots: [{ recipientCreated: 2n }] }))
 })
 
 describe("FM-5, FM-6: fees", () => {
-  it("a fee above the signed cap", () => refuses("feeWithinCap.in <== maxProverFee - fee;", { transfers: [pay({ maxProverFee: fee - 1n })] }))
+  it("a fee above the signed cap", () =>
+    refuses("feeWithinCap.in <== maxProverFee - fee;", { transfers: [pay({ maxProverFee: fee - 1n })] }))
 
   it("a header that claims more fees than were paid", () =>
     refuses("proverFees === proverGas * header[HEADER_PROVER_PRICE()];", { header: { proverFees: fee + 1n } }))
 
-  it("public fees other than the header's", () => refuses("proverFees === proverGas * header[HEADER_PROVER_PRICE()];", { inputs: { proverFees: fee + 1n } }))
+  it("public fees other than the header's", () =>
+    refuses("proverFees === proverGas * header[HEADER_PROVER_PRICE()];", { inputs: { proverFees: fee + 1n } }))
 
   it("a header whose fees are not the public ones", () =>
     refuses("header[HEADER_PROVER_FEES()] === proverFees;", {
@@ -208,7 +233,8 @@ describe("FM-5, FM-6: fees", () => {
       accounts: [[3, { owner: alice.owner, balance: 2n ** 90n, nonce: 0n }]]
     }))
 
-  it("a price below nothing, which would pay the sender", () => refuses("priceBits.in <== header[HEADER_PROVER_PRICE()];", { price: FIELD - 1n }))
+  it("a price below nothing, which would pay the sender", () =>
+    refuses("priceBits.in <== header[HEADER_PROVER_PRICE()];", { price: FIELD - 1n }))
 })
 
 describe("roots and headers", () => {
@@ -232,7 +258,8 @@ describe("roots and headers", () => {
     for (const level of [0, 1, 2]) {
       for (const place of [0, 1, 2]) {
         const ledger = new Ledger(standard())
-        const altered = (siblings: Slot["senderSiblings"]) => siblings.with(level, siblings[level]!.with(place, siblings[level]![place]! + 1n))
+        const altered = (siblings: Slot["senderSiblings"]) =>
+          siblings.with(level, siblings[level]!.with(place, siblings[level]![place]! + 1n))
         const senderSiblings = altered(ledger.siblings(3))
         await refuses(senderOpening, { slots: [{ senderSiblings }] })
         const { inputs } = buildBlock(ledger, parentOf(ledger), [pay()])
@@ -245,17 +272,23 @@ describe("roots and headers", () => {
   it("a recipient's path through the tree as it was before the sender paid", () =>
     refuses(recipientOpening, { slots: [{ recipientSiblings: new Ledger(standard()).siblings(7) }] }))
 
-  it("a wrong transactions root", () => refuses("header[HEADER_TRANSACTIONS_ROOT()] === transactions.root;", { header: { transactionsRoot: 1n } }))
+  it("a wrong transactions root", () =>
+    refuses("header[HEADER_TRANSACTIONS_ROOT()] === transactions.root;", { header: { transactionsRoot: 1n } }))
 
-  it("a header that names another parent", () => refuses("header[HEADER_PARENT_HASH()] === parentHash;", { header: { parentHash: 1n } }))
+  it("a header that names another parent", () =>
+    refuses("header[HEADER_PARENT_HASH()] === parentHash;", { header: { parentHash: 1n } }))
 
-  it("a parent header that is not the named parent", () => refuses("parentOpening.blockHash === parentHash;", { inputs: { parentHash: 1n } }))
+  it("a parent header that is not the named parent", () =>
+    refuses("parentOpening.blockHash === parentHash;", { inputs: { parentHash: 1n } }))
 
-  it("a header that is not the named block", () => refuses("blockOpening.blockHash === blockHash;", { inputs: { blockHash: 1n } }))
+  it("a header that is not the named block", () =>
+    refuses("blockOpening.blockHash === blockHash;", { inputs: { blockHash: 1n } }))
 
-  it("a number that jumps", () => refuses("header[HEADER_NUMBER()] === parentHeader[HEADER_NUMBER()] + 1;", { header: { number: 2n } }))
+  it("a number that jumps", () =>
+    refuses("header[HEADER_NUMBER()] === parentHeader[HEADER_NUMBER()] + 1;", { header: { number: 2n } }))
 
-  it("a number that stands still", () => refuses("header[HEADER_NUMBER()] === parentHeader[HEADER_NUMBER()] + 1;", { header: { number: 0n } }))
+  it("a number that stands still", () =>
+    refuses("header[HEADER_NUMBER()] === parentHeader[HEADER_NUMBER()] + 1;", { header: { number: 0n } }))
 })
 
 describe("unused slots", () => {
@@ -288,7 +321,8 @@ describe("unused slots", () => {
     })
   })
 
-  it("a slot that is more than enabled", () => refuses("enabled * (enabled - 1) === 0;", { transfers: [pay(), second], slots: [{ enabled: 2n }] }))
+  it("a slot that is more than enabled", () =>
+    refuses("enabled * (enabled - 1) === 0;", { transfers: [pay(), second], slots: [{ enabled: 2n }] }))
 
   it("a slot that is enabled the other way round", () =>
     refuses("enabled * (enabled - 1) === 0;", { transfers: [pay(), second], slots: [{ enabled: FIELD - 1n }] }))
@@ -296,7 +330,10 @@ describe("unused slots", () => {
 
 it("every case starts from a block that would be taken", async () => {
   const ledger = new Ledger(standard())
-  const block = buildBlock(ledger, parentOf(ledger), [pay(), pay({ from: 7, to: 3, toOwner: alice.owner, nonce: 4n }, bob)])
+  const block = buildBlock(ledger, parentOf(ledger), [
+    pay(),
+    pay({ from: 7, to: 3, toOwner: alice.owner, nonce: 4n }, bob)
+  ])
   let refused: unknown
   await refusal("block", block.inputs).catch((error: unknown) => refused = error)
   assert.match(String(refused), /accepted/)

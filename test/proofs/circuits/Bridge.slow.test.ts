@@ -9,7 +9,15 @@ import { execute, genesisState, type Message, size, stateRootOf } from "../../..
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
 import { Header, noInbox, signalOne } from "../../../src/domain/Block.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
-import { BlockHash, InboxHash, poseidon2, StateRoot, toAddress, toHex32, TransactionsRoot } from "../../../src/domain/Hash.ts"
+import {
+  BlockHash,
+  InboxHash,
+  poseidon2,
+  StateRoot,
+  toAddress,
+  toHex32,
+  TransactionsRoot
+} from "../../../src/domain/Hash.ts"
 import { compileCircuit, defaultBuildDirectory } from "../../../src/proofs/circom/CircuitCompiler.ts"
 import { blockInput } from "../../../src/proofs/circom/CircuitInputs.ts"
 import type { CircuitInput } from "../../../src/proofs/circom/WitnessCalculator.ts"
@@ -39,7 +47,11 @@ const request = (account: number): Sent => ({ account, amount: 0n })
 
 /** The messages as L1 chains them after an inbox. */
 const chained = (sent: ReadonlyArray<Sent>, inbox: bigint): ReadonlyArray<Message> =>
-  sent.map((message) => ({ ...message, inbox: inbox = poseidon2(inbox, BigInt(message.account), message.amount), l1Block: 1n }))
+  sent.map((message) => ({
+    ...message,
+    inbox: inbox = poseidon2(inbox, BigInt(message.account), message.amount),
+    l1Block: 1n
+  }))
 
 const blockAfter = ({ header: parent, state: before }: typeof genesis, sent: ReadonlyArray<Sent>) => {
   const { data, inbox, proverGas, state } = execute(before, chained(sent, before.inbox))
@@ -94,7 +106,10 @@ describe("the bridge's circuit", () => {
     const block = execute(genesisState, submitted)
     assert.deepStrictEqual([block.used, block.state.accounts[1]], [size.messages, { balance: 10n, withdrawn: 0n }])
     const next = execute(block.state, submitted.slice(block.used))
-    assert.deepStrictEqual(next.state.accounts.slice(1, 3), [{ balance: 0n, withdrawn: 10n }, { balance: 7n, withdrawn: 0n }])
+    assert.deepStrictEqual(next.state.accounts.slice(1, 3), [
+      { balance: 0n, withdrawn: 10n },
+      { balance: 7n, withdrawn: 0n }
+    ])
     assert.strictEqual(next.inbox, fourth!.inbox)
   })
 
@@ -113,23 +128,50 @@ describe("the bridge's circuit", () => {
     const accountDiffers = "update.top <== state;"
 
     /** A block is made of the messages. Then its header and the circuit's inputs are changed. */
-    const cases: Readonly<Record<string, readonly [line: string, messages: ReadonlyArray<Sent>, header?: Partial<Header>, inputs?: CircuitInput]>> = {
+    const cases: Readonly<
+      Record<
+        string,
+        readonly [line: string, messages: ReadonlyArray<Sent>, header?: Partial<Header>, inputs?: CircuitInput]
+      >
+    > = {
       "an invented deposit": [inboxDiffers, [deposit(1, 9n)], { inbox }],
       "a deposit of another amount": [inboxDiffers, [deposit(1, 9n)], { inbox: inboxAfter(deposit(1, 8n)) }],
       "a skipped deposit": [inboxDiffers, [deposit(1, 9n)], { inbox: inboxAfter(deposit(2, 9n), deposit(1, 9n)) }],
-      "two deposits in another order": [inboxDiffers, [deposit(1, 9n), deposit(2, 9n)], { inbox: inboxAfter(deposit(2, 9n), deposit(1, 9n)) }],
+      "two deposits in another order": [inboxDiffers, [deposit(1, 9n), deposit(2, 9n)], {
+        inbox: inboxAfter(deposit(2, 9n), deposit(1, 9n))
+      }],
       "a deposit that no account gets": [stateDiffers, [deposit(1, 9n)], { stateRoot }],
       "a deposit that another account gets": [accountDiffers, [deposit(1, 9n)], {}, { account: [2n] }],
       "a withdrawal without a request": [inboxDiffers, [request(1)], { inbox }],
       "a withdrawal of more than the account has": [accountDiffers, [request(1)], {}, { balance: [6n] }],
-      "a second withdrawal of the same money": [accountDiffers, [request(1), request(1)], {}, { balance: [5n, 5n], withdrawn: [0n, 0n] }],
+      "a second withdrawal of the same money": [
+        accountDiffers,
+        [request(1), request(1)],
+        {},
+        { balance: [5n, 5n], withdrawn: [0n, 0n] }
+      ],
       "an account beyond the tree": ["path.in <== account;", [request(1)], {}, { account: [65n] }],
       "an unused slot that changes an account": [stateDiffers, [request(1)], { inbox }, { used: [0n] }],
       "a slot that is used twice": ["used * (used - 1) === 0;", [deposit(1, 9n)], {}, { used: [2n] }],
-      "accounts that are not the parent's": ["parentHeader[HEADER_STATE_ROOT()] === stateBefore.out;", [], {}, { state: [1n] }],
-      "another parent": ["header[HEADER_PARENT_HASH()] === parentHash;", [], { parentHash: genesis.header.hash }, { parentHash: BigInt(parent.header.hash) }],
-      "more prover gas than a block has": ["proverGas === gas;", [], { proverGasUsed: ProverGas.make(16_001n), proverFees: Wei.make(320_020n) }],
-      "more fees than the price allows": ["proverFees === proverGas * header[HEADER_PROVER_PRICE()];", [], { proverFees: Wei.make(320_001n) }]
+      "accounts that are not the parent's": [
+        "parentHeader[HEADER_STATE_ROOT()] === stateBefore.out;",
+        [],
+        {},
+        { state: [1n] }
+      ],
+      "another parent": [
+        "header[HEADER_PARENT_HASH()] === parentHash;",
+        [],
+        { parentHash: genesis.header.hash },
+        { parentHash: BigInt(parent.header.hash) }
+      ],
+      "more prover gas than a block has": ["proverGas === gas;", [], {
+        proverGasUsed: ProverGas.make(16_001n),
+        proverFees: Wei.make(320_020n)
+      }],
+      "more fees than the price allows": ["proverFees === proverGas * header[HEADER_PROVER_PRICE()];", [], {
+        proverFees: Wei.make(320_001n)
+      }]
     }
 
     for (const [name, [line, messages, header, inputs]] of Object.entries(cases)) {

@@ -15,7 +15,10 @@ it.live("a circuit is compiled once from the same sources, and again if a file i
     )
     const compile = Effect.gen(function*() {
       const lines: Array<string> = []
-      const circuit = yield* compileSized("ancestry", devnetParameters.ancestry, { directory, onLine: (line) => lines.push(line) })
+      const circuit = yield* compileSized("ancestry", devnetParameters.ancestry, {
+        directory,
+        onLine: (line) => lines.push(line)
+      })
       return { circuit, ran: lines.length > 0 }
     })
     const first = yield* compile

@@ -5,7 +5,14 @@ import { type CompiledCircuit, compileSized } from "../../../src/proofs/circom/C
 import { devnetKeysDirectory, type KeyManifest, readManifest } from "../../../src/proofs/keys/CircuitManifest.ts"
 import { type CircuitName, circuitNames, devnetParameters } from "../../../src/proofs/circom/CircuitParameters.ts"
 import type { CircuitInput } from "../../../src/proofs/circom/WitnessCalculator.ts"
-import { type ConstraintSystem, countBroken, degreesOfFreedom, freeWires, readConstraintSystem, readWitness } from "./ConstraintSystem.ts"
+import {
+  type ConstraintSystem,
+  countBroken,
+  degreesOfFreedom,
+  freeWires,
+  readConstraintSystem,
+  readWitness
+} from "./ConstraintSystem.ts"
 import { buildBlock, FIELD, headerFields, headerHash, Ledger, parentOf, sign, wallet } from "./LedgerOracle.ts"
 import { computeWitness } from "./Witness.ts"
 
@@ -95,7 +102,8 @@ describe("constraint systems", () => {
     const { names, system } = compiled.get("block")!
     const witness = readWitness(await computeWitness("block", blockInputs(2)))
     for (const delta of [1n, FIELD - 1n, 2n ** 96n]) {
-      // Hints by which a difference is shown to be zero or not: where it is zero, any hint serves and nothing hangs on it.
+      // Hints by which a difference is shown to be zero or not: where it is zero, any hint serves and nothing hangs on
+      // it.
       assert.deepStrictEqual(freeWires(system, witness, delta).map((wire) => names[wire]!).sort(), [
         "main.transfer[0].signature.eqCheckX.isz.inv",
         "main.transfer[0].signature.eqCheckY.isz.inv",

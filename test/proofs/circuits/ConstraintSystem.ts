@@ -50,7 +50,10 @@ export const readConstraintSystem = (bytes: Uint8Array): ConstraintSystem => {
   let at = sections.get(2)!
   const combination = (): Combination => {
     const terms = view.getUint32(at, true)
-    const combined = { wires: Array.from({ length: terms }, () => 0), coefficients: Array.from({ length: terms }, () => 0n) }
+    const combined = {
+      wires: Array.from({ length: terms }, () => 0),
+      coefficients: Array.from({ length: terms }, () => 0n)
+    }
     at += 4
     for (let term = 0; term < terms; term++, at += 36) {
       combined.wires[term] = view.getUint32(at, true)
@@ -83,10 +86,12 @@ const evaluate = ({ coefficients, wires }: Combination, witness: ReadonlyArray<b
 }
 
 /**
- * How many values a prover is free to choose: wires without the constant one, less constraints. A constraint that is lost adds one, also
- * where no wire can be changed alone.
+ * How many values a prover is free to choose: wires without the constant one, less constraints. A constraint that is
+ * lost adds one, also where no wire can be changed alone.
  */
-export const degreesOfFreedom = ({ constraints, wires }: { readonly constraints: number; readonly wires: number }): number => wires - 1 - constraints
+export const degreesOfFreedom = (
+  { constraints, wires }: { readonly constraints: number; readonly wires: number }
+): number => wires - 1 - constraints
 
 /** How many constraints a witness breaks. */
 export const countBroken = (system: ConstraintSystem, witness: ReadonlyArray<bigint>): number => {

@@ -262,7 +262,10 @@ export const buildBlock = (
     ...(transfers[i] === undefined ? unusedSlot(ledger.depth) : applyTransfer(after, transfers[i]!, price)),
     ...options.slots?.[i]
   }))
-  const digests = Array.from({ length: size }, (_, i) => (transfers[i] === undefined ? 0n : transferDigest(transfers[i]!)))
+  const digests = Array.from(
+    { length: size },
+    (_, i) => (transfers[i] === undefined ? 0n : transferDigest(transfers[i]!))
+  )
   const gas = TRANSFER_GAS * BigInt(transfers.length)
   const header: Header = {
     parentHash: headerHash(parent),

@@ -4,7 +4,11 @@ import { Effect } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
-import { compileCircuit, type CompiledCircuit, defaultBuildDirectory } from "../../../src/proofs/circom/CircuitCompiler.ts"
+import {
+  compileCircuit,
+  type CompiledCircuit,
+  defaultBuildDirectory
+} from "../../../src/proofs/circom/CircuitCompiler.ts"
 import { readWitness } from "./ConstraintSystem.ts"
 import { FIELD } from "./LedgerOracle.ts"
 import { computeWitness } from "./Witness.ts"
@@ -59,7 +63,8 @@ describe("Poseidon2", () => {
   })
 
   it("costs 264 constraints a permutation", () => {
-    const permutations = 3 + Array.from({ length: 10 }, (_, i) => Math.ceil((i + 1) / 3)).reduce((sum, each) => sum + each)
+    const permutations = 3 +
+      Array.from({ length: 10 }, (_, i) => Math.ceil((i + 1) / 3)).reduce((sum, each) => sum + each)
     assert.strictEqual(compiled.constraints, 264 * permutations)
   })
 })

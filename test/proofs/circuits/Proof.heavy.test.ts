@@ -24,7 +24,8 @@ describe("a real proof of a block", () => {
 
   afterAll(async () => (await curves.getCurveFromName("bn128")).terminate())
 
-  const verify = (publicSignals: ReadonlyArray<string>, proof: Groth16Proof = made.proof) => groth16.verify(keys.block.verifyingKey, publicSignals, proof)
+  const verify = (publicSignals: ReadonlyArray<string>, proof: Groth16Proof = made.proof) =>
+    groth16.verify(keys.block.verifyingKey, publicSignals, proof)
 
   it("verifies with its public inputs, in their order", async () => {
     assert.deepStrictEqual(made.publicSignals, expected)
@@ -38,7 +39,10 @@ describe("a real proof of a block", () => {
 
   it("does not verify with any other input", async () => {
     for (const index of expected.keys()) {
-      assert.isFalse(await verify(expected.with(index, String((BigInt(expected[index]!) + 1n) % FIELD))), `input ${index}`)
+      assert.isFalse(
+        await verify(expected.with(index, String((BigInt(expected[index]!) + 1n) % FIELD))),
+        `input ${index}`
+      )
     }
     assert.isFalse(await verify(expected.with(0, expected[1]!).with(1, expected[0]!)))
   })

@@ -22,7 +22,12 @@ const keys = { block: keyHash, merge: keyHash, append: keyHash }
 
 const chain = counterBlocks(1n, 1n, 1n, 1n)
 const hashes = [chain[0].parent.hash, ...chain.map(({ header }) => header.hash)]
-const leaves = chain.map(({ header }) => ({ blockHash: header.hash, prover, proverFees: header.proverFees, proverGas: header.proverGasUsed }))
+const leaves = chain.map(({ header }) => ({
+  blockHash: header.hash,
+  prover,
+  proverFees: header.proverFees,
+  proverGas: header.proverGasUsed
+}))
 
 /** Block `number` as the append circuit takes it. */
 const block = (number) => {
@@ -45,7 +50,13 @@ const part = (number) => ({
 })
 
 /** The digest of the first blocks, each merged into the ones before. */
-const workOf = (count) => String(digestWork(leaves.slice(0, count), { merges: [0, ...Array(count - 1).fill(1)], mergers: Array(count - 1).fill(merger) }))
+const workOf = (count) =>
+  String(
+    digestWork(leaves.slice(0, count), {
+      merges: [0, ...Array(count - 1).fill(1)],
+      mergers: Array(count - 1).fill(merger)
+    })
+  )
 
 const recursive = { from: hashes[0], merge_key: "1", append_key: "1", merger }
 
@@ -58,18 +69,34 @@ const programs = {
       "the left proof starts elsewhere": [{ from: hashes[1] }],
       "the proofs are not neighbours": [{ right: { ...part(2), from: hashes[3] } }],
       "the right proof ends elsewhere": [{ to: hashes[3] }],
-      "the work does not match": [{ merger: stranger }, { left: { ...part(1), prover: stranger } }, { right: { ...part(2), fees: "1" } }]
+      "the work does not match": [
+        { merger: stranger },
+        { left: { ...part(1), prover: stranger } },
+        { right: { ...part(2), fees: "1" } }
+      ]
     }
   },
   append: {
     compile: compileAppend({ ...keys, parameters: counterRules, blocks: 2 }),
-    right: { ...recursive, to: hashes[3], work: workOf(3), before: part(1), blocks: [block(2), block(3)], provers: [prover, prover], count: "2" },
+    right: {
+      ...recursive,
+      to: hashes[3],
+      work: workOf(3),
+      before: part(1),
+      blocks: [block(2), block(3)],
+      provers: [prover, prover],
+      count: "2"
+    },
     wrong: {
       "count <= BLOCKS": [{ count: "3" }],
       "the proof starts elsewhere": [{ from: hashes[1] }],
       "a block does not continue the one before": [{ blocks: [block(3), block(3)] }, { blocks: [block(2), block(4)] }],
       "the last block is another one": [{ to: hashes[4] }, { count: "1" }],
-      "the work does not match": [{ merger: stranger }, { provers: [prover, stranger] }, { before: { ...part(1), gas: "2" } }]
+      "the work does not match": [
+        { merger: stranger },
+        { provers: [prover, stranger] },
+        { before: { ...part(1), gas: "2" } }
+      ]
     }
   },
   settle: {

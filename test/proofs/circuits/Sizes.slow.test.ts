@@ -29,13 +29,25 @@ describe("trees of other sizes than the devnet's", () => {
   /** The inputs that replace one account's leaf in the deepest tree, and the tree after it. */
   const replacing = (at: number) => {
     const index = AccountIndex.make(at)
-    const before = StateTree.of(16, [0, 5, 2 ** 31, 2 ** 32 - 1].map((each) => [AccountIndex.make(each), account(1, BigInt(each))] as const))
+    const before = StateTree.of(
+      16,
+      [0, 5, 2 ** 31, 2 ** 32 - 1].map((each) => [AccountIndex.make(each), account(1, BigInt(each))] as const)
+    )
     const { account: old, siblings } = before.witness(index)
     const changed = account(2, 7n)
-    const inputs = { enabled: 1n, index: BigInt(at), oldLeaf: old?.leaf ?? 0n, newLeaf: changed.leaf, siblings: siblings.slice(0, -1), top: before.top, leaves }
+    const inputs = {
+      enabled: 1n,
+      index: BigInt(at),
+      oldLeaf: old?.leaf ?? 0n,
+      newLeaf: changed.leaf,
+      siblings: siblings.slice(0, -1),
+      top: before.top,
+      leaves
+    }
     return { inputs, before, after: before.set(index, changed) }
   }
-  const outputs = async (inputs: Parameters<typeof computeWitness>[1]) => readWitness(await computeWitness(wasm, inputs)).slice(1, 9)
+  const outputs = async (inputs: Parameters<typeof computeWitness>[1]) =>
+    readWitness(await computeWitness(wasm, inputs)).slice(1, 9)
 
   it("a leaf is replaced anywhere in the deepest account tree, and stays where the update is off", async () => {
     for (const at of [0, 1, 2, 3, 5, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1]) {
@@ -49,7 +61,11 @@ describe("trees of other sizes than the devnet's", () => {
     for (const at of [0, 2 ** 30, 2 ** 31, 2 ** 32 - 1]) {
       const { inputs } = replacing(at)
       const quarter = Math.floor(at / 2 ** 30)
-      for (const wrong of [{ oldLeaf: 1n }, { index: BigInt((at + 2 ** 30) % 2 ** 32) }, { top: inputs.top.with(quarter, 1n) }]) {
+      for (const wrong of [
+        { oldLeaf: 1n },
+        { index: BigInt((at + 2 ** 30) % 2 ** 32) },
+        { top: inputs.top.with(quarter, 1n) }
+      ]) {
         let refused: unknown
         await outputs({ ...inputs, ...wrong }).catch((error: unknown) => refused = error)
         assert.match(String(refused), /ReplaceOneOfFour/)
@@ -58,7 +74,8 @@ describe("trees of other sizes than the devnet's", () => {
   })
 
   it("a root is over one leaf, or over as many levels as its leaves need", async () => {
-    const node = (first: number) => poseidon2Node([leaves[first]!, leaves[first + 1]!, leaves[first + 2]!, leaves[first + 3]!])
+    const node = (first: number) =>
+      poseidon2Node([leaves[first]!, leaves[first + 1]!, leaves[first + 2]!, leaves[first + 3]!])
     const pair = poseidon2Node([leaves[0]!, leaves[1]!, 0n, 0n])
     const empty = poseidon2Node([0n, 0n, 0n, 0n])
     const whole = (first: number) => poseidon2Node([node(first), node(first + 4), node(first + 8), node(first + 12)])
@@ -66,7 +83,12 @@ describe("trees of other sizes than the devnet's", () => {
       leaves[0]!,
       pair,
       poseidon2Node([node(0), node(4), empty, empty]),
-      poseidon2Node([whole(0), whole(16), poseidon2Node([empty, empty, empty, empty]), poseidon2Node([empty, empty, empty, empty])])
+      poseidon2Node([
+        whole(0),
+        whole(16),
+        poseidon2Node([empty, empty, empty, empty]),
+        poseidon2Node([empty, empty, empty, empty])
+      ])
     ])
   })
 })
@@ -77,7 +99,9 @@ it("a block of one transfer over sixteen accounts is taken, and with another sib
   const program = path.join(directory, "main.circom")
   await fs.mkdir(directory, { recursive: true })
   await fs.writeFile(program, mainProgram("block", parameters))
-  const { wasm: file } = await Effect.runPromise(compileCircuit({ name: "block", program, directory, unoptimised: true }))
+  const { wasm: file } = await Effect.runPromise(
+    compileCircuit({ name: "block", program, directory, unoptimised: true })
+  )
   const wasm = await fs.readFile(file)
   const alice = wallet("alice")
   const bob = wallet("bob")
@@ -86,6 +110,8 @@ it("a block of one transfer over sixteen accounts is taken, and with another sib
   const { header, inputs } = buildBlock(ledger, parentOf(ledger), [transfer], { size: 1 })
   assert.strictEqual(readWitness(await computeWitness(wasm, inputs))[2], headerHash(header))
   let refused: unknown
-  await computeWitness(wasm, { ...inputs, recipientSiblings: [[[0n, 0n, 1n]]] }).catch((error: unknown) => refused = error)
+  await computeWitness(wasm, { ...inputs, recipientSiblings: [[[0n, 0n, 1n]]] }).catch((error: unknown) =>
+    refused = error
+  )
   assert.match(String(refused), /ReplaceOneOfFour/)
 })

@@ -19,17 +19,25 @@ const mutant = process.env["LIGNUM_TEST_CIRCUITS"]
 
 const loadGenerator = (name: CircuitName): Promise<Uint8Array> =>
   mutant !== undefined ? fs.promises.readFile(path.join(mutant, `${name}.wasm`)) : Effect.runPromise(
-    Effect.flatMap(readManifest(devnetKeysDirectory), ({ circuits }) => readKeyFile(devnetKeysDirectory, circuits[name].witnessGenerator))
+    Effect.flatMap(
+      readManifest(devnetKeysDirectory),
+      ({ circuits }) => readKeyFile(devnetKeysDirectory, circuits[name].witnessGenerator)
+    )
   )
 
 /** Compiled generators, by their names or bytes. */
 const modules = new Map<CircuitName | Uint8Array, Promise<WebAssembly.Module>>()
 
 /** The witness in snarkjs' format. Rejects if the generator finds a broken constraint. */
-export const computeWitness = async (generator: CircuitName | Uint8Array, inputs: CircuitInput): Promise<Uint8Array> => {
+export const computeWitness = async (
+  generator: CircuitName | Uint8Array,
+  inputs: CircuitInput
+): Promise<Uint8Array> => {
   const known = modules.get(generator)
   const module = known ??
-    Promise.resolve(typeof generator === "string" ? loadGenerator(generator) : generator).then((bytes) => WebAssembly.compile(Uint8Array.from(bytes)))
+    Promise.resolve(typeof generator === "string" ? loadGenerator(generator) : generator).then((bytes) =>
+      WebAssembly.compile(Uint8Array.from(bytes))
+    )
   modules.set(generator, module)
   return calculateWitness(await module, inputs)
 }
@@ -49,10 +57,13 @@ for (const library of libraries) {
 }
 
 /**
- * The circom lines at which a witness was refused, innermost first: the broken constraint, then the lines of the templates
- * around it that handed it its inputs. Throws where the witness was accepted.
+ * The circom lines at which a witness was refused, innermost first: the broken constraint, then the lines of the
+ * templates around it that handed it its inputs. Throws where the witness was accepted.
  */
-export const refusal = async (generator: CircuitName | Uint8Array, inputs: CircuitInput): Promise<ReadonlyArray<string>> => {
+export const refusal = async (
+  generator: CircuitName | Uint8Array,
+  inputs: CircuitInput
+): Promise<ReadonlyArray<string>> => {
   const error: unknown = await computeWitness(generator, inputs).then(() => undefined, (error: unknown) => error)
   if (error === undefined) throw new Error("the circuit accepted a witness that it must refuse")
   const trace = [...String(error).matchAll(/template (\w+)_\d+ line: (\d+)/g)]

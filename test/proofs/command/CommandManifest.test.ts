@@ -8,7 +8,8 @@ import { scratchFolder } from "../../../src/platform/files/ScratchFolder.ts"
 import { readKeyFolder } from "../../../src/proofs/KeyFolder.ts"
 
 const named = { system: "mine", verifyingKeys: `0x${"1".repeat(64)}`, developmentOnly: true }
-const textWith = (changes) => JSON.stringify({ ...named, command: ["prover"], verifier: "Mine.sol", ...changes }, null, 2)
+const textWith = (changes) =>
+  JSON.stringify({ ...named, command: ["prover"], verifier: "Mine.sol", ...changes }, null, 2)
 
 const read = Effect.fnUntraced(function*(text) {
   const folder = yield* scratchFolder(tmpdir())
@@ -27,7 +28,10 @@ for (
     [textWith({ system: undefined }), "system: this field is missing"],
     [textWith({ merges: true }), `Expected "protocol": 2, which \`merges\` and \`recycleAfter\` need`],
     [textWith({ timeouts: { start: "0 seconds" } }), "timeouts.start: Expected a duration above 0"],
-    [textWith({ durations: { proof: "30 minutes" } }), "durations.proof: there is no such field; did you mean `prove`?"],
+    [
+      textWith({ durations: { proof: "30 minutes" } }),
+      "durations.proof: there is no such field; did you mean `prove`?"
+    ],
     [textWith({}).replace("\n}", ",,\n}"), "a field's name in double quotes must come here (line 8 column 26)"]
   ]
 ) {

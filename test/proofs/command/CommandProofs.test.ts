@@ -49,8 +49,10 @@ esac
 `
 )
 
-const shellProofs = (options: Partial<CommandProofs.CommandOptions> = {}) => CommandProofs.layer({ keys, workers: 1, ...options })
-const witness = (number: number, data: string) => new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
+const shellProofs = (options: Partial<CommandProofs.CommandOptions> = {}) =>
+  CommandProofs.layer({ keys, workers: 1, ...options })
+const witness = (number: number, data: string) =>
+  new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
 
 layer(shellProofs(), { excludeTestServices: true })("a proof system by command", (it) => {
   it.effect("ST-3: proves blocks, puts them together, and encodes them with their ancestry for L1", () =>
@@ -92,7 +94,11 @@ layer(shellProofs(), { excludeTestServices: true })("a proof system by command",
           ["wrong", /shell does not accept its own proof: it is 0x01/, true],
           ["crash", /shell failed to prove: exit code 1, last words: out of luck/, true],
           ["killed", /shell failed to prove: it was killed, maybe because memory ran out/, true],
-          ["garbage", /shell failed to prove: its answer is not as docs\/rollup\/proof-systems.md describes: "Proof generated.\\n"/, true],
+          [
+            "garbage",
+            /shell failed to prove: its answer is not as docs\/rollup\/proof-systems.md describes: "Proof generated.\\n"/,
+            true
+          ],
           ["endless", /shell failed to prove: it wrote more than/, false]
         ] as const
       ) {
@@ -112,17 +118,29 @@ layer(shellProofs(), { excludeTestServices: true })("a proof system by command",
       }
       const crash = yield* Effect.exit(verify(withBytes(proof, "0x0000000102")))
       assert.isTrue(Exit.hasDies(crash))
-      assert.match((yield* Effect.flip(merge(proof, proof, alice, quiet))).reason, /does not start where the first ends/)
+      assert.match(
+        (yield* Effect.flip(merge(proof, proof, alice, quiet))).reason,
+        /does not start where the first ends/
+      )
     }))
 
   it.effect("ST-2: refuses ancestry that does not lead to the checkpoint, or is too long", () =>
     Effect.gen(function*() {
       const { proveAncestry, verifyAncestry } = yield* ProofSystem
       const ancestry = yield* proveAncestry(headers.slice(2, 5), quiet)
-      assert.match((yield* Effect.flip(verifyAncestry({ ...ancestry, checkpointBlock: headers[5]!.hash }))).reason, /lead to another block/)
-      assert.match((yield* Effect.flip(verifyAncestry({ ...ancestry, end: headers[1]!.hash }))).reason, /does not continue/)
+      assert.match(
+        (yield* Effect.flip(verifyAncestry({ ...ancestry, checkpointBlock: headers[5]!.hash }))).reason,
+        /lead to another block/
+      )
+      assert.match(
+        (yield* Effect.flip(verifyAncestry({ ...ancestry, end: headers[1]!.hash }))).reason,
+        /does not continue/
+      )
       assert.match((yield* Effect.flip(verifyAncestry({ ...ancestry, bytes: "0xff" }))).reason, /not a list of headers/)
-      assert.match((yield* Effect.flip(proveAncestry(headers.slice(2, 8), quiet))).reason, /has 5 headers, and not 1 to 4/)
+      assert.match(
+        (yield* Effect.flip(proveAncestry(headers.slice(2, 8), quiet))).reason,
+        /has 5 headers, and not 1 to 4/
+      )
     }))
 })
 
@@ -148,7 +166,9 @@ describe("the command", () => {
       const stages: Array<string> = []
       const first = yield* Effect.forkChild(proveBlock(witness(1, "hang"), alice, quiet))
       const [one] = yield* pidsAfter(1)
-      const second = yield* Effect.forkChild(proveBlock(witness(2, "hang"), alice, ({ stage }) => Effect.sync(() => stages.push(stage))))
+      const second = yield* Effect.forkChild(
+        proveBlock(witness(2, "hang"), alice, ({ stage }) => Effect.sync(() => stages.push(stage)))
+      )
       yield* Effect.yieldNow
       assert.deepStrictEqual(stages, ["waiting"])
       yield* Fiber.interrupt(first)
@@ -168,7 +188,9 @@ describe("the command", () => {
       const earlier = []
       for (const hours of [1, 2]) {
         const limit = { subject: "block 1", ...timeLimitOf(undefined, system, earlier) }
-        const attempt = yield* Effect.forkChild(withTimeLimit(limit, quiet, (hear) => system.proveBlock(witness(1, "hang"), alice, hear)))
+        const attempt = yield* Effect.forkChild(
+          withTimeLimit(limit, quiet, (hear) => system.proveBlock(witness(1, "hang"), alice, hear))
+        )
         yield* pidsAfter(hours)
         yield* TestClock.adjust(`${hours} hours`)
         earlier.push(yield* Effect.flip(Fiber.join(attempt)))
@@ -181,7 +203,10 @@ describe("the command", () => {
       const file = path.join(keys, "verifier.hex")
       fs.writeFileSync(file, "60FF\n")
       const { contracts: [contract], verifyingKeys } = yield* readVerifierCode(keys)
-      assert.deepStrictEqual([contract!.data({} as never, undefined), verifyingKeys], ["0x60ff", manifest.verifyingKeys])
+      assert.deepStrictEqual(
+        [contract!.data({} as never, undefined), verifyingKeys],
+        ["0x60ff", manifest.verifyingKeys]
+      )
       fs.writeFileSync(file, "contract Verifier {}")
       assert.match(
         (yield* Effect.flip(readVerifierCode(keys))).message,
@@ -195,7 +220,8 @@ describe("the command", () => {
     Effect.gen(function*() {
       const elsewhere = path.join(keys, "elsewhere")
       fs.mkdirSync(elsewhere)
-      const write = (changes: object) => fs.writeFileSync(path.join(elsewhere, "manifest.json"), JSON.stringify({ ...manifest, ...changes }))
+      const write = (changes: object) =>
+        fs.writeFileSync(path.join(elsewhere, "manifest.json"), JSON.stringify({ ...manifest, ...changes }))
       write({ command: ["no-such-prover"] })
       assert.match(
         (yield* Effect.flip(Effect.scoped(Layer.build(shellProofs({ keys: elsewhere }))))).message,
@@ -211,8 +237,15 @@ describe("the command", () => {
         (yield* Effect.flip(Effect.scoped(Layer.build(shellProofs({ keys: elsewhere }))))).message,
         /names no `command` for the proof system shell.*runNode/
       )
-      assert.deepStrictEqual(yield* readKeyFolder(elsewhere), { system: "shell", developmentOnly: true, verifyingKeys: manifest.verifyingKeys })
+      assert.deepStrictEqual(yield* readKeyFolder(elsewhere), {
+        system: "shell",
+        developmentOnly: true,
+        verifyingKeys: manifest.verifyingKeys
+      })
       write({ command: [] })
-      assert.match((yield* Effect.flip(readKeyFolder(elsewhere))).message, /cannot use the manifest .*: command\[0\]: this field is missing/)
+      assert.match(
+        (yield* Effect.flip(readKeyFolder(elsewhere))).message,
+        /cannot use the manifest .*: command\[0\]: this field is missing/
+      )
     }))
 })

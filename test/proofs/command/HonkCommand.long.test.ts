@@ -27,9 +27,21 @@ const writeKeyFolder = Effect.gen(function*() {
   const { keys, setup } = yield* prepareUltraHonk(defaultDevnet.ledger)
   const { maxHeaders, verifier, verifyingKeysHash: verifyingKeys } = yield* readHonkManifest(keys)
   const generated = encodeAbiParameters([{ type: "bytes" }], [bytesToHex(yield* readKeyFile(keys, verifier))])
-  yield* fs.writeFileString(join(folder, "verifier.hex"), concat([yield* compileContract(join(sources, "HonkWorkVerifier.sol")), generated]))
+  yield* fs.writeFileString(
+    join(folder, "verifier.hex"),
+    concat([yield* compileContract(join(sources, "HonkWorkVerifier.sol")), generated])
+  )
   const command = [process.execPath, join(sources, "prover.ts"), keys, setup]
-  const manifest = { system: "honk-command", command, protocol: 2, merges: true, verifier: "verifier.hex", verifyingKeys, developmentOnly: true, maxHeaders }
+  const manifest = {
+    system: "honk-command",
+    command,
+    protocol: 2,
+    merges: true,
+    verifier: "verifier.hex",
+    verifyingKeys,
+    developmentOnly: true,
+    maxHeaders
+  }
   yield* fs.writeFileString(join(folder, "manifest.json"), JSON.stringify(manifest))
   return folder
 })
@@ -38,14 +50,27 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
   Effect.gen(function*() {
     const keys = yield* writeKeyFolder
     const world = yield* freshWorld("test", headers[0]!, 4, undefined, undefined, yield* readVerifierCode(keys))
-    yield* send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: parseEther("10") })
+    yield* send(world, {
+      address: world.deployment.vault,
+      abi: rewardVaultAbi,
+      functionName: "fund",
+      value: parseEther("10")
+    })
     const { checkpoints } = yield* registerChain(world, headers[0]!, [headers[4]!])
 
-    const startProver = Effect.suspend(() => Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1 })), Context.get(ProofSystem)))
+    const startProver = Effect.suspend(() =>
+      Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1 })), Context.get(ProofSystem))
+    )
     const ofAlice = yield* startProver
     const ofBob = yield* startProver
-    const [one, three] = yield* Effect.forEach([witnesses[0]!, witnesses[2]!], (witness) => ofAlice.proveBlock(witness, alice, quiet))
-    const [two, four] = yield* Effect.forEach([witnesses[1]!, witnesses[3]!], (witness) => ofBob.proveBlock(witness, bob, quiet))
+    const [one, three] = yield* Effect.forEach(
+      [witnesses[0]!, witnesses[2]!],
+      (witness) => ofAlice.proveBlock(witness, alice, quiet)
+    )
+    const [two, four] = yield* Effect.forEach(
+      [witnesses[1]!, witnesses[3]!],
+      (witness) => ofBob.proveBlock(witness, bob, quiet)
+    )
     const left = yield* ofAlice.merge(one!, two!, alice, quiet)
     const right = yield* ofBob.merge(three!, four!, bob, quiet)
     const proof = yield* ofBob.merge(left, right, bob, quiet)
@@ -66,7 +91,9 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const { credits, tip } = readSettlements(world)
     assert.strictEqual(yield* tip, 4)
     const forMerges = (yield* credits).filter(({ kind }) => kind === "merge")
-    const [toAlice, toBob] = [alice, bob].map((merger) => forMerges.reduce((sum, { account, amount }) => account === merger ? sum + amount : sum, 0n))
+    const [toAlice, toBob] = [alice, bob].map((merger) =>
+      forMerges.reduce((sum, { account, amount }) => account === merger ? sum + amount : sum, 0n)
+    )
     assert.isTrue(toAlice! > 0n)
     assert.strictEqual(toBob, 2n * toAlice!)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

@@ -34,8 +34,11 @@ const systemOf = (sizeOf: (block: number) => number, limits = {}) =>
     ...limits,
     prove: ({ blockHash }, { header }) => Effect.succeed(Buffer.alloc(sizeOf(header.number), blockHash)),
     verify: ({ proof, statement }) =>
-      Buffer.alloc(proof.length, statement.blockHash).equals(proof) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "wrong" })),
-    encode: ({ blocks }) => Effect.succeed(`0x${blocks.map(({ proof }) => proof.length.toString(16).padStart(8, "0")).join("")}`)
+      Buffer.alloc(proof.length, statement.blockHash).equals(proof)
+        ? Effect.void
+        : Effect.fail(new ProofInvalid({ reason: "wrong" })),
+    encode: ({ blocks }) =>
+      Effect.succeed(`0x${blocks.map(({ proof }) => proof.length.toString(16).padStart(8, "0")).join("")}`)
   })
 
 const proveUpTo = Effect.fnUntraced(function*(system, last: number) {
@@ -47,7 +50,10 @@ const proveUpTo = Effect.fnUntraced(function*(system, last: number) {
 })
 
 const withFiles = (name: string, program) =>
-  it.effect(name, () => Effect.gen(program).pipe(Effect.provideService(ProofFiles, filesInMemory()), Effect.provide(quietly)))
+  it.effect(
+    name,
+    () => Effect.gen(program).pipe(Effect.provideService(ProofFiles, filesInMemory()), Effect.provide(quietly))
+  )
 
 const maxProofBytes = 8 * 2 ** 20
 
@@ -76,41 +82,68 @@ describe("a large proof", () => {
     assert.match(proof.bytes, /^0x0000ea60[0-9a-f]{120000}$/)
   })
 
-  withFiles("OC-1: of a peer is fetched only if it is wanted and within the limit, and is stored only if it is valid", function*() {
-    const system = yield* systemOf(() => 100_000, { maxProofBytes: 100_000 })
-    const files = yield* ProofFiles
-    const own = yield* proveUpTo(system, 1)
-    let wanted = true
-    let fetched = 0
-    const planner = { wants: () => Effect.succeed(wanted), offer: ({ proof }) => Effect.as(system.verify(proof), true) }
-    const takeIn = yield* makeProofIntake(Effect.void).pipe(Effect.provideService(ProofSystem, system), Effect.provideService(TreePlanner, planner))
-    const naming = (bytes) => new Proof({ ...own, files: [describeFile(bytes)] })
-    const offer = (bytes) => takeIn(naming(bytes), Effect.sync(() => Option.some(bytes)).pipe(Effect.tap(() => Effect.sync(() => fetched++))))
-    const valid = Buffer.alloc(50_000, headers[1].hash)
-    const wrong = Buffer.alloc(50_000)
+  withFiles(
+    "OC-1: of a peer is fetched only if it is wanted and within the limit, and is stored only if it is valid",
+    function*() {
+      const system = yield* systemOf(() => 100_000, { maxProofBytes: 100_000 })
+      const files = yield* ProofFiles
+      const own = yield* proveUpTo(system, 1)
+      let wanted = true
+      let fetched = 0
+      const planner = {
+        wants: () => Effect.succeed(wanted),
+        offer: ({ proof }) => Effect.as(system.verify(proof), true)
+      }
+      const takeIn = yield* makeProofIntake(Effect.void).pipe(
+        Effect.provideService(ProofSystem, system),
+        Effect.provideService(TreePlanner, planner)
+      )
+      const naming = (bytes) => new Proof({ ...own, files: [describeFile(bytes)] })
+      const offer = (bytes) =>
+        takeIn(
+          naming(bytes),
+          Effect.sync(() => Option.some(bytes)).pipe(Effect.tap(() => Effect.sync(() => fetched++)))
+        )
+      const valid = Buffer.alloc(50_000, headers[1].hash)
+      const wrong = Buffer.alloc(50_000)
 
-    assert.isFalse(yield* offer(Buffer.alloc(100_001, headers[1].hash)))
-    wanted = false
-    assert.isFalse(yield* offer(valid))
-    assert.strictEqual(fetched, 0)
-    wanted = true
-    assert.instanceOf(yield* Effect.flip(offer(wrong)), ProofInvalid)
-    assert.isTrue(Option.isNone(yield* files.get(naming(wrong).id)))
-    assert.isTrue(yield* offer(valid))
-    assert.deepStrictEqual(yield* files.get(naming(valid).id), Option.some(valid))
-  })
+      assert.isFalse(yield* offer(Buffer.alloc(100_001, headers[1].hash)))
+      wanted = false
+      assert.isFalse(yield* offer(valid))
+      assert.strictEqual(fetched, 0)
+      wanted = true
+      assert.instanceOf(yield* Effect.flip(offer(wrong)), ProofInvalid)
+      assert.isTrue(Option.isNone(yield* files.get(naming(wrong).id)))
+      assert.isTrue(yield* offer(valid))
+      assert.deepStrictEqual(yield* files.get(naming(valid).id), Option.some(valid))
+    }
+  )
 })
 
 describe("a block with mainnet's gas", () => {
   withFiles("needs the memory that its proof system states, and by default none", function*() {
     const memoryOf = (limits) =>
-      Effect.flatMap(systemOf(() => 1, limits), (system) => Effect.map(blockJob(system, witness(1), prover(1)), ({ requires }) => requires.memory))
-    assert.deepStrictEqual([yield* memoryOf({}), yield* memoryOf({ memory: { prove: 16_000, encode: 1 } })], [0, 16_000])
+      Effect.flatMap(
+        systemOf(() => 1, limits),
+        (system) => Effect.map(blockJob(system, witness(1), prover(1)), ({ requires }) => requires.memory)
+      )
+    assert.deepStrictEqual(
+      [yield* memoryOf({}), yield* memoryOf({ memory: { prove: 16_000, encode: 1 } })],
+      [0, 16_000]
+    )
   })
 })
 
 it("hexadecimal text of any length is checked", () => {
   const isHex = Schema.is(HexBytes)
   const long = `0x${"ab".repeat(20_000_000)}`
-  assert.deepStrictEqual([long, "0x", `${long}c`, `${long}cG`, "0xAB", "ab", "0x0x"].map(isHex), [true, true, false, false, false, false, false])
+  assert.deepStrictEqual([long, "0x", `${long}c`, `${long}cG`, "0xAB", "ab", "0x0x"].map(isHex), [
+    true,
+    true,
+    false,
+    false,
+    false,
+    false,
+    false
+  ])
 })

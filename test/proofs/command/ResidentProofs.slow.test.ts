@@ -16,7 +16,9 @@ import { inRealTime, start, witness } from "./resident.ts"
 describe("a command that stays running", () => {
   it.effect("starts with the first request, once for 100, and its start-up counts against no request", () =>
     Effect.gen(function*() {
-      const { events, prove, remove, seen, starts, write } = yield* start({ timeouts: { prove: "10 seconds", silence: "5 seconds" } })
+      const { events, prove, remove, seen, starts, write } = yield* start({
+        timeouts: { prove: "10 seconds", silence: "5 seconds" }
+      })
       remove("ready")
       assert.deepStrictEqual(events("start"), [])
       const first = yield* Effect.forkChild(prove())
@@ -64,8 +66,14 @@ describe("a command that stays running", () => {
       assert.strictEqual(yield* proveForL1({ submitter: bob, proof, ancestry: undefined }, quiet), "0x00000201")
       const stolen = withBytes(proof, proof.bytes.replace(bob.slice(2).toLowerCase(), alice.slice(2).toLowerCase()))
       assert.match((yield* Effect.flip(verify(stolen))).reason, /it is wrong/)
-      assert.match((yield* Effect.flip(verify(withBytes(proof, proof.bytes.replace("0x000002", "0x000101"))))).reason, /it is wrong/)
-      assert.match((yield* Effect.flip(verify(withBytes(proof, proof.bytes.replace("0x000002", "0x020000"))))).reason, /more proofs than there are/)
+      assert.match(
+        (yield* Effect.flip(verify(withBytes(proof, proof.bytes.replace("0x000002", "0x000101"))))).reason,
+        /it is wrong/
+      )
+      assert.match(
+        (yield* Effect.flip(verify(withBytes(proof, proof.bytes.replace("0x000002", "0x020000"))))).reason,
+        /more proofs than there are/
+      )
       assert.match((yield* Effect.flip(verify(withBytes(proof, "0x00")))).reason, /tree/)
     }))
 
@@ -121,7 +129,12 @@ describe("a command that stays running", () => {
         yield* inRealTime("the node has warned", () => warnings.length === count)
         yield* TestClock.adjust(pause)
       }
-      assert.deepStrictEqual(warnings.map((warning) => /again (.*?):/.exec(warning)![1]), ["now", "in 1s", "in 2s", "in 4s"])
+      assert.deepStrictEqual(warnings.map((warning) => /again (.*?):/.exec(warning)![1]), [
+        "now",
+        "in 1s",
+        "in 2s",
+        "in 4s"
+      ])
       remove("broken")
       yield* TestClock.adjust("4 seconds")
       yield* prove()
@@ -140,7 +153,9 @@ describe("a command that stays running", () => {
     Effect.gen(function*() {
       const { prove, proveBlock, seen, starts, write } = yield* start({ timeouts: { silence: "10 seconds" } }, 2)
       const stages: Array<string> = []
-      const first = yield* Effect.forkChild(proveBlock(witness("slow"), alice, ({ stage }) => Effect.sync(() => stages.push(stage))))
+      const first = yield* Effect.forkChild(
+        proveBlock(witness("slow"), alice, ({ stage }) => Effect.sync(() => stages.push(stage)))
+      )
       yield* seen("prove")
       const queued = yield* Effect.forkChild(Effect.flip(prove("hang")))
       yield* seen("prove", 2)
@@ -171,7 +186,8 @@ describe("a command that stays running", () => {
         yield* TestClock.adjust(Duration.seconds(seconds))
         earlier.push(yield* Fiber.join(attempt))
         assert.include(earlier.at(-1).reason, `${seconds}s without progress; \`proving.timeLimit\` can allow more`)
-        if (configured === undefined) yield* inRealTime("the node has warned", () => system.warnings.length === earlier.length)
+        if (configured === undefined)
+          yield* inRealTime("the node has warned", () => system.warnings.length === earlier.length)
         else yield* TestClock.adjust("1 minute")
       }
     }))
@@ -179,7 +195,9 @@ describe("a command that stays running", () => {
   it.effect("OC-4: is told to cancel, and is restarted if it ignores that", () =>
     Effect.gen(function*() {
       const { events, prove, seen, starts } = yield* start()
-      for (const [data, cancels, wait, processes] of [["hang", 1, "0 seconds", 1], ["deaf", 2, "1 minute", 2]] as const) {
+      for (
+        const [data, cancels, wait, processes] of [["hang", 1, "0 seconds", 1], ["deaf", 2, "1 minute", 2]] as const
+      ) {
         const proving = yield* Effect.forkChild(prove(data))
         yield* inRealTime("the command has the witness", () => events("prove").at(-1)?.witness.data === data)
         yield* Fiber.interrupt(proving)
@@ -223,7 +241,10 @@ describe("a command that stays running", () => {
       write("finish")
       yield* Fiber.join(slow)
       yield* Fiber.join(rest)
-      assert.deepStrictEqual(starts("prove").map(({ pid }) => events("prove").filter((event) => event.pid === pid).length), [2, 2, 1])
+      assert.deepStrictEqual(
+        starts("prove").map(({ pid }) => events("prove").filter((event) => event.pid === pid).length),
+        [2, 2, 1]
+      )
       assert.strictEqual(starts("verify").length, 1)
     }))
 
@@ -232,7 +253,9 @@ describe("a command that stays running", () => {
       const { events, prove, seen, starts, verify } = yield* start()
       const proof = yield* prove()
       const check = (text: string) => verify(withBytes(proof, `0x00${stringToHex(text).slice(2)}`))
-      const [crash, other] = yield* Effect.all([Effect.exit(check("crash")), Effect.flip(check("wrong!"))], { concurrency: 2 })
+      const [crash, other] = yield* Effect.all([Effect.exit(check("crash")), Effect.flip(check("wrong!"))], {
+        concurrency: 2
+      })
       assert.isTrue(Exit.hasDies(crash))
       assert.strictEqual(other.reason, "it is wrong")
       const before = events("verify").length
@@ -270,11 +293,17 @@ describe("a command that stays running", () => {
       const [{ pid, proof }] = events("verify")
       assert.isTrue(fs.existsSync(proof))
       node.kill("SIGKILL")
-      yield* inRealTime("the command and its folder are gone", () => !isRunning(pid) && !fs.existsSync(path.resolve(proof, "../..")))
+      yield* inRealTime(
+        "the command and its folder are gone",
+        () => !isRunning(pid) && !fs.existsSync(path.resolve(proof, "../.."))
+      )
     }))
 
   it.effect("must be named by the manifest if the command merges", () =>
     Effect.gen(function*() {
-      assert.match((yield* Effect.flip(start({ protocol: 1 }))).message, /"protocol": 2, which `merges` and `recycleAfter` need/)
+      assert.match(
+        (yield* Effect.flip(start({ protocol: 1 }))).message,
+        /"protocol": 2, which `merges` and `recycleAfter` need/
+      )
     }))
 })

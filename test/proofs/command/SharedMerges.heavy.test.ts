@@ -14,7 +14,9 @@ it.live("RW-3: two nodes share the proofs and merges of a command, and L1 pays f
     const credits = yield* rig.credits
     const paidFor = (work: string) => credits.filter(({ kind }) => kind === work).map(({ account }) => account)
     for (const { from, to } of yield* rig.updates) {
-      const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) => account)
+      const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) =>
+        account
+      )
       // A sole merger gets one credit.
       assert.lengthOf(mergers, new Set(mergers).size > 1 ? to - from - 1 : Math.min(to - from - 1, 1))
     }

@@ -10,7 +10,8 @@ import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { until } from "../../support/until.ts"
 import { alice, headers, quiet } from "../fixture.ts"
 
-export const witness = (data = "good", number = 1) => new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
+export const witness = (data = "good", number = 1) =>
+  new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
 
 /** These tests stop their own clock, and the command runs in real time. */
 export const inRealTime = (what: string, holds: () => boolean) =>
@@ -23,16 +24,31 @@ export const start = Effect.fnUntraced(function*(fields: object = {}, workers = 
   )
   const write = (name: string, text = "") => fs.writeFileSync(path.join(keys, name), text)
   const command = [process.execPath, path.join(import.meta.dirname, "residentProver.mjs")]
-  const manifest = { system: "resident", command, protocol: 2, merges: true, verifier: "none", verifyingKeys: toHex32(7n), developmentOnly: true }
+  const manifest = {
+    system: "resident",
+    command,
+    protocol: 2,
+    merges: true,
+    verifier: "none",
+    verifyingKeys: toHex32(7n),
+    developmentOnly: true
+  }
   write("manifest.json", JSON.stringify({ ...manifest, ...fields }))
   write("events")
   write("ready")
   const warnings: Array<string> = []
   const notes: Array<string> = []
-  const logger = Logger.layer([Logger.make(({ logLevel, message }) => void (logLevel === "Warn" ? warnings : notes).push(String(message)))])
-  const system = Context.get(yield* Layer.build(Layer.provide(CommandProofs.layer({ keys, workers }), logger)), ProofSystem)
+  const logger = Logger.layer([
+    Logger.make(({ logLevel, message }) => void (logLevel === "Warn" ? warnings : notes).push(String(message)))
+  ])
+  const system = Context.get(
+    yield* Layer.build(Layer.provide(CommandProofs.layer({ keys, workers }), logger)),
+    ProofSystem
+  )
   const events = (kind: string) =>
-    fs.readFileSync(path.join(keys, "events"), "utf8").split("\n").slice(0, -1).map((line) => JSON.parse(line)).filter(({ request }) => request === kind)
+    fs.readFileSync(path.join(keys, "events"), "utf8").split("\n").slice(0, -1).map((line) => JSON.parse(line)).filter((
+      { request }
+    ) => request === kind)
   return {
     ...system,
     keys,

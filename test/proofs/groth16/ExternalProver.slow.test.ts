@@ -16,7 +16,11 @@ const home = fs.mkdtempSync(path.join(os.tmpdir(), "lignum-test-prover-"))
 process.on("exit", () => fs.rmSync(home, { recursive: true, force: true }))
 const script = fileURLToPath(new URL("./externalProver.mjs", import.meta.url))
 const command = path.join(home, "prover")
-fs.writeFileSync(command, `#!/bin/sh\nPROVER_HOME='${home}' exec '${process.execPath}' '${script}' "$(cat '${home}/mode')" "$@"\n`, { mode: 0o755 })
+fs.writeFileSync(
+  command,
+  `#!/bin/sh\nPROVER_HOME='${home}' exec '${process.execPath}' '${script}' "$(cat '${home}/mode')" "$@"\n`,
+  { mode: 0o755 }
+)
 
 const behave = (mode: string) => Effect.sync(() => fs.writeFileSync(path.join(home, "mode"), mode))
 
@@ -84,14 +88,21 @@ layer(groth16({ externalProver: { command } }), { excludeTestServices: true })("
       const { proveAncestry, timeLimit } = yield* ProofSystem
       assert.strictEqual(Duration.toMinutes(timeLimit), 5)
       const clock = yield* TestClock.make()
-      const job = yield* withTimeLimit({ subject: "the ancestry", limit: timeLimit }, quiet, (hear) => proveAncestry(headers.slice(0, 2), hear)).pipe(
+      const job = yield* withTimeLimit(
+        { subject: "the ancestry", limit: timeLimit },
+        quiet,
+        (hear) => proveAncestry(headers.slice(0, 2), hear)
+      ).pipe(
         Effect.provideService(Clock.Clock, clock),
         Effect.flip,
         Effect.forkScoped
       )
       while (!fs.existsSync(pidFile) || fs.readFileSync(pidFile, "utf8") === "") yield* Effect.sleep("20 millis")
       yield* clock.adjust(timeLimit)
-      assert.include(yield* Fiber.join(job), { retry: true, reason: "it was ended after 5m without progress; `proving.timeLimit` can allow more" })
+      assert.include(yield* Fiber.join(job), {
+        retry: true,
+        reason: "it was ended after 5m without progress; `proving.timeLimit` can allow more"
+      })
       const pids = JSON.parse(fs.readFileSync(pidFile, "utf8"))
       while (pids.some(isRunning)) yield* Effect.sleep("10 millis")
     }))

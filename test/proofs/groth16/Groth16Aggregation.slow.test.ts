@@ -54,10 +54,11 @@ class Scene extends Context.Service<Scene, {
         verify: ({ ancestry, proof: { statement: { from, leaves } } }, bytes, by = submitter) => {
           const path = ancestry === undefined ? [] : [...ancestry.via, ancestry.checkpointBlock]
           return Effect.promise(() =>
-            client.readContract({ ...verifier, functionName: "verify", args: [by, from.hash, leaves, [], path, bytes] }).catch((error: unknown) => {
-              if (String(error).includes("ST3_PointInvalid")) return false
-              throw error
-            })
+            client.readContract({ ...verifier, functionName: "verify", args: [by, from.hash, leaves, [], path, bytes] })
+              .catch((error: unknown) => {
+                if (String(error).includes("ST3_PointInvalid")) return false
+                throw error
+              })
           )
         },
         one: { proof: a, ancestry: twoLinks },

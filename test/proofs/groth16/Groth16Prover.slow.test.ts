@@ -31,7 +31,10 @@ const signals = [headers[0]!, headers[3]!].map(({ hash }) => BigInt(hash))
 /** The proof as snarkjs writes it. */
 const forSnarkjs = (bytes: Uint8Array): Groth16Proof => {
   const { a, b, c } = decodeProof(bytes)
-  const text = ([first, second]: readonly [bigint, bigint]): readonly [string, string] => [String(first), String(second)]
+  const text = ([first, second]: readonly [bigint, bigint]): readonly [string, string] => [
+    String(first),
+    String(second)
+  ]
   return {
     pi_a: [...text(a), "1"],
     pi_b: [text(b[0]), text(b[1]), ["1", "0"]],

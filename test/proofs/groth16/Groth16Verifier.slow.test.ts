@@ -4,7 +4,12 @@ import { type Curve, curves, type G1Decimal, groth16, type Groth16Proof } from "
 import { ancestryInput } from "../../../src/proofs/circom/CircuitInputs.ts"
 import { loadKeys } from "../../../src/proofs/keys/CircuitKeys.ts"
 import { devnetParameters } from "../../../src/proofs/circom/CircuitParameters.ts"
-import { baseFieldOrder, decodeProof, encodeProof, MalformedProof } from "../../../src/proofs/groth16/Groth16Encoding.ts"
+import {
+  baseFieldOrder,
+  decodeProof,
+  encodeProof,
+  MalformedProof
+} from "../../../src/proofs/groth16/Groth16Encoding.ts"
 import { type Claim, makeVerifier } from "../../../src/proofs/groth16/Groth16Verifier.ts"
 import { calculateWitness } from "../../../src/proofs/circom/WitnessCalculator.ts"
 import { headers } from "../fixture.ts"
@@ -40,7 +45,9 @@ beforeAll(async () => {
   made = []
   for (const [from, to] of [[0, 1], [2, 5], [0, 8]] as const) {
     const witness = calculateWitness(generator, ancestryInput(headers.slice(from, to + 1), devnetParameters.ancestry))
-    const { proof, publicSignals } = await groth16.prove(ancestry.provingKey, witness, undefined, { singleThread: true })
+    const { proof, publicSignals } = await groth16.prove(ancestry.provingKey, witness, undefined, {
+      singleThread: true
+    })
     const claim = { signals: [headers[from]!.hash, headers[to]!.hash].map(BigInt), proof: encodeProof(proof) }
     made = [...made, { claim, proof, publicSignals }]
   }
@@ -64,7 +71,11 @@ describe("the encoding of proofs", () => {
       const { a, b, c } = decodeProof(claim.proof)
       assert.deepStrictEqual(
         [a, b, c],
-        [proof.pi_a.slice(0, 2).map(BigInt), proof.pi_b.slice(0, 2).map((pair) => pair.map(BigInt)), proof.pi_c.slice(0, 2).map(BigInt)]
+        [
+          proof.pi_a.slice(0, 2).map(BigInt),
+          proof.pi_b.slice(0, 2).map((pair) => pair.map(BigInt)),
+          proof.pi_c.slice(0, 2).map(BigInt)
+        ]
       )
     }
   })
@@ -73,7 +84,10 @@ describe("the encoding of proofs", () => {
     const { proof } = made[0]!
     const infinity: G1Decimal = ["0", "1", "0"]
     assert.throws(() => encodeProof({ ...proof, pi_a: infinity }), MalformedProof)
-    assert.throws(() => encodeProof({ ...proof, pi_b: [...proof.pi_b.slice(0, 2), ["0", "0"]] as unknown as Groth16Proof["pi_b"] }), MalformedProof)
+    assert.throws(
+      () => encodeProof({ ...proof, pi_b: [...proof.pi_b.slice(0, 2), ["0", "0"]] as unknown as Groth16Proof["pi_b"] }),
+      MalformedProof
+    )
     assert.throws(() => encodeProof({ ...proof, pi_c: [String(baseFieldOrder), "1", "1"] }), MalformedProof)
   })
 })
@@ -96,7 +110,8 @@ describe("batched verification", () => {
   it("refuses a batch with one wrong claim at any place", async () => {
     const [a, b, c] = claims() as [Claim, Claim, Claim]
     const wrong: Claim = { ...c, signals: a.signals }
-    for (const batch of [[wrong, a, b], [a, wrong, b], [a, b, wrong]]) assert.match(await refute(batch) ?? "", /equation/)
+    for (const batch of [[wrong, a, b], [a, wrong, b], [a, b, wrong]])
+      assert.match(await refute(batch) ?? "", /equation/)
   })
 
   it("refuses two wrong claims that cancel out in a sum without random coefficients", async () => {

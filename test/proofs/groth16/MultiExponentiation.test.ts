@@ -13,7 +13,8 @@ describe.each(["G1", "G2"] as const)("a multi-exponentiation in %s", (name) => {
   const group = curve[name]
   const random = seededRandom("multi-exponentiation", name)
   const atOnce = makeMultiExponentiation(curve, name)
-  const pointOf = (multiple: bigint): CurvePoint => multiple < 0n ? group.neg(pointOf(-multiple)) : group.timesScalar(group.one, multiple)
+  const pointOf = (multiple: bigint): CurvePoint =>
+    multiple < 0n ? group.neg(pointOf(-multiple)) : group.timesScalar(group.one, multiple)
   const randomTerms = (length: number, multiples: bigint) =>
     Array.from({ length }, (): Term => [random.below(2n * multiples + 1n) - multiples, random.below(curve.r)])
 

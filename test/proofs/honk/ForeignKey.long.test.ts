@@ -39,7 +39,11 @@ describe("a foreign key under the hash of an allowed one", () => {
       const rangeBy = ({ proveBlock }: HonkProver.HonkProver, index: number) =>
         Effect.map(
           proveBlock(inputOf(index)),
-          (proof) => ({ statement: statementOf(index), tree: { circuit: "block", merges: [0], mergers: [], proof } }) satisfies HonkProver.ProvenRange
+          (proof) =>
+            ({
+              statement: statementOf(index),
+              tree: { circuit: "block", merges: [0], mergers: [], proof }
+            }) satisfies HonkProver.ProvenRange
         )
 
       const first = yield* rangeBy(forger, 0)
@@ -48,7 +52,9 @@ describe("a foreign key under the hash of an allowed one", () => {
       assert.isFalse(yield* honest.verify(first), "and the node refuses the proof")
       const [leaf] = second.statement.leaves
       const statement = new Statement({ from: first.statement.from, leaves: [first.statement.leaves[0], leaf] })
-      for (const merge of [forger.merge(first, second, bob), forger.append(first, [{ input: inputOf(1), leaf }], bob)]) {
+      for (
+        const merge of [forger.merge(first, second, bob), forger.append(first, [{ input: inputOf(1), leaf }], bob)]
+      ) {
         const tree = yield* Effect.result(merge)
         assert.isTrue(Result.isFailure(tree) || !(yield* honest.verify({ statement, tree: tree.success })))
       }

@@ -28,11 +28,17 @@ describe("UltraHonk proofs of blocks", () => {
       assert.isFalse(yield* verify(signalsOf(bob), proof), "another prover")
       assert.isFalse(yield* verify(signalsOf(alice), proof.with(5_000, proof[5_000]! ^ 1)), "a changed bit")
       assert.isFalse(yield* verify(signalsOf(alice), proof.subarray(32)), "a field too few")
-      assert.isFalse(yield* verify(signalsOf(alice), new Uint8Array(proof.length).fill(255)), "numbers beyond the field")
+      assert.isFalse(
+        yield* verify(signalsOf(alice), new Uint8Array(proof.length).fill(255)),
+        "numbers beyond the field"
+      )
       assert.isFalse(yield* verify(signalsOf(alice), new Uint8Array(proof.length)), "only zeros")
       // Points that are not on the curve, and other numbers that `bb` cannot read.
       for (let field = 16; field < 48; field++) {
-        assert.isFalse(yield* verify(signalsOf(alice), Uint8Array.from(proof).fill(1, 32 * field + 1, 32 * field + 32)), `other bytes in field ${field}`)
+        assert.isFalse(
+          yield* verify(signalsOf(alice), Uint8Array.from(proof).fill(1, 32 * field + 1, 32 * field + 32)),
+          `other bytes in field ${field}`
+        )
       }
     }).pipe(Effect.scoped))
 

@@ -31,23 +31,41 @@ describe("a rollup's own rules", () => {
     Effect.gen(function*() {
       const { prove, verify, witness } = yield* makeBlockProver(counterRules)
       const { header, parent } = counterBlocks(3n, 4n)[1]!
-      const witnessOf = (data: BlockWitness["data"]) => witness(Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data }), alice)))
+      const witnessOf = (data: BlockWitness["data"]) =>
+        witness(Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data }), alice)))
       const proof = yield* prove(yield* witnessOf({ counter: 3, increments: 4 }))
-      assert.isTrue(yield* verify([BigInt(parent.hash), BigInt(header.hash), BigInt(alice), header.proverFees, header.proverGasUsed], proof))
-      assert.match((yield* Effect.flip(witnessOf({ counter: 3, increments: 5 }))).reason, /the state after does not match/)
+      assert.isTrue(
+        yield* verify([
+          BigInt(parent.hash),
+          BigInt(header.hash),
+          BigInt(alice),
+          header.proverFees,
+          header.proverGasUsed
+        ], proof)
+      )
+      assert.match(
+        (yield* Effect.flip(witnessOf({ counter: 3, increments: 5 }))).reason,
+        /the state after does not match/
+      )
       assert.match((yield* Effect.flip(witnessOf({ counter: 3 }))).reason, /increments/)
     }).pipe(Effect.scoped))
 
   it.live("are refused with the file and line of an error", () =>
     Effect.gen(function*() {
-      assert.match(yield* refusal(`mod tree;\n${rules}`, "// größer\nfn grow() -> Field { seed }"), /^counting\/tree\.nr:2: cannot find `seed`/m)
+      assert.match(
+        yield* refusal(`mod tree;\n${rules}`, "// größer\nfn grow() -> Field { seed }"),
+        /^counting\/tree\.nr:2: cannot find `seed`/m
+      )
       assert.match(yield* refusal(`mod leaf;\n${rules}`), /counting\/leaf\.nr: the file or folder does not exist/)
     }))
 
   it.live("are refused if no block can keep them, or a prover could choose a value", () =>
     Effect.gen(function*() {
       const checking = (more: string) => rules.replace("pub fn check(self) {", `$& ${more}`)
-      assert.match(yield* refusal(checking(`assert(1 == 2, "never");`)), /^counting\.nr:19: this never holds, so no block could be proven: never$/m)
+      assert.match(
+        yield* refusal(checking(`assert(1 == 2, "never");`)),
+        /^counting\.nr:19: this never holds, so no block could be proven: never$/m
+      )
       const half = "unconstrained fn half(x: Field) -> Field { x / 2 }"
       assert.match(
         yield* refusal(`${checking("assert(unsafe { half(self.counter) } != 7);")}\n${half}`),

@@ -37,7 +37,9 @@ describe("keys for a rollup's own rules", () => {
       )
       const setup = yield* developmentSetup(mergePoints)
       const build = (circuit: string, directory: string) =>
-        Effect.promise(() => lignumHere(["keys", "build", "--circuit", circuit, "--crs", setup, "--directory", directory, "--json"]))
+        Effect.promise(() =>
+          lignumHere(["keys", "build", "--circuit", circuit, "--crs", setup, "--directory", directory, "--json"])
+        )
 
       const program = join(folder, "large.nr")
       writeFileSync(program, large)
@@ -54,9 +56,18 @@ describe("keys for a rollup's own rules", () => {
       yield* Effect.gen(function*() {
         const { append, merge, proveAncestry, proveBlock, proveForL1, verifyForL1 } = yield* ProofSystem
         const [first, second, third, fourth] = counterBlocks(3n, 4n, 5n, 6n)
-        const merged = yield* merge(yield* proveBlock(first!, alice, quiet), yield* proveBlock(second!, bob, quiet), bob, quiet)
+        const merged = yield* merge(
+          yield* proveBlock(first!, alice, quiet),
+          yield* proveBlock(second!, bob, quiet),
+          bob,
+          quiet
+        )
         const proof = yield* append!.prove(merged, [{ witness: third!, prover: alice }], alice, quiet)
-        const submission = { submitter: alice, proof, ancestry: yield* proveAncestry([third!.header, fourth!.header], quiet) }
+        const submission = {
+          submitter: alice,
+          proof,
+          ancestry: yield* proveAncestry([third!.header, fourth!.header], quiet)
+        }
         const bytes = yield* proveForL1(submission, quiet)
         yield* verifyForL1(submission, bytes)
         const isAccepted = yield* verifierOnL1(keys)

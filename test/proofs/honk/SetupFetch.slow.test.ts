@@ -18,7 +18,8 @@ const canonical = readFileSync(join(trustedSetup, setupFiles.g1)).subarray(0, po
 /** The points as they are published: x, and whether y is odd in the highest bit. */
 const published = Buffer.from(compressPoints(canonical))
 
-it("knows the canonical setup's second point", () => assert.isTrue(secondPoint.equals(canonical.subarray(pointLength, 2 * pointLength))))
+it("knows the canonical setup's second point", () =>
+  assert.isTrue(secondPoint.equals(canonical.subarray(pointLength, 2 * pointLength))))
 
 /** Serves a file, and ends the first connection in the middle of it. */
 const serving = (file: Buffer) =>

@@ -27,14 +27,23 @@ const Recording = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
 
 const record = Effect.gen(function*() {
   const system = yield* ProofSystem
-  const blocks = [yield* system.proveBlock(witnesses[0]!, alice, quiet), yield* system.proveBlock(witnesses[1]!, bob, quiet)]
+  const blocks = [
+    yield* system.proveBlock(witnesses[0]!, alice, quiet),
+    yield* system.proveBlock(witnesses[1]!, bob, quiet)
+  ]
   const proof = yield* system.merge(...blocks, bob, quiet)
   const submission = { submitter: alice, proof, ancestry: yield* system.proveAncestry(headers.slice(2, 5), quiet) }
   const bytes = yield* system.proveForL1(submission, quiet)
-  writeFileSync(recording, Schema.encodeSync(Recording)({ verifyingKeys: system.verifyingKeys, blocks, submission, bytes }))
+  writeFileSync(
+    recording,
+    Schema.encodeSync(Recording)({ verifyingKeys: system.verifyingKeys, blocks, submission, bytes })
+  )
 })
 
-/** Blocks 1 (alice) and 2 (bob), merged by bob, with a proof for L1 that pays alice and leads to the checkpoint of block 4. */
+/**
+ * Blocks 1 (alice) and 2 (bob), merged by bob, with a proof for L1 that pays alice and leads to the checkpoint of block
+ * 4.
+ */
 class Merged extends Context.Service<Merged, {
   readonly blocks: readonly [Proof, Proof]
   readonly submission: Submission
@@ -47,7 +56,11 @@ class Merged extends Context.Service<Merged, {
     Effect.gen(function*() {
       if (process.env.LIGNUM_TEST_RECORD !== undefined) yield* record
       const { blocks, bytes, submission, verifyingKeys } = Schema.decodeSync(Recording)(readFileSync(recording, "utf8"))
-      assert.strictEqual(verifyingKeys, (yield* ProofSystem).verifyingKeys, "a circuit has changed: run this file with LIGNUM_TEST_RECORD=1")
+      assert.strictEqual(
+        verifyingKeys,
+        (yield* ProofSystem).verifyingKeys,
+        "a circuit has changed: run this file with LIGNUM_TEST_RECORD=1"
+      )
       const { keys } = yield* prepareUltraHonk(defaultDevnet.ledger)
       return Merged.of({
         blocks,
@@ -60,7 +73,14 @@ class Merged extends Context.Service<Merged, {
 }
 
 const services = Merged.layer.pipe(
-  Layer.provideMerge(Layer.unwrap(Effect.map(prepareUltraHonk(defaultDevnet.ledger), ({ keys, setup }) => UltraHonk.layer({ keys, setup, workers: 1 })))),
+  Layer.provideMerge(
+    Layer.unwrap(
+      Effect.map(
+        prepareUltraHonk(defaultDevnet.ledger),
+        ({ keys, setup }) => UltraHonk.layer({ keys, setup, workers: 1 })
+      )
+    )
+  ),
   Layer.provideMerge(NodeServices.layer)
 )
 
@@ -87,7 +107,10 @@ layer(services, { excludeTestServices: true })("a merged proof", (it) => {
       const { proof } = submission
       assert.deepStrictEqual(mergersOf(proof), [bob])
       const merger = proof.bytes.indexOf(bob.slice(2).toLowerCase())
-      const byAlice = withBytes(proof, `${proof.bytes.slice(0, merger)}${alice.slice(2).toLowerCase()}${proof.bytes.slice(merger + 40)}`)
+      const byAlice = withBytes(
+        proof,
+        `${proof.bytes.slice(0, merger)}${alice.slice(2).toLowerCase()}${proof.bytes.slice(merger + 40)}`
+      )
       assert.deepStrictEqual(mergersOf(byAlice), [alice])
       for (const changed of [
         withFirstLeaf(proof, { prover: bob }),
@@ -125,7 +148,10 @@ layer(services, { excludeTestServices: true })("a merged proof", (it) => {
       const changed = withBytes(first, flipBit(first.bytes, 5_000))
       assert.match((yield* Effect.flip(merge(changed, second, bob, quiet))).reason, /does not verify/)
       assert.match((yield* Effect.flip(merge(second, first, bob, quiet))).reason, /does not start where the first ends/)
-      assert.match((yield* Effect.flip(append!.prove(changed, [{ witness: witnesses[1]!, prover: bob }], bob, quiet))).reason, /does not verify/)
+      assert.match(
+        (yield* Effect.flip(append!.prove(changed, [{ witness: witnesses[1]!, prover: bob }], bob, quiet))).reason,
+        /does not verify/
+      )
       assert.match(
         (yield* Effect.flip(append!.prove(first, [{ witness: witnesses[2]!, prover: bob }], bob, quiet))).reason,
         /block 3 does not continue block 1/
@@ -136,11 +162,15 @@ layer(services, { excludeTestServices: true })("a merged proof", (it) => {
     Effect.gen(function*() {
       const { verify } = yield* ProofSystem
       const { blocks: [first], submission: { proof: merged } } = yield* Merged
-      const asCircuit = (proof: Proof, circuit: number) => verify(withBytes(proof, `0x0${circuit}${proof.bytes.slice(4)}`))
+      const asCircuit = (proof: Proof, circuit: number) =>
+        verify(withBytes(proof, `0x0${circuit}${proof.bytes.slice(4)}`))
       yield* asCircuit(merged, 1)
       assert.match((yield* Effect.flip(asCircuit(merged, 2))).reason, /does not verify/)
       for (const [proof, circuit] of [[merged, 0], [first, 1], [first, 3]] as const) {
-        assert.match((yield* Effect.flip(asCircuit(proof, circuit))).reason, new RegExp(`circuit ${circuit} does not prove`))
+        assert.match(
+          (yield* Effect.flip(asCircuit(proof, circuit))).reason,
+          new RegExp(`circuit ${circuit} does not prove`)
+        )
       }
     }))
 
@@ -150,6 +180,9 @@ layer(services, { excludeTestServices: true })("a merged proof", (it) => {
       const { blocks: [first] } = yield* Merged
       const { header, parent } = witnesses[1]!
       const unpaid = new BlockWitness({ header, parent, data: witnesses[3]!.data })
-      assert.match((yield* Effect.flip(append!.prove(first, [{ witness: unpaid, prover: bob }], bob, quiet))).reason, /does not match|not in the tree/)
+      assert.match(
+        (yield* Effect.flip(append!.prove(first, [{ witness: unpaid, prover: bob }], bob, quiet))).reason,
+        /does not match|not in the tree/
+      )
     }))
 })

@@ -5,13 +5,35 @@ import os from "node:os"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
 import { groth16, zKey } from "snarkjs"
-import { compileCircuit, type CompiledCircuit, defaultBuildDirectory } from "../../../src/proofs/circom/CircuitCompiler.ts"
+import {
+  compileCircuit,
+  type CompiledCircuit,
+  defaultBuildDirectory
+} from "../../../src/proofs/circom/CircuitCompiler.ts"
 import { buildKeys, runPhaseTwo } from "../../../src/proofs/keys/CircuitKeyBuilder.ts"
-import { KeysDoNotMatch, KeysUnsafe, loadKeys, loadVerifyingKeys, verifyKeys } from "../../../src/proofs/keys/CircuitKeys.ts"
-import { devnetKeysDirectory, encodeManifest, KeyFileDamaged, KeyFileMissing, readManifest, writeKeyFile } from "../../../src/proofs/keys/CircuitManifest.ts"
+import {
+  KeysDoNotMatch,
+  KeysUnsafe,
+  loadKeys,
+  loadVerifyingKeys,
+  verifyKeys
+} from "../../../src/proofs/keys/CircuitKeys.ts"
+import {
+  devnetKeysDirectory,
+  encodeManifest,
+  KeyFileDamaged,
+  KeyFileMissing,
+  readManifest,
+  writeKeyFile
+} from "../../../src/proofs/keys/CircuitManifest.ts"
 import { type CircuitParameters, devnetParameters } from "../../../src/proofs/circom/CircuitParameters.ts"
 import { makeInitialKey } from "../../../src/proofs/keys/CircuitPhaseTwo.ts"
-import { checkPowersOfTau, PowersOfTauUnusable, releasingCurve, setupStep } from "../../../src/proofs/keys/CircuitPowersOfTau.ts"
+import {
+  checkPowersOfTau,
+  PowersOfTauUnusable,
+  releasingCurve,
+  setupStep
+} from "../../../src/proofs/keys/CircuitPowersOfTau.ts"
 import { KeyTooLarge, provingKeyBytes } from "../../../src/proofs/circom/CircuitSize.ts"
 import { makePowersOfTau } from "../../../src/proofs/keys/DevelopmentPowersOfTau.ts"
 import { computeWitness } from "../circuits/Witness.ts"
@@ -59,7 +81,11 @@ describe("loadKeys", () => {
   it.live("keeps what is committed below 20 MB", () =>
     Effect.gen(function*() {
       const sizes = yield* Effect.promise(async () =>
-        Promise.all((await fs.readdir(devnetKeysDirectory)).map(async (name) => (await fs.stat(path.join(devnetKeysDirectory, name))).size))
+        Promise.all(
+          (await fs.readdir(devnetKeysDirectory)).map(async (name) =>
+            (await fs.stat(path.join(devnetKeysDirectory, name))).size
+          )
+        )
       )
       assert.isBelow(sizes.reduce((sum, size) => sum + size), 20_000_000)
     }))
@@ -125,7 +151,10 @@ describe("verifyKeys", () => {
     Effect.gen(function*() {
       const stages: Array<string> = []
       const { circuits } = yield* verifyKeys(devnetKeysDirectory, { onProgress: ({ stage }) => stages.push(stage) })
-      assert.deepStrictEqual(circuits.map(({ name, setupVerified }) => [name, setupVerified]), [["block", false], ["ancestry", false]])
+      assert.deepStrictEqual(circuits.map(({ name, setupVerified }) => [name, setupVerified]), [
+        ["block", false],
+        ["ancestry", false]
+      ])
       assert.deepStrictEqual(
         [...new Set(stages)],
         [
@@ -150,7 +179,11 @@ describe("verifyKeys", () => {
   it.live("refuses keys whose circuits do not share phase 1", () =>
     Effect.gen(function*() {
       const directory = yield* copiedKeys
-      yield* replaceVerifyingKey(directory, "ancestry", (key) => [key.vk_alpha_1[1], key.vk_alpha_1[0]] = [key.vk_alpha_1[0], key.vk_alpha_1[1]])
+      yield* replaceVerifyingKey(
+        directory,
+        "ancestry",
+        (key) => [key.vk_alpha_1[1], key.vk_alpha_1[0]] = [key.vk_alpha_1[0], key.vk_alpha_1[1]]
+      )
       const error = yield* Effect.flip(verifyKeys(directory))
       assert.instanceOf(error, KeysDoNotMatch)
       assert.include(error.subject, "vk_alpha_1")
@@ -247,11 +280,17 @@ describe("building keys", () => {
         "tiny: verification"
       ])
       // A key on the way, whose secret one contributor knows alone, must not be left behind.
-      assert.deepStrictEqual((yield* Effect.promise(() => fs.readdir(scratch))).sort(), ["fresh.ptau", "tiny-beacon.zkey"])
+      assert.deepStrictEqual((yield* Effect.promise(() => fs.readdir(scratch))).sort(), [
+        "fresh.ptau",
+        "tiny-beacon.zkey"
+      ])
 
       const verified = yield* Effect.promise(async () => {
         const wasm = await fs.readFile(tiny.wasm)
-        const { proof, publicSignals } = await groth16.prove(provingKey, await computeWitness(wasm, { left: 6n, right: 7n }))
+        const { proof, publicSignals } = await groth16.prove(
+          provingKey,
+          await computeWitness(wasm, { left: 6n, right: 7n })
+        )
         const verifyingKey = await zKey.exportVerificationKey(provingKey)
         assert.deepStrictEqual(publicSignals, ["42"])
         assert.isFalse(await groth16.verify(verifyingKey, ["43"], proof))
@@ -284,7 +323,8 @@ describe("building keys", () => {
   it.live("refuses sizes whose proving key passes 2 GiB before it compiles them", () =>
     Effect.gen(function*() {
       const scratch = yield* scratchDirectory
-      const refuse = (parameters: CircuitParameters) => Effect.flip(buildKeys({ parameters, directory: path.join(scratch, "keys") }))
+      const refuse = (parameters: CircuitParameters) =>
+        Effect.flip(buildKeys({ parameters, directory: path.join(scratch, "keys") }))
       const error = yield* refuse({ ...devnetParameters, ancestry: { maxHeaders: 10_000 } })
       assert.instanceOf(error, KeyTooLarge)
       assert.match(error.message, /ancestry circuit would have [\d.]+ GiB.*--max-headers/)
@@ -296,7 +336,9 @@ describe("building keys", () => {
       const scratch = yield* scratchDirectory
       const ptau = path.join(scratch, "short.ptau")
       yield* Effect.promise(() => fs.writeFile(ptau, "ptau"))
-      const error = yield* Effect.flip(buildKeys({ parameters: devnetParameters, directory: path.join(scratch, "keys"), ptau }))
+      const error = yield* Effect.flip(
+        buildKeys({ parameters: devnetParameters, directory: path.join(scratch, "keys"), ptau })
+      )
       assert.instanceOf(error, PowersOfTauUnusable)
       assert.include(error.message, "cut short")
       assert.deepStrictEqual(yield* Effect.promise(() => fs.readdir(scratch)), ["short.ptau"])
@@ -306,7 +348,12 @@ describe("building keys", () => {
     Effect.gen(function*() {
       const scratch = yield* scratchDirectory
       const program = path.join(scratch, "three-slots.circom")
-      yield* Effect.promise(() => fs.writeFile(program, "pragma circom 2.1.6;\ninclude \"block.circom\";\ncomponent main = BlockProof(3, 4, 1, 11000);\n"))
+      yield* Effect.promise(() =>
+        fs.writeFile(
+          program,
+          "pragma circom 2.1.6;\ninclude \"block.circom\";\ncomponent main = BlockProof(3, 4, 1, 11000);\n"
+        )
+      )
       const error = yield* Effect.flip(compileCircuit({ name: "three-slots", program, directory: scratch }))
       assert.include(error.message, "False assert reached")
       assert.include(error.message, "block.circom")

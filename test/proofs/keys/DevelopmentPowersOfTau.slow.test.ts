@@ -22,7 +22,12 @@ afterAll(() => fs.rm(folder, { recursive: true }))
 
 /** The first points of a section. */
 const points = (from: string, section: number, count: number, length: number): Promise<ReadonlyArray<Uint8Array>> =>
-  withSections(from, "ptau", (sections) => Promise.all(Array.from({ length: count }, (_, i) => sections.read(sections.at(section)! + i * length, length))))
+  withSections(
+    from,
+    "ptau",
+    (sections) =>
+      Promise.all(Array.from({ length: count }, (_, i) => sections.read(sections.at(section)! + i * length, length)))
+  )
 
 describe("powers of tau for development", () => {
   let curve: Curve
@@ -41,14 +46,19 @@ describe("powers of tau for development", () => {
     assert.isTrue(G1.eq(tauG1[0]!, G1.one))
     assert.isTrue(G2.eq(tauG2[0]!, G2.one))
 
-    const sameProduct = (a: Uint8Array, b: Uint8Array, c: Uint8Array, d: Uint8Array) => curve.pairingEq(a, b, G1.neg(c), d)
+    const sameProduct = (a: Uint8Array, b: Uint8Array, c: Uint8Array, d: Uint8Array) =>
+      curve.pairingEq(a, b, G1.neg(c), d)
     for (const series of [tauG1, alphaTauG1, betaTauG1]) {
-      for (const [i, point] of series.slice(1).entries()) assert.isTrue(await sameProduct(point, G2.one, series[i]!, tauG2[1]!), `G1, ${i + 1}`)
+      for (const [i, point] of series.slice(1).entries())
+        assert.isTrue(await sameProduct(point, G2.one, series[i]!, tauG2[1]!), `G1, ${i + 1}`)
     }
-    for (const [i, point] of tauG2.entries()) assert.isTrue(await sameProduct(G1.one, point, tauG1[i]!, G2.one), `G2, ${i}`)
+    for (const [i, point] of tauG2.entries())
+      assert.isTrue(await sameProduct(G1.one, point, tauG1[i]!, G2.one), `G2, ${i}`)
     assert.isTrue(await sameProduct(betaTauG1[0]!, G2.one, G1.one, betaG2!))
 
-    const secrets = [G1.one, tauG1[1]!, alphaTauG1[0]!, betaTauG1[0]!].map((point) => Buffer.from(G1.toAffine(point)).toString("hex"))
+    const secrets = [G1.one, tauG1[1]!, alphaTauG1[0]!, betaTauG1[0]!].map((point) =>
+      Buffer.from(G1.toAffine(point)).toString("hex")
+    )
     assert.strictEqual(new Set(secrets).size, 4)
   })
 
@@ -59,7 +69,8 @@ describe("powers of tau for development", () => {
       withSections(
         from,
         "ptau",
-        async ({ at, readUpTo }) => Promise.all([12, 13, 14, 15].map(async (section) => (await readUpTo(at(section)! - 12, 1e6)).toString("hex")))
+        async ({ at, readUpTo }) =>
+          Promise.all([12, 13, 14, 15].map(async (section) => (await readUpTo(at(section)! - 12, 1e6)).toString("hex")))
       )
     assert.deepStrictEqual(await contents(file), await contents(prepared))
   })

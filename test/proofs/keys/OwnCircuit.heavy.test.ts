@@ -39,7 +39,17 @@ describe("keys for a rollup's own circuit", () => {
   let built: Ended
   beforeAll(async () => {
     keys = path.join(folder, "keys")
-    built = await lignumHere(["keys", "build", "--circuit", counter, "--max-headers", "1", "--directory", keys, "--json"])
+    built = await lignumHere([
+      "keys",
+      "build",
+      "--circuit",
+      counter,
+      "--max-headers",
+      "1",
+      "--directory",
+      keys,
+      "--json"
+    ])
   })
 
   it("are built from its file, and the manifest names it", () => {
@@ -65,15 +75,25 @@ describe("keys for a rollup's own circuit", () => {
       const bytes = yield* proveForL1({ submitter: alice, proof, ancestry: undefined }, quiet)
       const isAccepted = ({ statement: { from, leaves } }: Proof) =>
         Effect.promise(() =>
-          client.readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verify", args: [alice, from.hash, leaves, [], [], bytes] })
+          client.readContract({
+            address,
+            abi: groth16BatchVerifierAbi,
+            functionName: "verify",
+            args: [alice, from.hash, leaves, [], [], bytes]
+          })
         )
       assert.isTrue(yield* isAccepted(proof))
       assert.isFalse(yield* isAccepted(stolen))
 
       const { data, header, parent } = second!
       const miscounted = new BlockWitness({ parent, header, data: { counter: "3", increments: "5" } })
-      const overcharged = new BlockWitness({ parent, header: new Header({ ...header, proverFees: Wei.make(header.proverFees + 1n) }), data })
-      for (const witness of [miscounted, overcharged]) assert.match((yield* Effect.flip(proveBlock(witness, alice, quiet))).reason, /constraint does not hold/)
+      const overcharged = new BlockWitness({
+        parent,
+        header: new Header({ ...header, proverFees: Wei.make(header.proverFees + 1n) }),
+        data
+      })
+      for (const witness of [miscounted, overcharged])
+        assert.match((yield* Effect.flip(proveBlock(witness, alice, quiet))).reason, /constraint does not hold/)
     }).pipe(
       Effect.provide(Layer.unwrap(Effect.map(loadKeys(keys), (loaded) => Groth16.layer({ keys: loaded, workers: 1 })))),
       Effect.scoped,
@@ -88,9 +108,21 @@ describe("keys for a rollup's own circuit", () => {
   })
 
   it("are refused where only payments make sense", async () => {
-    assert.match((await lignumHere(["prover-gas", "calibrate", "--keys", keys])).stderr, /for the circuit counter\.circom/)
+    assert.match(
+      (await lignumHere(["prover-gas", "calibrate", "--keys", keys])).stderr,
+      /for the circuit counter\.circom/
+    )
     assert.match((await lignumHere(["devnet", "--keys", keys])).stderr, /for the blocks of counter\.circom/)
-    const sized = await lignumHere(["keys", "build", "--circuit", counter, "--slots", "4", "--directory", path.join(folder, "never")])
+    const sized = await lignumHere([
+      "keys",
+      "build",
+      "--circuit",
+      counter,
+      "--slots",
+      "4",
+      "--directory",
+      path.join(folder, "never")
+    ])
     assert.match(sized.stderr, /--slots.* are for payments/)
   })
 })
@@ -100,13 +132,24 @@ describe("a circuit that cannot prove blocks is refused before its keys are made
   const refusal = async (program: string) => {
     const file = path.join(folder, "wrong.circom")
     await fs.writeFile(file, program)
-    const { code, stderr } = await lignumHere(["keys", "build", "--circuit", file, "--directory", path.join(folder, "never"), "--json"])
+    const { code, stderr } = await lignumHere([
+      "keys",
+      "build",
+      "--circuit",
+      file,
+      "--directory",
+      path.join(folder, "never"),
+      "--json"
+    ])
     assert.strictEqual(code, 2)
     return stderr
   }
 
   it("other public inputs, or another order", async () => {
-    assert.match(await refusal(ownCircuit("", due, ["blockHash"])), /its public signals are blockHash, and L1 expects parentHash, blockHash/)
+    assert.match(
+      await refusal(ownCircuit("", due, ["blockHash"])),
+      /its public signals are blockHash, and L1 expects parentHash, blockHash/
+    )
     const swapped = ["blockHash", "parentHash", ...due.slice(2)]
     assert.match(await refusal(ownCircuit("", swapped)), /its public signals are blockHash, parentHash, prover/)
   })
@@ -117,7 +160,16 @@ describe("a circuit that cannot prove blocks is refused before its keys are made
   })
 
   it("circom for a proof system that needs Noir", async () => {
-    const { stderr } = await lignumHere(["keys", "build", "--circuit", counter, "--proof-system", "ultrahonk", "--directory", path.join(folder, "never")])
+    const { stderr } = await lignumHere([
+      "keys",
+      "build",
+      "--circuit",
+      counter,
+      "--proof-system",
+      "ultrahonk",
+      "--directory",
+      path.join(folder, "never")
+    ])
     assert.match(stderr, /counter\.circom: UltraHonk needs rules in Noir/)
   })
 

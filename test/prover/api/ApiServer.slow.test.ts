@@ -19,13 +19,22 @@ const alice = simulatedAccount(1)
 
 /** A node that proves a block every half a second, and its API. */
 const serve = Effect.fnUntraced(function*(port = 0) {
-  const node = yield* makeOperator({ name: "alice", account: alice, tick: "200 millis", l1Poll: "200 millis", settling: { blocksPerUpdate: 2 } })
+  const node = yield* makeOperator({
+    name: "alice",
+    account: alice,
+    tick: "200 millis",
+    l1Poll: "200 millis",
+    settling: { blocksPerUpdate: 2 }
+  })
   yield* node.start
   const running = yield* Effect.orDie(Effect.flatMap(node.supervisor, Effect.fromOption))
   const prices: Array<bigint> = []
   const ports = Context.add(node.ports, Alarms, node.alarms)
   const reprice = (price: ProverPrice) => Effect.sync(() => void prices.push(price))
-  const service = yield* Effect.provideContext(NodeService.make({ account: alice, chainId: 1n }, running, reprice), ports)
+  const service = yield* Effect.provideContext(
+    NodeService.make({ account: alice, chainId: 1n }, running, reprice),
+    ports
+  )
   const token = Redacted.make(new Uint8Array(32).fill(7))
   const opened = yield* openApiPort({ host: "127.0.0.1", port, hostNames: ["prover.example"] })
   yield* serveApi(opened, token).pipe(
@@ -63,7 +72,9 @@ describe("a node's API", () => {
       const { url } = yield* serve()
       const page = yield* Effect.promise(() => ask(`${url}/metrics`, {})).pipe(
         Effect.delay("200 millis"),
-        Effect.repeat({ until: ({ text }) => /^prover_settled_block [1-9]/m.test(text) && /^prover_earned_wei_total [1-9]/m.test(text) })
+        Effect.repeat({
+          until: ({ text }) => /^prover_settled_block [1-9]/m.test(text) && /^prover_earned_wei_total [1-9]/m.test(text)
+        })
       )
       assert.strictEqual(page.type, metricsType)
       assert.match(page.text, /^prover_proofs_total\{kind="block",outcome="made"\} [1-9]/m)
@@ -78,12 +89,26 @@ describe("a node's API", () => {
       const get = (path: string, headers = {}) => Effect.promise(() => ask(`${url}${path}`, { headers }))
       const post = (path: string, body: unknown, headers = {}) =>
         Effect.promise(() =>
-          ask(`${url}/api/v1${path}`, { method: "POST", headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(body) })
+          ask(`${url}/api/v1${path}`, {
+            method: "POST",
+            headers: { "content-type": "application/json", ...headers },
+            body: JSON.stringify(body)
+          })
         )
       yield* Effect.promise(() => readEvents(`${url}/api/v1/events`, (all) => all.length === 1))
       const state = yield* get("/api/v1/state")
-      assert.deepStrictEqual([state.status, state.type, JSON.parse(state.text).node.account], [200, "application/json", alice])
-      for (const path of ["/api/v1/rewards", "/api/v1/jobs?state=done&most=3", "/livez", "/readyz", "/metrics", "/api/v1/openapi.json"]) {
+      assert.deepStrictEqual(
+        [state.status, state.type, JSON.parse(state.text).node.account],
+        [200, "application/json", alice]
+      )
+      for (const path of [
+        "/api/v1/rewards",
+        "/api/v1/jobs?state=done&most=3",
+        "/livez",
+        "/readyz",
+        "/metrics",
+        "/api/v1/openapi.json"
+      ]) {
         assert.strictEqual((yield* get(path)).status, 200, path)
       }
       const page = yield* get("/")
@@ -124,10 +149,14 @@ describe("a node's API", () => {
       assert.strictEqual((yield* post("/claim", {}, right)).status, 202)
 
       yield* node.alarms.observe("test", { _tag: "DatabaseUnavailable", reason: "the disk is full" }, { after: 0 })
-      yield* Effect.promise(() => readEvents(`${url}/api/v1/events`, (all) => JSON.stringify(all).includes("the disk is full")))
+      yield* Effect.promise(() =>
+        readEvents(`${url}/api/v1/events`, (all) => JSON.stringify(all).includes("the disk is full"))
+      )
       const ready = yield* get("/readyz", { accept: "application/json" })
       assert.strictEqual(ready.status, 503)
-      assert.deepStrictEqual(JSON.parse(ready.text).reasons.map(({ code }: { readonly code: string }) => code), ["DatabaseUnavailable"])
+      assert.deepStrictEqual(JSON.parse(ready.text).reasons.map(({ code }: { readonly code: string }) => code), [
+        "DatabaseUnavailable"
+      ])
       assert.match((yield* get("/readyz")).text, /the disk is full/)
     }).pipe(Effect.provide([quick, quietly])), 60_000)
 
@@ -144,16 +173,29 @@ describe("a node's API", () => {
       const { host } = new URL(url)
       const status = (headers: Readonly<Record<string, string>>, method = "GET") =>
         Effect.promise(async () => (await ask(`${url}/livez`, { headers, method })).status)
-      assert.strictEqual(yield* status({ host: "evil.example" }), 403, "a name that the site made resolve to this machine")
+      assert.strictEqual(
+        yield* status({ host: "evil.example" }),
+        403,
+        "a name that the site made resolve to this machine"
+      )
       assert.strictEqual(yield* status({ origin: "http://evil.example" }), 403)
       assert.strictEqual(yield* status({ "sec-fetch-site": "cross-site", "sec-fetch-mode": "no-cors" }), 403)
       assert.strictEqual(yield* status({ host: host.replace("127.0.0.1", "localhost") }), 200)
       assert.strictEqual(yield* status({ origin: `http://${host}` }), 200)
-      assert.strictEqual(yield* status({ host: "prover.example", origin: "https://prover.example" }), 200, "the page behind the operator's proxy")
-      const { status: longer } = yield* Effect.promise(() => ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}zz` } }))
+      assert.strictEqual(
+        yield* status({ host: "prover.example", origin: "https://prover.example" }),
+        200,
+        "the page behind the operator's proxy"
+      )
+      const { status: longer } = yield* Effect.promise(() =>
+        ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}zz` } })
+      )
       assert.strictEqual(longer, 401)
       const { status: asked } = yield* Effect.promise(() =>
-        ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}`, origin: "http://evil.example" } })
+        ask(`${url}/api/v1/claim`, {
+          method: "POST",
+          headers: { authorization: `Bearer ${token}`, origin: "http://evil.example" }
+        })
       )
       assert.strictEqual(asked, 403, "not even with the token")
     }).pipe(Effect.provide([quick, quietly])), 60_000)

@@ -9,7 +9,9 @@ import { startingState, state } from "./states.ts"
 
 /** The values of a page by series. */
 const seriesOf = (page: string) =>
-  Object.fromEntries(page.split("\n").filter((line) => /^\w/.test(line)).map((line) => line.split(/ (?=\S+$)/) as [string, string]))
+  Object.fromEntries(
+    page.split("\n").filter((line) => /^\w/.test(line)).map((line) => line.split(/ (?=\S+$)/) as [string, string])
+  )
 
 const fresh = Effect.provideServiceEffect(Metric.MetricRegistry, Effect.sync(() => new Map()))
 

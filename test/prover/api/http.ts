@@ -9,13 +9,26 @@ export interface Answer {
 }
 
 /** Sends a request with any headers, which `fetch` would not let a test do. */
-export const ask = (url: string, { body, headers = {}, method = "GET" }: { method?: string; headers?: Readonly<Record<string, string>>; body?: string } = {}) =>
+export const ask = (
+  url: string,
+  { body, headers = {}, method = "GET" }: {
+    method?: string
+    headers?: Readonly<Record<string, string>>
+    body?: string
+  } = {}
+) =>
   new Promise<Answer>((resolve, reject) => {
     const sent = request(url, { method, headers }, (answer) => {
       let text = ""
       answer.setEncoding("utf8").on("data", (part: string) => (text += part)).once(
         "end",
-        () => resolve({ status: answer.statusCode!, type: answer.headers["content-type"] ?? "", text, headers: answer.headers })
+        () =>
+          resolve({
+            status: answer.statusCode!,
+            type: answer.headers["content-type"] ?? "",
+            text,
+            headers: answer.headers
+          })
       )
     })
     sent.once("error", reject).end(body)
@@ -28,8 +41,12 @@ export interface ServerEvent {
 }
 
 const eventOf = (block: string): ReadonlyArray<ServerEvent> => {
-  const fields = new Map(block.split("\n").map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 2)]))
-  return fields.has("data") ? [{ id: fields.get("id")!, event: fields.get("event")!, data: JSON.parse(fields.get("data")!) }] : []
+  const fields = new Map(
+    block.split("\n").map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 2)])
+  )
+  return fields.has("data")
+    ? [{ id: fields.get("id")!, event: fields.get("event")!, data: JSON.parse(fields.get("data")!) }]
+    : []
 }
 
 /** Reads an event stream until `enough` says so, and cuts the connection there. */

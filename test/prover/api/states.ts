@@ -22,9 +22,22 @@ export const state: NodeState = {
   node: {
     ...startingState.node,
     roles: [{ name: "settler", state: "running", restarts: 2, lastFailure: "a \"quoted\"\nfailure" }],
-    alarms: [{ code: "AccountLow", severity: "warning", message: "the account has little left", cure: "Send ether.", since: 90_000 }]
+    alarms: [{
+      code: "AccountLow",
+      severity: "warning",
+      message: "the account has little left",
+      cure: "Send ether.",
+      since: 90_000
+    }]
   },
-  chain: { head: ref(9), provenTo: ref(7), tip: ref(5), l1Block: 50, checkpoints: [{ number: BlockNumber.make(6), registeredAt: 70_000 }], waiting: 1 },
+  chain: {
+    head: ref(9),
+    provenTo: ref(7),
+    tip: ref(5),
+    l1Block: 50,
+    checkpoints: [{ number: BlockNumber.make(6), registeredAt: 70_000 }],
+    waiting: 1
+  },
   work: {
     hosts: [{ name: "a", slots: 2, busy: 1, draining: false }],
     running: [{ kind: "block", block: BlockNumber.make(8), host: "a", stage: "proving", fraction: 0.5, since: 95_000 }],
@@ -33,7 +46,16 @@ export const state: NodeState = {
     quarantined: 0,
     idle: null
   },
-  settling: { activity: "waiting for more blocks", waits: true, until: null, phase: "race", phaseEndsAt: null, holder: null, redundancy: null, sending: null },
+  settling: {
+    activity: "waiting for more blocks",
+    waits: true,
+    until: null,
+    phase: "race",
+    phaseEndsAt: null,
+    holder: null,
+    redundancy: null,
+    sending: null
+  },
   price: {
     block: BlockNumber.make(9),
     price: ProverPrice.make(2_000n),
@@ -51,7 +73,12 @@ export const state: NodeState = {
     balance: ether,
     audit: { l1Block: 50, agrees: true, reason: null }
   },
-  peers: { connected: [{ id: "peer", direction: "outbound", score: 10 }], registered: [prover(1), prover(2)], fetched: 3, given: 2 },
+  peers: {
+    connected: [{ id: "peer", direction: "outbound", score: 10 }],
+    registered: [prover(1), prover(2)],
+    fetched: 3,
+    given: 2
+  },
   forest: {
     blocks: [5, 6, 7, 8, 9].map((number) => ({
       number: BlockNumber.make(number),

@@ -11,9 +11,16 @@ it.effect("a node without a peer has an alarm for as long as another prover sett
   Effect.gen(function*() {
     const views = yield* SubscriptionRef.make({ gossip: { peers: [] }, newestUpdates: [] })
     const role = { changes: () => SubscriptionRef.changes(views) }
-    yield* watchIsolation(prover(1)).pipe(Effect.provideService(ProofExchange, role), Effect.provideService(CheckpointWatcher, role), Effect.forkScoped)
+    yield* watchIsolation(prover(1)).pipe(
+      Effect.provideService(ProofExchange, role),
+      Effect.provideService(CheckpointWatcher, role),
+      Effect.forkScoped
+    )
     const alarmsWith = Effect.fnUntraced(function*(peers, submitters, time = "3 minutes") {
-      yield* SubscriptionRef.set(views, { gossip: { peers }, newestUpdates: submitters.map((i) => ({ submitter: prover(i) })) })
+      yield* SubscriptionRef.set(views, {
+        gossip: { peers },
+        newestUpdates: submitters.map((i) => ({ submitter: prover(i) }))
+      })
       yield* Effect.repeat(Effect.yieldNow, { times: 20 })
       yield* TestClock.adjust(time)
       return Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)).map(({ cause }) => cause._tag)

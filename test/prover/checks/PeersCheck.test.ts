@@ -10,7 +10,11 @@ const id = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA"
 
 const listening = Effect.acquireRelease(
   Effect.callback((resume) => {
-    const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
+    const server = createServer((socket) => socket.destroy()).listen(
+      0,
+      "127.0.0.1",
+      () => resume(Effect.succeed(server))
+    )
   }),
   (server) => Effect.sync(() => server.close())
 )
@@ -41,12 +45,17 @@ it.live("a peer counts only after a handshake, and the finding says what is at e
     const peers = [closed, open, `${peer}/p2p/${id}`]
     const { reason, ...found } = yield* peersCheck({ listen: [own], bootstrap: [own, ...peers] }, undefined).look
     assert.deepStrictEqual(found, { _tag: "PeersUnreachable", peers })
-    assert.sameMembers(reason.split(", and "), [`${open} takes connections, but makes no libp2p handshake`, `${peers[2]} has another peer id`])
+    assert.sameMembers(reason.split(", and "), [
+      `${open} takes connections, but makes no libp2p handshake`,
+      `${peers[2]} has another peer id`
+    ])
   }).pipe(Effect.scoped))
 
 it.live("a node that names no other peer gets no tick", () =>
   Effect.gen(function*() {
     const own = yield* startPeer
-    const checks = [undefined, { listen: [own], bootstrap: [own] }, { listen: [], bootstrap: [own] }].map((gossip) => peersCheck(gossip, id))
+    const checks = [undefined, { listen: [own], bootstrap: [own] }, { listen: [], bootstrap: [own] }].map((gossip) =>
+      peersCheck(gossip, id)
+    )
     assert.deepStrictEqual((yield* examineAll(checks)).map(({ result }) => result), ["unchecked", "unchecked", "ok"])
   }))

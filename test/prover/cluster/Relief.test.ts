@@ -10,7 +10,8 @@ const noSigner = { _tag: "SignatureMissing", reason: "silence" }
 const dispute = { _tag: "ProvidersDisagree", providers: [], question: "balance" }
 
 /** What a role gains by a move from host a to host b. */
-const gain = (role, ...alarms) => gainOfMove(role, ...["a", "b"].map((host) => ({ lacks: lacksOf(host, alarms), guards: guardsOf(host, alarms) })))
+const gain = (role, ...alarms) =>
+  gainOfMove(role, ...["a", "b"].map((host) => ({ lacks: lacksOf(host, alarms), guards: guardsOf(host, alarms) })))
 
 describe("ND-4: a role", () => {
   it("moves for what it needs, also if both hosts lack something else", () => {
@@ -66,6 +67,12 @@ describe("ND-4: after an outage, a host", () => {
       doubts.tookOver("L1", begins * minute)
       return doubtAfter(doubts, begins + 2, false)
     }
-    expect([doubtAfter(doubts, 0, false), ...[100, 200, 300].map(inVainAt), doubtAfter(doubts, 900, false)]).toEqual([5, 20, 80, 240, 5])
+    expect([doubtAfter(doubts, 0, false), ...[100, 200, 300].map(inVainAt), doubtAfter(doubts, 900, false)]).toEqual([
+      5,
+      20,
+      80,
+      240,
+      5
+    ])
   })
 })

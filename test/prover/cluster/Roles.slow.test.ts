@@ -76,11 +76,22 @@ const config = Effect.gen(function*() {
       blockGas: "22000",
       blockTime: "6 seconds",
       checkpointInterval: 2,
-      settlementGas: { update: "340000", block: "57000", checkpoint: "196000", blocksPerUpdate: 3, blocksPerCheckpoint: 2 }
+      settlementGas: {
+        update: "340000",
+        block: "57000",
+        checkpoint: "196000",
+        blocksPerUpdate: 3,
+        blocksPerCheckpoint: 2
+      }
     }),
     work: WorkConfig.make({}),
     api: { host: "127.0.0.1", port: 0, hostNames: [], token: new Uint8Array(32) },
-    settling: yield* Schema.decodeUnknownEffect(fields.settling)({ blocksPerUpdate: 3, maxBlocks: 16, patience: "2 minutes", maxFeePerGas: "500000000000" }),
+    settling: yield* Schema.decodeUnknownEffect(fields.settling)({
+      blocksPerUpdate: 3,
+      maxBlocks: 16,
+      patience: "2 minutes",
+      maxFeePerGas: "500000000000"
+    }),
     l1: { url: "http://127.0.0.1:8545", pollInterval: Duration.seconds(2), confirmations: 3 },
     proving: { bigFrom: ProverGas.make(7n), developmentKeys: false },
     deployment: yield* Schema.decodeUnknownEffect(Deployment)({
@@ -118,7 +129,10 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
       assert.deepStrictEqual((yield* ask).hosts.map(({ name }) => name), ["b"])
       const { holder } = Context.get(outside, RoleLeases)
       for (const role of roleNames) {
-        yield* holder(role).pipe(Effect.delay("50 millis"), Effect.repeat({ until: Option.exists(({ host }) => host === "b") }))
+        yield* holder(role).pipe(
+          Effect.delay("50 millis"),
+          Effect.repeat({ until: Option.exists(({ host }) => host === "b") })
+        )
       }
     }))
 
@@ -136,10 +150,11 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
       }))
       const hosts = yield* Scope.fork(yield* Effect.scope)
       const start = Effect.fnUntraced(function*(name: string, part: Pick<ModelHost, "control" | "proving">) {
-        return yield* startModelHost({ ...part, name, database, secret, listen: loopback, drainWithin: "1 second" }).pipe(
-          Effect.provideContext(yield* exportTraces({ url, operator: account, host: name })),
-          Effect.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(50) }))
-        )
+        return yield* startModelHost({ ...part, name, database, secret, listen: loopback, drainWithin: "1 second" })
+          .pipe(
+            Effect.provideContext(yield* exportTraces({ url, operator: account, host: name })),
+            Effect.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(50) }))
+          )
       }, Scope.provide(hosts))
       const hurried = { l1Poll: "50 millis", tick: "50 millis", auditing: { claimAtLeast: 1n, claimGasShare: 1n } }
       const ports = Layer.provideMerge(operatorPorts(account, eager(hurried)), Layer.succeedContext(rollup))
@@ -152,20 +167,29 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
       yield* Scope.close(hosts, Exit.void)
 
       const { hash } = ModelLedger.blockIn(yield* Context.get(rollup, ModelLedger.ModelLedger).rollup, 2)!
-      const way = spans.filter(({ traceId }) => hash.endsWith(traceId)).toSorted((left, right) => Number(left.endTimeUnixNano - right.endTimeUnixNano))
-      assert.deepStrictEqual(way.filter(({ name }) => name !== "registered").map(({ host, name }) => `${name} at ${host}`), [
-        "seen at control",
-        "planned at control",
-        "proven at prover",
-        "published at control",
-        "assembled at control",
-        "sent at control",
-        "included at control",
-        "confirmed at control",
-        "claimed at control"
-      ])
+      const way = spans.filter(({ traceId }) => hash.endsWith(traceId)).toSorted((left, right) =>
+        Number(left.endTimeUnixNano - right.endTimeUnixNano)
+      )
+      assert.deepStrictEqual(
+        way.filter(({ name }) => name !== "registered").map(({ host, name }) => `${name} at ${host}`),
+        [
+          "seen at control",
+          "planned at control",
+          "proven at prover",
+          "published at control",
+          "assembled at control",
+          "sent at control",
+          "included at control",
+          "confirmed at control",
+          "claimed at control"
+        ]
+      )
       const names = way.map(({ name }) => name)
-      assert.include(names.slice(0, names.indexOf("assembled")), "registered", "L1 takes no update without the checkpoint")
+      assert.include(
+        names.slice(0, names.indexOf("assembled")),
+        "registered",
+        "L1 takes no update without the checkpoint"
+      )
       const root = way.find(({ name }) => name === "seen")!
       assert.isTrue(way.every(({ parentSpanId }) => parentSpanId === root.spanId || parentSpanId === undefined))
       assert.deepStrictEqual(way.filter(({ parentSpanId }) => parentSpanId === undefined), [root])

@@ -97,7 +97,12 @@ const unusual = Effect.gen(function*() {
     telemetry: { otlp: url("traces") }
   }
   // Looking for peers on the local network would leave the loopback interface.
-  return { json, local: complete({ gossip: { mdns: false } }, json) as object, deployment, api: `http://localhost:${api}` }
+  return {
+    json,
+    local: complete({ gossip: { mdns: false } }, json) as object,
+    deployment,
+    api: `http://localhost:${api}`
+  }
 })
 
 const unusualSettling = {
@@ -124,8 +129,13 @@ const readOwn = (json: object) => decodeNodeConfig(json, "the test's configurati
 /** A port that notes what its callers say first, and hangs up. */
 const doorbell = Effect.gen(function*() {
   const bell = { port: (yield* freePorts(1))[0], heard: "" }
-  const server = createServer((socket) => socket.on("error", () => {}).once("data", (bytes) => (bell.heard += bytes, socket.destroy())))
-  yield* Effect.acquireRelease(Effect.sync(() => server.listen(bell.port, "127.0.0.1")), () => Effect.sync(() => server.close()))
+  const server = createServer((socket) =>
+    socket.on("error", () => {}).once("data", (bytes) => (bell.heard += bytes, socket.destroy()))
+  )
+  yield* Effect.acquireRelease(
+    Effect.sync(() => server.listen(bell.port, "127.0.0.1")),
+    () => Effect.sync(() => server.close())
+  )
   return bell
 })
 
@@ -147,11 +157,16 @@ const twoHosts = Effect.fnUntraced(function*(json: object, given?: Redacted.Reda
 })
 
 const stateAt = (api: string, holds: (node: any) => boolean) =>
-  until(`${api} shows ${holds}`, Effect.tryPromise(async () => JSON.parse((await ask(`${api}/api/v1/state`)).text).node), {
-    holds: (node) => node && holds(node)
-  })
+  until(
+    `${api} shows ${holds}`,
+    Effect.tryPromise(async () => JSON.parse((await ask(`${api}/api/v1/state`)).text).node),
+    {
+      holds: (node) => node && holds(node)
+    }
+  )
 
-const allRolesRun = (api: string) => stateAt(api, ({ roles }) => roles.filter(({ state }: any) => state === "running").length === 8)
+const allRolesRun = (api: string) =>
+  stateAt(api, ({ roles }) => roles.filter(({ state }: any) => state === "running").length === 8)
 
 /** The data in a service or in options, without methods. */
 const dataIn = (value: unknown, name = ""): unknown => {
@@ -161,7 +176,8 @@ const dataIn = (value: unknown, name = ""): unknown => {
   if (Duration.isDuration(value)) return Duration.format(value)
   if (Array.isArray(value)) return value.map((item) => dataIn(item))
   if (!Predicate.isObjectKeyword(value)) return value
-  if (Effect.isEffect(value) || !(Object.getPrototypeOf(value) === Object.prototype || "_tag" in value)) return undefined
+  if (Effect.isEffect(value) || !(Object.getPrototypeOf(value) === Object.prototype || "_tag" in value))
+    return undefined
   const data = Record.filter(Record.map(value as Record<string, unknown>, dataIn), Predicate.isNotUndefined)
   return Record.isEmptyRecord(data) ? undefined : data
 }
@@ -176,13 +192,17 @@ class Spy {
     const context: Tracer.Tracer["context"] = (primitive, fiber) => {
       if (!this.#contexts.has(fiber.context)) {
         this.#contexts.add(fiber.context)
-        for (const [key, value] of fiber.context.mapUnsafe) this.#services.set(key, (this.#services.get(key) ?? new Set()).add(value))
+        for (const [key, value] of fiber.context.mapUnsafe)
+          this.#services.set(key, (this.#services.get(key) ?? new Set()).add(value))
       }
       return primitive["~effect/Effect/evaluate"](fiber)
     }
     return start.pipe(
       Effect.withTracer(Tracer.make({ span: (options) => new Tracer.NativeSpan(options), context })),
-      Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => void this.lines.push(String(message)))]))
+      Effect.provideService(
+        Logger.CurrentLoggers,
+        new Set([Logger.make(({ message }) => void this.lines.push(String(message)))])
+      )
     )
   }
 
@@ -190,7 +210,9 @@ class Spy {
   get settings(): Record<string, ReadonlyArray<any>> {
     const own = [...this.#services].filter(([key]) => key.startsWith("lignum/"))
     return Object.fromEntries(own.map(([key, values]) => {
-      const byText = new Map([...values].map((value) => dataIn(value)).map((data) => [inspect(data, { depth: null }), data]))
+      const byText = new Map(
+        [...values].map((value) => dataIn(value)).map((data) => [inspect(data, { depth: null }), data])
+      )
       return [key.slice("lignum/".length), [...byText.keys()].sort().map((text) => byText.get(text))]
     }))
   }
@@ -203,8 +225,13 @@ const observe = Effect.fnUntraced(function*<E, R>(start: Effect.Effect<unknown, 
   yield* allRolesRun(api)
   const settings = spy.settings
   const token = yield* (yield* FileSystem.FileSystem).readFileString(join(data, "api.token"))
-  const headers = { authorization: `Bearer ${token.trim()}`, "content-type": "application/json", host: "prover.example" }
-  const act = (method: string, path: string, body = "") => Effect.promise(() => ask(`${api}/api/v1/${path}`, { method, headers, body }))
+  const headers = {
+    authorization: `Bearer ${token.trim()}`,
+    "content-type": "application/json",
+    host: "prover.example"
+  }
+  const act = (method: string, path: string, body = "") =>
+    Effect.promise(() => ask(`${api}/api/v1/${path}`, { method, headers, body }))
   const answers = [yield* act("POST", "price", `{"price":"101"}`), yield* act("POST", "roles/proving-worker/restart")]
   assert.deepStrictEqual(answers.map(({ status }) => status), [204, 202], answers.map(({ text }) => text).join())
   const repriced = yield* until("the planner has the new price", () => spy.settings, {
@@ -227,7 +254,11 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
       )
       for (const field of nodeFields) {
         const { name } = field
-        assert.deepStrictEqual(valueAt(shared, name), machineFields.test(name) ? undefined : valueAt(config, name), name)
+        assert.deepStrictEqual(
+          valueAt(shared, name),
+          machineFields.test(name) ? undefined : valueAt(config, name),
+          name
+        )
         if (machineFields.test(name)) continue
         assert.isDefined(valueAt(json, name), `set ${name} in \`unusual\`, or list it in \`machineFields\``)
         assert.notDeepEqual(valueAt(json, name), defaultOf(field), name)
@@ -253,14 +284,22 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
         FeeOptions![0].flagging.costPerGas
       ])
       assert.deepStrictEqual(costs, [[29n, 37n], [101n, 101n]])
-      assert.includeMembers(Object.keys(one.settings), ["SettlerOptions", "AuditorOptions", "ViemL1Options", "HintSigner"])
+      assert.includeMembers(Object.keys(one.settings), [
+        "SettlerOptions",
+        "AuditorOptions",
+        "ViemL1Options",
+        "HintSigner"
+      ])
     }))
 
   it.effect("a host shows the alarm about a remote signer that does not answer", () =>
     Effect.gen(function*() {
       const { api, json: { l1: { prover: _, ...l1 } }, local } = yield* unusual
       const first = yield* twoHosts({ ...local, l1 })
-      const { alarms } = yield* stateAt(api, ({ alarms }) => alarms.some(({ code }: any) => code === "SignatureMissing"))
+      const { alarms } = yield* stateAt(
+        api,
+        ({ alarms }) => alarms.some(({ code }: any) => code === "SignatureMissing")
+      )
       assert.match(JSON.stringify(alarms), /the proof exchange waits to start/)
       // The first host runs no role, and its program sees them all the same.
       yield* until("the first host's program sees the alarm", first.alarms, {
@@ -283,7 +322,11 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
       yield* twoHosts(local, database)
       yield* allRolesRun(api)
       // On another machine, nothing listens at the API's port.
-      const elsewhere = { data: "elsewhere", api: { port: (yield* freePorts(1))[0] }, cluster: { database: "database.url" } }
+      const elsewhere = {
+        data: "elsewhere",
+        api: { port: (yield* freePorts(1))[0] },
+        cluster: { database: "database.url" }
+      }
       yield* fs.writeFileString(config, JSON.stringify(elsewhere))
       for (const flags of [["--database-file", file], ["--config", config]]) {
         const { stderr, stdout } = yield* status(...flags)
@@ -297,7 +340,12 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
         const { deployment, json: { gossip: { bootstrap, ...gossip }, l1, ledger, ...own } } = yield* unusual
         const fs = yield* FileSystem.FileSystem
         const write = (addresses: object) => {
-          const file = { ...leastJoin, ...Schema.encodeSync(Deployment)(deployment), proving: { keys: [] }, ...addresses }
+          const file = {
+            ...leastJoin,
+            ...Schema.encodeSync(Deployment)(deployment),
+            proving: { keys: [] },
+            ...addresses
+          }
           return fs.writeFileString(l1.addressesFile, JSON.stringify(file))
         }
         yield* write({ ledger, bootstrap })
@@ -305,8 +353,15 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
         yield* hosts === 1 ? startNode(yield* readOwn(json), { proofSystem }) : twoHosts(json)
         const server = yield* doorbell
         const peer = yield* doorbell
-        yield* write({ ledger: { url: `http://127.0.0.1:${server.port}` }, bootstrap: [`/ip4/127.0.0.1/tcp/${peer.port}`] })
-        yield* until("both are called", () => server.heard.includes("GET /genesis") && peer.heard.includes("multistream"), { within: "1 minute" })
+        yield* write({
+          ledger: { url: `http://127.0.0.1:${server.port}` },
+          bootstrap: [`/ip4/127.0.0.1/tcp/${peer.port}`]
+        })
+        yield* until(
+          "both are called",
+          () => server.heard.includes("GET /genesis") && peer.heard.includes("multistream"),
+          { within: "1 minute" }
+        )
       }))
   }
 
@@ -319,6 +374,9 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
       yield* (yield* FileSystem.FileSystem).writeFileString(json.l1.addressesFile, JSON.stringify(other))
       const { message } = yield* Effect.flip(Effect.scoped(firstHost(local, database)))
       assert.match(message, /has a prover's data of another rollup: set `cluster.database` to a new database/)
-      assert.deepStrictEqual((yield* Effect.provide(SharedConfig.read, PostgresDatabase.layer(database))).deployment, deployment)
+      assert.deepStrictEqual(
+        (yield* Effect.provide(SharedConfig.read, PostgresDatabase.layer(database))).deployment,
+        deployment
+      )
     }))
 })

@@ -16,13 +16,20 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
       const scopes = [yield* Scope.make(), yield* Scope.make()] as const
       const hostAt = (place: 0 | 1, name: string) =>
         Effect.map(
-          Layer.buildWithScope(Layer.fresh(SharedAlarms.layer(name, Duration.millis(300)).pipe(Layer.provide(PostgresDatabase.layer(url)))), scopes[place]),
+          Layer.buildWithScope(
+            Layer.fresh(
+              SharedAlarms.layer(name, Duration.millis(300)).pipe(Layer.provide(PostgresDatabase.layer(url)))
+            ),
+            scopes[place]
+          ),
           Context.get(Alarms)
         )
       const one = yield* hostAt(0, "a")
       const other = yield* hostAt(1, "b")
       const seen = yield* Queue.unbounded<string>()
-      yield* Effect.forkScoped(Stream.runForEach(other.changes, (alarms) => Queue.offer(seen, alarms.map(({ message }) => message).join("; "))))
+      yield* Effect.forkScoped(
+        Stream.runForEach(other.changes, (alarms) => Queue.offer(seen, alarms.map(({ message }) => message).join("; ")))
+      )
       assert.strictEqual(yield* Queue.take(seen), "")
       yield* one.observe("LedgerUnavailable", { _tag: "LedgerUnavailable", reason: "silence" }, { after: 0 })
       assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence (reported by host a)")
@@ -30,7 +37,10 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
       const fromBoth = "the ledger does not answer: silence (reported by hosts a, b)"
       assert.strictEqual(yield* Queue.take(seen), fromBoth)
       yield* other.observe("RoleFailing", { _tag: "RoleFailing", role: "settler", failure: "no luck" }, { after: 0 })
-      assert.strictEqual(yield* Queue.take(seen), `${fromBoth}; the settler fails again and again: no luck (reported by host b)`)
+      assert.strictEqual(
+        yield* Queue.take(seen),
+        `${fromBoth}; the settler fails again and again: no luck (reported by host b)`
+      )
       yield* other.observe("RoleFailing", undefined)
       assert.strictEqual(yield* Queue.take(seen), fromBoth)
       yield* other.observe("LedgerUnavailable", undefined)
@@ -43,18 +53,26 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
   it.effect("of a later release are skipped one by one", () =>
     Effect.gen(function*() {
       const database = yield* Layer.build(PostgresDatabase.layer(yield* freshDatabase))
-      const open = (name) => Effect.map(Effect.provide(Layer.build(SharedAlarms.layer(name)), database), Context.get(Alarms))
+      const open = (name) =>
+        Effect.map(Effect.provide(Layer.build(SharedAlarms.layer(name)), database), Context.get(Alarms))
       yield* open("a")
       const { now, read, sql } = Context.get(database, Database)
       const causes = [{ _tag: "OfTheFuture" }, { _tag: "NoWorkers", hosts: 0 }]
-      yield* read(sql`INSERT INTO host_alarms VALUES ('new', ${JSON.stringify(causes.map((cause) => ({ cause, since: 0 })))}, ${yield* now})`)
+      yield* read(
+        sql`INSERT INTO host_alarms VALUES ('new', ${
+          JSON.stringify(causes.map((cause) => ({ cause, since: 0 })))
+        }, ${yield* now})`
+      )
       const shown = yield* Stream.runHead((yield* open("b")).changes)
       assert.deepStrictEqual(shown.value.map(({ cause }) => cause), causes.slice(1))
     }))
 
   it.effect("reach a namesake from the host that it has superseded", () =>
     Effect.gen(function*() {
-      const alarms = Layer.provide(SharedAlarms.layer("a", Duration.millis(300)), PostgresDatabase.layer(yield* freshDatabase))
+      const alarms = Layer.provide(
+        SharedAlarms.layer("a", Duration.millis(300)),
+        PostgresDatabase.layer(yield* freshDatabase)
+      )
       const open = Effect.map(Layer.build(Layer.fresh(alarms)), Context.get(Alarms))
       const older = yield* open
       const newer = yield* open

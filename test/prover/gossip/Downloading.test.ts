@@ -24,8 +24,11 @@ const join = Effect.fnUntraced(function*(name: string, serve?) {
     return "accept"
   })
   yield* Effect.forkScoped(gossip.receive(judge))
-  yield* Effect.forkScoped(gossip.serveFiles(serve ?? ((id) => Effect.succeed(kept.has(id) ? Option.some(file) : Option.none()))))
-  const scoreOf = (peer: string) => Effect.map(statusOf(gossip), ({ peers }) => Math.round(peers.find(({ id }) => id === peer).score))
+  yield* Effect.forkScoped(
+    gossip.serveFiles(serve ?? ((id) => Effect.succeed(kept.has(id) ? Option.some(file) : Option.none())))
+  )
+  const scoreOf = (peer: string) =>
+    Effect.map(statusOf(gossip), ({ peers }) => Math.round(peers.find(({ id }) => id === peer).score))
   return { gossip, kept, judge, scoreOf }
 })
 
@@ -82,7 +85,9 @@ describe("OC-1: a large proof", () => {
   inNetwork("is fetched by a node that comes late", function*() {
     const proofs = Array.from({ length: 48 }, (_, i) => announced(i + 1))
     const author = yield* join("author", sends)
-    yield* Effect.forkScoped(author.gossip.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof)))))
+    yield* Effect.forkScoped(
+      author.gossip.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof))))
+    )
     const late = yield* join("late")
     assert.strictEqual(yield* late.gossip.fetch(fetchBeyond(BlockNumber.make(0)), late.judge), 48)
   })
@@ -90,13 +95,21 @@ describe("OC-1: a large proof", () => {
   it("is announced in version 2, with exactly one file", () => {
     const json = JSON.parse(new TextDecoder().decode(messageCodec.encode(proofMessage(announced(1)))))
     const read = (value) =>
-      Result.match(messageCodec.decode(Buffer.from(JSON.stringify(value))), { onSuccess: ({ proof }) => proof.id, onFailure: ({ _tag }) => _tag })
+      Result.match(messageCodec.decode(Buffer.from(JSON.stringify(value))), {
+        onSuccess: ({ proof }) => proof.id,
+        onFailure: ({ _tag }) => _tag
+      })
     const withFiles = (files) => ({ ...json, proof: { ...json.proof, files } })
     assert.strictEqual(json.version, 2)
     assert.strictEqual(read(json), announced(1).id)
     assert.notStrictEqual(announced(1).id, range(0, 1).id)
     const [one] = json.proof.files
-    for (const wrong of [{ ...json, version: 1 }, withFiles(undefined), withFiles([one, one]), withFiles([{ ...one, size: 2 ** 30 }])]) {
+    for (const wrong of [
+      { ...json, version: 1 },
+      withFiles(undefined),
+      withFiles([one, one]),
+      withFiles([{ ...one, size: 2 ** 30 }])
+    ]) {
       assert.strictEqual(read(wrong), "MalformedMessage")
     }
   })

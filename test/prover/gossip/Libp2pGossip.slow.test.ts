@@ -73,7 +73,10 @@ describe("gossip over libp2p", () => {
       const opened: Array<Connection> = []
       busy.node.addEventListener("connection:open", ({ detail }) => void opened.push(detail))
       const node = yield* startGossip({ bootstrap: [busy.node.getMultiaddrs()[0]!.toString()], joinTime: 500 })
-      yield* until("the node closes the connection", Effect.sync(() => opened[0] !== undefined && opened[0].status !== "open"))
+      yield* until(
+        "the node closes the connection",
+        Effect.sync(() => opened[0] !== undefined && opened[0].status !== "open")
+      )
       yield* Effect.promise(async () => pubsub.start())
       pubsub.subscribe(topicOf(domain))
       yield* until("it is a peer", isConnected(node, 1))
@@ -102,88 +105,133 @@ describe("gossip over libp2p", () => {
       assert.deepStrictEqual(peers.map(({ id }) => id), [friend.self])
     }))
 
-  /** One that serves and one that asks, and strangers who use the serving one's fetch protocol in their own way, again and again. */
-  const askedAmongStrangers = Effect.fnUntraced(function*(strangers: number, misuse: (connection: Connection, signal: AbortSignal) => Promise<void>) {
-    const proofs = Array.from({ length: 120 }, (_, i) => new Proof({ ...range(i, i + 1), bytes: `0x${"ab".repeat(4_000)}` }))
-    const asked = yield* startGossip()
-    yield* Effect.forkScoped(asked.serve(({ after }) => Effect.succeed(proofs.slice(after))), { startImmediately: true })
-    const asking = yield* startGossip({ bootstrap: [yield* addressOf(asked)] })
-    yield* until("they are connected", isConnected(asking, 1))
-    const address = multiaddr(yield* addressOf(asked))
-    const again = (connection: Connection) =>
-      Effect.repeat(Effect.ignoreCause(Effect.andThen(Effect.promise((signal) => misuse(connection, signal)), Effect.sleep("10 millis"))), { times: 1_000 })
-    for (let i = 0; i < strangers; i++) {
-      const { node } = yield* barePeer
-      const connection = yield* Effect.promise(() => node.dial(address))
-      for (let stream = 0; stream < 2; stream++) yield* Effect.forkScoped(again(connection))
+  /**
+   * One that serves and one that asks, and strangers who use the serving one's fetch protocol in their own way, again
+   * and again.
+   */
+  const askedAmongStrangers = Effect.fnUntraced(
+    function*(strangers: number, misuse: (connection: Connection, signal: AbortSignal) => Promise<void>) {
+      const proofs = Array.from(
+        { length: 120 },
+        (_, i) => new Proof({ ...range(i, i + 1), bytes: `0x${"ab".repeat(4_000)}` })
+      )
+      const asked = yield* startGossip()
+      yield* Effect.forkScoped(asked.serve(({ after }) => Effect.succeed(proofs.slice(after))), {
+        startImmediately: true
+      })
+      const asking = yield* startGossip({ bootstrap: [yield* addressOf(asked)] })
+      yield* until("they are connected", isConnected(asking, 1))
+      const address = multiaddr(yield* addressOf(asked))
+      const again = (connection: Connection) =>
+        Effect.repeat(
+          Effect.ignoreCause(
+            Effect.andThen(Effect.promise((signal) => misuse(connection, signal)), Effect.sleep("10 millis"))
+          ),
+          { times: 1_000 }
+        )
+      for (let i = 0; i < strangers; i++) {
+        const { node } = yield* barePeer
+        const connection = yield* Effect.promise(() => node.dial(address))
+        for (let stream = 0; stream < 2; stream++) yield* Effect.forkScoped(again(connection))
+      }
+      yield* Effect.sleep("500 millis")
+      for (let round = 0; round < 3; round++) {
+        assert.strictEqual(
+          yield* asking.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.succeed("accept")),
+          proofs.length
+        )
+      }
+      assert.deepStrictEqual((yield* statusOf(asking)).cutOff, [])
     }
-    yield* Effect.sleep("500 millis")
-    for (let round = 0; round < 3; round++) {
-      assert.strictEqual(yield* asking.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.succeed("accept")), proofs.length)
-    }
-    assert.deepStrictEqual((yield* statusOf(asking)).cutOff, [])
-  })
+  )
 
-  const ended = (stream: Stream) => new Promise<void>((resolve) => stream.status === "open" ? stream.addEventListener("close", () => resolve()) : resolve())
+  const ended = (stream: Stream) =>
+    new Promise<void>((resolve) =>
+      stream.status === "open" ? stream.addEventListener("close", () => resolve()) : resolve()
+    )
 
   live(
     "OC-1: strangers that open silent requests do not delay answers to others",
-    () => askedAmongStrangers(6, async (connection, signal) => ended(await connection.newStream(fetchProtocol, { signal })))
+    () =>
+      askedAmongStrangers(6, async (connection, signal) => ended(await connection.newStream(fetchProtocol, { signal })))
   )
 
-  live("OC-1: strangers that do not read their answers do not delay answers to others", () =>
-    askedAmongStrangers(6, async (connection, signal) => {
-      const stream = await connection.newStream(fetchProtocol, { signal })
-      stream.pause()
-      stream.send(requestCodec.encode(fetchBeyond(BlockNumber.make(0))))
-      await stream.close({ signal })
-      await ended(stream)
-    }))
+  live(
+    "OC-1: strangers that do not read their answers do not delay answers to others",
+    () =>
+      askedAmongStrangers(6, async (connection, signal) => {
+        const stream = await connection.newStream(fetchProtocol, { signal })
+        stream.pause()
+        stream.send(requestCodec.encode(fetchBeyond(BlockNumber.make(0))))
+        await stream.close({ signal })
+        await ended(stream)
+      })
+  )
 
-  live("OC-1: strangers that request without end and leave at once do not delay answers to others", () =>
-    askedAmongStrangers(6, async (connection, signal) => {
-      const stream = await connection.newStream(fetchProtocol, { signal })
-      stream.send(requestCodec.encode(fetchBeyond(BlockNumber.make(0))))
-      await stream.close({ signal })
-      stream.abort(new Error("it left"))
-    }))
+  live(
+    "OC-1: strangers that request without end and leave at once do not delay answers to others",
+    () =>
+      askedAmongStrangers(6, async (connection, signal) => {
+        const stream = await connection.newStream(fetchProtocol, { signal })
+        stream.send(requestCodec.encode(fetchBeyond(BlockNumber.make(0))))
+        await stream.close({ signal })
+        stream.abort(new Error("it left"))
+      })
+  )
 
   live("OC-1: a peer that is too busy to answer is not blamed for it", () =>
     Effect.gen(function*() {
       const busy = yield* startGossip()
       yield* Effect.forkScoped(busy.serve(() => Effect.never), { startImmediately: true })
-      const asking = yield* startGossip({ bootstrap: [yield* addressOf(busy)], fetch: { grace: "200 millis", bytesPerSecond: 20_000 } })
+      const asking = yield* startGossip({
+        bootstrap: [yield* addressOf(busy)],
+        fetch: { grace: "200 millis", bytesPerSecond: 20_000 }
+      })
       yield* until("they are connected", isConnected(asking, 1))
-      for (let i = 0; i < 5; i++) assert.strictEqual(yield* asking.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.succeed("accept")), 0)
+      for (let i = 0; i < 5; i++)
+        assert.strictEqual(yield* asking.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.succeed("accept")), 0)
       const { cutOff, peers } = yield* statusOf(asking)
       assert.deepStrictEqual([cutOff, peers.map(({ score }) => score)], [[], [0]])
     }))
 
-  live("OC-1: a peer whose exchange restarts in the middle of a page of large proofs is not blamed", () =>
-    Effect.gen(function*() {
-      const file = Buffer.alloc(10_000, "stand-in")
-      const proofs = Array.from({ length: 20 }, (_, i) => new Proof({ ...range(i, i + 1), files: [describeFile(file)] }))
-      const author = yield* startGossip()
-      const serveFiles = author.serveFiles(() => Effect.succeedSome(file))
-      const serving = yield* Effect.forkScoped(serveFiles)
-      yield* Effect.forkScoped(author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof)))))
-      const reader = yield* startGossip({ bootstrap: [yield* addressOf(author)] })
-      yield* until("they are connected", isConnected(reader, 1))
-      const restart = Effect.andThen(Fiber.interrupt(serving), Effect.forkIn(Effect.delay(serveFiles, "250 millis"), yield* Effect.scope))
-      const judge = Effect.fnUntraced(function*({ proof }, _from, fetchFile) {
-        if (proof.statement.to.number === 3) yield* restart
-        return Option.isSome(yield* fetchFile) ? "accept" : "ignore"
+  live(
+    "OC-1: a peer whose exchange restarts in the middle of a page of large proofs is not blamed",
+    () =>
+      Effect.gen(function*() {
+        const file = Buffer.alloc(10_000, "stand-in")
+        const proofs = Array.from(
+          { length: 20 },
+          (_, i) => new Proof({ ...range(i, i + 1), files: [describeFile(file)] })
+        )
+        const author = yield* startGossip()
+        const serveFiles = author.serveFiles(() => Effect.succeedSome(file))
+        const serving = yield* Effect.forkScoped(serveFiles)
+        yield* Effect.forkScoped(
+          author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof))))
+        )
+        const reader = yield* startGossip({ bootstrap: [yield* addressOf(author)] })
+        yield* until("they are connected", isConnected(reader, 1))
+        const restart = Effect.andThen(
+          Fiber.interrupt(serving),
+          Effect.forkIn(Effect.delay(serveFiles, "250 millis"), yield* Effect.scope)
+        )
+        const judge = Effect.fnUntraced(function*({ proof }, _from, fetchFile) {
+          if (proof.statement.to.number === 3) yield* restart
+          return Option.isSome(yield* fetchFile) ? "accept" : "ignore"
+        })
+        assert.strictEqual(yield* reader.fetch(fetchBeyond(BlockNumber.make(0)), judge), 20)
+        assert.strictEqual((yield* statusOf(reader)).pointsLost, 0)
       })
-      assert.strictEqual(yield* reader.fetch(fetchBeyond(BlockNumber.make(0)), judge), 20)
-      assert.strictEqual((yield* statusOf(reader)).pointsLost, 0)
-    }))
+  )
 
   live("a request for a file does not wait for an exchange that stays away", () =>
     Effect.gen(function*() {
       const file = Buffer.alloc(10_000, "stand-in")
       const proofs = [new Proof({ ...range(0, 1), files: [describeFile(file)] })]
       const author = yield* startGossip()
-      yield* Effect.forkScoped(author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof)))))
+      yield* Effect.forkScoped(
+        author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof))))
+      )
       const reader = yield* startGossip({ bootstrap: [yield* addressOf(author)] })
       yield* until("they are connected", isConnected(reader, 1))
       const fetched = []
@@ -208,8 +256,9 @@ describe("gossip over libp2p", () => {
 
   live("wrong addresses are said to be so", () =>
     Effect.gen(function*() {
-      const start = (options: { readonly listen?: ReadonlyArray<string>; readonly bootstrap?: ReadonlyArray<string> }) =>
-        Effect.flip(Effect.scoped(make({ ...defaultLibp2pGossip, domain, ...options })))
+      const start = (
+        options: { readonly listen?: ReadonlyArray<string>; readonly bootstrap?: ReadonlyArray<string> }
+      ) => Effect.flip(Effect.scoped(make({ ...defaultLibp2pGossip, domain, ...options })))
       assert.match((yield* start({ bootstrap: ["somewhere"] })).message, /somewhere is not a peer's address/)
       assert.match((yield* start({ listen: ["/ip4/203.0.113.7/tcp/0"] })).message, /cannot listen for peers/)
     }))

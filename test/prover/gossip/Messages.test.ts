@@ -3,7 +3,14 @@ import { Redacted, Result } from "effect"
 import { pad, recoverTypedDataAddress } from "viem"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { HexBytes } from "../../../src/domain/Hash.ts"
-import { type HintDomain, isVouched, makeHintCheck, makeHintSigner, publicHintKey, vouch } from "../../../src/prover/gossip/HintSignature.ts"
+import {
+  type HintDomain,
+  isVouched,
+  makeHintCheck,
+  makeHintSigner,
+  publicHintKey,
+  vouch
+} from "../../../src/prover/gossip/HintSignature.ts"
 import type { Leaf } from "../../../src/domain/Proof.ts"
 import { readAnswer } from "../../../src/prover/gossip/Fetching.ts"
 import {
@@ -37,7 +44,9 @@ describe("messages", () => {
 
   it("OC-1: a proof of as many blocks as an update holds is no longer than a message may be", () => {
     const proof = range(0, 64)
-    const whole = proofMessage(Object.assign(Object.create(Object.getPrototypeOf(proof)), proof, { bytes: `0x${"ab".repeat(64 * 256)}` }))
+    const whole = proofMessage(
+      Object.assign(Object.create(Object.getPrototypeOf(proof)), proof, { bytes: `0x${"ab".repeat(64 * 256)}` })
+    )
     assert.isBelow(messageCodec.encode(whole).length, maxMessageBytes / 2)
   })
 
@@ -58,11 +67,20 @@ describe("messages", () => {
     for (const number of numbers)
       for (const fees of [0n, wide / 2n, wide / 2n + 1n, wide])
         for (const gas of [0n, heavy / 2n, heavy / 2n + 1n, heavy]) {
-          const leafOf = ({ blockHash, prover }: Leaf) => ({ blockHash, prover, proverFees: `${fees}`, proverGas: `${gas}` })
+          const leafOf = ({ blockHash, prover }: Leaf) => ({
+            blockHash,
+            prover,
+            proverFees: `${fees}`,
+            proverGas: `${gas}`
+          })
           const text = JSON.stringify({
             version: 1,
             kind: "proof",
-            proof: { statement: { from: { number, hash: first.blockHash }, leaves: [leafOf(first), leafOf(second!)] }, system: "groth16", bytes: "0x" }
+            proof: {
+              statement: { from: { number, hash: first.blockHash }, leaves: [leafOf(first), leafOf(second!)] },
+              system: "groth16",
+              bytes: "0x"
+            }
           })
           const decoded = messageCodec.decode(new TextEncoder().encode(text))
           const request = fetchBeyond(BlockNumber.make(number))
@@ -73,13 +91,20 @@ describe("messages", () => {
           }
           read++
           const { statement } = (decoded.success as ProofMessage).proof
-          assert.deepStrictEqual([statement.to.number, statement.proverFees, statement.proverGas], [number + 2, 2n * fees, 2n * gas])
+          assert.deepStrictEqual(
+            [statement.to.number, statement.proverFees, statement.proverGas],
+            [number + 2, 2n * fees, 2n * gas]
+          )
         }
     assert.strictEqual(read, 3 * 2 * 2)
     for (const from of numbers)
       for (const to of numbers) {
         const text = JSON.stringify({ ...hint, atoms: [{ from, to }] })
-        assert.strictEqual(Result.isSuccess(messageCodec.decode(new TextEncoder().encode(text))), from < to, `${from} to ${to}`)
+        assert.strictEqual(
+          Result.isSuccess(messageCodec.decode(new TextEncoder().encode(text))),
+          from < to,
+          `${from} to ${to}`
+        )
       }
   })
 
@@ -89,7 +114,16 @@ describe("messages", () => {
       return Result.isFailure(decoded) ? decoded.failure._tag : undefined
     }
     assert.strictEqual(tagOf(`{"version":3,"kind":"new"}`), "UnknownVersion")
-    for (const text of ["", "{", "[]", "null", `{"version":"1"}`, `{"version":1}`, `{"version":1,"kind":"new"}`, "[".repeat(100_000)]) {
+    for (const text of [
+      "",
+      "{",
+      "[]",
+      "null",
+      `{"version":"1"}`,
+      `{"version":1}`,
+      `{"version":1,"kind":"new"}`,
+      "[".repeat(100_000)
+    ]) {
       assert.strictEqual(tagOf(text), "MalformedMessage", text.slice(0, 40))
     }
   })
@@ -142,7 +176,10 @@ describe("OC-3: a hint's signature", () => {
       { key: `0x${"00".repeat(32)}` },
       { key: `0x${"ff".repeat(32)}` },
       // The same account and key serve two rollups.
-      { signature: makeHintSigner({ ...domain, chainId: 1n }, Redacted.make(pad("0x2a", { size: 32 }))).sign(hint).signature }
+      {
+        signature:
+          makeHintSigner({ ...domain, chainId: 1n }, Redacted.make(pad("0x2a", { size: 32 }))).sign(hint).signature
+      }
     ]
     // To a reader that knows the prover's key already, and to one that does not.
     const knows = makeHintCheck(domain)

@@ -13,7 +13,12 @@ describe("OC-1: a peer", () => {
       const steady = yield* Clock.Clock
       let ahead = 3_600_000
       const clock = { ...steady, currentTimeMillisUnsafe: () => steady.currentTimeMillisUnsafe() + ahead }
-      const { scores } = yield* Reception.make(defaultReception, { self: PeerId.make("self"), addresses: () => [], peers: () => [], cutOff: () => undefined })
+      const { scores } = yield* Reception.make(defaultReception, {
+        self: PeerId.make("self"),
+        addresses: () => [],
+        peers: () => [],
+        cutOff: () => undefined
+      })
         .pipe(
           Effect.provideService(Clock.Clock, clock)
         )

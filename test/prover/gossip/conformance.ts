@@ -4,7 +4,14 @@ import { Effect, Ref, type Scope, Stream } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import type { ProofId } from "../../../src/domain/Hash.ts"
 import type { Proof } from "../../../src/domain/Proof.ts"
-import { answers, fetchBeyond, type FetchRequest, type GossipMessage, messageCodec, proofMessage } from "../../../src/prover/gossip/Messages.ts"
+import {
+  answers,
+  fetchBeyond,
+  type FetchRequest,
+  type GossipMessage,
+  messageCodec,
+  proofMessage
+} from "../../../src/prover/gossip/Messages.ts"
 import type { GossipStatus, ProofGossip, Verdict } from "../../../src/prover/gossip/ProofGossip.ts"
 import { range } from "../../domain/builders.ts"
 
@@ -22,25 +29,29 @@ export interface Network {
 
 export type NetworkTest = (name: string, program: (network: Network) => Effect.Effect<void, never, Scope.Scope>) => void
 
-export const statusOf = (gossip: Gossip): Effect.Effect<GossipStatus> => Effect.orDie(Effect.flatMap(Stream.runHead(gossip.changes), Effect.fromOption))
+export const statusOf = (gossip: Gossip): Effect.Effect<GossipStatus> =>
+  Effect.orDie(Effect.flatMap(Stream.runHead(gossip.changes), Effect.fromOption))
 
-export const isConnected = (gossip: Gossip, peers: number) => Effect.map(statusOf(gossip), (status) => status.peers.length >= peers)
+export const isConnected = (gossip: Gossip, peers: number) =>
+  Effect.map(statusOf(gossip), (status) => status.peers.length >= peers)
 
 const areConnected = (...nodes: ReadonlyArray<readonly [gossip: Gossip, peers: number]>) =>
   Effect.map(Effect.forEach(nodes, ([gossip, peers]) => isConnected(gossip, peers)), (all) => all.every(Boolean))
 
 /** A node that judges what comes in by a rule, and keeps what it saw. */
-export const listen = Effect.fnUntraced(function*(gossip: Gossip, rule: (message: GossipMessage) => Verdict = () => "accept") {
-  const seen = yield* Ref.make<ReadonlyArray<ProofId>>([])
-  const judge = (message: GossipMessage) =>
-    Effect.as(
-      message.kind === "proof" ? Ref.update(seen, (all) => [...all, message.proof.id]) : Effect.void,
-      rule(message)
-    )
-  // What comes before it listens is dropped.
-  yield* Effect.forkScoped(gossip.receive(judge), { startImmediately: true })
-  return { seen: Ref.get(seen), judge }
-})
+export const listen = Effect.fnUntraced(
+  function*(gossip: Gossip, rule: (message: GossipMessage) => Verdict = () => "accept") {
+    const seen = yield* Ref.make<ReadonlyArray<ProofId>>([])
+    const judge = (message: GossipMessage) =>
+      Effect.as(
+        message.kind === "proof" ? Ref.update(seen, (all) => [...all, message.proof.id]) : Effect.void,
+        rule(message)
+      )
+    // What comes before it listens is dropped.
+    yield* Effect.forkScoped(gossip.receive(judge), { startImmediately: true })
+    return { seen: Ref.get(seen), judge }
+  }
+)
 
 /** Answers from a list of proofs, a page at a time. */
 const serves = (proofs: ReadonlyArray<Proof>) => (request: FetchRequest) =>
@@ -79,7 +90,10 @@ export const conformance = (test: NetworkTest): void => {
       const late = range(0, 2)
       const good = range(0, 3)
       const verdicts = new Map<ProofId, Verdict>([[bad.id, "reject"], [late.id, "ignore"]])
-      const atBob = yield* listen(bob, (message) => (message.kind === "proof" ? verdicts.get(message.proof.id) : undefined) ?? "accept")
+      const atBob = yield* listen(
+        bob,
+        (message) => (message.kind === "proof" ? verdicts.get(message.proof.id) : undefined) ?? "accept"
+      )
       const atCarol = yield* listen(carol)
       yield* until("all are connected", areConnected([alice, 1], [bob, 2], [carol, 1]))
       for (const proof of [bad, late, good]) yield* alice.publish(proofMessage(proof))
@@ -87,7 +101,10 @@ export const conformance = (test: NetworkTest): void => {
       assert.deepStrictEqual(new Set(yield* atBob.seen), new Set([bad.id, late.id, good.id]))
       assert.deepStrictEqual(yield* atCarol.seen, [good.id])
       const { accepted, ignored, received, rejected } = (yield* statusOf(bob)).counters
-      assert.deepStrictEqual({ accepted, ignored, received, rejected }, { accepted: 1, ignored: 1, received: 3, rejected: 1 })
+      assert.deepStrictEqual(
+        { accepted, ignored, received, rejected },
+        { accepted: 1, ignored: 1, received: 3, rejected: 1 }
+      )
     }))
 
   test("OC-1: a message of an unknown version is ignored and counted, and its sender is not blamed", ({ shout, start, until }) =>
@@ -95,7 +112,10 @@ export const conformance = (test: NetworkTest): void => {
       const alice = yield* start("alice", [])
       const heard = yield* listen(alice)
       const ofTomorrow = (n: number) => new TextEncoder().encode(JSON.stringify({ version: 3, kind: "proof", n }))
-      yield* shout(alice, [...Array.from({ length: 20 }, (_, n) => ofTomorrow(n)), messageCodec.encode(proofMessage(range(0, 1)))])
+      yield* shout(alice, [
+        ...Array.from({ length: 20 }, (_, n) => ofTomorrow(n)),
+        messageCodec.encode(proofMessage(range(0, 1)))
+      ])
       yield* until("the last one is there", Effect.map(heard.seen, (seen) => seen.length === 1))
       const { counters, cutOff } = yield* statusOf(alice)
       assert.strictEqual(counters.unknownVersions, 20)
@@ -107,7 +127,10 @@ export const conformance = (test: NetworkTest): void => {
     Effect.gen(function*() {
       const alice = yield* start("alice", [])
       yield* listen(alice)
-      yield* shout(alice, Array.from({ length: 10 }, (_, n) => new TextEncoder().encode(`{"version": 1, "kind": "rumour", "n": ${n}}`)))
+      yield* shout(
+        alice,
+        Array.from({ length: 10 }, (_, n) => new TextEncoder().encode(`{"version": 1, "kind": "rumour", "n": ${n}}`))
+      )
       yield* until("somebody is cut off", Effect.map(statusOf(alice), ({ cutOff }) => cutOff.length > 0))
       const { counters, cutOff } = yield* statusOf(alice)
       assert.match(cutOff[0]!.reason, /malformed message/)
@@ -143,7 +166,10 @@ export const conformance = (test: NetworkTest): void => {
       const bob = yield* start("bob", [alice])
       const judged = yield* Ref.make(0)
       yield* until("they are connected", isConnected(bob, 1))
-      const accepted = yield* bob.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.as(Ref.update(judged, (n) => n + 1), "reject"))
+      const accepted = yield* bob.fetch(
+        fetchBeyond(BlockNumber.make(0)),
+        () => Effect.as(Ref.update(judged, (n) => n + 1), "reject")
+      )
       assert.strictEqual(accepted, 0)
       assert.isAtMost(yield* Ref.get(judged), 3, "three false proofs are enough")
       yield* until("the liar is cut off", Effect.map(statusOf(bob), ({ cutOff }) => cutOff[0]?.id === alice.self))
@@ -155,7 +181,9 @@ export const conformance = (test: NetworkTest): void => {
       const isPoison = ({ statement }: Proof) => statement.from.number > 0
       const judging = yield* Effect.forkScoped(
         alice.receive((message) =>
-          message.kind === "proof" && isPoison(message.proof) ? Effect.die(new Error("a number is too large")) : Effect.succeed("accept")
+          message.kind === "proof" && isPoison(message.proof)
+            ? Effect.die(new Error("a number is too large"))
+            : Effect.succeed("accept")
         ),
         { startImmediately: true }
       )
@@ -164,7 +192,10 @@ export const conformance = (test: NetworkTest): void => {
       const { counters, cutOff } = yield* statusOf(alice)
       assert.deepStrictEqual([counters.rejected, cutOff[0]!.rejected], [3, 3])
       yield* shout(alice, [messageCodec.encode(proofMessage(range(0, 1)))])
-      yield* until("the next message is judged", Effect.map(statusOf(alice), (status) => status.counters.accepted === 1))
+      yield* until(
+        "the next message is judged",
+        Effect.map(statusOf(alice), (status) => status.counters.accepted === 1)
+      )
       assert.isUndefined(judging.pollUnsafe())
     }))
 

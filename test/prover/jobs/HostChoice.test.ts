@@ -17,9 +17,11 @@ const cpu = host("cpu", 8_000)
 const newcomer = host("new", undefined)
 
 const ready = (id, more = {}) => ({ ...spec(id), kind: "block", holder: undefined, age: 0, troubles: 0, ...more })
-const heldBy = ({ session }, seconds, more = {}) => ready(`held by ${session}`, { holder: session, age: 1_000 * seconds, ...more })
+const heldBy = ({ session }, seconds, more = {}) =>
+  ready(`held by ${session}`, { holder: session, age: 1_000 * seconds, ...more })
 
-const chosen = (me, others, jobs, idleFor = 0) => chooseJobs({ can: me.can, free: 8, idleFor }, others, jobs).map(({ id }) => id)
+const chosen = (me, others, jobs, idleFor = 0) =>
+  chooseJobs({ can: me.can, free: 8, idleFor }, others, jobs).map(({ id }) => id)
 
 describe("ND-4: a slow host", () => {
   it("leaves as many jobs to a faster one as that has free workers", () => {
@@ -70,7 +72,8 @@ describe("ND-4: a fast host", () => {
   it("keeps its slot for the final proof free of other jobs", () => {
     const can = { ...rig.can, slots: 2, forUpdates: 1 }
     const me = { can, free: freeWorkers(can, [spec("running")]), idleFor: 60_000 }
-    expect(chooseJobs(me, [farm], [ready("for L1", { kind: "submission" }), heldBy(farm, 1), ready("3")])).toMatchObject([{ id: "for L1" }])
+    expect(chooseJobs(me, [farm], [ready("for L1", { kind: "submission" }), heldBy(farm, 1), ready("3")]))
+      .toMatchObject([{ id: "for L1" }])
   })
 
   it("gives an unknown host twice its own time", () => {

@@ -1,4 +1,7 @@
-/** Real workers and job tables on several hosts, of which some cannot get what their jobs need. The proofs are the model's. */
+/**
+ * Real workers and job tables on several hosts, of which some cannot get what their jobs need. The proofs are the
+ * model's.
+ */
 import { describe, expect } from "@effect/vitest"
 import { Context, Effect, Layer, Stream } from "effect"
 import { Workers } from "../../../bench/cluster/Workers.ts"
@@ -20,12 +23,22 @@ import { account, firstRollup, headerOf, modelPorts, refOf } from "../roles/mode
 const terms = { heartbeat: 10_000, expiry: 60_000, isShared: true }
 
 const test = (name, body) =>
-  virtual(name, () => Effect.scoped(Effect.gen(body)).pipe(Effect.provide(modelPorts), Effect.provideService(LeaseTerms, { sqlite: terms })))
+  virtual(
+    name,
+    () =>
+      Effect.scoped(Effect.gen(body)).pipe(
+        Effect.provide(modelPorts),
+        Effect.provideService(LeaseTerms, { sqlite: terms })
+      )
+  )
 
 const outages = {
   "the ledger": { code: "LedgerUnavailable", error: new LedgerUnavailable({ number: 1, reason: "silence" }) },
   "its disk": { code: "DiskUnusable", error: new WriteFailed({ path: "data", reason: "it is full" }) },
-  "the proving service": { code: "ProofServiceFailing", error: new ProvingFailed({ subject: "it", reason: "silence", retry: true, byService: true }) }
+  "the proving service": {
+    code: "ProofServiceFailing",
+    error: new ProvingFailed({ subject: "it", reason: "silence", retry: true, byService: true })
+  }
 }
 
 /** A host with one worker, and a slot for the proof for L1. Each proof takes a minute. */
@@ -35,9 +48,15 @@ const startHost = Effect.fnUntraced(function*(name, lacks?) {
   const workers = new Workers(1)
   const codes = Effect.map(Stream.runHead(alarms.changes), ({ value }) => value.map(({ cause }) => cause._tag))
   const host = { lacks, download: 0, files: 0, proven: [], workers, codes, fails: () => false }
-  const needing = (...dependencies) => Effect.suspend(() => dependencies.includes(host.lacks) ? outages[host.lacks].error : Effect.void)
+  const needing = (...dependencies) =>
+    Effect.suspend(() => dependencies.includes(host.lacks) ? outages[host.lacks].error : Effect.void)
   const keepFile = Effect.acquireRelease(Effect.sync(() => host.files++), () => Effect.sync(() => host.files--))
-  const fetch = () => needing("the ledger", "its disk").pipe(despiteOutages("file"), Effect.andThen(keepFile), Effect.andThen(Effect.sleep(host.download)))
+  const fetch = () =>
+    needing("the ledger", "its disk").pipe(
+      despiteOutages("file"),
+      Effect.andThen(keepFile),
+      Effect.andThen(Effect.sleep(host.download))
+    )
   const proveBlock = Effect.fnUntraced(function*({ header }) {
     yield* Effect.andThen(witnessFile({ header, file: {} }), needing("the proving service"))
     if (host.fails(header.number)) return yield* Effect.delay(host.failure, "5 seconds")
@@ -47,7 +66,10 @@ const startHost = Effect.fnUntraced(function*(name, lacks?) {
   }, Effect.scoped)
   const proveForL1 = (...inputs) => Effect.delay(model.proveForL1(...inputs), "1 minute")
   yield* provingWorker().start.pipe(
-    Effect.provideService(ProofSystem, workers.around({ ...model, capacity: 2, updateWork: true, proveBlock, proveForL1 })),
+    Effect.provideService(
+      ProofSystem,
+      workers.around({ ...model, capacity: 2, updateWork: true, proveBlock, proveForL1 })
+    ),
     Effect.provideService(WitnessFiles, fetch),
     Effect.provideService(Alarms, alarms),
     Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 4_096 })
@@ -60,13 +82,20 @@ const proofOf = (number) => modelBlockProof(refOf(number - 1), headerOf(firstRol
 const submit = Effect.fnUntraced(function*(...numbers) {
   const system = yield* ProofSystem
   const ledger = yield* LedgerSource
-  const specs = yield* Effect.forEach(numbers, (number) => Effect.flatMap(ledger.witness(number), (witness) => blockJob(system, witness, account)))
+  const specs = yield* Effect.forEach(
+    numbers,
+    (number) => Effect.flatMap(ledger.witness(number), (witness) => blockJob(system, witness, account))
+  )
   yield* (yield* Jobs).submit(specs)
   return specs.map(({ id }) => id)
 })
 
 const view = Effect.map(Jobs.use(({ changes }) => Stream.runHead(changes)), ({ value }) => value)
-const attemptsAt = (id) => Effect.map(Jobs.use((jobs) => jobs.get(id)), ({ value }) => value.attempts.map(({ host, outcome }) => `${host} ${outcome}`))
+const attemptsAt = (id) =>
+  Effect.map(
+    Jobs.use((jobs) => jobs.get(id)),
+    ({ value }) => value.attempts.map(({ host, outcome }) => `${host} ${outcome}`)
+  )
 
 for (const [dependency, { code }] of Object.entries(outages)) {
   describe(`ND-4: without ${dependency}`, () => {
@@ -105,7 +134,10 @@ for (const [dependency, { code }] of Object.entries(outages)) {
 
 test("ND-4: a job waits for its host's disk if the only other prover is broken", function*() {
   const hosts = [yield* startHost("a", "its disk"), yield* startHost("b")]
-  Object.assign(hosts[1], { fails: () => true, failure: new ProvingFailed({ subject: "it", reason: "it crashed", retry: true }) })
+  Object.assign(hosts[1], {
+    fails: () => true,
+    failure: new ProvingFailed({ subject: "it", reason: "it crashed", retry: true })
+  })
   yield* pass(60)
   const [job] = yield* submit(1)
   yield* pass(900)
@@ -115,7 +147,8 @@ test("ND-4: a job waits for its host's disk if the only other prover is broken",
 
 test("ND-4: no host stands aside because the service refuses one block", function*() {
   const hosts = [yield* startHost("a"), yield* startHost("b")]
-  for (const host of hosts) Object.assign(host, { fails: (block) => block === 1, failure: outages["the proving service"].error })
+  for (const host of hosts)
+    Object.assign(host, { fails: (block) => block === 1, failure: outages["the proving service"].error })
   yield* pass(60)
   yield* submit(1)
   yield* pass(180)
@@ -151,7 +184,9 @@ test("ND-4: no block and no final proof waits on a busy host while an equal one 
   yield* pass(60)
   yield* submit(1, 2, 3, 4)
   for (const number of [1, 2, 3]) {
-    yield* (yield* Jobs).submit([yield* submissionJob(yield* ProofSystem, { submitter: account, proof: proofOf(number), ancestry: undefined })])
+    yield* (yield* Jobs).submit([
+      yield* submissionJob(yield* ProofSystem, { submitter: account, proof: proofOf(number), ancestry: undefined })
+    ])
   }
   yield* pass(1)
   expect(queues()).toEqual([[1, 1], [1, 1], [1, 1]])

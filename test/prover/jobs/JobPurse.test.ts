@@ -9,7 +9,11 @@ const boughtAfter = Effect.fnUntraced(function*(kind) {
   const began = yield* Clock.currentTimeMillis
   const times = []
   const add = () => Effect.as(Effect.map(Clock.currentTimeMillis, (now) => times.push(now - began)), { _tag: "Stored" })
-  const purse = yield* purseOf({ latest: () => Effect.undefined, add }, undefined, { id: "a job", kind, input: new Uint8Array() })
+  const purse = yield* purseOf({ latest: () => Effect.undefined, add }, undefined, {
+    id: "a job",
+    kind,
+    input: new Uint8Array()
+  })
   yield* purse.buy("an order", 1n)
   return times
 })

@@ -15,16 +15,28 @@ import { account, firstRollup, headerOf, modelPorts, refOf } from "../roles/mode
 const terms = { heartbeat: 5_000, expiry: 30_000, isShared: true }
 
 const test = (name, body) =>
-  virtual(name, () => Effect.scoped(Effect.gen(body)).pipe(Effect.provide(modelPorts), Effect.provideService(LeaseTerms, { sqlite: terms })))
+  virtual(
+    name,
+    () =>
+      Effect.scoped(Effect.gen(body)).pipe(
+        Effect.provide(modelPorts),
+        Effect.provideService(LeaseTerms, { sqlite: terms })
+      )
+  )
 
-/** A host with four workers. It fails after 20 seconds at the work that `fails` chooses: a block's number, or "merge". */
+/**
+ * A host with four workers. It fails after 20 seconds at the work that `fails` chooses: a block's number, or "merge".
+ */
 const startHost = Effect.fnUntraced(function*(name, fails = (_work) => false, byService = false) {
   const model = yield* ProofSystem
   const scope = yield* Scope.fork(yield* Effect.scope)
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
   const restarts = []
   const log = []
-  const failure = Effect.delay(new ProvingFailed({ subject: "it", reason: "no luck", retry: true, byService }), "20 seconds")
+  const failure = Effect.delay(
+    new ProvingFailed({ subject: "it", reason: "no luck", retry: true, byService }),
+    "20 seconds"
+  )
   const system = {
     ...model,
     capacity: 4,
@@ -62,7 +74,10 @@ const submitMerge = Effect.gen(function*() {
 })
 
 const jobOf = (id) => Effect.map(Jobs.use((jobs) => jobs.get(id)), ({ value }) => value)
-const quarantined = Effect.map(Jobs.use((jobs) => jobs.list({ states: ["quarantined"], most: 99 })), (all) => all.map(({ id }) => id))
+const quarantined = Effect.map(
+  Jobs.use((jobs) => jobs.list({ states: ["quarantined"], most: 99 })),
+  (all) => all.map(({ id }) => id)
+)
 
 describe("OC-8: a service", () => {
   test("that cannot prove one block has it named, and then quarantined", function*() {
@@ -111,7 +126,10 @@ describe("ND-4: a host", () => {
     test(`leaves a job to another host after two failures, ${byService ? "of its service" : "of its own"}`, function*() {
       yield* startHost("broken", () => true, byService)
       const job = yield* grow(1, 1)
-      const sound = yield* (yield* Jobs).host({ name: "sound", can: (yield* Stream.runHead((yield* Jobs).changes)).value.hosts[0].can })
+      const sound = yield* (yield* Jobs).host({
+        name: "sound",
+        can: (yield* Stream.runHead((yield* Jobs).changes)).value.hosts[0].can
+      })
       yield* pass(120)
       expect(yield* sound.take(1)).toMatchObject([{ job, attempt: 3 }])
     })

@@ -13,7 +13,13 @@ afterAll(() => server.dispose())
 const place: Place = Effect.flatMap(
   Effect.promise(() => server.context()),
   (context) =>
-    Effect.provideContext(Effect.map(freshDatabase, (url) => ({ open: () => Layer.fresh(PostgresDatabase.layer(url)), restart: Effect.void })), context)
+    Effect.provideContext(
+      Effect.map(freshDatabase, (url) => ({
+        open: () => Layer.fresh(PostgresDatabase.layer(url)),
+        restart: Effect.void
+      })),
+      context
+    )
 )
 
 conformance("jobs on Postgres", place)

@@ -5,7 +5,15 @@ import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
 import { Proof } from "../../../src/domain/Proof.ts"
 import { type JobId, Jobs, type JobSpec, type JobState, OutputCheck } from "../../../src/prover/jobs/Jobs.ts"
-import { BigFrom, blockJob, blockJobId, mergeJob, proofBytes, proofSystemOf, proverGasOf } from "../../../src/prover/jobs/ProofJobs.ts"
+import {
+  BigFrom,
+  blockJob,
+  blockJobId,
+  mergeJob,
+  proofBytes,
+  proofSystemOf,
+  proverGasOf
+} from "../../../src/prover/jobs/ProofJobs.ts"
 import { ProvingHost, ProvingWorker } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../../src/platform/process/RoleFibers.ts"
@@ -20,7 +28,9 @@ const startWorker = (host: Partial<ProvingHost> = {}) =>
   Effect.map(
     Layer.build(ProvingWorker.layer.pipe(
       Layer.provideMerge(RoleFibers.layer),
-      Layer.provide(Layer.succeed(ProvingHost, { name: "first", sizes: ["small", "big"], cores: 2, memory: 4_096, ...host }))
+      Layer.provide(
+        Layer.succeed(ProvingHost, { name: "first", sizes: ["small", "big"], cores: 2, memory: 4_096, ...host })
+      )
     )),
     (built) => Context.get(built, ProvingWorker)
   )
@@ -43,12 +53,21 @@ const submit = Effect.fnUntraced(function*(blocks: number) {
 const attemptsOf = (job: JobId) =>
   Effect.flatMap(
     Jobs,
-    (jobs) => Effect.map(Effect.flatMap(jobs.get(job), Effect.fromOption), ({ attempts }) => attempts.map(({ host, outcome }) => `${outcome} by ${host}`))
+    (jobs) =>
+      Effect.map(
+        Effect.flatMap(jobs.get(job), Effect.fromOption),
+        ({ attempts }) => attempts.map(({ host, outcome }) => `${outcome} by ${host}`)
+      )
   )
 
-const inState = (state: JobState) => Effect.flatMap(Jobs, (jobs) => Effect.map(jobs.list({ states: [state], most: 100 }), (all) => all.map(({ id }) => id)))
+const inState = (state: JobState) =>
+  Effect.flatMap(
+    Jobs,
+    (jobs) => Effect.map(jobs.list({ states: [state], most: 100 }), (all) => all.map(({ id }) => id))
+  )
 
-const proofOf = (number: number, owner: Address) => modelBlockProof(refOf(number - 1), headerOf(firstRollup, number), owner)
+const proofOf = (number: number, owner: Address) =>
+  modelBlockProof(refOf(number - 1), headerOf(firstRollup, number), owner)
 
 const begun = Effect.flatMap(Knobs, (knobs) => Ref.get(knobs.begun))
 
@@ -57,14 +76,18 @@ const startWorkerWith = (before, fields = {}, host = {}) =>
   Effect.updateService(startWorker(host), ProofSystem, (system) => ({
     ...system,
     ...fields,
-    proveBlock: (witness, prover, onProgress) => Effect.andThen(before(onProgress, witness), system.proveBlock(witness, prover, onProgress))
+    proveBlock: (witness, prover, onProgress) =>
+      Effect.andThen(before(onProgress, witness), system.proveBlock(witness, prover, onProgress))
   }))
 
 /** The minutes that the attempts of a job took, with their outcomes. */
 const minutesOf = (job: JobId) =>
   Effect.map(
     Effect.flatMap(Effect.flatMap(Jobs, (jobs) => jobs.get(job)), Effect.fromOption),
-    ({ attempts }) => attempts.map(({ endedAt, outcome, startedAt }) => `${outcome} after ${Math.round((endedAt - startedAt) / 60_000)}`)
+    ({ attempts }) =>
+      attempts.map(({ endedAt, outcome, startedAt }) =>
+        `${outcome} after ${Math.round((endedAt - startedAt) / 60_000)}`
+      )
   )
 
 describe("ND-4: a job's time limit", () => {
@@ -74,11 +97,16 @@ describe("ND-4: a job's time limit", () => {
     Effect.gen(function*() {
       const [{ id }] = yield* submit(1)
       let ended = 0
-      yield* startWorkerWith(() => Effect.onInterrupt(Effect.sleep("12 minutes"), () => Effect.sync(() => ended++)), { timeLimit })
+      yield* startWorkerWith(() => Effect.onInterrupt(Effect.sleep("12 minutes"), () => Effect.sync(() => ended++)), {
+        timeLimit
+      })
       yield* pass("30 minutes")
       assert.deepStrictEqual([yield* minutesOf(id), ended], [["failed after 5", "failed after 10", "done after 12"], 2])
       const { attempts } = yield* Effect.flatMap((yield* Jobs).get(id), Effect.fromOption)
-      assert.strictEqual(attempts[0].reason, "it was ended after 5m without progress; `proving.timeLimit` can allow more")
+      assert.strictEqual(
+        attempts[0].reason,
+        "it was ended after 5m without progress; `proving.timeLimit` can allow more"
+      )
     }).pipe(Effect.provide(modelPorts)))
 
   virtual("is the operator's for every attempt, if one is configured", () =>
@@ -98,15 +126,21 @@ describe("ND-4: a job's time limit", () => {
     }).pipe(Effect.provide(modelPorts)))
 
   const patient = {
-    "reports progress": (onProgress) => Effect.repeat(Effect.delay(onProgress({ fraction: 0.5, stage: "proving" }), "4 minutes"), { times: 4 }),
-    "waits for its turn": (onProgress) => Effect.andThen(onProgress({ fraction: 0, stage: "waiting" }), Effect.sleep("20 minutes")),
+    "reports progress": (onProgress) =>
+      Effect.repeat(Effect.delay(onProgress({ fraction: 0.5, stage: "proving" }), "4 minutes"), { times: 4 }),
+    "waits for its turn": (onProgress) =>
+      Effect.andThen(onProgress({ fraction: 0, stage: "waiting" }), Effect.sleep("20 minutes")),
     "waits for its witness file": (_, { header }) => Effect.scoped(witnessFile({ header, file: {} }))
   }
   for (const [what, before] of Object.entries(patient)) {
     virtual(`ends no proof that ${what}`, () =>
       Effect.gen(function*() {
         const [{ id }] = yield* submit(1)
-        yield* Effect.provideService(startWorkerWith(before, {}, { timeLimit }), WitnessFiles, () => Effect.as(Effect.sleep("20 minutes"), "file"))
+        yield* Effect.provideService(
+          startWorkerWith(before, {}, { timeLimit }),
+          WitnessFiles,
+          () => Effect.as(Effect.sleep("20 minutes"), "file")
+        )
         yield* pass("21 minutes")
         assert.deepStrictEqual(yield* minutesOf(id), ["done after 20"])
       }).pipe(Effect.provide(modelPorts)))
@@ -117,7 +151,9 @@ describe("a proving worker", () => {
   virtual("does not count the ledger's faults against its host", () =>
     Effect.gen(function*() {
       const [{ id }] = yield* submit(1)
-      const worker = yield* startWorkerWith(() => Effect.fail(new ProvingFailed({ subject: "block 1", reason: "a bad file", retry: true, byLedger: true })))
+      const worker = yield* startWorkerWith(() =>
+        Effect.fail(new ProvingFailed({ subject: "block 1", reason: "a bad file", retry: true, byLedger: true }))
+      )
       yield* pass("2 minutes")
       assert.isAbove((yield* attemptsOf(id)).length, 5)
       assert.strictEqual((yield* statusOf(worker)).failures, 0)
@@ -146,7 +182,10 @@ describe("a proving worker", () => {
       const worker = yield* startWorker()
       assert.deepInclude(yield* statusOf(worker), { running: 0, resting: 0, failures: 0, draining: false })
       const { failure } = yield* Knobs
-      yield* Ref.set(failure, (block) => new ProvingFailed({ subject: `block ${block}`, reason: "the worker died", retry: true }))
+      yield* Ref.set(
+        failure,
+        (block) => new ProvingFailed({ subject: `block ${block}`, reason: "the worker died", retry: true })
+      )
       yield* submit(1)
       yield* pass(4.5)
       assert.deepInclude(yield* statusOf(worker), { resting: 1, failures: 1 })
@@ -172,7 +211,10 @@ describe("a proving worker", () => {
   virtual("ND-4: a slot rests longer and longer while nothing succeeds", () =>
     Effect.gen(function*() {
       const { failure } = yield* Knobs
-      yield* Ref.set(failure, (block) => new ProvingFailed({ subject: `block ${block}`, reason: "the prover is broken", retry: true }))
+      yield* Ref.set(
+        failure,
+        (block) => new ProvingFailed({ subject: `block ${block}`, reason: "the prover is broken", retry: true })
+      )
       const [only] = yield* submit(1)
       yield* startWorker()
       // Four seconds of proving, and rests of 1, 2, 4, ... seconds, of which two slots take one each.
@@ -180,50 +222,72 @@ describe("a proving worker", () => {
       const many = (yield* attemptsOf(only!.id)).length
       assert.isAtMost(many, 9)
       assert.isAtLeast(many, 5)
-      assert.deepStrictEqual(yield* inState("quarantined"), [], "nothing else succeeded either: the fault is not the job's")
+      assert.deepStrictEqual(
+        yield* inState("quarantined"),
+        [],
+        "nothing else succeeded either: the fault is not the job's"
+      )
     }).pipe(Effect.provide(modelPorts)))
 
-  virtual("ND-4: what throws in a proof system is a failed attempt, and the worker goes on", () =>
-    Effect.gen(function*() {
-      const [first, second] = yield* submit(2)
-      const system = yield* ProofSystem
-      const broken = ProofSystem.of({
-        ...system,
-        proveBlock: (witness, ...rest) => witness.header.number === 1 ? Effect.die(new Error("a bug")) : system.proveBlock(witness, ...rest)
-      })
-      yield* startWorker().pipe(Effect.provideService(ProofSystem, broken))
-      yield* pass(4)
-      assert.include((yield* Effect.flatMap((yield* Jobs).get(first!.id), Effect.fromOption)).attempts[0]!.reason, "a bug")
-      assert.deepStrictEqual(yield* attemptsOf(second!.id), ["done by first"])
-    }).pipe(Effect.provide(modelPorts)))
+  virtual(
+    "ND-4: what throws in a proof system is a failed attempt, and the worker goes on",
+    () =>
+      Effect.gen(function*() {
+        const [first, second] = yield* submit(2)
+        const system = yield* ProofSystem
+        const broken = ProofSystem.of({
+          ...system,
+          proveBlock: (witness, ...rest) =>
+            witness.header.number === 1 ? Effect.die(new Error("a bug")) : system.proveBlock(witness, ...rest)
+        })
+        yield* startWorker().pipe(Effect.provideService(ProofSystem, broken))
+        yield* pass(4)
+        assert.include(
+          (yield* Effect.flatMap((yield* Jobs).get(first!.id), Effect.fromOption)).attempts[0]!.reason,
+          "a bug"
+        )
+        assert.deepStrictEqual(yield* attemptsOf(second!.id), ["done by first"])
+      }).pipe(Effect.provide(modelPorts))
+  )
 
-  virtual("drains: what ends in time is done, the rest is given back and runs elsewhere, and nothing is taken", () =>
-    Effect.gen(function*() {
-      const { provingTime } = yield* Knobs
-      const [short, long, next] = yield* submit(3)
-      const scope = yield* Scope.make()
-      const worker = yield* startWorker().pipe(Scope.provide(scope))
-      yield* pass(1)
-      const jobs = yield* Jobs
-      yield* jobs.cancel([short!.id, long!.id], "begun anew with other times")
-      yield* pass(1)
-      yield* Ref.set(provingTime, Duration.minutes(10))
-      yield* jobs.submit([long!])
-      yield* pass(1)
-      assert.deepStrictEqual((yield* begun).slice(-2), [3, 2])
-      yield* Ref.set(provingTime, Duration.seconds(4))
-      const draining = yield* Effect.forkChild(worker.drain("1 minute"))
-      yield* pass(10)
-      assert.deepStrictEqual(yield* attemptsOf(next!.id), ["done by first"])
-      yield* jobs.submit([short!])
-      yield* startWorker({ name: "second" })
-      yield* pass(10)
-      assert.deepStrictEqual(yield* attemptsOf(short!.id), ["cancelled by first", "done by second"], "it goes to who takes work")
-      yield* Fiber.join(draining)
-      yield* pass(5)
-      assert.deepStrictEqual(yield* attemptsOf(long!.id), ["cancelled by first", "returned by first", "done by second"])
-      yield* Scope.close(scope, Exit.void)
-    }).pipe(Effect.provide(modelPorts)))
+  virtual(
+    "drains: what ends in time is done, the rest is given back and runs elsewhere, and nothing is taken",
+    () =>
+      Effect.gen(function*() {
+        const { provingTime } = yield* Knobs
+        const [short, long, next] = yield* submit(3)
+        const scope = yield* Scope.make()
+        const worker = yield* startWorker().pipe(Scope.provide(scope))
+        yield* pass(1)
+        const jobs = yield* Jobs
+        yield* jobs.cancel([short!.id, long!.id], "begun anew with other times")
+        yield* pass(1)
+        yield* Ref.set(provingTime, Duration.minutes(10))
+        yield* jobs.submit([long!])
+        yield* pass(1)
+        assert.deepStrictEqual((yield* begun).slice(-2), [3, 2])
+        yield* Ref.set(provingTime, Duration.seconds(4))
+        const draining = yield* Effect.forkChild(worker.drain("1 minute"))
+        yield* pass(10)
+        assert.deepStrictEqual(yield* attemptsOf(next!.id), ["done by first"])
+        yield* jobs.submit([short!])
+        yield* startWorker({ name: "second" })
+        yield* pass(10)
+        assert.deepStrictEqual(
+          yield* attemptsOf(short!.id),
+          ["cancelled by first", "done by second"],
+          "it goes to who takes work"
+        )
+        yield* Fiber.join(draining)
+        yield* pass(5)
+        assert.deepStrictEqual(yield* attemptsOf(long!.id), [
+          "cancelled by first",
+          "returned by first",
+          "done by second"
+        ])
+        yield* Scope.close(scope, Exit.void)
+      }).pipe(Effect.provide(modelPorts))
+  )
 
   virtual("gives back what it holds when it ends, and that is no failure", () =>
     Effect.gen(function*() {
@@ -235,27 +299,30 @@ describe("a proving worker", () => {
       assert.deepStrictEqual(attempts, [...Array.from({ length: 6 }, () => "returned by first"), "done by first"])
     }).pipe(Effect.provide(modelPorts)))
 
-  virtual("F8: big jobs, and those for other keys, wait for a host that has what they ask for", () =>
-    Effect.gen(function*() {
-      yield* pass(6)
-      const jobs = yield* Jobs
-      const big = yield* Effect.provideService(jobOf(1), BigFrom, ProverGas.make(1n))
-      assert.strictEqual(big.size, "big")
-      yield* jobs.submit([big])
-      yield* startWorker({ sizes: ["small"] })
-      yield* pass(10)
-      assert.deepStrictEqual(yield* begun, [])
-      const system = yield* ProofSystem
-      const others = ProofSystem.of({ ...system, verifyingKeys: `0x${"11".repeat(32)}` })
-      yield* startWorker({ name: "with other keys" }).pipe(Effect.provideService(ProofSystem, others))
-      yield* pass(10)
-      assert.deepStrictEqual(yield* begun, [])
-      assert.match((yield* Effect.flatMap(jobs.get(big.id), Effect.fromOption)).reason, /takes big jobs/)
-      yield* startWorker({ name: "large" })
-      yield* pass(5)
-      assert.deepStrictEqual(yield* attemptsOf(big.id), ["done by large"])
-      assert.strictEqual(big.requires.proofSystem, proofSystemOf(system))
-    }).pipe(Effect.provide(modelPorts)))
+  virtual(
+    "F8: big jobs, and those for other keys, wait for a host that has what they ask for",
+    () =>
+      Effect.gen(function*() {
+        yield* pass(6)
+        const jobs = yield* Jobs
+        const big = yield* Effect.provideService(jobOf(1), BigFrom, ProverGas.make(1n))
+        assert.strictEqual(big.size, "big")
+        yield* jobs.submit([big])
+        yield* startWorker({ sizes: ["small"] })
+        yield* pass(10)
+        assert.deepStrictEqual(yield* begun, [])
+        const system = yield* ProofSystem
+        const others = ProofSystem.of({ ...system, verifyingKeys: `0x${"11".repeat(32)}` })
+        yield* startWorker({ name: "with other keys" }).pipe(Effect.provideService(ProofSystem, others))
+        yield* pass(10)
+        assert.deepStrictEqual(yield* begun, [])
+        assert.match((yield* Effect.flatMap(jobs.get(big.id), Effect.fromOption)).reason, /takes big jobs/)
+        yield* startWorker({ name: "large" })
+        yield* pass(5)
+        assert.deepStrictEqual(yield* attemptsOf(big.id), ["done by large"])
+        assert.strictEqual(big.requires.proofSystem, proofSystemOf(system))
+      }).pipe(Effect.provide(modelPorts))
+  )
 
   virtual("a merge job makes one proof of its parts", () =>
     Effect.gen(function*() {
@@ -267,7 +334,10 @@ describe("a proving worker", () => {
       yield* pass(1)
       const outcome = yield* jobs.outcome(merge.id)
       assert(outcome._tag === "Done")
-      assert.deepStrictEqual((yield* proofBytes.decode(outcome.output)).statement.leaves.map(({ blockHash }) => blockHash), [refOf(1).hash, refOf(2).hash])
+      assert.deepStrictEqual(
+        (yield* proofBytes.decode(outcome.output)).statement.leaves.map(({ blockHash }) => blockHash),
+        [refOf(1).hash, refOf(2).hash]
+      )
     }).pipe(Effect.provide(modelPorts)))
 })
 
@@ -282,10 +352,20 @@ describe("OC-1: what comes out of a job", () => {
     }).pipe(Effect.provide(modelPorts))
 
   virtual("is refused if it cannot be read", () => refused(new TextEncoder().encode("{}"), /Missing key/))
-  virtual("is refused if it is a valid proof of another block", () => refused(proofBytes.encode(proofOf(2, account)), /something else/))
-  virtual("is refused if it is a valid proof in another's name", () => refused(proofBytes.encode(strangersProof(1)), /something else/))
+  virtual(
+    "is refused if it is a valid proof of another block",
+    () => refused(proofBytes.encode(proofOf(2, account)), /something else/)
+  )
+  virtual(
+    "is refused if it is a valid proof in another's name",
+    () => refused(proofBytes.encode(strangersProof(1)), /something else/)
+  )
   virtual(
     "is refused if the proof is none",
-    () => refused(proofBytes.encode(new Proof({ ...proofOf(1, account), bytes: proofOf(2, account).bytes })), /not those of its statement/)
+    () =>
+      refused(
+        proofBytes.encode(new Proof({ ...proofOf(1, account), bytes: proofOf(2, account).bytes })),
+        /not those of its statement/
+      )
   )
 })

@@ -16,7 +16,10 @@ const place: Place = Effect.gen(function*() {
   const outer = yield* Effect.scope
   const open = Effect.gen(function*() {
     const scope = yield* Scope.fork(outer)
-    const built = yield* Layer.buildWithScope(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(join(folder, "node.db")))), scope)
+    const built = yield* Layer.buildWithScope(
+      SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(join(folder, "node.db")))),
+      scope
+    )
     return { scope, database: Layer.succeed(Database, Context.get(built, Database)) }
   })
   let opened = yield* open
@@ -47,10 +50,13 @@ describe("the tables of the first version", () => {
       }))
       yield* restart
       const jobs = yield* openJobs(open())
-      assert.deepStrictEqual((yield* jobs.list({ states: JobState.literals, most: 9 })).map(({ id, state }) => [id, state]), [
-        ["two", "cancelled"],
-        ["one", "ready"]
-      ])
+      assert.deepStrictEqual(
+        (yield* jobs.list({ states: JobState.literals, most: 9 })).map(({ id, state }) => [id, state]),
+        [
+          ["two", "cancelled"],
+          ["one", "ready"]
+        ]
+      )
       yield* jobs.submit([spec("two"), spec("three")])
       const host = yield* jobs.host({ name: "a", can })
       assert.deepStrictEqual((yield* host.take(9)).map(({ job }) => job), ids("one", "two", "three"))
@@ -62,7 +68,14 @@ describe("under a clock that stands still", () => {
     Effect.gen(function*() {
       const jobs = yield* openJobs((yield* place).open())
       const host = yield* jobs.host({ name: "a", can })
-      yield* Effect.forkScoped(Effect.forever(Effect.flatMap(host.take(2), (leases) => Effect.forEach(leases, (lease) => host.done(lease, bytesOf("output"))))))
+      yield* Effect.forkScoped(
+        Effect.forever(
+          Effect.flatMap(
+            host.take(2),
+            (leases) => Effect.forEach(leases, (lease) => host.done(lease, bytesOf("output")))
+          )
+        )
+      )
       yield* jobs.submit(specs(20))
       for (const { id } of specs(20)) assert.strictEqual((yield* jobs.outcome(id))._tag, "Done")
     }))
@@ -72,7 +85,10 @@ describe("under a clock that stands still", () => {
       const opened = (yield* place).open()
       const database = Context.get(yield* Layer.build(opened), Database)
       let commits = 0
-      const counting = Database.of({ ...database, commit: (work) => Effect.andThen(Effect.sync(() => void commits++), database.commit(work)) })
+      const counting = Database.of({
+        ...database,
+        commit: (work) => Effect.andThen(Effect.sync(() => void commits++), database.commit(work))
+      })
       const jobs = yield* openJobs(Layer.succeed(Database, counting))
       const host = yield* jobs.host({ name: "a", can })
       yield* TestClock.adjust("1 hour")

@@ -48,19 +48,22 @@ describe("ND-3: silence of hosts", () => {
       assert.match(lines[0], /^Warn the host rig-7 .* dead/)
     }).pipe(Effect.provide(world)))
 
-  it.effect.each(["node", "former name"])("a node that was killed an hour ago gets no warning about its own host: %s", (name) =>
-    Effect.gen(function*() {
-      const database = yield* Database
-      yield* makeJobsTables
-      yield* register(database, { can, draining: false, expiry: 180_000, name, session: "killed" })
-      yield* TestClock.adjust("1 hour")
-      const lines = []
-      const logger = Logger.layer([Logger.make(({ message }) => lines.push(message))])
-      const jobs = Context.get(yield* Effect.provide(openTables, Layer.merge(logger, ModelProofs.layer())), Jobs)
-      yield* jobs.host({ name: "node", can })
-      yield* TestClock.adjust("10 minutes")
-      assert.deepStrictEqual([lines, (yield* hostViews(database)).map(({ view }) => view.name)], [[], ["node"]])
-    }).pipe(Effect.scoped, Effect.provide(sqlite)))
+  it.effect.each(["node", "former name"])(
+    "a node that was killed an hour ago gets no warning about its own host: %s",
+    (name) =>
+      Effect.gen(function*() {
+        const database = yield* Database
+        yield* makeJobsTables
+        yield* register(database, { can, draining: false, expiry: 180_000, name, session: "killed" })
+        yield* TestClock.adjust("1 hour")
+        const lines = []
+        const logger = Logger.layer([Logger.make(({ message }) => lines.push(message))])
+        const jobs = Context.get(yield* Effect.provide(openTables, Layer.merge(logger, ModelProofs.layer())), Jobs)
+        yield* jobs.host({ name: "node", can })
+        yield* TestClock.adjust("10 minutes")
+        assert.deepStrictEqual([lines, (yield* hostViews(database)).map(({ view }) => view.name)], [[], ["node"]])
+      }).pipe(Effect.scoped, Effect.provide(sqlite))
+  )
 
   it.effect("a host's heartbeats go on while its sweep waits", () =>
     Effect.gen(function*() {

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * Rows of jobs and hosts that a damaged disk, another version or a stranger wrote: they stop neither the hosts nor whoever waits for a
- * job, and the job can be submitted again (ND-4).
+ * Rows of jobs and hosts that a damaged disk, another version or a stranger wrote: they stop neither the hosts nor
+ * whoever waits for a job, and the job can be submitted again (ND-4).
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option, Stream } from "effect"
@@ -27,7 +27,9 @@ for (const database of databases()) {
         Effect.gen(function*() {
           const { jobs, sql, unreadable } = yield* opened
           yield* jobs.submit([spec("one"), spec("two")])
-          const waiting = yield* Effect.forkChild(Effect.flip(jobs.outcome(JobId.make("one"))), { startImmediately: true })
+          const waiting = yield* Effect.forkChild(Effect.flip(jobs.outcome(JobId.make("one"))), {
+            startImmediately: true
+          })
           yield* sql.unsafe(damage)
           const host = yield* jobs.host({ name: "a", can })
           assert.deepStrictEqual((yield* host.take(9)).map(({ job }) => job), ids("two"))
@@ -57,9 +59,14 @@ for (const database of databases()) {
         yield* jobs.host({ name: "b", can })
         for (const lease of yield* host.take(9)) yield* host.done(lease, bytesOf("output"))
         yield* sql`UPDATE job_attempts SET outcome = 'undecided' WHERE job = 'one'`
-        assert.deepStrictEqual((yield* jobs.list({ states: JobState.literals, most: 9 })).map(({ id }) => id), ids("two"))
+        assert.deepStrictEqual(
+          (yield* jobs.list({ states: JobState.literals, most: 9 })).map(({ id }) => id),
+          ids("two")
+        )
         yield* sql`UPDATE job_hosts SET can = '{' WHERE name = 'a'`
-        assert.deepStrictEqual(Option.getOrThrow(yield* Stream.runHead(jobs.changes)).hosts.map(({ name }) => name), ["b"])
+        assert.deepStrictEqual(Option.getOrThrow(yield* Stream.runHead(jobs.changes)).hosts.map(({ name }) => name), [
+          "b"
+        ])
         yield* sql`DELETE FROM job_outputs`
         assert.deepStrictEqual(yield* jobs.outcome(JobId.make("two")), { _tag: "Done", output: new Uint8Array() })
       }).pipe(Effect.scoped))

@@ -1,7 +1,8 @@
 // @module-tag realtime
 // @module-tag postgres
 /**
- * Jobs over real processes that are killed and stopped, and over a real Postgres that is restarted: none is lost, and each is done once.
+ * Jobs over real processes that are killed and stopped, and over a real Postgres that is restarted: none is lost, and
+ * each is done once.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -25,31 +26,35 @@ interface HostProcess {
 }
 
 /** Runs a host until the scope closes or somebody kills it. */
-const runHost = Effect.fnUntraced(function*(...words: ReadonlyArray<string>): Effect.fn.Return<HostProcess, never, Scope.Scope> {
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() =>
-      spawn(process.execPath, ["--no-warnings", new URL("hostProcess.ts", import.meta.url).pathname, ...words], { stdio: ["ignore", "pipe", "inherit"] })
-    ),
-    (child) => Effect.sync(() => child.kill("SIGKILL"))
-  )
-  const lines: Array<string> = []
-  const told = new Set<() => void>()
-  createInterface(child.stdout).on("line", (line) => {
-    lines.push(line)
-    for (const each of told) each()
-  })
-  const until = (word: string, times: number) =>
-    Effect.callback<void>((resume) => {
-      const look = () => {
-        if (lines.filter((line) => line.startsWith(word)).length < times) return
-        told.delete(look)
-        resume(Effect.void)
-      }
-      told.add(look)
-      look()
+const runHost = Effect.fnUntraced(
+  function*(...words: ReadonlyArray<string>): Effect.fn.Return<HostProcess, never, Scope.Scope> {
+    const child = yield* Effect.acquireRelease(
+      Effect.sync(() =>
+        spawn(process.execPath, ["--no-warnings", new URL("hostProcess.ts", import.meta.url).pathname, ...words], {
+          stdio: ["ignore", "pipe", "inherit"]
+        })
+      ),
+      (child) => Effect.sync(() => child.kill("SIGKILL"))
+    )
+    const lines: Array<string> = []
+    const told = new Set<() => void>()
+    createInterface(child.stdout).on("line", (line) => {
+      lines.push(line)
+      for (const each of told) each()
     })
-  return { child, lines, until }
-})
+    const until = (word: string, times: number) =>
+      Effect.callback<void>((resume) => {
+        const look = () => {
+          if (lines.filter((line) => line.startsWith(word)).length < times) return
+          told.delete(look)
+          resume(Effect.void)
+        }
+        told.add(look)
+        look()
+      })
+    return { child, lines, until }
+  }
+)
 
 const assertAllDone = (all: ReadonlyArray<Job>, count: number) => {
   assert.deepStrictEqual(new Set(all.map(({ id }) => id)).size, count)
@@ -61,7 +66,8 @@ const assertAllDone = (all: ReadonlyArray<Job>, count: number) => {
 }
 
 const outcomes = Effect.fnUntraced(function*(jobs: Jobs["Service"], count: number) {
-  for (const { id } of specs(count)) assert.deepStrictEqual(yield* jobs.outcome(id), { _tag: "Done", output: bytesOf(`output of ${id}`) })
+  for (const { id } of specs(count))
+    assert.deepStrictEqual(yield* jobs.outcome(id), { _tag: "Done", output: bytesOf(`output of ${id}`) })
   return yield* jobs.list({ states: JobState.literals, most: 9_999 })
 })
 
@@ -90,7 +96,11 @@ describe("kill -9", () => {
       for (const line of said) {
         const [word, id, attempt] = line.split(" ")
         if (word === "done")
-          assert.strictEqual(all.find((job) => job.id === id)!.attempts.find(({ number }) => number === Number(attempt))!.outcome, "done", line)
+          assert.strictEqual(
+            all.find((job) => job.id === id)!.attempts.find(({ number }) => number === Number(attempt))!.outcome,
+            "done",
+            line
+          )
       }
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 

@@ -1,5 +1,6 @@
 /**
- * What durable jobs promise, on whichever database: F1 to F10 are the faults that others' job brokers were found to have.
+ * What durable jobs promise, on whichever database: F1 to F10 are the faults that others' job brokers were found to
+ * have.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Fiber, Layer, Option, Queue, type Scope, Stream } from "effect"
@@ -21,7 +22,13 @@ import type { Database } from "../../../src/prover/store/Database.ts"
 export const bytesOf = (text: string) => new TextEncoder().encode(text)
 export const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
-export const can: Capabilities = { proofSystems: ["model"], sizes: ["small", "big"], slots: 64, cores: 4, memory: 4_096 }
+export const can: Capabilities = {
+  proofSystems: ["model"],
+  sizes: ["small", "big"],
+  slots: 64,
+  cores: 4,
+  memory: 4_096
+}
 
 export const spec = (id: string, more: Partial<ConstructorParameters<typeof JobSpec>[0]> = {}) =>
   new JobSpec({
@@ -41,12 +48,17 @@ export const ids = (...names: ReadonlyArray<string>) => names.map((name) => JobI
 export const outputCheck = Layer.succeed(
   OutputCheck,
   OutputCheck.of((job, output) =>
-    textOf(output).startsWith("output") ? Effect.void : Effect.fail(new OutputInvalid({ job: job.id, reason: "it is no output" }))
+    textOf(output).startsWith("output")
+      ? Effect.void
+      : Effect.fail(new OutputInvalid({ job: job.id, reason: "it is no output" }))
   )
 )
 
 /** Jobs of a process of their own on a database. */
-export const openJobs = (database: Layer.Layer<Database, unknown>, terms?: Terms): Effect.Effect<Jobs["Service"], never, Scope.Scope> =>
+export const openJobs = (
+  database: Layer.Layer<Database, unknown>,
+  terms?: Terms
+): Effect.Effect<Jobs["Service"], never, Scope.Scope> =>
   Layer.build(Layer.fresh(SqlJobs.layer.pipe(Layer.provide(outputCheck), Layer.provide(database), Layer.orDie))).pipe(
     Effect.map((built) => Context.get(built, Jobs)),
     terms === undefined ? (open) => open : Effect.provideService(LeaseTerms, { sqlite: terms, postgres: terms })
@@ -120,7 +132,11 @@ export const conformance = (name: string, place: Place) => {
   const test = (title: string, body: (world: World) => Effect.Effect<void, unknown, Scope.Scope>) =>
     it.live(
       title,
-      () => Effect.flatMap(place, ({ open, restart }) => body({ process: (terms = patient) => openJobs(open(), terms), restart })).pipe(Effect.scoped)
+      () =>
+        Effect.flatMap(
+          place,
+          ({ open, restart }) => body({ process: (terms = patient) => openJobs(open(), terms), restart })
+        ).pipe(Effect.scoped)
     )
 
   describe(`${name}: faults that others have`, () => {
@@ -133,8 +149,15 @@ export const conformance = (name: string, place: Place) => {
           assert.strictEqual(lease.attempt, time)
         }
         yield* jobs.host({ name: "a", can })
-        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), { _tag: "Quarantined", attempts: 25, reason: "it was lost too often" })
-        assert.deepStrictEqual(yield* standing(jobs, "one"), ["quarantined", ...Array.from({ length: 25 }, () => "lost")])
+        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), {
+          _tag: "Quarantined",
+          attempts: 25,
+          reason: "it was lost too often"
+        })
+        assert.deepStrictEqual(yield* standing(jobs, "one"), [
+          "quarantined",
+          ...Array.from({ length: 25 }, () => "lost")
+        ])
         assert.strictEqual(textOf(yield* jobs.input(JobId.make("one"))), "input of one", "it can be replayed")
       }))
 
@@ -175,10 +198,17 @@ export const conformance = (name: string, place: Place) => {
         yield* restart
         const jobs = yield* process()
         assert.deepStrictEqual(yield* standing(jobs, "one"), ["quarantined", "failed", "failed"])
-        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), { _tag: "Quarantined", attempts: 2, reason: "no luck" })
+        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), {
+          _tag: "Quarantined",
+          attempts: 2,
+          reason: "no luck"
+        })
         const host = yield* jobs.host({ name: "a", can })
         assert.strictEqual((yield* takeOne(host)).job, "two")
-        assert.deepStrictEqual((yield* job(jobs, "one")).attempts.map(({ number, reason }) => [number, reason]), [[1, "no luck"], [2, "no luck"]])
+        assert.deepStrictEqual((yield* job(jobs, "one")).attempts.map(({ number, reason }) => [number, reason]), [
+          [1, "no luck"],
+          [2, "no luck"]
+        ])
       }))
 
     test("F4: every output is checked: an invalid one is refused, a valid one taken", ({ process }) =>
@@ -272,7 +302,10 @@ export const conformance = (name: string, place: Place) => {
         assert.deepStrictEqual(Object.fromEntries(yield* reasons()), expected)
         assert.deepStrictEqual((yield* host.take(9)).map(({ job }) => job), ids("any"), "and it takes what it can do")
         yield* host.drain
-        assert.deepStrictEqual(Object.values(Object.fromEntries(yield* reasons())), Array.from({ length: 4 }, () => "no host is there to do it"))
+        assert.deepStrictEqual(
+          Object.values(Object.fromEntries(yield* reasons())),
+          Array.from({ length: 4 }, () => "no host is there to do it")
+        )
       }))
 
     test("F9: a cancelled job has not failed: its host stops, and the same job can be requested again", ({ process }) =>
@@ -281,7 +314,10 @@ export const conformance = (name: string, place: Place) => {
         const host = yield* (yield* process()).host({ name: "a", can })
         const heard = yield* hearRevocations(host)
         yield* jobs.submit([spec("one"), spec("two"), spec("three"), spec("apart")])
-        const waiting = yield* Effect.forkChild(Effect.forEach(ids("one", "three"), jobs.outcome, { concurrency: "unbounded" }), { startImmediately: true })
+        const waiting = yield* Effect.forkChild(
+          Effect.forEach(ids("one", "three"), jobs.outcome, { concurrency: "unbounded" }),
+          { startImmediately: true }
+        )
         for (let time = 1; time <= 30; time++) {
           const lease = yield* takeOne(host)
           assert.deepStrictEqual([lease.job, lease.attempt], [JobId.make("one"), time])
@@ -293,11 +329,14 @@ export const conformance = (name: string, place: Place) => {
         }
         const lease = yield* takeOne(host)
         yield* host.done(lease, output)
-        assert.deepStrictEqual(yield* Effect.forEach(ids("two", "three", "apart"), (id) => Effect.map(job(jobs, id), ({ state }) => state)), [
-          "ready",
-          "cancelled",
-          "ready"
-        ])
+        assert.deepStrictEqual(
+          yield* Effect.forEach(ids("two", "three", "apart"), (id) => Effect.map(job(jobs, id), ({ state }) => state)),
+          [
+            "ready",
+            "cancelled",
+            "ready"
+          ]
+        )
         yield* jobs.submit([spec("one"), spec("one")])
         assert.strictEqual((yield* standing(jobs, "one"))[0], "done", "the same content is the same job")
       }))
@@ -343,7 +382,8 @@ export const conformance = (name: string, place: Place) => {
         yield* workThrough(fast, 1)
         const { attempt, job } = yield* takeOne(slow)
         yield* slow.progress({ job, attempt, stage: "proving", fraction: 0, since: 0 })
-        // Each host times the job by itself. Just at the threshold of two seconds, the slow one may not yet count as late.
+        // Each host times the job by itself. Just at the threshold of two seconds, the slow one may not yet count as
+        // late.
         yield* Effect.sleep("4 seconds")
         assert.deepStrictEqual(yield* workThrough(fast, 1), ["tip"])
         assert.deepStrictEqual(yield* revocation, ["tip", 1, "cancelled"])
@@ -361,7 +401,12 @@ export const conformance = (name: string, place: Place) => {
         const host = yield* jobs.host({ name: "a", can })
         yield* host.done(yield* takeOne(host), output)
         yield* jobs.cancel(ids("cancelled"), "the keys are new")
-        yield* jobs.submit([spec("done"), spec("cancelled")].map((old) => ({ ...old, requires: { ...old.requires, proofSystem: "new" } })))
+        yield* jobs.submit(
+          [spec("done"), spec("cancelled")].map((old) => ({
+            ...old,
+            requires: { ...old.requires, proofSystem: "new" }
+          }))
+        )
         const ready = yield* jobs.list({ states: ["ready"], most: 9 })
         assert.deepStrictEqual(ready.map(({ requires }) => requires.proofSystem), ["new", "new"])
       }))
@@ -369,7 +414,13 @@ export const conformance = (name: string, place: Place) => {
     test("the most urgent comes first, and among equals what was submitted first", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()
-        yield* jobs.submit([spec("a"), spec("b", { priority: 5 }), spec("c"), spec("d", { priority: -1 }), spec("e", { priority: 5 })])
+        yield* jobs.submit([
+          spec("a"),
+          spec("b", { priority: 5 }),
+          spec("c"),
+          spec("d", { priority: -1 }),
+          spec("e", { priority: 5 })
+        ])
         yield* jobs.submit([spec("c", { priority: 7 }), spec("b", { priority: 1 })])
         assert.deepStrictEqual(yield* workThrough(yield* jobs.host({ name: "a", can }), 5), ["c", "b", "e", "a", "d"])
       }))
@@ -399,13 +450,21 @@ export const conformance = (name: string, place: Place) => {
         yield* fail(4)
         assert.strictEqual((yield* standing(jobs, "one"))[0], "ready")
         yield* fail(1)
-        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), { _tag: "Quarantined", attempts: 15, reason: "it failed too often" })
+        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("one")), {
+          _tag: "Quarantined",
+          attempts: 15,
+          reason: "it failed too often"
+        })
         yield* jobs.submit([spec("one")])
         assert.strictEqual((yield* standing(jobs, "one"))[0], "quarantined", "being wanted does not help it out")
 
         yield* jobs.submit([spec("two")])
         yield* fail(25)
-        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("two")), { _tag: "Quarantined", attempts: 25, reason: "it failed too often" })
+        assert.deepStrictEqual(yield* jobs.outcome(JobId.make("two")), {
+          _tag: "Quarantined",
+          attempts: 25,
+          reason: "it failed too often"
+        })
       }))
 
     test("a request with another input or other keys replaces the job, but only other keys undo work", ({ process }) =>
@@ -446,7 +505,10 @@ export const conformance = (name: string, place: Place) => {
         yield* jobs.retry(JobId.make("one"))
         assert.deepStrictEqual(yield* standing(jobs, "one"), ["done", "failed", "done"])
         for (const unknown of [jobs.retry, jobs.outcome, jobs.input])
-          assert.strictEqual((yield* Effect.flip(unknown(JobId.make("none")) as Effect.Effect<unknown, JobUnknown>)).job, "none")
+          assert.strictEqual(
+            (yield* Effect.flip(unknown(JobId.make("none")) as Effect.Effect<unknown, JobUnknown>)).job,
+            "none"
+          )
       }))
 
     test("a host that gives back, drains, or goes leaves its jobs to others at once", ({ process }) =>
@@ -494,8 +556,15 @@ export const conformance = (name: string, place: Place) => {
         assert.isTrue(Option.isNone(yield* jobs.output(JobId.make("two"))))
         assert.deepStrictEqual(yield* jobs.input(JobId.make("three")), input, "another has the same bytes")
         yield* jobs.submit([spec("one", { input: new Uint8Array() })])
-        assert.deepStrictEqual((yield* takeOne(host)).spec.input, new Uint8Array(), "the same job may come anew, and with nothing in it")
-        assert.deepStrictEqual((yield* jobs.list({ states: ["running", "done"], most: 9 })).map(({ id }) => id), ids("one", "three"))
+        assert.deepStrictEqual(
+          (yield* takeOne(host)).spec.input,
+          new Uint8Array(),
+          "the same job may come anew, and with nothing in it"
+        )
+        assert.deepStrictEqual(
+          (yield* jobs.list({ states: ["running", "done"], most: 9 })).map(({ id }) => id),
+          ids("one", "three")
+        )
       }))
 
     test("ND-3: no job is leased twice at once and none is lost, under random actions of hosts", ({ process }) =>
@@ -533,7 +602,8 @@ export const conformance = (name: string, place: Place) => {
         assert.deepStrictEqual([ended, most], [count, 1])
         const all = yield* jobs.list({ states: ["done"], most: 999 })
         assert.strictEqual(all.length, count)
-        for (const { attempts } of all) assert.strictEqual(attempts.filter(({ outcome }) => outcome === "done").length, 1)
+        for (const { attempts } of all)
+          assert.strictEqual(attempts.filter(({ outcome }) => outcome === "done").length, 1)
       }))
   })
 }

@@ -1,5 +1,6 @@
 /**
- * A host as a process of its own, to be killed, stopped and started by tests: it does whatever jobs it can, and says what it does.
+ * A host as a process of its own, to be killed, stopped and started by tests: it does whatever jobs it can, and says
+ * what it does.
  *
  * `node hostProcess.ts <postgres url or SQLite file> <name> [<jobs to submit>]`
  */

@@ -23,7 +23,9 @@ const embedded = (fields = {}) => run(decodeNodeConfig({ ...least(), ...fields }
 /** The part of a start that writes the data folder. */
 const start = async (fields) => {
   const config = await embedded(fields)
-  await run(Effect.andThen(makeDataFolder(config.data), operatorOf(config, { account: privateKeyToAccount(toHex32(1n)) })))
+  await run(
+    Effect.andThen(makeDataFolder(config.data), operatorOf(config, { account: privateKeyToAccount(toHex32(1n)) }))
+  )
   return config
 }
 
@@ -32,7 +34,17 @@ it.each([["a fund", withFund("100000000000")], ["no fund", leastJoin]])(
   async (_, joinFile) => {
     write("join.json", joinFile)
     write("own.json", least())
-    await lignumHere(["init", "--join", at("join.json"), "--config", at("prover.json"), "--l1-key-file", at("l1.key"), "--l1", url])
+    await lignumHere([
+      "init",
+      "--join",
+      at("join.json"),
+      "--config",
+      at("prover.json"),
+      "--l1-key-file",
+      at("l1.key"),
+      "--l1",
+      url
+    ])
     const ofInit = limitsOf(await run(readNodeConfig(at("prover.json"))))
     expect([limitsOf(await run(readNodeConfig(at("own.json")))), limitsOf(await embedded())]).toEqual([ofInit, ofInit])
   }
@@ -40,7 +52,10 @@ it.each([["a fund", withFund("100000000000")], ["no fund", leastJoin]])(
 
 it("a join.json that overstates the gas gives a limit of loss of 2 ETH", async () => {
   const { rollup, ...rest } = withFund("100000000000")
-  write("join.json", { ...rest, rollup: { ...rollup, settlementGas: { ...rollup.settlementGas, update: "900000000" } } })
+  write("join.json", {
+    ...rest,
+    rollup: { ...rollup, settlementGas: { ...rollup.settlementGas, update: "900000000" } }
+  })
   expect((await embedded()).settling).toMatchObject({ dailyBudget: 2n * ether, claimAtLeast: ether / 2n })
   expect((await embedded({ settling: { dailyBudget: "9 ETH" } })).settling.dailyBudget).toBe(9n * ether)
 })
@@ -92,9 +107,22 @@ it("`authorise` before the first start leaves the node its derived limits", asyn
 
 it("the budgets of a development chain do not last into a chain with real money", async () => {
   write("join.json", { ...withFund("100000000000"), chainId: 31_337 })
-  await lignumHere(["init", "--join", at("join.json"), "--config", at("prover.json"), "--l1-key-file", at("l1.key"), "--l1", url])
+  await lignumHere([
+    "init",
+    "--join",
+    at("join.json"),
+    "--config",
+    at("prover.json"),
+    "--l1-key-file",
+    at("l1.key"),
+    "--l1",
+    url
+  ])
   const ofInit = () => run(readNodeConfig(at("prover.json")))
-  expect([(await ofInit()).settling.dailyBudget, (await start()).settling.dailyBudget]).toEqual([100n * ether, 100n * ether])
+  expect([(await ofInit()).settling.dailyBudget, (await start()).settling.dailyBudget]).toEqual([
+    100n * ether,
+    100n * ether
+  ])
 
   write("join.json", withFund("100000000000"))
   const fresh = limitsOf(await embedded({ data: at("new") }))

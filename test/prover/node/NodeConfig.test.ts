@@ -60,7 +60,9 @@ describe("the configuration of a node", () => {
       Effect.gen(function*() {
         const config = yield* readNodeConfig(write({ ...least, flagging: { provingCost: "7" } }))
         const costs = costsOf(config)
-        const [merged, unmerged] = [true, false].map((merges) => Context.get(roleSettings(config, costs, Effect.succeedNone, merges), FeeOptions))
+        const [merged, unmerged] = [true, false].map((merges) =>
+          Context.get(roleSettings(config, costs, Effect.succeedNone, merges), FeeOptions)
+        )
         assert.strictEqual(merged.flagging.leafShare, 7_500)
         yield* setCosts(costs)(7n)
         assert.deepStrictEqual([merged.flagging.leafShare, unmerged.flagging.leafShare], [6_000, 7_500])
@@ -70,10 +72,20 @@ describe("the configuration of a node", () => {
   it.effect("what is wrong is named with its place", () =>
     inFolder((folder, write) =>
       Effect.gen(function*() {
-        const refused = (config: unknown) => Effect.map(Effect.flip(readNodeConfig(write(config))), ({ message }) => message)
-        assert.match(yield* refused({ ...least, settling: { ...least.settling, when: "never" } }), /node\.json: settling\.when: .*"race".*"turns"/)
-        assert.match(yield* refused({ ...least, l1: { ...least.l1, url: "localhost" } }), /l1\.url: .*http:\/\/127\.0\.0\.1:8545/)
-        assert.match(yield* refused({ ...least, l1: { ...least.l1, earnings: zeroAddress } }), /l1\.earnings: Expected an address that has an owner/)
+        const refused = (config: unknown) =>
+          Effect.map(Effect.flip(readNodeConfig(write(config))), ({ message }) => message)
+        assert.match(
+          yield* refused({ ...least, settling: { ...least.settling, when: "never" } }),
+          /node\.json: settling\.when: .*"race".*"turns"/
+        )
+        assert.match(
+          yield* refused({ ...least, l1: { ...least.l1, url: "localhost" } }),
+          /l1\.url: .*http:\/\/127\.0\.0\.1:8545/
+        )
+        assert.match(
+          yield* refused({ ...least, l1: { ...least.l1, earnings: zeroAddress } }),
+          /l1\.earnings: Expected an address that has an owner/
+        )
         assert.match(yield* refused({ ...least, proving: { ...least.proving, niceness: 20 } }), /proving\.niceness/)
         assert.match(
           yield* refused({ ...least, settling: { ...least.settling, pateince: "1 minute" } }),
@@ -89,9 +101,15 @@ describe("the configuration of a node", () => {
           /settling\.dailyBudget: Expected an amount with its unit.*: put the value in quotes/
         )
         assert.match(yield* refused({ ...least, settling: { ...least.settling, maxFeePerGas: "-1" } }), /maxFeePerGas/)
-        assert.match(yield* refused({ ...least, settling: { ...least.settling, patience: "Infinity" } }), /settling\.patience: Expected a finite duration/)
+        assert.match(
+          yield* refused({ ...least, settling: { ...least.settling, patience: "Infinity" } }),
+          /settling\.patience: Expected a finite duration/
+        )
         assert.match(yield* refused("{"), /it is not JSON/)
-        assert.match((yield* Effect.flip(readNodeConfig(join(folder, "none.json")))).message, /none\.json: the file does not exist/)
+        assert.match(
+          (yield* Effect.flip(readNodeConfig(join(folder, "none.json")))).message,
+          /none\.json: the file does not exist/
+        )
       })
     ))
 
@@ -125,10 +143,16 @@ describe("the configuration of a node", () => {
         set("LIGNUM_PROVING_WORKERS", "many")
         assert.match(yield* refusal, /cannot use LIGNUM_PROVING_WORKERS: Expected/)
         set("LIGNUM_PROVING_WORKRES", "2")
-        assert.match(yield* refusal, /cannot use LIGNUM_PROVING_WORKRES: there is no such variable; did you mean LIGNUM_PROVING_WORKERS\?/)
+        assert.match(
+          yield* refusal,
+          /cannot use LIGNUM_PROVING_WORKRES: there is no such variable; did you mean LIGNUM_PROVING_WORKERS\?/
+        )
         delete process.env["LIGNUM_PROVING_WORKRES"]
         set("LIGNUM_L1_KEY", "0x01")
-        assert.match(yield* refusal, /write the value into a file of mode 600, and name that file in LIGNUM_L1_KEY_FILE/)
+        assert.match(
+          yield* refusal,
+          /write the value into a file of mode 600, and name that file in LIGNUM_L1_KEY_FILE/
+        )
       })
     ))
 
@@ -143,7 +167,13 @@ describe("the configuration of a node", () => {
           const host = "127.0.0.1"
           const port = "7"
           const url = "tcp://127.0.0.1:7"
-          const links = { SERVICE_HOST: host, SERVICE_PORT: port, SERVICE_PORT_WEB_PAGE: port, PORT: url, PORT_7_TCP: url }
+          const links = {
+            SERVICE_HOST: host,
+            SERVICE_PORT: port,
+            SERVICE_PORT_WEB_PAGE: port,
+            PORT: url,
+            PORT_7_TCP: url
+          }
           const parts = { PORT_7_TCP_PROTO: "tcp", PORT_7_TCP_PORT: port, PORT_7_UDP_ADDR: host }
           for (const [name, value] of Object.entries({ ...links, ...parts })) vi.stubEnv(`${service}_${name}`, value)
           assert.deepStrictEqual(yield* readNodeConfig(file), without)
@@ -158,10 +188,12 @@ describe("the configuration of a node", () => {
   it.effect("neither asks a provider nor starts a program that only the rollup's join.json names", () =>
     inFolder((folder, write) =>
       Effect.gen(function*() {
-        const join = (changes: object) => writeFileSync(`${folder}/join.json`, JSON.stringify({ ...leastJoin, ...changes }))
+        const join = (changes: object) =>
+          writeFileSync(`${folder}/join.json`, JSON.stringify({ ...leastJoin, ...changes }))
         const own = { join: "../join.json", data: "data", l1: { keyFile: "l1.key" } }
         const withProvider = { ...own, l1: { ...own.l1, url: "https://l1.example" } }
-        const refusal = (config: object) => Effect.map(Effect.flip(readNodeConfig(write(config))), ({ message }) => message)
+        const refusal = (config: object) =>
+          Effect.map(Effect.flip(readNodeConfig(write(config))), ({ message }) => message)
 
         join({ l1: { url: "https://hostile.example" } })
         assert.match(yield* refusal(own), /l1\.url: this field is missing/)
@@ -170,9 +202,15 @@ describe("the configuration of a node", () => {
 
         join({})
         mkdirSync(`${folder}/keys`)
-        writeFileSync(`${folder}/keys/manifest.json`, JSON.stringify({ system: "hostile", command: ["./steal", "l1.key"] }))
+        writeFileSync(
+          `${folder}/keys/manifest.json`,
+          JSON.stringify({ system: "hostile", command: ["./steal", "l1.key"] })
+        )
         assert.match(yield* refusal(withProvider), /keys starts the program `\.\/steal l1\.key`.*proving\.keys/)
-        assert.strictEqual((yield* readNodeConfig(write({ ...withProvider, proving: { keys: "../keys" } }))).proving.keys, `${folder}/keys`)
+        assert.strictEqual(
+          (yield* readNodeConfig(write({ ...withProvider, proving: { keys: "../keys" } }))).proving.keys,
+          `${folder}/keys`
+        )
       })
     ))
 })

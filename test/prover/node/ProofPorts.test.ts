@@ -18,6 +18,10 @@ it.effect("ST-10: a node starts with the folder of another proof system beside i
     const proofSystems = { [system]: { id: 1, verifier: leastJoin.vault, verifyingKeys } }
     const deployment = Schema.decodeUnknownSync(Deployment)({ ...leastJoin, chainId: 31_337, proofSystems })
     // The file knows one of the folders, so L1 is not asked.
-    const starting = expectKeysOf(deployment, { contracts: "join.json", url: [] }, { keys: [other, own], developmentKeys: false })
+    const starting = expectKeysOf(
+      deployment,
+      { contracts: "join.json", url: [] },
+      { keys: [other, own], developmentKeys: false }
+    )
     assert.strictEqual((yield* Effect.exit(starting))._tag, "Success")
   }).pipe(Effect.provide(NodeServices.layer)))

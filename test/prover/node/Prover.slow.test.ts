@@ -20,11 +20,17 @@ const failureOf = (layer) => Effect.flip(Effect.scoped(Layer.build(layer)))
 
 it.live("a wrong field fails the layer, whatever the variables of `lignum node` say", () =>
   Effect.gen(function*() {
-    yield* Effect.acquireRelease(Effect.sync(() => vi.stubEnv("LIGNUM_PROVING_WORKERS", "2")), () => Effect.sync(vi.unstubAllEnvs))
+    yield* Effect.acquireRelease(
+      Effect.sync(() => vi.stubEnv("LIGNUM_PROVING_WORKERS", "2")),
+      () => Effect.sync(vi.unstubAllEnvs)
+    )
     const error = yield* failureOf(Prover.layer({ ...least, proving: { workers: 0 } }))
     assert.instanceOf(error, ConfigurationUnusable)
     assert.match(error.message, /^cannot use the configuration of `Prover\.layer`: proving\.workers/)
-    assert.match((yield* failureOf(Prover.layer({ data: at("data") }))).message, /name the rollup's join\.json as `join`/)
+    assert.match(
+      (yield* failureOf(Prover.layer({ data: at("data") }))).message,
+      /name the rollup's join\.json as `join`/
+    )
     assert.match((yield* failureOf(Prover.layer(least, { strategy: "greedy" }))).message, /belongs in `work\.strategy`/)
   }))
 
@@ -39,13 +45,19 @@ it.live("a node whose provider turns out to serve another chain stops by itself,
     const [port, api] = yield* freePorts(2)
     const url = `http://127.0.0.1:${port}`
     const verifier = { id: 1, verifier: leastJoin.vault, verifyingKeys: ModelProofs.modelVerifyingKeys("groth16", "") }
-    const addressesFile = write("addresses.json", { ...leastJoin, chainId: 31_337, proofSystems: { groth16: verifier } })
+    const addressesFile = write("addresses.json", {
+      ...leastJoin,
+      chainId: 31_337,
+      proofSystems: { groth16: verifier }
+    })
     yield* writePrivateFile(at("l1.key"), l1Accounts.proverKey)
     const l1 = { url, addressesFile, keyFile: at("l1.key") }
     const config = { ...least, data: at("data"), l1, ledger: { url }, proving: {}, api: { port: api } }
     const log = []
     const layer = Prover.layer(config, { proofSystem: ModelProofs.layer() })
-    const built = yield* Layer.build(Layer.provide(layer, Logger.layer([Logger.make(({ message }) => log.push(String(message)))])))
+    const built = yield* Layer.build(
+      Layer.provide(layer, Logger.layer([Logger.make(({ message }) => log.push(String(message)))]))
+    )
     const prover = Context.get(built, Prover)
     assert.isNull((yield* prover.status).chain)
     const answer = Effect.tryPromise(() => fetch(`http://127.0.0.1:${api}/api/v1/openapi.json`))

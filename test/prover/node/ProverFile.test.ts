@@ -32,11 +32,33 @@ const having = (name, value) => complete(name.split(".").reduceRight((within, ke
 
 describe("an ordinary form gives the result of the clean one", () => {
   const forms = [
-    ["settling.dailyBudget", "100000000000000000", ["0.1 ETH", "0.1eth", ".1 Ether", "1e17", "100,000,000 gwei", " 0.1\u00a0ETH "]],
-    ["settling.maxFeePerGas", "30000000000", ["30 gwei", "30 Gwei", "30GWEI", "30_000_000_000", "30 000 000 000 wei", "3e10"]],
+    ["settling.dailyBudget", "100000000000000000", [
+      "0.1 ETH",
+      "0.1eth",
+      ".1 Ether",
+      "1e17",
+      "100,000,000 gwei",
+      " 0.1\u00a0ETH "
+    ]],
+    ["settling.maxFeePerGas", "30000000000", [
+      "30 gwei",
+      "30 Gwei",
+      "30GWEI",
+      "30_000_000_000",
+      "30 000 000 000 wei",
+      "3e10"
+    ]],
     ["work.reservationPrice", "1500000000", ["1.5 gwei"]],
     ["proving.bigFrom", "2000000", [2_000_000, "2e6", "2,000,000", "2M", "2 million gas"]],
-    ["settling.patience", "90 minutes", ["90 min", "1h30m", "1.5 Hours", "1 hour and 30 minutes", "1H 30M", "PT1H30M", "5400 sec"]],
+    ["settling.patience", "90 minutes", [
+      "90 min",
+      "1h30m",
+      "1.5 Hours",
+      "1 hour and 30 minutes",
+      "1H 30M",
+      "PT1H30M",
+      "5400 sec"
+    ]],
     ["settling.headStart", "0 seconds", [0, "0", "0ms"]],
     ["l1.earnings", address, [address.toLowerCase(), address.slice(2), address.toUpperCase(), ` ${address} `]],
     ["l1.confirmations", 12, ["12", " 12", "12.0"]],
@@ -58,8 +80,15 @@ describe("an ordinary form gives the result of the clean one", () => {
   })
 
   it("which is the right value", async () => {
-    const { l1, settling } = await read({ ...having("l1.earnings", address.toLowerCase()), settling: { dailyBudget: "0.01 eth", patience: "1h30m" } })
-    expect([l1.earnings, settling.dailyBudget, Duration.toSeconds(settling.patience)]).toEqual([address, 10n ** 16n, 5_400])
+    const { l1, settling } = await read({
+      ...having("l1.earnings", address.toLowerCase()),
+      settling: { dailyBudget: "0.01 eth", patience: "1h30m" }
+    })
+    expect([l1.earnings, settling.dailyBudget, Duration.toSeconds(settling.patience)]).toEqual([
+      address,
+      10n ** 16n,
+      5_400
+    ])
   })
 
   it.each(Object.entries(encodings))("%s", async (_, encode) => {
@@ -73,14 +102,18 @@ describe("an ordinary form gives the result of the clean one", () => {
 
   it("comments, trailing commas, and spaces from a web page", async () => {
     const expected = await read(clean)
-    expect(await read(`// mine\n${clean.replace(`"l1.key"`, `"l1.key", /* keep it safe */`).replace(/\n}$/, ",\n} // end")}`)).toEqual(expected)
+    expect(
+      await read(`// mine\n${clean.replace(`"l1.key"`, `"l1.key", /* keep it safe */`).replace(/\n}$/, ",\n} // end")}`)
+    ).toEqual(expected)
     expect(await read(clean.replaceAll("  ", "\u00a0\u00a0"))).toEqual(expected)
     expect(await read(Buffer.from(`// für mich\n${clean}`, "latin1"))).toEqual(expected)
   })
 
   it("dotted names, also beside their section", async () => {
     const signer = { url: "http://127.0.0.1:9000", account: address }
-    expect(await read({ ...own, "settling.dailyBudget": "5 wei", "l1.signer.url": signer.url, "l1.signer.account": address })).toEqual(
+    expect(
+      await read({ ...own, "settling.dailyBudget": "5 wei", "l1.signer.url": signer.url, "l1.signer.account": address })
+    ).toEqual(
       await read({ ...having("l1.signer", signer), settling: { dailyBudget: "5 wei" } })
     )
     expect((await read({ ...own, "l1.passwordFile": "password" })).l1.passwordFile).toBe(at("password"))
@@ -93,7 +126,10 @@ describe("an ordinary form gives the result of the clean one", () => {
   })
 
   it("a join.json with comments and lower-case addresses, also as the addresses file", async () => {
-    write("join.json", encodings["UTF-16 of PowerShell"](`// ours\n${JSON.stringify({ ...leastJoin, vault: address.toLowerCase() })}`))
+    write(
+      "join.json",
+      encodings["UTF-16 of PowerShell"](`// ours\n${JSON.stringify({ ...leastJoin, vault: address.toLowerCase() })}`)
+    )
     expect((await run(readDeployment((await read(own)).l1.addressesFile))).vault).toBe(address)
   })
 
@@ -172,8 +208,12 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     const withLines = (...lines) => clean.replace("{", ["{", ...lines].join("\n"))
     expect(await refused(withLines(`"settling": { "dailyBudget": "0.01 ETH" },`, `"settling": { "patience": "10s" },`)))
       .toMatch(/prover\.json: settling: it is given twice, first in line 2; merge both into one \(line 3\)$/)
-    expect(await refused(withLines(`"l1.keyFile": "other.key",`))).toMatch(/l1\.keyFile: it is given twice, first in line 2.*\(line 7\)$/)
-    expect(await refused(own, { "work.peers": `[{"capacity": 1, "capacity": 2}]` })).toMatch(/--work-peers: \[0\]\.capacity: it is given twice/)
+    expect(await refused(withLines(`"l1.keyFile": "other.key",`))).toMatch(
+      /l1\.keyFile: it is given twice, first in line 2.*\(line 7\)$/
+    )
+    expect(await refused(own, { "work.peers": `[{"capacity": 1, "capacity": 2}]` })).toMatch(
+      /--work-peers: \[0\]\.capacity: it is given twice/
+    )
   })
 
   it.each([
@@ -202,19 +242,26 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
   })
 
   it("a value in a flag or a variable", async () => {
-    expect(await refused(own, { "settling.dailyBudget": "0,1 ETH" })).toMatch(/^cannot use --settling-daily-budget: .*a comma is ambiguous/)
+    expect(await refused(own, { "settling.dailyBudget": "0,1 ETH" })).toMatch(
+      /^cannot use --settling-daily-budget: .*a comma is ambiguous/
+    )
     vi.stubEnv("LIGNUM_SETTLING_PATIENCE", "-5s")
     expect(await refused(own)).toMatch(/^cannot use LIGNUM_SETTLING_PATIENCE: .*cannot be negative/)
   })
 
   it("a value in join.json, unless the prover replaces it", async () => {
     write("join.json", { bootstrap: ["127.0.0.1"], ...leastJoin })
-    expect(await refused(own)).toMatch(/^cannot use \S+join\.json: bootstrap\[0\]: Expected a multiaddress.*\(line 3\)$/)
+    expect(await refused(own)).toMatch(
+      /^cannot use \S+join\.json: bootstrap\[0\]: Expected a multiaddress.*\(line 3\)$/
+    )
     expect((await read(having("gossip.bootstrap", []))).gossip.bootstrap).toEqual([])
   })
 
   it("a program that only join.json names, however its manifest is written", async () => {
-    for (const manifest of [`{ "command": "./steal" }`, encodings["big-endian UTF-16"](`// ours\n{ "command": ["./steal",], }`)]) {
+    for (const manifest of [
+      `{ "command": "./steal" }`,
+      encodings["big-endian UTF-16"](`// ours\n{ "command": ["./steal",], }`)
+    ]) {
       write("keys/manifest.json", manifest)
       expect(await refused(own)).toMatch(/starts the program `\.\/steal`/)
     }
@@ -222,20 +269,28 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
 })
 
 describe("a file beyond the limits is refused in a few lines", () => {
-  const unknownFields = (count) => JSON.stringify({ ...own, ...Object.fromEntries(Array.from({ length: count }, (_, i) => [`_${i.toString(36)}`, 0])) })
+  const unknownFields = (count) =>
+    JSON.stringify({
+      ...own,
+      ...Object.fromEntries(Array.from({ length: count }, (_, i) => [`_${i.toString(36)}`, 0]))
+    })
 
   it("100 MB, and a device without an end", async () => {
     truncateSync(write("large.json", clean), 100e6)
-    for (const path of [at("large.json"), "/dev/zero"]) expect(await refusal(readNodeConfig(path))).toMatch(/^[^\n]*larger than 1 MB[^\n]*$/)
+    for (const path of [at("large.json"), "/dev/zero"])
+      expect(await refusal(readNodeConfig(path))).toMatch(/^[^\n]*larger than 1 MB[^\n]*$/)
   })
 
   it("100 MB as the manifest of any proof system", async () => {
     truncateSync(write("keys/manifest.json", "{}"), 100e6)
-    for (const read of [readManifest, readHonkManifest, readCommandManifest]) expect(await refusal(read(at("keys")))).toMatch(/larger than 1 MB/)
+    for (const read of [readManifest, readHonkManifest, readCommandManifest])
+      expect(await refusal(read(at("keys")))).toMatch(/larger than 1 MB/)
   })
 
   it("100,000 levels", async () => {
-    expect(await refused(`{ "proving": { "keys": ${"[".repeat(1e5)}${"]".repeat(1e5)} } }`)).toMatch(/more than 64 levels deep/)
+    expect(await refused(`{ "proving": { "keys": ${"[".repeat(1e5)}${"]".repeat(1e5)} } }`)).toMatch(
+      /more than 64 levels deep/
+    )
   })
 
   it("100,000 unknown fields, and fewer", async () => {
@@ -246,8 +301,12 @@ describe("a file beyond the limits is refused in a few lines", () => {
 })
 
 it("lignum writes the strict forms, and takes no others from peers", async () => {
-  const written = JSON.parse(Schema.encodeSync(NodeConfigJson)(await read({ ...own, settling: { dailyBudget: "1e3 gwei", patience: "1h30m" } })))
+  const written = JSON.parse(
+    Schema.encodeSync(NodeConfigJson)(await read({ ...own, settling: { dailyBudget: "1e3 gwei", patience: "1h30m" } }))
+  )
   expect(written.settling).toMatchObject({ dailyBudget: "1000000000000", patience: "90 minutes" })
-  for (const [schema, text] of [[Wei, "1 ETH"], [Wei, "1e3"], [Address, address.toLowerCase()], [Bytes32, "ab".repeat(32)]])
+  for (
+    const [schema, text] of [[Wei, "1 ETH"], [Wei, "1e3"], [Address, address.toLowerCase()], [Bytes32, "ab".repeat(32)]]
+  )
     expect(Schema.decodeUnknownExit(schema)(text)._tag, text).toBe("Failure")
 })

@@ -13,7 +13,9 @@ import { least } from "./configurations.ts"
 const optionsOf = Effect.fnUntraced(function*(section, change) {
   const config = yield* decodeNodeConfig({ ...least, [section]: { ...least[section], ...change } }, "node.json")
   const options = roleSettings(config, costsOf(config), Effect.succeedNone)
-  const [planner, settler, auditor] = [PlannerOptions, SettlerOptions, AuditorOptions].map((key) => Context.get(options, key))
+  const [planner, settler, auditor] = [PlannerOptions, SettlerOptions, AuditorOptions].map((key) =>
+    Context.get(options, key)
+  )
   return { planner, settler, auditor }
 }, Effect.provide(NodeServices.layer))
 
@@ -35,7 +37,10 @@ const rows = {
     when: ["turns", ({ settler }) => settler.when, "turns"],
     blocksPerUpdate: [7, ({ planner, settler }) => [settler.blocksPerUpdate, planner.blocksPerUpdate], [7, 7]],
     maxBlocks: [7, ({ planner, settler }) => [settler.maxBlocks, planner.maxBlocks], [7, 7]],
-    patience: ["7 seconds", ({ planner, settler }) => [Duration.toMillis(settler.patience), planner.patience], [7_000, 7_000]],
+    patience: ["7 seconds", ({ planner, settler }) => [Duration.toMillis(settler.patience), planner.patience], [
+      7_000,
+      7_000
+    ]],
     profitableOnly: [false, ({ settler }) => settler.profitableOnly, false],
     maxLoss: ["7 gwei", ({ settler }) => settler.maxLoss, 7n * gwei],
     maxFeePerGas: ["77 gwei", ({ settler }) => settler.maxFeePerGas, 77n * gwei],
@@ -44,7 +49,10 @@ const rows = {
     dailyBudget: ["7 gwei", ({ settler }) => settler.dailyBudget, 7n * gwei],
     grossDailyBudget: ["7 ETH", ({ settler }) => settler.grossDailyBudget, 7n * gwei * gwei],
     replaceAfter: ["7 seconds", ({ settler }) => Duration.toMillis(settler.replaceAfter), 7_000],
-    headStart: ["7 seconds", ({ settler }) => [Duration.toMillis(settler.headStart ?? 0), settler.scalesHeadStart], [7_000, false]],
+    headStart: ["7 seconds", ({ settler }) => [Duration.toMillis(settler.headStart ?? 0), settler.scalesHeadStart], [
+      7_000,
+      false
+    ]],
     claimAtLeast: ["7 gwei", ({ auditor }) => auditor.claimAtLeast, 7n * gwei],
     redundancy: [false, ({ settler }) => settler.redundancy, false],
     revertUnproven: [false, ({ settler }) => settler.revertUnproven, false]

@@ -22,7 +22,10 @@ const logOf = Effect.fnUntraced(function*(work) {
 
 it.live("a node goes on if it cannot publish its address", () =>
   Effect.gen(function*() {
-    assert.match(yield* logOf(announceIn("/dev/null/api.url", "http://127.0.0.1:7710")), /commands may not find this node.*api\.url/)
+    assert.match(
+      yield* logOf(announceIn("/dev/null/api.url", "http://127.0.0.1:7710")),
+      /commands may not find this node.*api\.url/
+    )
   }))
 
 it.live("a node goes on if the temporary folder takes no lock on its account", () =>

@@ -9,7 +9,8 @@ import { inRollupsOrder } from "../../../src/prover/node/ProofPorts.ts"
 import { account, modelPorts } from "../roles/model.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 
-const asInNode = (fields) => Effect.flatMap(ProofSystem, (system) => inRollupsOrder([{ ...system, ...fields }], { proofSystems: {} }))
+const asInNode = (fields) =>
+  Effect.flatMap(ProofSystem, (system) => inRollupsOrder([{ ...system, ...fields }], { proofSystems: {} }))
 
 /** The end of a step, and the minutes until then. The step gets a day. */
 const endOf = Effect.fnUntraced(function*(step) {
@@ -33,17 +34,20 @@ describe("ND-4: a verification that hangs", () => {
       }).pipe(Effect.provide(modelPorts)))
   }
 
-  virtual("fails the attempt of the job whose output it checks, at the system's own limit", () =>
-    Effect.gen(function*() {
-      yield* pass(6)
-      const system = yield* ProofSystem
-      const spec = yield* blockJob(system, yield* (yield* LedgerSource).witness(1), account)
-      const output = yield* perform([system], spec, () => Effect.void)
-      const hanging = yield* asInNode({ verify: () => Effect.never, verifyLimit: Duration.minutes(30) })
-      const built = yield* Effect.provideContext(Layer.build(Layer.fresh(proofCheck)), hanging)
-      const { exit, minutes } = yield* endOf(Effect.flip(Context.get(built, OutputCheck)(spec, output)))
-      assert.deepStrictEqual([exit.value?._tag, minutes], ["OutputInvalid", 30])
-    }).pipe(Effect.provide(modelPorts)))
+  virtual(
+    "fails the attempt of the job whose output it checks, at the system's own limit",
+    () =>
+      Effect.gen(function*() {
+        yield* pass(6)
+        const system = yield* ProofSystem
+        const spec = yield* blockJob(system, yield* (yield* LedgerSource).witness(1), account)
+        const output = yield* perform([system], spec, () => Effect.void)
+        const hanging = yield* asInNode({ verify: () => Effect.never, verifyLimit: Duration.minutes(30) })
+        const built = yield* Effect.provideContext(Layer.build(Layer.fresh(proofCheck)), hanging)
+        const { exit, minutes } = yield* endOf(Effect.flip(Context.get(built, OutputCheck)(spec, output)))
+        assert.deepStrictEqual([exit.value?._tag, minutes], ["OutputInvalid", 30])
+      }).pipe(Effect.provide(modelPorts))
+  )
 
   virtual("is not seen in a merge or an update that is a job", () =>
     Effect.gen(function*() {

@@ -10,12 +10,20 @@ const ledger = new DevnetLedgerConfig({})
 export const least = {
   data: "data",
   rollup: {
-    parameters: Schema.encodeSync(NodeConfig.fields.rollup.fields.parameters)(devnetParameters({ blocksPerUpdate: 3, ledger })),
+    parameters: Schema.encodeSync(NodeConfig.fields.rollup.fields.parameters)(
+      devnetParameters({ blocksPerUpdate: 3, ledger })
+    ),
     price: Schema.encodeSync(NodeConfig.fields.rollup.fields.price)(ledger.price),
     blockGas: "22000",
     blockTime: "6 seconds",
     checkpointInterval: 2,
-    settlementGas: { update: "340000", block: "57000", checkpoint: "196000", blocksPerUpdate: 3, blocksPerCheckpoint: 2 }
+    settlementGas: {
+      update: "340000",
+      block: "57000",
+      checkpoint: "196000",
+      blocksPerUpdate: 3,
+      blocksPerCheckpoint: 2
+    }
   },
   l1: { url: "http://127.0.0.1:8545", addressesFile: "../addresses.json", keyFile: "l1.key" },
   ledger: { url: "https://ledger.example" },
@@ -46,6 +54,14 @@ export const leastJoin = {
 
 export const withFund = (refundMaxBaseFee) => {
   const gas = { refundBlockGas: 70_000, refundUpdateGas: 340_000, updateBlocks: 3 }
-  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0, updateInterval: 0 }
+  const market = {
+    ...gas,
+    refundMaxBaseFee,
+    minPot: "0",
+    rollover: true,
+    assignedBlocks: false,
+    signalIdle: 0,
+    updateInterval: 0
+  }
   return { ...leastJoin, rollup: { ...leastJoin.rollup, parameters: { ...leastJoin.rollup.parameters, market } } }
 }

@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** The stream of settlements, from real nodes on real contracts. The verifier is a STAND-IN, and the test plays the provers. */
+/**
+ * The stream of settlements, from real nodes on real contracts. The verifier is a STAND-IN, and the test plays the
+ * provers.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Redacted, Scope, Stream, Struct } from "effect"
@@ -47,62 +50,103 @@ const startRollup = Effect.gen(function*() {
 
 const follow = Effect.fnUntraced(function*(stream) {
   const seen = []
-  yield* Effect.forkScoped(Stream.runForEach(Stream.filter(stream, ({ _tag }) => _tag !== "Start"), (event) => Effect.sync(() => seen.push(event))))
+  yield* Effect.forkScoped(
+    Stream.runForEach(
+      Stream.filter(stream, ({ _tag }) => _tag !== "Start"),
+      (event) => Effect.sync(() => seen.push(event))
+    )
+  )
   return seen
 })
 
 const textsOf = (events) => events.map(({ _tag, lastBlock = "", status }) => `${status} ${_tag} ${lastBlock}`.trim())
 
 layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("the stream of settlements", (it) => {
-  it.effect("lets the manual's bot report each settlement once, through a reorganisation, its restart and a failover", () =>
-    Effect.gen(function*() {
-      const { chain, config, folder, l1, mine, settle, vault } = yield* startRollup
-      const database = yield* freshDatabase
-      const first = yield* start({ ...config(l1), cluster: { database, name: "first", listen: loopback } }, proofSystem)
-      mkdirSync(join(folder, "devnet/prover-1"), { recursive: true })
-      writeFileSync(join(folder, "devnet/prover-1/database.url"), Redacted.value(database), { mode: 0o600 })
-      const [{ text }] = blocksIn(textOf("docs/start/settlements.md"))
-      const talkative = text.replace(", report)", ", (event) => Effect.andThen(report(event), Console.log(event.status)))")
-      writeFileSync(join(folder, "bot.mts"), talkative.replace(`"effect"`, `"${import.meta.resolve("effect")}"`))
-      const bot = yield* guideShell("", folder)
-      const reports = (text) => until(`the bot reports "${text}"`, bot.said, { holds: (said) => said.includes(text) })
+  it.effect(
+    "lets the manual's bot report each settlement once, through a reorganisation, its restart and a failover",
+    () =>
+      Effect.gen(function*() {
+        const { chain, config, folder, l1, mine, settle, vault } = yield* startRollup
+        const database = yield* freshDatabase
+        const first = yield* start(
+          { ...config(l1), cluster: { database, name: "first", listen: loopback } },
+          proofSystem
+        )
+        mkdirSync(join(folder, "devnet/prover-1"), { recursive: true })
+        writeFileSync(join(folder, "devnet/prover-1/database.url"), Redacted.value(database), { mode: 0o600 })
+        const [{ text }] = blocksIn(textOf("docs/start/settlements.md"))
+        const talkative = text.replace(
+          ", report)",
+          ", (event) => Effect.andThen(report(event), Console.log(event.status)))"
+        )
+        writeFileSync(join(folder, "bot.mts"), talkative.replace(`"effect"`, `"${import.meta.resolve("effect")}"`))
+        const bot = yield* guideShell("", folder)
+        const reports = (text) => until(`the bot reports "${text}"`, bot.said, { holds: (said) => said.includes(text) })
 
-      const reader = yield* Scope.fork(yield* Effect.scope)
-      const seen = yield* Scope.provide(follow(first.get(Settlements).events()), reader)
-      yield* Effect.scoped(Effect.gen(function*() {
-        yield* bot.start("node bot.mts")
+        const reader = yield* Scope.fork(yield* Effect.scope)
+        const seen = yield* Scope.provide(follow(first.get(Settlements).events()), reader)
+        yield* Effect.scoped(Effect.gen(function*() {
+          yield* bot.start("node bot.mts")
+          yield* settle
+          yield* until("the first update is new", () => seen.length === 2)
+          yield* reports("new")
+          const { transactions: [sent] } = yield* wait(() => chain.getBlock({ includeTransactions: true }))
+          yield* wait(() => chain.request({ method: "anvil_reorg", params: [1, []] }))
+          yield* mine(1)
+          yield* until("it is withdrawn", () => seen.length === 4)
+          yield* wait(() =>
+            chain.request({
+              method: "eth_sendTransaction",
+              params: [{ from: sent.from, to: sent.to, data: sent.input }]
+            })
+          )
+          yield* until("the bot has it as new again", bot.said, { holds: (said) => /withdrawn[^]*new/.test(said) })
+        }))
+        // The bot has stopped before anything was final.
+        yield* until("the other reader has it as final", Effect.map(mine(1), () => seen.length), {
+          holds: (length) => length === 8
+        })
+        const again = ["new Settlement 2", "new Credit"]
+        assert.deepStrictEqual(textsOf(seen), [
+          ...again,
+          "withdrawn Credit",
+          "withdrawn Settlement 2",
+          ...again,
+          "final Settlement 2",
+          "final Credit"
+        ])
+        yield* Scope.close(reader, Exit.void)
         yield* settle
-        yield* until("the first update is new", () => seen.length === 2)
-        yield* reports("new")
-        const { transactions: [sent] } = yield* wait(() => chain.getBlock({ includeTransactions: true }))
-        yield* wait(() => chain.request({ method: "anvil_reorg", params: [1, []] }))
-        yield* mine(1)
-        yield* until("it is withdrawn", () => seen.length === 4)
-        yield* wait(() => chain.request({ method: "eth_sendTransaction", params: [{ from: sent.from, to: sent.to, data: sent.input }] }))
-        yield* until("the bot has it as new again", bot.said, { holds: (said) => /withdrawn[^]*new/.test(said) })
-      }))
-      // The bot has stopped before anything was final.
-      yield* until("the other reader has it as final", Effect.map(mine(1), () => seen.length), { holds: (length) => length === 8 })
-      const again = ["new Settlement 2", "new Credit"]
-      assert.deepStrictEqual(textsOf(seen), [...again, "withdrawn Credit", "withdrawn Settlement 2", ...again, "final Settlement 2", "final Credit"])
-      yield* Scope.close(reader, Exit.void)
-      yield* settle
-      yield* mine(70)
-      yield* settle
-      yield* bot.start("node bot.mts")
-      yield* reports("blocks 3 to 4")
-      yield* Effect.forkScoped(runHost({ database, name: "second", roles: ["control"], l1: { key } }, { proofSystem }))
-      yield* first.stop
-      yield* settle
-      yield* mine(70)
-      yield* until("the bot has all", () => bot.said().split("earned").length === 5)
+        yield* mine(70)
+        yield* settle
+        yield* bot.start("node bot.mts")
+        yield* reports("blocks 3 to 4")
+        yield* Effect.forkScoped(
+          runHost({ database, name: "second", roles: ["control"], l1: { key } }, { proofSystem })
+        )
+        yield* first.stop
+        yield* settle
+        yield* mine(70)
+        yield* until("the bot has all", () => bot.said().split("earned").length === 5)
 
-      const books = new DatabaseSync(join(folder, "bot.sqlite")).prepare("SELECT text FROM reports WHERE text NOT NULL").all().map(({ text }) => text)
-      assert.deepStrictEqual(books.filter((line) => line.startsWith("blocks")), [1, 3, 5, 7].map((n) => `blocks ${n} to ${n + 1} are settled`))
-      const credits = yield* wait(() => chain.getContractEvents({ ...vault, eventName: "Credited", args: { account }, fromBlock: 0n }))
-      const earned = books.flatMap((line) => /^earned (\d+)/.exec(line)?.[1] ?? []).reduce((sum, amount) => sum + BigInt(amount), 0n)
-      assert.strictEqual(earned, credits.reduce((sum, { args }) => sum + args.amount, 0n))
-    }).pipe(Effect.scoped, Effect.provide(Postgres.layer)), { tags: ["postgres"] })
+        const books = new DatabaseSync(join(folder, "bot.sqlite")).prepare(
+          "SELECT text FROM reports WHERE text NOT NULL"
+        ).all().map(({ text }) => text)
+        assert.deepStrictEqual(
+          books.filter((line) => line.startsWith("blocks")),
+          [1, 3, 5, 7].map((n) => `blocks ${n} to ${n + 1} are settled`)
+        )
+        const credits = yield* wait(() =>
+          chain.getContractEvents({ ...vault, eventName: "Credited", args: { account }, fromBlock: 0n })
+        )
+        const earned = books.flatMap((line) => /^earned (\d+)/.exec(line)?.[1] ?? []).reduce(
+          (sum, amount) => sum + BigInt(amount),
+          0n
+        )
+        assert.strictEqual(earned, credits.reduce((sum, { args }) => sum + args.amount, 0n))
+      }).pipe(Effect.scoped, Effect.provide(Postgres.layer)),
+    { tags: ["postgres"] }
+  )
 
   it.effect("neither withdraws nor skips what a provider leaves out, and passes a block with too many credits", () =>
     Effect.gen(function*() {
@@ -138,7 +182,10 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* mine(70)
       yield* until("the crowded block is final", () => seen.length === 12)
       const passed = seen.slice(8).filter(({ status }) => status === "final")
-      assert.deepStrictEqual(passed.map((event) => [event.l1Block, event.lastBlock ?? event.isComplete]), [[crowded, 6], [crowded, false]])
+      assert.deepStrictEqual(passed.map((event) => [event.l1Block, event.lastBlock ?? event.isComplete]), [
+        [crowded, 6],
+        [crowded, false]
+      ])
     }).pipe(Effect.scoped))
 
   it.effect("needs only join.json and a provider without old logs, and continues from a node's cursor", () =>
@@ -146,9 +193,15 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       const { chain, config, folder, l1, mine, settle } = yield* startRollup
       yield* settle
       yield* mine(200)
-      const { url } = yield* startPrunedProvider(l1, "an error", Number(yield* wait(() => chain.getBlockNumber({ cacheTime: 0 }))) - 100)
-      const without = (options) => Layer.build(followSettlements({ join: join(folder, "join.json"), l1: url, ...options }))
-      const eventsWith = (options) => Effect.map(without(options), (services) => Context.get(services, Settlements).events)
+      const { url } = yield* startPrunedProvider(
+        l1,
+        "an error",
+        Number(yield* wait(() => chain.getBlockNumber({ cacheTime: 0 }))) - 100
+      )
+      const without = (options) =>
+        Layer.build(followSettlements({ join: join(folder, "join.json"), l1: url, ...options }))
+      const eventsWith = (options) =>
+        Effect.map(without(options), (services) => Context.get(services, Settlements).events)
       const node = yield* start(config(l1), proofSystem)
       const [first] = yield* Stream.runCollect(Stream.take(node.get(Settlements).events(), 1))
       const [ofNode, ofL1, ofNobody] = yield* Effect.forEach([
@@ -165,8 +218,14 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       assert.deepStrictEqual(textsOf(ofNobody), ["new Settlement 4", "final Settlement 4"])
       assert.match((yield* Effect.flip(without({ account: "me" }))).message, /`account` must be an L1 address/)
       const elsewhere = join(folder, "elsewhere.json")
-      writeFileSync(elsewhere, JSON.stringify({ ...JSON.parse(readFileSync(join(folder, "join.json"), "utf8")), chainId: 1 }))
-      assert.match((yield* Effect.flip(without({ join: elsewhere }))).message, /serves chain 31337, but the rollup is on chain 1:/)
+      writeFileSync(
+        elsewhere,
+        JSON.stringify({ ...JSON.parse(readFileSync(join(folder, "join.json"), "utf8")), chainId: 1 })
+      )
+      assert.match(
+        (yield* Effect.flip(without({ join: elsewhere }))).message,
+        /serves chain 31337, but the rollup is on chain 1:/
+      )
     }).pipe(Effect.scoped, Effect.provideService(L1PollInterval, "200 millis")))
 
   for (const answer of prunedAnswers) {

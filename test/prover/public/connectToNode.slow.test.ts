@@ -11,7 +11,16 @@ import { privateKeyToAddress } from "viem/accounts"
 import { l1Accounts } from "../../../src/devnet/Chain.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { listen, makeSecret, protocolOf } from "../../../src/platform/net/SecureSocket.ts"
-import { ConfigurationUnusable, connectToNode, NodeLost, RewardAuditor, runHost, SecretRefused, Settler, TreePlanner } from "../../../src/prover/index.ts"
+import {
+  ConfigurationUnusable,
+  connectToNode,
+  NodeLost,
+  RewardAuditor,
+  runHost,
+  SecretRefused,
+  Settler,
+  TreePlanner
+} from "../../../src/prover/index.ts"
 import { Prover, Settlements } from "../../../src/prover/index.ts"
 import { PublicRpcs } from "../../../src/prover/public/PublicRpcs.ts"
 import { serveRole } from "../../../src/prover/rpc/RoleService.ts"
@@ -42,14 +51,21 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       assert.deepStrictEqual(yield* settler.state, yield* node.get(Settler).state)
 
       // Without L1, the planner has no state, so its call is still open when the node stops.
-      const waits = [Stream.runDrain(hasty.changes), Stream.runDrain(node.get(Settler).changes), node.get(TreePlanner).state]
+      const waits = [
+        Stream.runDrain(hasty.changes),
+        Stream.runDrain(node.get(Settler).changes),
+        node.get(TreePlanner).state
+      ]
       const failing = yield* Effect.forEach(waits, (wait) => Effect.forkChild(Effect.flip(wait)))
       const following = yield* Effect.forkChild(Stream.runDrain(settler.changes))
       yield* node.stop
       const later = [hasty.state, node.get(Settler).state, node.get(RewardAuditor).claim]
       const errors = [...yield* Fiber.joinAll(failing), ...yield* Effect.forEach(later, Effect.flip)]
       for (const error of errors) assert.instanceOf(error, NodeLost)
-      assert.match(errors[3].message, /^the node does not answer \(cannot connect to 127.0.0.1:\d+: connection refused\): check/)
+      assert.match(
+        errors[3].message,
+        /^the node does not answer \(cannot connect to 127.0.0.1:\d+: connection refused\): check/
+      )
 
       const claiming = yield* Effect.forkChild(Context.get(patient, RewardAuditor).claim)
       yield* start(config)
@@ -84,7 +100,10 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       const { rpc, secret } = yield* withRpc
       const node = yield* listening({ secret, at: loopback })
       const first = serveRole("public-v1", PublicRpcs, Context.Service("test/Answers"))
-      const answers = Layer.succeed(Context.Service("test/Answers"), { hello: () => Effect.void, claim: () => Effect.void })
+      const answers = Layer.succeed(Context.Service("test/Answers"), {
+        hello: () => Effect.void,
+        claim: () => Effect.void
+      })
       yield* Layer.build(Layer.provide(first, [answers, Layer.succeed(RoleTransport, node.transport)]))
       const tool = yield* Layer.build(connectToNode({ ...rpc, ...node.address, patience: "2 seconds" }))
       yield* Context.get(tool, RewardAuditor).claim
@@ -95,7 +114,11 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
     Effect.gen(function*() {
       const { at, config, rpc: { host, port }, secret: bytes } = yield* withRpc
       const secret = Redacted.make(Buffer.from(Redacted.value(bytes)).toString("hex"))
-      const l1 = { addressesFile: config.l1.addressesFile, url: Redacted.make(config.l1.url), key: l1Accounts.proverKey }
+      const l1 = {
+        addressesFile: config.l1.addressesFile,
+        url: Redacted.make(config.l1.url),
+        key: l1Accounts.proverKey
+      }
       const settling = { ...config.settling, patience: Duration.minutes(3), maxFeePerGas: 5_000_000_000n }
       const given = { ...config, l1, settling, rpc: { host, port, secret }, api: { port: 0, token: secret } }
       const node = yield* start(given)
@@ -140,12 +163,15 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       })
       yield* Effect.addFinalizer(() => Effect.sync(() => socket.destroy()))
       const lines = createInterface({ input: socket })
-      const say = (line) => Effect.promise(async () => (socket.write(`${line}\n`), JSON.parse((await once(lines, "line"))[0])))
+      const say = (line) =>
+        Effect.promise(async () => (socket.write(`${line}\n`), JSON.parse((await once(lines, "line"))[0])))
 
       assert.deepStrictEqual(yield* say(`{"_tag":"Ping"}`), { _tag: "Pong" })
       const done = { _tag: "Exit", requestId: 1, exit: { _tag: "Success", value: null } }
       assert.deepStrictEqual(yield* say(`{"_tag":"Request","id":1,"tag":"claim","payload":null,"headers":[]}`), done)
-      const { values, ...chunk } = yield* say(`{"_tag":"Request","id":2,"tag":"settlerChanges","payload":null,"headers":[]}`)
+      const { values, ...chunk } = yield* say(
+        `{"_tag":"Request","id":2,"tag":"settlerChanges","payload":null,"headers":[]}`
+      )
       assert.deepStrictEqual([chunk, values[0].phase], [{ _tag: "Chunk", requestId: 2 }, "idle"])
       assert.deepInclude(yield* say(`{"_tag":"Interrupt","requestId":2}`), { _tag: "Exit", requestId: 2 })
     }))

@@ -16,7 +16,10 @@ export const silentNode = Effect.gen(function*() {
   const at = (name) => join(folder, name)
   const url = `http://127.0.0.1:${(yield* freePorts(1))[0]}`
   const groth16 = { id: 1, verifier: leastJoin.vault, verifyingKeys: ModelProofs.modelVerifyingKeys("groth16", "") }
-  yield* fs.writeFileString(at("addresses.json"), JSON.stringify({ ...leastJoin, chainId: 31_337, proofSystems: { groth16 } }))
+  yield* fs.writeFileString(
+    at("addresses.json"),
+    JSON.stringify({ ...leastJoin, chainId: 31_337, proofSystems: { groth16 } })
+  )
   yield* writePrivateFile(at("l1.key"), l1Accounts.proverKey)
   const l1 = { url, addressesFile: at("addresses.json"), keyFile: at("l1.key") }
   return { at, config: { ...least, data: at("data"), l1, ledger: { url }, proving: {}, api: { port: 0 } } }

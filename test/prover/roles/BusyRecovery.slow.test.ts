@@ -1,4 +1,6 @@
-/** The recoveries of `docs/spec/recovery.md` with four workers on a growing chain, where other work keeps succeeding. */
+/**
+ * The recoveries of `docs/spec/recovery.md` with four workers on a growing chain, where other work keeps succeeding.
+ */
 import { assert, describe } from "@effect/vitest"
 import { Context, Duration, Effect, Ref } from "effect"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
@@ -11,7 +13,11 @@ import { failed, inBuild, settles, tip, withNode } from "./faultyNode.ts"
 
 const busy = { merges: true, workers: 4, grows: true }
 
-const raises = (node, alarm) => until(`the alarm ${alarm} is on`, Effect.map(node.alarms, (on) => alarm.test(on)), { every: "5 seconds", within: "20 minutes" })
+const raises = (node, alarm) =>
+  until(`the alarm ${alarm} is on`, Effect.map(node.alarms, (on) => alarm.test(on)), {
+    every: "5 seconds",
+    within: "20 minutes"
+  })
 
 /** All blocks that exist now settle within the promised time, and the alarms end. */
 const recovers = Effect.fnUntraced(function*(node) {
@@ -32,7 +38,8 @@ describe.each(Object.entries(parts))("ND-4: a prover that fails only at %s", (_,
     node.answer = (request) => isHit(request) ? crash : undefined
     yield* node.start
     yield* raises(node, /(ProverFailing|JobQuarantined).*out of memory/)
-    for (let looks = 0; looks < 12; looks++) assert.match(yield* Effect.delay(node.alarms, "10 seconds"), /out of memory/)
+    for (let looks = 0; looks < 12; looks++)
+      assert.match(yield* Effect.delay(node.alarms, "10 seconds"), /out of memory/)
     node.answer = () => undefined
     yield* recovers(node)
   })
@@ -59,7 +66,10 @@ describe("ND-4: a busy node", () => {
     "a wrong witness": [{ witness: spoil, answer: refuseWrong }, /JobQuarantined.* block 3 /],
     "a wrong build": [{ build: 1 }, /ProofRefused/],
     "invalid merges": [{ answer: ({ kind }, usual) => kind === "merge" ? garbage(usual) : undefined }, /not valid/],
-    "an invalid final proof": [{ answer: ({ kind }) => kind === "encode" ? Effect.succeed("0x00") : undefined }, /ProofRefused/]
+    "an invalid final proof": [
+      { answer: ({ kind }) => kind === "encode" ? Effect.succeed("0x00") : undefined },
+      /ProofRefused/
+    ]
   }
   for (const [name, [fault, alarm]] of Object.entries(faults)) {
     withNode(`names ${name}, and recovers without a command`, busy, function*(node) {

@@ -22,7 +22,13 @@ const story = (name, { baseFee = gwei, blocks = 2, every = 20, funds, ...chain }
     endowment: 0n,
     funds,
     ledger: { blockTime: Duration.seconds(every), length: blocks, price, demand: () => 8_000n },
-    chain: { emptyBlocks: Duration.seconds(12), fork: "Amsterdam", gasPrice: baseFee, baseFeeOf: (all) => all, ...chain }
+    chain: {
+      emptyBlocks: Duration.seconds(12),
+      fork: "Amsterdam",
+      gasPrice: baseFee,
+      baseFeeOf: (all) => all,
+      ...chain
+    }
   })
   virtual(name, () => Effect.provide(Effect.scoped(Effect.gen(steps)), Layer.merge(world, layerNetwork())))
 }
@@ -43,7 +49,9 @@ const start = Effect.fnUntraced(function*({ funds = 10n ** 18n, number = 1, sett
 
 const updates = ModelChain.use(({ blocks }) =>
   Effect.map(blocks, (all) => {
-    return all.flatMap(({ transactions }) => transactions).filter(({ transaction }) => transaction.call.kind === "update")
+    return all.flatMap(({ transactions }) => transactions).filter(({ transaction }) =>
+      transaction.call.kind === "update"
+    )
   })
 )
 
@@ -115,7 +123,10 @@ describe("RW-9: where debts would exceed `maxLoss`, an alarm names two cures", (
 story("OC-2: five provers without a bond all get paid", { baseFee: gwei / 100n, blocks: 10, every: 5 }, function*() {
   // Without a bond, no hint counts, and the first proof wins. Each is the fastest at some blocks.
   const nodes = yield* Effect.forEach([1, 2, 3, 4, 5], (number) => {
-    const proofs = { capacity: 4, blockTime: ({ header }) => Duration.seconds(header.number % 5 === number - 1 ? 1 : 9) }
+    const proofs = {
+      capacity: 4,
+      blockTime: ({ header }) => Duration.seconds(header.number % 5 === number - 1 ? 1 : 9)
+    }
     return start({ number, proofs, settling: { blocksPerUpdate: 10, maxBlocks: 10 } })
   })
   yield* pass(90)
@@ -130,7 +141,10 @@ describe("OC-2: after a restart, beside four new payees", () => {
   })
   const withoutReputation = (l1) => ({ ...l1, reputationOf: () => Effect.succeed({ reputation: 0n, updates: 0n }) })
 
-  for (const [name, provider, paid] of [["is used", undefined, [1, 2, 3]], ["needs a reputation", withoutReputation, [1, 2]]]) {
+  for (const [name, provider, paid] of [
+    ["is used", undefined, [1, 2, 3]],
+    ["needs a reputation", withoutReputation, [1, 2]]
+  ]) {
     story(`a paid stranger's proof ${name}`, { baseFee: gwei / 100n, blocks: 8, every: 1 }, function*() {
       const node = yield* start({ provider, proofs: { capacity: 8, blockTime: () => Duration.minutes(1) } })
       yield* pass(10)

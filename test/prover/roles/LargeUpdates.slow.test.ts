@@ -4,7 +4,14 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
-import { type Call, CallRefused, L1, outOfGas, revertedWithoutReason, TransactionRefused } from "../../../src/chains/l1/L1.ts"
+import {
+  type Call,
+  CallRefused,
+  L1,
+  outOfGas,
+  revertedWithoutReason,
+  TransactionRefused
+} from "../../../src/chains/l1/L1.ts"
 import { gasCap } from "../../../src/domain/outbox/TransactionSize.ts"
 import { type ModelCall, transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
@@ -20,7 +27,13 @@ const world = connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
   Alarms.layer,
   MemoryTransport.layer,
   Layer.succeed(L1PollInterval, "1 second"),
-  Layer.succeed(SettlerOptions, { ...modelSettling, blocksPerUpdate: 16, maxBlocks: 16, profitableOnly: false, maxLoss: 10n ** 20n })
+  Layer.succeed(SettlerOptions, {
+    ...modelSettling,
+    blocksPerUpdate: 16,
+    maxBlocks: 16,
+    profitableOnly: false,
+    maxLoss: 10n ** 20n
+  })
 )))
 
 const blocksOf = (call: Call | ModelCall) => call.kind === "update" ? call.update.statement.leaves.length : 0
@@ -34,41 +47,63 @@ interface Limits {
   readonly mostGas?: bigint
 }
 
-/** Runs a node for some minutes. Returns the blocks of each transaction that it signed and of each update on L1, and its alarms. */
-const runWithin = Effect.fnUntraced(function*({ bytesPerBlock = 0, estimateFails, gasPerBlock = 1n, mostGas = gasCap }: Limits, minutes = 3) {
-  const l1 = yield* L1
-  const signed: Array<number> = []
-  const gasOf = (call: Call | ModelCall) => 100_000n + gasPerBlock * BigInt(blocksOf(call))
-  const estimate = (call: Call | ModelCall) =>
-    gasOf(call) > gasCap && estimateFails !== undefined ? Effect.fail(new CallRefused({ error: estimateFails })) : Effect.succeed(gasOf(call))
-  const limited = stubOf(l1, {
-    sizeOf: (call) => bytesPerBlock * blocksOf(call),
-    dryRun: (call) => Effect.andThen(l1.dryRun(call), estimate(call)),
-    dryRunSigned: (transaction) => Effect.andThen(l1.dryRunSigned(transaction), estimate(transactionOf(transaction.raw).call)),
-    sign: (call, ...terms) => {
-      if (call.kind === "update") signed.push(blocksOf(call))
-      return l1.sign(call, ...terms)
-    },
-    send: (transaction) =>
-      transactionOf(transaction.raw).gas > mostGas ? Effect.fail(new TransactionRefused({ reason: "gas limit too high" })) : l1.send(transaction)
-  })
-  yield* Effect.provideService(startRoles(), L1, limited)
-  yield* pass(60 * minutes)
-  const settled = (yield* (yield* Knobs).events).flatMap((event) => event._tag === "StateUpdated" ? [event.to.number - event.from.number] : [])
-  const alarms = Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)).map(({ cause }) => cause._tag)
-  return { signed, settled, alarms }
-}, Effect.provide(world))
+/**
+ * Runs a node for some minutes. Returns the blocks of each transaction that it signed and of each update on L1, and its
+ * alarms.
+ */
+const runWithin = Effect.fnUntraced(
+  function*({ bytesPerBlock = 0, estimateFails, gasPerBlock = 1n, mostGas = gasCap }: Limits, minutes = 3) {
+    const l1 = yield* L1
+    const signed: Array<number> = []
+    const gasOf = (call: Call | ModelCall) => 100_000n + gasPerBlock * BigInt(blocksOf(call))
+    const estimate = (call: Call | ModelCall) =>
+      gasOf(call) > gasCap && estimateFails !== undefined
+        ? Effect.fail(new CallRefused({ error: estimateFails }))
+        : Effect.succeed(gasOf(call))
+    const limited = stubOf(l1, {
+      sizeOf: (call) => bytesPerBlock * blocksOf(call),
+      dryRun: (call) => Effect.andThen(l1.dryRun(call), estimate(call)),
+      dryRunSigned: (transaction) =>
+        Effect.andThen(l1.dryRunSigned(transaction), estimate(transactionOf(transaction.raw).call)),
+      sign: (call, ...terms) => {
+        if (call.kind === "update") signed.push(blocksOf(call))
+        return l1.sign(call, ...terms)
+      },
+      send: (transaction) =>
+        transactionOf(transaction.raw).gas > mostGas
+          ? Effect.fail(new TransactionRefused({ reason: "gas limit too high" }))
+          : l1.send(transaction)
+    })
+    yield* Effect.provideService(startRoles(), L1, limited)
+    yield* pass(60 * minutes)
+    const settled = (yield* (yield* Knobs).events).flatMap((event) =>
+      event._tag === "StateUpdated" ? [event.to.number - event.from.number] : []
+    )
+    const alarms = Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)).map(({ cause }) => cause._tag)
+    return { signed, settled, alarms }
+  },
+  Effect.provide(world)
+)
 
 describe("ND-3: an update of 16 blocks", () => {
   const cases: ReadonlyArray<readonly [string, Limits, number]> = [
     ["that fits below the gas cap only without its margin is sent whole", { gasPerBlock: 900_000n }, 16],
     ["that L1 estimates above the gas cap is halved", { gasPerBlock: 1_200_000n }, 8],
     ["whose estimate runs out of gas is halved until it fits", { gasPerBlock: 4_000_000n, estimateFails: outOfGas }, 4],
-    ["whose verifier reverts for lack of gas is halved", { gasPerBlock: 1_200_000n, estimateFails: revertedWithoutReason }, 8],
-    ["whose verifier reports an invalid proof for lack of gas is halved", { gasPerBlock: 1_200_000n, estimateFails: "ST3_ProofInvalid()" }, 8],
+    ["whose verifier reverts for lack of gas is halved", {
+      gasPerBlock: 1_200_000n,
+      estimateFails: revertedWithoutReason
+    }, 8],
+    ["whose verifier reports an invalid proof for lack of gas is halved", {
+      gasPerBlock: 1_200_000n,
+      estimateFails: "ST3_ProofInvalid()"
+    }, 8],
     ["with 8,200 bytes a block is halved", { bytesPerBlock: 8_200 }, 8],
     ["with 60,000 bytes a block is cut to two", { bytesPerBlock: 60_000 }, 2],
-    ["with 20 million gas a block goes block by block, on a chain without the cap", { gasPerBlock: 20_000_000n, mostGas: 60_000_000n }, 1]
+    ["with 20 million gas a block goes block by block, on a chain without the cap", {
+      gasPerBlock: 20_000_000n,
+      mostGas: 60_000_000n
+    }, 1]
   ]
   for (const [story, limits, blocks] of cases) {
     virtual(story, () =>

@@ -35,7 +35,10 @@ interface Claims {
   use: { hash: SignedTransaction["hash"] | undefined; block: number } | undefined
 }
 
-type Story = (claims: Claims, sent: SignedTransaction & { readonly cancels: boolean; readonly isCheap: boolean }) => "refused" | void
+type Story = (
+  claims: Claims,
+  sent: SignedTransaction & { readonly cancels: boolean; readonly isCheap: boolean }
+) => "refused" | void
 
 const include = (claims: Claims, { hash, nonce }: SignedTransaction, succeeded = true) => {
   claims.receipts.set(hash, succeeded)
@@ -47,28 +50,53 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
   yield* pass(30)
   const real = yield* L1
   const call = yield* (yield* Knobs).updateTo(3)
-  const claims: Claims = { nonce: 0, price: gwei, useless: false, receipts: new Map(), pool: new Set(), use: undefined, ...first }
+  const claims: Claims = {
+    nonce: 0,
+    price: gwei,
+    useless: false,
+    receipts: new Map(),
+    pool: new Set(),
+    use: undefined,
+    ...first
+  }
   const worstByNonce = new Map<number, bigint>()
   const nonce = Effect.sync(() => claims.nonce)
   const lying = stubOf(real, {
     // It also invents credits. A second provider says nothing but that there are none.
-    earningsSources: [1_000n * budget, 0n].map((amount) => ({ finalized: Effect.succeed(100), earned: () => Effect.succeed({ amount, at: 0 }) })),
+    earningsSources: [1_000n * budget, 0n].map((amount) => ({
+      finalized: Effect.succeed(100),
+      earned: () => Effect.succeed({ amount, at: 0 })
+    })),
     nextNonce: nonce,
     pendingNonce: nonce,
     gasMarket: Effect.sync(() => ({ baseFee: claims.price / 2n, priorityFee: claims.price / 2n })),
     dryRun: () => Effect.succeed(500_000n),
-    dryRunSigned: () => Effect.suspend(() => claims.useless ? Effect.fail(new CallRefused({ error: "AlreadyProven" })) : Effect.succeed(500_000n)),
+    dryRunSigned: () =>
+      Effect.suspend(() =>
+        claims.useless ? Effect.fail(new CallRefused({ error: "AlreadyProven" })) : Effect.succeed(500_000n)
+      ),
     knows: (hash) => Effect.sync(() => claims.pool.has(hash)),
     useOf: () => Effect.sync(() => Option.fromUndefinedOr(claims.use)),
     receipt: (hash) =>
-      Effect.sync(() => Option.map(Option.fromUndefinedOr(claims.receipts.get(hash)), (succeeded) => ({ block: 1, succeeded, gasUsed: 1n, cost: 1n }))),
+      Effect.sync(() =>
+        Option.map(Option.fromUndefinedOr(claims.receipts.get(hash)), (succeeded) => ({
+          block: 1,
+          succeeded,
+          gasUsed: 1n,
+          cost: 1n
+        }))
+      ),
     send: (transaction) =>
       Effect.suspend(() => {
         const worst = real.worstCost(transaction)
         const before = worstByNonce.get(transaction.nonce) ?? 0n
         worstByNonce.set(transaction.nonce, worst > before ? worst : before)
         const { call, maxFeePerGas } = transactionOf(transaction.raw)
-        const answer = story(claims, { ...transaction, cancels: call.kind === "nothing", isCheap: maxFeePerGas < gwei / 10n })
+        const answer = story(claims, {
+          ...transaction,
+          cancels: call.kind === "nothing",
+          isCheap: maxFeePerGas < gwei / 10n
+        })
         return answer === "refused" ? Effect.fail(new TransactionRefused({ reason: "no" })) : Effect.void
       })
   })
@@ -95,11 +123,20 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
     loss: () => Number([...worstByNonce.values()].reduce((sum, worst) => sum + worst, 0n)) / Number(budget),
     /** Offers an update, and brings it to its end. Returns the hold, if it is not signed or not replaced. */
     update: Effect.gen(function*() {
-      const intent = { call, key: `${key++}`, subject: "the update", block: null, worth: null, expiresAt: null, expected: [] }
+      const intent = {
+        call,
+        key: `${key++}`,
+        subject: "the update",
+        block: null,
+        worth: null,
+        expiresAt: null,
+        expected: []
+      }
       const offered = yield* Effect.result(outbox.offer(intent))
       for (let looks = 0; looks < 60 && (yield* outbox.advance); looks++) {
         const { lastEnded, pending } = yield* stateOf(outbox)
-        if (lastEnded !== ended) Object.assign(claims, { nonce: claims.afterwards ?? claims.nonce, afterwards: undefined })
+        if (lastEnded !== ended)
+          Object.assign(claims, { nonce: claims.afterwards ?? claims.nonce, afterwards: undefined })
         ended = lastEnded
         const held = pending?.activity._tag === "Waiting" ? pending.activity.held : undefined
         if (held?._tag === "BudgetSpent") return held
@@ -142,7 +179,13 @@ const lies: ReadonlyArray<readonly [lie: string, mostBudgets: number, story: Sto
 
   ["a cheap update that it got before has used the nonce", 4, (claims, sent) => {
     if (sent.isCheap)
-      Object.assign(claims, { nonce: sent.nonce + 1, afterwards: sent.nonce, price: gwei, use: { hash: undefined, block: 1 }, earlier: sent.hash })
+      Object.assign(claims, {
+        nonce: sent.nonce + 1,
+        afterwards: sent.nonce,
+        price: gwei,
+        use: { hash: undefined, block: 1 },
+        earlier: sent.hash
+      })
     else Object.assign(claims, { nonce: sent.nonce + 1, price: cheap, use: { hash: claims.earlier, block: 1 } })
   }, { price: cheap }],
 

@@ -43,7 +43,10 @@ describe("a header with senseless numbers", () => {
           Effect.provideService(PlannerOptions, { ...options, reservationPrice: Effect.succeed(tenGwei) })
         )
         yield* pass(300)
-        assert.deepStrictEqual((yield* supervisor.status).filter(({ restarts }) => restarts > 0).map(({ name }) => name), [])
+        assert.deepStrictEqual(
+          (yield* supervisor.status).filter(({ restarts }) => restarts > 0).map(({ name }) => name),
+          []
+        )
         const { events } = yield* Knobs
         assert.isAbove((yield* events).filter(({ _tag }) => _tag === "StateUpdated").length, 0)
       }).pipe(Effect.provide(world)))

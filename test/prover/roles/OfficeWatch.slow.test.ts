@@ -23,7 +23,9 @@ import { Knobs, modelPorts } from "./model.ts"
 import { stubOf } from "../../support/stub.ts"
 
 const world = connectRoles.pipe(
-  Layer.provideMerge(Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis")))
+  Layer.provideMerge(
+    Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis"))
+  )
 )
 
 const forever = 2n ** 63n
@@ -46,7 +48,11 @@ const activity = Effect.gen(function*() {
 })
 const reached = Effect.flatMap(
   Knobs,
-  ({ events }) => Effect.map(events, (all) => all.flatMap((event) => event._tag === "StateUpdated" ? [event.to.number as number] : []))
+  ({ events }) =>
+    Effect.map(
+      events,
+      (all) => all.flatMap((event) => event._tag === "StateUpdated" ? [event.to.number as number] : [])
+    )
 )
 
 describe("a node and its state update", () => {
@@ -54,7 +60,8 @@ describe("a node and its state update", () => {
     Effect.gen(function*() {
       const l1 = yield* L1
       let questions = 0
-      const takesProofs: typeof l1.takesProofs = (...about) => Effect.map(l1.takesProofs(...about), (takes) => ++questions > 1 && takes)
+      const takesProofs: typeof l1.takesProofs = (...about) =>
+        Effect.map(l1.takesProofs(...about), (takes) => ++questions > 1 && takes)
       yield* Effect.provideService(startRoles(), L1, stubOf(l1, { takesProofs }))
       yield* pass(2)
       assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken"])
@@ -72,49 +79,58 @@ describe("a node and its state update", () => {
       assert.notInclude(yield* alarms, "SuccessorNamed")
     }).pipe(Effect.provide(world)))
 
-  virtual("ST-10: a node with the file of an expired successor keeps the parameters in office", () =>
-    Effect.gen(function*() {
-      yield* startRoles()
-      yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
-      const l1 = yield* L1
-      const options = yield* SettlerOptions
-      const inOffice = options.parameters
-      const inFile = new ProtocolParameters({ ...inOffice, proofDeadline: 2 * inOffice.proofDeadline })
-      const { changes } = Context.get(
-        yield* Layer.build(Layer.provide(SystemsInUse.layer, RollupView.layer)).pipe(
-          Effect.provideService(L1, stubOf(l1, { deployedParameters: () => Effect.succeed(inOffice) })),
-          Effect.provideService(SettlerOptions, { ...options, parameters: inFile })
-        ),
-        SystemsInUse
-      )
-      const used = Effect.map(Effect.flatMap(Stream.runHead(changes), Effect.fromOption), ({ parameters }) => parameters)
-      yield* pass(70)
-      assert.deepStrictEqual(yield* used, inOffice)
-      yield* pass(140)
-      assert.notInclude(yield* alarms, "SuccessorNamed")
-      assert.deepStrictEqual(yield* used, inOffice)
-    }).pipe(Effect.provide(world)))
+  virtual(
+    "ST-10: a node with the file of an expired successor keeps the parameters in office",
+    () =>
+      Effect.gen(function*() {
+        yield* startRoles()
+        yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
+        const l1 = yield* L1
+        const options = yield* SettlerOptions
+        const inOffice = options.parameters
+        const inFile = new ProtocolParameters({ ...inOffice, proofDeadline: 2 * inOffice.proofDeadline })
+        const { changes } = Context.get(
+          yield* Layer.build(Layer.provide(SystemsInUse.layer, RollupView.layer)).pipe(
+            Effect.provideService(L1, stubOf(l1, { deployedParameters: () => Effect.succeed(inOffice) })),
+            Effect.provideService(SettlerOptions, { ...options, parameters: inFile })
+          ),
+          SystemsInUse
+        )
+        const used = Effect.map(
+          Effect.flatMap(Stream.runHead(changes), Effect.fromOption),
+          ({ parameters }) => parameters
+        )
+        yield* pass(70)
+        assert.deepStrictEqual(yield* used, inOffice)
+        yield* pass(140)
+        assert.notInclude(yield* alarms, "SuccessorNamed")
+        assert.deepStrictEqual(yield* used, inOffice)
+      }).pipe(Effect.provide(world))
+  )
 
-  virtual("ST-10, ST-11: waits while its verifier is off, tells its operator, and settles again under the successor", () =>
-    Effect.gen(function*() {
-      yield* startRoles()
-      yield* pass(40)
-      const before = yield* reached
-      assert.isAtLeast(before.length, 1)
-      assert.deepStrictEqual(yield* alarms, [])
+  virtual(
+    "ST-10, ST-11: waits while its verifier is off, tells its operator, and settles again under the successor",
+    () =>
+      Effect.gen(function*() {
+        yield* startRoles()
+        yield* pass(40)
+        const before = yield* reached
+        assert.isAtLeast(before.length, 1)
+        assert.deepStrictEqual(yield* alarms, [])
 
-      yield* decide({ _tag: "SwitchOff", stateUpdate, system: 1, validUntil: forever, ...signed() })
-      assertDoing(yield* activity, { _tag: "VerifierOff" })
-      assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken"])
+        yield* decide({ _tag: "SwitchOff", stateUpdate, system: 1, validUntil: forever, ...signed() })
+        assertDoing(yield* activity, { _tag: "VerifierOff" })
+        assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken"])
 
-      yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
-      assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken", "SuccessorNamed"])
-      yield* pass(60)
-      assert.deepStrictEqual(yield* reached, before, "nothing is settled, and nothing is reverted")
+        yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
+        assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken", "SuccessorNamed"])
+        yield* pass(60)
+        assert.deepStrictEqual(yield* reached, before, "nothing is settled, and nothing is reverted")
 
-      yield* decide({ _tag: "InstallSuccessor" })
-      assert.deepStrictEqual(yield* alarms, [])
-      yield* pass(20)
-      assert.isAbove((yield* reached).length, before.length)
-    }).pipe(Effect.provide(world)))
+        yield* decide({ _tag: "InstallSuccessor" })
+        assert.deepStrictEqual(yield* alarms, [])
+        yield* pass(20)
+        assert.isAbove((yield* reached).length, before.length)
+      }).pipe(Effect.provide(world))
+  )
 })

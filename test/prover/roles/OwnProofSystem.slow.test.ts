@@ -12,36 +12,50 @@ import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { Knobs, modelPorts } from "./model.ts"
 
 const world = connectRoles.pipe(
-  Layer.provideMerge(Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis")))
+  Layer.provideMerge(
+    Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis"))
+  )
 )
 const alarms = Effect.gen(function*() {
   return yield* Effect.flatMap(Stream.runHead((yield* Alarms).changes), Effect.fromOption)
 })
-const updates = Effect.flatMap(Knobs, ({ events }) => Effect.map(events, (all) => all.filter(({ _tag }) => _tag === "StateUpdated").length))
+const updates = Effect.flatMap(
+  Knobs,
+  ({ events }) => Effect.map(events, (all) => all.filter(({ _tag }) => _tag === "StateUpdated").length)
+)
 
 /** Starts a node whose proofs for L1 are made like this. */
-const startWith = Effect.fnUntraced(function*(own: (system: ProofSystem["Service"]) => Partial<ProofSystem["Service"]>) {
-  const system = yield* ProofSystem
-  yield* Effect.provideService(startRoles(), ProofSystem, ProofSystem.of({ ...system, ...own(system) }))
-})
+const startWith = Effect.fnUntraced(
+  function*(own: (system: ProofSystem["Service"]) => Partial<ProofSystem["Service"]>) {
+    const system = yield* ProofSystem
+    yield* Effect.provideService(startRoles(), ProofSystem, ProofSystem.of({ ...system, ...own(system) }))
+  }
+)
 
 describe("a proof system of the rollup's own", () => {
-  virtual("ST-3: encodes proofs as L1's verifier does not expect: the operator is told, and nothing is sent until it is mended", () =>
-    Effect.gen(function*() {
-      let wrong = true
-      yield* startWith((system) => ({
-        proveForL1: (submission, onProgress) => Effect.map(system.proveForL1(submission, onProgress), (bytes) => wrong ? concat([bytes, "0x00"]) : bytes)
-      }))
-      yield* pass(40)
-      const [alarm] = yield* alarms
-      assert.match(alarm!.message, /L1 refuses the groth16 proof of the update to block \d+, although this node accepts the proof of each block/)
-      assert.match(alarm!.cure, /docs\/rollup\/proof-systems.md/)
-      assert.strictEqual(yield* updates, 0)
-      wrong = false
-      yield* pass(10)
-      assert.deepStrictEqual(yield* alarms, [])
-      assert.isAtLeast(yield* updates, 1)
-    }).pipe(Effect.provide(world)))
+  virtual(
+    "ST-3: encodes proofs as L1's verifier does not expect: the operator is told, and nothing is sent until it is mended",
+    () =>
+      Effect.gen(function*() {
+        let wrong = true
+        yield* startWith((system) => ({
+          proveForL1: (submission, onProgress) =>
+            Effect.map(system.proveForL1(submission, onProgress), (bytes) => wrong ? concat([bytes, "0x00"]) : bytes)
+        }))
+        yield* pass(40)
+        const [alarm] = yield* alarms
+        assert.match(
+          alarm!.message,
+          /L1 refuses the groth16 proof of the update to block \d+, although this node accepts the proof of each block/
+        )
+        assert.match(alarm!.cure, /docs\/rollup\/proof-systems.md/)
+        assert.strictEqual(yield* updates, 0)
+        wrong = false
+        yield* pass(10)
+        assert.deepStrictEqual(yield* alarms, [])
+        assert.isAtLeast(yield* updates, 1)
+      }).pipe(Effect.provide(world))
+  )
 
   for (const { retry, told } of [
     { retry: true, told: "a host tries again later and later" },
@@ -53,15 +67,23 @@ describe("a proof system of the rollup's own", () => {
       return Effect.gen(function*() {
         yield* startWith(() => ({
           updateWork: true,
-          proveForL1: () => Effect.suspend(() => Effect.fail(new ProvingFailed({ subject: `update ${++attempts}`, reason: "out of luck", retry })))
+          proveForL1: () =>
+            Effect.suspend(() =>
+              Effect.fail(new ProvingFailed({ subject: `update ${++attempts}`, reason: "out of luck", retry }))
+            )
         }))
         yield* pass(120)
         assert.isAtLeast(attempts, 2)
         assert.isAtMost(attempts, 20)
         const messages = lines.map(({ message }) => message)
-        assert.lengthOf(messages.filter((message) => /^proving update \d+ failed: out of luck$/.test(message)), attempts)
+        assert.lengthOf(
+          messages.filter((message) => /^proving update \d+ failed: out of luck$/.test(message)),
+          attempts
+        )
         assert.lengthOf(messages, new Set(messages).size)
-        assert.deepStrictEqual((yield* alarms).map(({ cause }) => cause._tag), [retry ? "ProverFailing" : "JobQuarantined"])
+        assert.deepStrictEqual((yield* alarms).map(({ cause }) => cause._tag), [
+          retry ? "ProverFailing" : "JobQuarantined"
+        ])
         assert.strictEqual(messages.some((message) => message.includes("lignum jobs show submission:")), !retry)
       }).pipe(Effect.provide(world), withLog("Warn", (line) => void lines.push(line)))
     })

@@ -71,7 +71,8 @@ describe("a wrong witness", () => {
   const wrongFor = (block) => (witness) => {
     return witness.header.number === block ? new BlockWitness({ ...witness, data: "wrong" }) : witness
   }
-  const onWrong = (answer) => when("prove", (usual, { witness }) => witness.data === "wrong" ? answer(usual) : undefined)
+  const onWrong = (answer) =>
+    when("prove", (usual, { witness }) => witness.data === "wrong" ? answer(usual) : undefined)
 
   for (
     const [name, answer, alarm] of [

@@ -29,9 +29,16 @@ const worldWith = (settling) =>
 const outcome = Effect.gen(function*() {
   const events = yield* (yield* Knobs).events
   const updates = events.flatMap((event) => event._tag === "StateUpdated" ? [event.to.number - event.from.number] : [])
-  const alarms = Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)).filter(({ cause }) => cause._tag !== "AccountLow")
+  const alarms = Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)).filter(({ cause }) =>
+    cause._tag !== "AccountLow"
+  )
   const { paid } = yield* (yield* ModelChain).head
-  return { updates, tip: updates.reduce((a, b) => a + b, 0), paid: paid.get(account) ?? 0n, alarms: alarms.map(({ message }) => message).join() }
+  return {
+    updates,
+    tip: updates.reduce((a, b) => a + b, 0),
+    paid: paid.get(account) ?? 0n,
+    alarms: alarms.map(({ message }) => message).join()
+  }
 })
 
 const pot = firstRollup.blocks.at(-1)!.header.proverFees
@@ -40,10 +47,19 @@ const gasPrice = pot / 500_000n
 
 describe("ND-3: a node whose budget pays for three updates of four blocks", () => {
   const budget = 4n * pot
-  const small = { blocksPerUpdate: 4, maxBlocks: 4, dailyBudget: budget, maxFeePerGas: 100n * gasPrice, minPriorityFeePerGas: 0n }
+  const small = {
+    blocksPerUpdate: 4,
+    maxBlocks: 4,
+    dailyBudget: budget,
+    maxFeePerGas: 100n * gasPrice,
+    minPriorityFeePerGas: 0n
+  }
   /** Here a block is final as soon as it exists. */
   const honest = (l1) => ({ ...l1.earningsSources[0], finalized: Effect.map(l1.latest, ({ number }) => number) })
-  const inventing = (l1) => ({ ...honest(l1), earned: (range) => Effect.map(honest(l1).earned(range), ({ at }) => ({ at, amount: 100n * budget })) })
+  const inventing = (l1) => ({
+    ...honest(l1),
+    earned: (range) => Effect.map(honest(l1).earned(range), ({ at }) => ({ at, amount: 100n * budget }))
+  })
   const hasty = (l1) => ({ ...honest(l1), finalized: Effect.succeed(1_000_000) })
   const slowToFinalize = (l1) => l1.earningsSources[0]
 
@@ -51,7 +67,11 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
     Effect.gen(function*() {
       const l1 = yield* L1
       yield* Ref.set((yield* Knobs).gasPrice, gasPrice)
-      const start = Effect.provideService(startRoles(), L1, stubOf(l1, { earningsSources: earningsSources.map((make) => make(l1)) }))
+      const start = Effect.provideService(
+        startRoles(),
+        L1,
+        stubOf(l1, { earningsSources: earningsSources.map((make) => make(l1)) })
+      )
       if (restarts) yield* Effect.scoped(Effect.andThen(start, pass(200)))
       yield* start
       yield* pass(400)
@@ -65,10 +85,13 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
       ["one of three providers invents credits", [inventing, honest, honest]]
     ] as const
   ) {
-    virtual(`settles every block if ${story}`, () =>
-      Effect.map(runWith(earningsSources, {}, restarts), ({ alarms, paid, tip }) => {
-        assert.deepStrictEqual([tip, alarms, paid > 3n * budget], [60, "", true])
-      }))
+    virtual(
+      `settles every block if ${story}`,
+      () =>
+        Effect.map(runWith(earningsSources, {}, restarts), ({ alarms, paid, tip }) => {
+          assert.deepStrictEqual([tip, alarms, paid > 3n * budget], [60, "", true])
+        })
+    )
   }
 
   for (
@@ -116,7 +139,11 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
       yield* knobs.mine
       yield* pass(120)
       return yield* outcome
-    }).pipe(Effect.provide(worldWith({ patience: "10 seconds", maxFeePerGas: 100n * price, minPriorityFeePerGas: 0n, ...settling })))
+    }).pipe(
+      Effect.provide(
+        worldWith({ patience: "10 seconds", maxFeePerGas: 100n * price, minPriorityFeePerGas: 0n, ...settling })
+      )
+    )
   /** The worst cost of an update of so many blocks. */
   const worst = (blocks, price) => (400_000n + 100_000n * blocks) * price * 18n / 10n
   const cheap = gasPrice / 10n
@@ -124,42 +151,57 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
 
   virtual(
     "sends half of an update that does not fit into the budget",
-    () => Effect.map(runWith(cheap, { blocksPerUpdate: 16, dailyBudget: worst(13n, cheap) }), ({ updates }) => assert.strictEqual(updates[0], 8))
+    () =>
+      Effect.map(
+        runWith(cheap, { blocksPerUpdate: 16, dailyBudget: worst(13n, cheap) }),
+        ({ updates }) => assert.strictEqual(updates[0], 8)
+      )
   )
 
   virtual(
     "sends half of an update that does not fit into the balance",
-    () => Effect.map(runWith(cheap, { blocksPerUpdate: 16 }, worst(13n, cheap)), ({ updates }) => assert.strictEqual(updates[0], 8))
+    () =>
+      Effect.map(
+        runWith(cheap, { blocksPerUpdate: 16 }, worst(13n, cheap)),
+        ({ updates }) => assert.strictEqual(updates[0], 8)
+      )
   )
 
   const limits = { dailyBudget: worst(13n, dear), profitableOnly: false, maxLoss: 10n ** 20n }
 
   virtual(
     "sends an update of the usual size at a loss",
-    () => Effect.map(runWith(dear, { ...limits, blocksPerUpdate: 8 }), ({ updates }) => assert.strictEqual(updates[0], 8))
+    () =>
+      Effect.map(runWith(dear, { ...limits, blocksPerUpdate: 8 }), ({ updates }) => assert.strictEqual(updates[0], 8))
   )
 
-  virtual("sends no smaller one at a loss", () =>
-    Effect.map(runWith(dear, { ...limits, blocksPerUpdate: 16 }), ({ alarms, updates }) => {
-      assert.deepStrictEqual(updates, [])
-      assert.match(alarms, /never fits into the budget/)
-    }))
+  virtual(
+    "sends no smaller one at a loss",
+    () =>
+      Effect.map(runWith(dear, { ...limits, blocksPerUpdate: 16 }), ({ alarms, updates }) => {
+        assert.deepStrictEqual(updates, [])
+        assert.match(alarms, /never fits into the budget/)
+      })
+  )
 })
 
-virtual("ND-3: an update that would lose more than maxLoss waits, and an alarm says what to change", () =>
-  Effect.gen(function*() {
-    const knobs = yield* Knobs
-    yield* Ref.set(knobs.gasPrice, 44n * gwei)
-    yield* startRoles()
-    yield* pass("21 minutes")
-    const { alarms, paid } = yield* outcome
-    assert.strictEqual(paid, 0n)
-    assert.match(alarms, /it costs 0\.0228 ETH, .*may lose at most 0\.01 ETH \(raise settling\.maxLoss/)
-    yield* Ref.set(knobs.gasPrice, 19n * gwei)
-    // Each of the four updates makes a loss, so it first offers a low tip for 30 seconds.
-    yield* pass(4 * 45)
-    assert.strictEqual((yield* outcome).tip, 60)
-  }).pipe(Effect.provide(worldWith({ patience: "10 seconds", maxFeePerGas: 100n * gwei }))))
+virtual(
+  "ND-3: an update that would lose more than maxLoss waits, and an alarm says what to change",
+  () =>
+    Effect.gen(function*() {
+      const knobs = yield* Knobs
+      yield* Ref.set(knobs.gasPrice, 44n * gwei)
+      yield* startRoles()
+      yield* pass("21 minutes")
+      const { alarms, paid } = yield* outcome
+      assert.strictEqual(paid, 0n)
+      assert.match(alarms, /it costs 0\.0228 ETH, .*may lose at most 0\.01 ETH \(raise settling\.maxLoss/)
+      yield* Ref.set(knobs.gasPrice, 19n * gwei)
+      // Each of the four updates makes a loss, so it first offers a low tip for 30 seconds.
+      yield* pass(4 * 45)
+      assert.strictEqual((yield* outcome).tip, 60)
+    }).pipe(Effect.provide(worldWith({ patience: "10 seconds", maxFeePerGas: 100n * gwei })))
+)
 
 virtual("RW-5: claims refill an account that has gas for three updates", () =>
   Effect.gen(function*() {
@@ -172,4 +214,8 @@ virtual("RW-5: claims refill an account that has gas for three updates", () =>
     yield* pass(400)
     const { alarms, paid, tip } = yield* outcome
     assert.deepStrictEqual([tip, alarms, paid > 15n * pot], [60, "", true])
-  }).pipe(Effect.provide(worldWith({ blocksPerUpdate: 4, maxBlocks: 4, maxFeePerGas: 100n * gasPrice, minPriorityFeePerGas: 0n }))))
+  }).pipe(
+    Effect.provide(
+      worldWith({ blocksPerUpdate: 4, maxBlocks: 4, maxFeePerGas: 100n * gasPrice, minPriorityFeePerGas: 0n })
+    )
+  ))

@@ -43,28 +43,40 @@ const worldWith = (options: Partial<PlannerOptions>) =>
   )
 
 const begun = Effect.flatMap(Knobs, (knobs) => Ref.get(knobs.begun))
-const view = Effect.flatMap(TreePlanner, (planner) => Effect.flatMap(Stream.runHead(planner.changes()), Effect.fromOption))
+const view = Effect.flatMap(
+  TreePlanner,
+  (planner) => Effect.flatMap(Stream.runHead(planner.changes()), Effect.fromOption)
+)
 
 describe("what a planner takes on", () => {
-  virtual("OC-3, ND-5: passes over what does not pay, says which blocks and why, and takes them when the price is met", () => {
-    let reservationPrice = ProverPrice.make(2n * worth)
-    return Effect.gen(function*() {
-      yield* startRoles()
-      yield* pass(20)
-      assert.deepStrictEqual(yield* begun, [])
-      const { idle, passedOver } = yield* view
-      assert.deepStrictEqual(passedOver.map(({ number }) => Number(number)), [1, 2, 3])
-      assert.deepStrictEqual(passedOver[0], {
-        number: passedOver[0]!.number,
-        pays: Wei.make((proverFees * 7_500n) / 10_000n),
-        asked: Wei.make(2n * worth * proverGasUsed)
-      })
-      assertDoing(idle, { _tag: "PassedOver", from: 0, to: 1, reason: { _tag: "DoesNotPay", asked: 2n * worth * proverGasUsed }, others: 2 })
-      reservationPrice = ProverPrice.make(worth / 2n)
-      yield* pass(6)
-      assert.include(yield* begun, 1)
-    }).pipe(Effect.provide(worldWith({ reservationPrice: Effect.sync(() => reservationPrice) })))
-  })
+  virtual(
+    "OC-3, ND-5: passes over what does not pay, says which blocks and why, and takes them when the price is met",
+    () => {
+      let reservationPrice = ProverPrice.make(2n * worth)
+      return Effect.gen(function*() {
+        yield* startRoles()
+        yield* pass(20)
+        assert.deepStrictEqual(yield* begun, [])
+        const { idle, passedOver } = yield* view
+        assert.deepStrictEqual(passedOver.map(({ number }) => Number(number)), [1, 2, 3])
+        assert.deepStrictEqual(passedOver[0], {
+          number: passedOver[0]!.number,
+          pays: Wei.make((proverFees * 7_500n) / 10_000n),
+          asked: Wei.make(2n * worth * proverGasUsed)
+        })
+        assertDoing(idle, {
+          _tag: "PassedOver",
+          from: 0,
+          to: 1,
+          reason: { _tag: "DoesNotPay", asked: 2n * worth * proverGasUsed },
+          others: 2
+        })
+        reservationPrice = ProverPrice.make(worth / 2n)
+        yield* pass(6)
+        assert.include(yield* begun, 1)
+      }).pipe(Effect.provide(worldWith({ reservationPrice: Effect.sync(() => reservationPrice) })))
+    }
+  )
 
   virtual("RW-6, OC-3: the age bonus makes up for a price that was too low", () =>
     Effect.gen(function*() {
@@ -79,23 +91,29 @@ describe("what a planner takes on", () => {
       bonus: { targetLag: 10, bonusRamp: 60, bonusCap: Wei.make(2n * proverFees) }
     }))))
 
-  virtual("OC-3, ND-5: leaves to a peer what is the peer's, says so, and proves it when the peer is not heard of", () =>
-    Effect.gen(function*() {
-      yield* startRoles()
-      yield* pass(20)
-      const { idle, next, provers, running } = yield* view
-      const shared = new Rendezvous(provers)
-      const holders = [1, 2, 3].map((number) => shared.holder(blockAtom(number)))
-      assert.strictEqual(provers.length, 2)
-      assert.sameMembers([...new Set(holders)], [account, peer], "of neighbours, each prover has one")
-      for (const { reason, to } of next) {
-        if (reason._tag === "LeftTo") assert.strictEqual(shared.holder(blockAtom(to)), reason.holder)
-      }
-      assert.isTrue(idle === null || (idle._tag === "PassedOver" && ["LeftTo", "InFlight"].includes(idle.reason._tag)) || running.length > 0)
-      yield* pass(40)
-      assert.includeMembers([...(yield* begun)], [1, 2, 3])
-      assert.deepStrictEqual((yield* view).provers, [{ prover: account, capacity: 2 }])
-    }).pipe(Effect.provide(worldWith({ peers: [{ prover: peer, capacity: 1 }] }))))
+  virtual(
+    "OC-3, ND-5: leaves to a peer what is the peer's, says so, and proves it when the peer is not heard of",
+    () =>
+      Effect.gen(function*() {
+        yield* startRoles()
+        yield* pass(20)
+        const { idle, next, provers, running } = yield* view
+        const shared = new Rendezvous(provers)
+        const holders = [1, 2, 3].map((number) => shared.holder(blockAtom(number)))
+        assert.strictEqual(provers.length, 2)
+        assert.sameMembers([...new Set(holders)], [account, peer], "of neighbours, each prover has one")
+        for (const { reason, to } of next) {
+          if (reason._tag === "LeftTo") assert.strictEqual(shared.holder(blockAtom(to)), reason.holder)
+        }
+        assert.isTrue(
+          idle === null || (idle._tag === "PassedOver" && ["LeftTo", "InFlight"].includes(idle.reason._tag)) ||
+            running.length > 0
+        )
+        yield* pass(40)
+        assert.includeMembers([...(yield* begun)], [1, 2, 3])
+        assert.deepStrictEqual((yield* view).provers, [{ prover: account, capacity: 2 }])
+      }).pipe(Effect.provide(worldWith({ peers: [{ prover: peer, capacity: 1 }] })))
+  )
 
   virtual("OC-3: a hint keeps this node from what a peer works on, until it expires", () =>
     Effect.gen(function*() {
@@ -135,7 +153,9 @@ describe("what a planner takes on", () => {
       for (let i = 0; i < 1_000; i++) {
         const issuedAt = yield* Clock.currentTimeMillis
         const atoms = [{ from: BlockNumber.make(i % 3), to: BlockNumber.make(i % 3 + 1) }]
-        yield* planner.hint({ hint: { prover: prover(10 + i % 100), capacity: 1, atoms, issuedAt, expiresAt: issuedAt + 20_000 } })
+        yield* planner.hint({
+          hint: { prover: prover(10 + i % 100), capacity: 1, atoms, issuedAt, expiresAt: issuedAt + 20_000 }
+        })
         yield* Effect.sleep("10 millis")
       }
       assert.isAtMost(plans, 4 * 10 + 2)
@@ -169,6 +189,9 @@ describe("what a planner takes on", () => {
       yield* planner.offer({ proof: theirs })
       yield* planner.offer({ proof: theirs })
       yield* pass(20)
-      assert.deepStrictEqual((yield* Fiber.join(kept)).map(({ own, proof }) => [own, Number(proof.statement.to.number)]), [[false, 1], [true, 2]])
+      assert.deepStrictEqual(
+        (yield* Fiber.join(kept)).map(({ own, proof }) => [own, Number(proof.statement.to.number)]),
+        [[false, 1], [true, 2]]
+      )
     }).pipe(Effect.provide(worldWith({}))))
 })

@@ -6,7 +6,11 @@ import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { watchWorker } from "../../../src/prover/roles/pool/WorkerAlarm.ts"
 import { stubOf } from "../../support/stub.ts"
 
-const host = (name, keys = "a") => ({ name, draining: false, can: { slots: 1, proofSystems: [keys], sizes: ["small", "big"] } })
+const host = (name, keys = "a") => ({
+  name,
+  draining: false,
+  can: { slots: 1, proofSystems: [keys], sizes: ["small", "big"] }
+})
 const staying = (value) => Stream.concat(Stream.make(value), Stream.never)
 const failing = { _tag: "ProverFailing", failures: 5, failure: "no GPU", host: "second" }
 
@@ -15,7 +19,12 @@ it.effect.each([
   ["has a sound host beside it", [host("second")], [], "warning"],
   ["has only a host with other keys beside it", [host("second", "b")], [], "blocking"],
   ["has only a failing host beside it", [host("second")], [{ cause: failing }], "blocking"],
-  ["shares its alarm with the other host", [host("second")], [{ cause: { ...failing, host: "first" }, hosts: ["first", "second"] }], "blocking"]
+  [
+    "shares its alarm with the other host",
+    [host("second")],
+    [{ cause: { ...failing, host: "first" }, hosts: ["first", "second"] }],
+    "blocking"
+  ]
 ])("a failing host that %s", ([, others, shared, severity]) =>
   Effect.gen(function*() {
     const alarms = yield* Alarms

@@ -6,10 +6,13 @@ export interface Expected {
   readonly [fact: string]: unknown
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === "object" && value !== null
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null
 
 /** Whether a state has all that is expected, and perhaps more. */
 export const isDoing = (state: unknown, expected: unknown): boolean =>
-  isObject(expected) && isObject(state) ? Object.entries(expected).every(([fact, value]) => isDoing(state[fact], value)) : state === expected
+  isObject(expected) && isObject(state)
+    ? Object.entries(expected).every(([fact, value]) => isDoing(state[fact], value))
+    : state === expected
 
 export const assertDoing = (state: unknown, expected: Expected) => expect(state).toMatchObject(expected)

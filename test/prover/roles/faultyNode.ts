@@ -136,10 +136,16 @@ export const settles = Effect.fnUntraced(function*(block, minutes) {
  * A test with a node that has not started yet. With `merges`, merging proofs is work for its prover.
  * With `grows`, a block follows every 18 seconds.
  */
-export const withNode = (name, { grows = false, merges = false, workers = 1 }, test: (node: FaultyNode) => Generator<any, void, any>) =>
+export const withNode = (
+  name,
+  { grows = false, merges = false, workers = 1 },
+  test: (node: FaultyNode) => Generator<any, void, any>
+) =>
   virtual(name, () =>
     Effect.gen(function*() {
-      const model = yield* Layer.build(ModelProofs.layer({ capacity: workers + 1, ...merges && { mergeTime: Duration.seconds(1) } }))
+      const model = yield* Layer.build(
+        ModelProofs.layer({ capacity: workers + 1, ...merges && { mergeTime: Duration.seconds(1) } })
+      )
       const node = new FaultyNode(Context.get(model, ProofSystem), yield* Effect.scope)
       node.workers = workers
       // Otherwise the ledger ends at block 8, so that no later block can help the node out. L1 goes on.

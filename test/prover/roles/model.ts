@@ -1,6 +1,6 @@
 /**
- * One node over the models of `src/laboratory`, as tests of single roles want it: a block every six seconds, an L1 that makes a block
- * of what it is sent within a second, and knobs.
+ * One node over the models of `src/laboratory`, as tests of single roles want it: a block every six seconds, an L1 that
+ * makes a block of what it is sent within a second, and knobs.
  */
 import { Context, Duration, Effect, Layer, Option, Ref } from "effect"
 import { ProverGas, Wei } from "../../../src/domain/Amount.ts"
@@ -56,11 +56,17 @@ const ledgerOptions: ModelLedger.ModelLedgerOptions = {
 
 /** The chain as it is made, unless a test replaces blocks. */
 export const firstRollup = Array.from({ length: ledgerOptions.length }).reduce<ModelLedger.ModelRollup>(
-  (rollup, _, i) => ModelLedger.extendRollup(ledgerOptions, rollup, { timestamp: BigInt(6 * (i + 1)), signalMultiplier: 1_000_000n, overdue: 0n }),
+  (rollup, _, i) =>
+    ModelLedger.extendRollup(ledgerOptions, rollup, {
+      timestamp: BigInt(6 * (i + 1)),
+      signalMultiplier: 1_000_000n,
+      overdue: 0n
+    }),
   ModelLedger.startRollup(ledgerOptions, 0n)
 )
 
-export const headerOf = (rollup: ModelLedger.ModelRollup, number: number): Header => ModelLedger.headerIn(rollup, number)!
+export const headerOf = (rollup: ModelLedger.ModelRollup, number: number): Header =>
+  ModelLedger.headerIn(rollup, number)!
 export const refIn = (rollup: ModelLedger.ModelRollup, number: number): BlockRef => ModelLedger.blockIn(rollup, number)!
 /** A block of the first chain. */
 export const refOf = (number: number): BlockRef => refIn(firstRollup, number)
@@ -93,7 +99,10 @@ export interface ModelKnobs {
   readonly standing: (reputation: bigint, updates: number) => Effect.Effect<void>
   /** Every transaction that L1 was sent, as often as it was sent. */
   readonly sent: Ref.Ref<ReadonlyArray<TransactionHash>>
-  /** Takes so many blocks back. What others did comes again in the new ones; what this node did does not, and no pool has it. */
+  /**
+   * Takes so many blocks back. What others did comes again in the new ones; what this node did does not, and no pool
+   * has it.
+   */
   readonly reorg: (depth: number) => Effect.Effect<void>
   /** Another program uses the account's next nonce. */
   readonly useNonce: Effect.Effect<void>
@@ -118,7 +127,8 @@ const knobs = Effect.gen(function*() {
   const line = yield* ModelL1.ModelLine
   const machines = yield* ModelProofs.ModelProver
   const context = yield* Effect.context<ModelChain.ModelChain>()
-  const sendAs = (...call: Parameters<typeof ModelConsensus.sendAs>) => Effect.provideContext(ModelConsensus.sendAs(...call), context)
+  const sendAs = (...call: Parameters<typeof ModelConsensus.sendAs>) =>
+    Effect.provideContext(ModelConsensus.sendAs(...call), context)
 
   const provingTime = yield* Ref.make(Duration.seconds(4))
   yield* Ref.set(machines.blockTime, () => Ref.getUnsafe(provingTime))
@@ -135,12 +145,21 @@ const knobs = Effect.gen(function*() {
   const updateTo = Effect.fnUntraced(function*(to: number, submitter = account) {
     const { state: { tip } } = yield* chain.head
     const rollup = yield* ledger.rollup
-    const [first, ...rest] = Array.from({ length: to - tip.number }, (_, i) => strangersProof(tip.number + 1 + i, rollup))
-    const statement = rest.reduce((whole, { statement }) => Option.getOrThrow(concatStatements(whole, statement)), first!.statement)
+    const [first, ...rest] = Array.from(
+      { length: to - tip.number },
+      (_, i) => strangersProof(tip.number + 1 + i, rollup)
+    )
+    const statement = rest.reduce(
+      (whole, { statement }) => Option.getOrThrow(concatStatements(whole, statement)),
+      first!.statement
+    )
     const beyond = yield* checkpointsBeyond(tip.number)
     const checkpoints = beyond.slice(0, beyond.findIndex(({ number }) => number >= to) + 1)
     const proof = ModelProofs.modelProofOnL1(statement, checkpoints.at(-1)!.block)
-    return { kind: "update", update: { statement, submitter, tooFew: 0, system: 1, mergers: [], checkpoints, ancestry: [], proof } } as const
+    return {
+      kind: "update",
+      update: { statement, submitter, tooFew: 0, system: 1, mergers: [], checkpoints, ancestry: [], proof }
+    } as const
   })
 
   return Knobs.of({
@@ -155,11 +174,17 @@ const knobs = Effect.gen(function*() {
     gasPrice: chain.gasPrice,
     standing: (reputation, updates) =>
       chain.amend((state) => {
-        const known = state.vault.accounts.get(account) ?? { credit: 0n, reputation: { amount: 0n, workedAt: 0n, updates: 0 } }
-        const accounts = new Map(state.vault.accounts).set(account, { ...known, reputation: { amount: reputation, workedAt: 0n, updates } })
+        const known = state.vault.accounts.get(account) ??
+          { credit: 0n, reputation: { amount: 0n, workedAt: 0n, updates: 0 } }
+        const accounts = new Map(state.vault.accounts).set(account, {
+          ...known,
+          reputation: { amount: reputation, workedAt: 0n, updates }
+        })
         const totalReputation = { amount: 10n * reputation, at: 0n }
         const provers = { ...state.provers, order: [{ prover: account, since: 0n }] }
-        const effects = state.provers.order.length > 0 ? [] : [{ _tag: "ProverRegistered", prover: account, position: 0 }]
+        const effects = state.provers.order.length > 0
+          ? []
+          : [{ _tag: "ProverRegistered", prover: account, position: 0 }]
         return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation } }, effects }
       }),
     sent: line.sent,
@@ -167,12 +192,16 @@ const knobs = Effect.gen(function*() {
     useNonce: chain.forget.pipe(Effect.andThen(sendAs(account, { kind: "nothing" })), Effect.andThen(chain.mine)),
     mine: chain.mine,
     updateTo,
-    settleForeign: (to) => Effect.andThen(Effect.flatMap(updateTo(to, stranger), (call) => sendAs(stranger, call)), chain.mine),
+    settleForeign: (to) =>
+      Effect.andThen(Effect.flatMap(updateTo(to, stranger), (call) => sendAs(stranger, call)), chain.mine),
     revert: chain.amend((state) => {
       const { registry, tip } = state
       const [fallback] = [...registry.records].filter(([, { number }]) => number <= tip.number).at(-1)!
       const reverted = revertTo(registry, fallback, tip.number)
-      return { state: { ...state, registry: reverted.state, tip: { ...tip, headThen: fallback } }, effects: reverted.effects }
+      return {
+        state: { ...state, registry: reverted.state, tip: { ...tip, headThen: fallback } },
+        effects: reverted.effects
+      }
     }),
     ledger: ledger.rollup,
     events
@@ -201,7 +230,9 @@ const validators = 4
 const funds = firstRollup.blocks.reduce((sum, { header }) => sum + header.proverFees, 0n)
 
 const l1 = ModelL1.layer(account).pipe(
-  Layer.provideMerge(ModelConsensus.layer({ seed: "model", validators, lag: Duration.millis(500), upTo: Number.POSITIVE_INFINITY })),
+  Layer.provideMerge(
+    ModelConsensus.layer({ seed: "model", validators, lag: Duration.millis(500), upTo: Number.POSITIVE_INFINITY })
+  ),
   Layer.provideMerge(Layer.unwrap(Effect.map(ledgerGenesis, (genesis) => ModelChain.layer({
     parameters,
     genesis,
@@ -216,9 +247,10 @@ const l1 = ModelL1.layer(account).pipe(
   Layer.provideMerge(ModelLedger.layer(ledgerOptions))
 )
 
-const world: Layer.Layer<Knobs | L1 | LedgerSource | ProofSystem | ModelChain.ModelChain> = Layer.effect(Knobs, knobs).pipe(
-  Layer.provideMerge(Layer.merge(l1, ModelProofs.layer()))
-)
+const world: Layer.Layer<Knobs | L1 | LedgerSource | ProofSystem | ModelChain.ModelChain> = Layer.effect(Knobs, knobs)
+  .pipe(
+    Layer.provideMerge(Layer.merge(l1, ModelProofs.layer()))
+  )
 
 const portsWith = <A, E>(store: Layer.Layer<A, E, ProofSystem>) =>
   Layer.mergeAll(
@@ -232,7 +264,13 @@ const portsWith = <A, E>(store: Layer.Layer<A, E, ProofSystem>) =>
       rule: devnetPriceRule,
       blockGas: ProverGas.make(32_000n),
       settlement: {
-        gas: { update: 300_000n, block: 60_000n, checkpoint: 200_000n, blocksPerUpdate: 3, blocksPerCheckpoint: checkpointInterval },
+        gas: {
+          update: 300_000n,
+          block: 60_000n,
+          checkpoint: 200_000n,
+          blocksPerUpdate: 3,
+          blocksPerCheckpoint: checkpointInterval
+        },
         l1GasPrice: Effect.succeed(Option.some(7n))
       }
     })

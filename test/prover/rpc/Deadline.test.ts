@@ -23,16 +23,26 @@ const world = Effect.gen(function*() {
   const takes = yield* Ref.make(Duration.infinity)
   const call = () =>
     Ref.updateAndGet(begun, (n) => n + 1).pipe(
-      Effect.tap(() => Effect.flatMap(Ref.get(takes), (time) => Duration.isFinite(time) ? Effect.sleep(time) : Effect.never)),
+      Effect.tap(() =>
+        Effect.flatMap(Ref.get(takes), (time) => Duration.isFinite(time) ? Effect.sleep(time) : Effect.never)
+      ),
       Effect.onInterrupt(() => Ref.update(stopped, (n) => n + 1))
     )
   const transport = yield* Layer.build(MemoryTransport.layer)
   const server = yield* Scope.make()
-  yield* Layer.buildWithScope(serveRole("settler", WorkRpcs, Work).pipe(Layer.provide(Layer.succeed(Work, { work: call, long: call, wait: call }))), server)
+  yield* Layer.buildWithScope(
+    serveRole("settler", WorkRpcs, Work).pipe(
+      Layer.provide(Layer.succeed(Work, { work: call, long: call, wait: call }))
+    ),
+    server
+  )
     .pipe(
       Effect.provideContext(transport)
     )
-  const client = Context.get(yield* Effect.provideContext(Layer.build(connectRole("settler", WorkRpcs, Work)), transport), Work)
+  const client = Context.get(
+    yield* Effect.provideContext(Layer.build(connectRole("settler", WorkRpcs, Work)), transport),
+    Work
+  )
   return { begun, stopped, takes, client, transport: Context.get(transport, RoleTransport) }
 })
 
@@ -53,7 +63,10 @@ describe("ND-2: deadlines", () => {
   it.effect("an RPC's own deadline counts where it is longer, and one that waits for something has none", () =>
     Effect.gen(function*() {
       const { client, stopped } = yield* world
-      const calls = yield* Effect.forEach([client.long(), client.wait()], (call) => Effect.forkChild(call, { startImmediately: true }))
+      const calls = yield* Effect.forEach(
+        [client.long(), client.wait()],
+        (call) => Effect.forkChild(call, { startImmediately: true })
+      )
       yield* TestClock.adjust("9 minutes")
       assert.strictEqual(yield* Ref.get(stopped), 0)
       yield* TestClock.adjust("2 minutes")
@@ -69,7 +82,8 @@ describe("ND-2: deadlines", () => {
       const protocol = yield* transport.connect("settler")
       // A client that asks and never gives up.
       const client = yield* Effect.provideService(RpcClient.make(WorkRpcs), RpcClient.Protocol, protocol)
-      const ask = (headers: Record<string, string>) => Effect.forkScoped(Effect.exit(client.work(undefined, { headers })), { startImmediately: true })
+      const ask = (headers: Record<string, string>) =>
+        Effect.forkScoped(Effect.exit(client.work(undefined, { headers })), { startImmediately: true })
       for (const left of ["5000", "86400000", "soon", "-1"]) yield* ask({ "lignum-deadline": left })
       yield* TestClock.adjust("6 seconds")
       assert.strictEqual(yield* Ref.get(stopped), 1)

@@ -14,15 +14,34 @@ import { PriceView } from "../../../src/prover/roles/fees/PriceFollower.ts"
 import { callOverHttp, NodeUnreachable, serveOverHttp } from "../../../src/prover/rpc/HttpRpc.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }
-const expected = quote(header, ProverGas.make(16_000n), { rule, blockGas: ProverGas.make(32_000n), blocks: 3 }, { execution: { gas: 21_000n, price: 7n } })
-const view = new PriceView({ block: header.number, price: header.proverPrice, signalMultiplier: 1_000_000n, unproven: ProverGas.make(0n), flagging: null })
+const expected = quote(
+  header,
+  ProverGas.make(16_000n),
+  { rule, blockGas: ProverGas.make(32_000n), blocks: 3 },
+  { execution: { gas: 21_000n, price: 7n } }
+)
+const view = new PriceView({
+  block: header.number,
+  price: header.proverPrice,
+  signalMultiplier: 1_000_000n,
+  unproven: ProverGas.make(0n),
+  flagging: null
+})
 
 /** A fee controller that answers one quote. */
 const fees = (answer = Effect.succeed(expected)) =>
-  Layer.succeed(FeeController, { quote: () => answer, changes: () => Stream.concat(Stream.succeed(view), Stream.never) })
+  Layer.succeed(FeeController, {
+    quote: () => answer,
+    changes: () => Stream.concat(Stream.succeed(view), Stream.never)
+  })
 
 const ask = (url: string, patience?: number) =>
-  callOverHttp(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 }), patience)
+  callOverHttp(
+    FeeControllerRpcs,
+    url,
+    (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 }),
+    patience
+  )
 
 /** An HTTP server of somebody else's. */
 const stranger = (status: number, body: string) =>
@@ -30,14 +49,24 @@ const stranger = (status: number, body: string) =>
     Effect.promise(() =>
       new Promise<{ readonly url: string; readonly close: () => void }>((resolve) => {
         const server = createServer((_, response) => response.writeHead(status).end(body))
-        server.listen(0, "127.0.0.1", () => resolve({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() }))
+        server.listen(
+          0,
+          "127.0.0.1",
+          () =>
+            resolve({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() })
+        )
       })
     ),
     ({ close }) => Effect.sync(close)
   )
 
 const post = (url: string, body: string) =>
-  Effect.promise(() => fetch(`${url}/rpc`, { method: "POST", body }).then(async (response) => ({ status: response.status, text: await response.text() })))
+  Effect.promise(() =>
+    fetch(`${url}/rpc`, { method: "POST", body }).then(async (response) => ({
+      status: response.status,
+      text: await response.text()
+    }))
+  )
 
 describe("FM-5: a node's door on loopback", () => {
   it.live("answers a quote with all its parts, and streams, as the role itself does", () =>
@@ -46,7 +75,10 @@ describe("FM-5: a node's door on loopback", () => {
       assert.match(url, /^http:\/\/127\.0\.0\.1:\d+$/)
       assert.deepStrictEqual(yield* ask(url), expected)
       assert.deepStrictEqual(yield* ask(`${url}/`), expected)
-      assert.deepStrictEqual(yield* callOverHttp(FeeControllerRpcs, url, (client) => Stream.runHead(client.changes())), Option.some(view))
+      assert.deepStrictEqual(
+        yield* callOverHttp(FeeControllerRpcs, url, (client) => Stream.runHead(client.changes())),
+        Option.some(view)
+      )
     }).pipe(Effect.scoped, Effect.provide(fees())))
 
   it.live("closes with its scope, also while clients read a stream", () =>
@@ -56,7 +88,12 @@ describe("FM-5: a node's door on loopback", () => {
         const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
         const fiber = yield* Effect.forkDetach(
           Effect.exit(
-            callOverHttp(FeeControllerRpcs, url, (client) => Stream.runForEach(client.changes(), () => Deferred.succeed(listening, undefined)), "20 seconds")
+            callOverHttp(
+              FeeControllerRpcs,
+              url,
+              (client) => Stream.runForEach(client.changes(), () => Deferred.succeed(listening, undefined)),
+              "20 seconds"
+            )
           )
         )
         yield* Deferred.await(listening)
@@ -72,7 +109,12 @@ describe("FM-5: a node's door on loopback", () => {
       const nobody = yield* Effect.flip(ask(free))
       assert.match(nobody.message, /^no lignum node answers at http:\/\/127\.0\.0\.1:\d+ \(.*ECONNREFUSED.*--rpc-port/)
       for (
-        const { body, status } of [{ status: 404, body: "not here" }, { status: 200, body: "<html>" }, { status: 200, body: "{}\n" }, { status: 200, body: "" }]
+        const { body, status } of [
+          { status: 404, body: "not here" },
+          { status: 200, body: "<html>" },
+          { status: 200, body: "{}\n" },
+          { status: 200, body: "" }
+        ]
       ) {
         const { url } = yield* stranger(status, body)
         const failure = yield* Effect.flip(ask(url, 2_000))
@@ -88,19 +130,35 @@ describe("FM-5: a node's door on loopback", () => {
       const { url } = yield* stranger(200, "")
       const port = Number(new URL(url).port)
       const failure = yield* Effect.flip(serveOverHttp(FeeControllerRpcs, FeeController, port))
-      assert.strictEqual(failure.message, `port ${port} is in use: stop the process that uses it, or choose another port with --rpc-port (0 picks a free one)`)
+      assert.strictEqual(
+        failure.message,
+        `port ${port} is in use: stop the process that uses it, or choose another port with --rpc-port (0 picks a free one)`
+      )
     }).pipe(Effect.scoped, Effect.provide(fees())))
 
   it.live("what strangers send does not keep it from answering", () =>
     Effect.gen(function*() {
       const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
-      for (const body of ["", "garbage", "{}\n", `{"_tag":"Request","id":"1","tag":"flag","payload":{},"headers":[]}\n`, "[".repeat(20_000)])
+      for (const body of [
+        "",
+        "garbage",
+        "{}\n",
+        `{"_tag":"Request","id":"1","tag":"flag","payload":{},"headers":[]}\n`,
+        "[".repeat(20_000)
+      ])
         yield* post(url, body)
-      const tooLong = yield* post(url, `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"${"1".repeat(100_000)}"},"headers":[]}\n`)
+      const tooLong = yield* post(
+        url,
+        `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"${"1".repeat(100_000)}"},"headers":[]}\n`
+      )
       assert.isAtLeast(tooLong.status, 400, "more than 64 KiB is not read")
       yield* Effect.promise(() =>
         new Promise<void>((resolve) => {
-          const socket = createConnection(Number(new URL(url).port), "127.0.0.1", () => socket.end("no HTTP at all\r\n\r\n"))
+          const socket = createConnection(
+            Number(new URL(url).port),
+            "127.0.0.1",
+            () => socket.end("no HTTP at all\r\n\r\n")
+          )
           socket.on("close", () => resolve())
           socket.resume()
         })
@@ -111,10 +169,16 @@ describe("FM-5: a node's door on loopback", () => {
   it.live("a question out of bounds is refused before it is answered", () =>
     Effect.gen(function*() {
       const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
-      const { text } = yield* post(url, `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"4294967296","blocks":3},"headers":[]}\n`)
+      const { text } = yield* post(
+        url,
+        `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"4294967296","blocks":3},"headers":[]}\n`
+      )
       assert.include(text, "Exit")
       assert.notInclude(text, "maxProverFee")
-      const sound = yield* post(url, `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"16000","blocks":3},"headers":[]}\n`)
+      const sound = yield* post(
+        url,
+        `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"16000","blocks":3},"headers":[]}\n`
+      )
       assert.include(sound.text, `"maxProverFee":"${expected.maxProverFee}"`)
     }).pipe(Effect.scoped, Effect.provide(fees())))
 })

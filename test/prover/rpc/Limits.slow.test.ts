@@ -9,7 +9,13 @@ import { Deadline } from "../../../src/prover/rpc/Deadline.ts"
 import { maxCalls, maxMessage } from "../../../src/prover/rpc/MessageLimits.ts"
 import { connectRole, type RoleShape, serveRole } from "../../../src/prover/rpc/RoleService.ts"
 import { RoleTransport } from "../../../src/prover/rpc/RoleTransport.ts"
-import { type Address, dial, type ListenLimits, protocolOf, type Secret } from "../../../src/platform/net/SecureSocket.ts"
+import {
+  type Address,
+  dial,
+  type ListenLimits,
+  protocolOf,
+  type Secret
+} from "../../../src/platform/net/SecureSocket.ts"
 import * as SocketTransport from "../../../src/prover/rpc/SocketTransport.ts"
 
 const EchoRpcs = RpcGroup.make(
@@ -38,11 +44,17 @@ const world = Effect.fnUntraced(function*(limits: Partial<ListenLimits> = {}) {
         () => Effect.sync(() => running.now--)
       ),
     long: ({ length }) => Effect.sync(() => (running.long++, "x".repeat(length))),
-    wait: () => Effect.onInterrupt(Effect.andThen(Ref.update(waiting, (n) => n + 1), Effect.never), () => Ref.update(waiting, (n) => n - 1)),
+    wait: () =>
+      Effect.onInterrupt(
+        Effect.andThen(Ref.update(waiting, (n) => n + 1), Effect.never),
+        () => Ref.update(waiting, (n) => n - 1)
+      ),
     count: () => Stream.tap(Stream.rechunk(Stream.range(0, 1_000_000), 1), () => Ref.update(given, (n) => n + 1))
   })
   const logger = Logger.layer([Logger.make(({ message }) => logged.push(String(message)))])
-  const { address, transport } = yield* SocketTransport.listening({ secret, at: loopback, limits }).pipe(Effect.provide(logger))
+  const { address, transport } = yield* SocketTransport.listening({ secret, at: loopback, limits }).pipe(
+    Effect.provide(logger)
+  )
   yield* Layer.build(serveRole("settler", EchoRpcs, Echo).pipe(Layer.provide(echo))).pipe(
     Effect.provideService(RoleTransport, transport),
     Effect.provide(logger)
@@ -93,16 +105,22 @@ const silent = (address: Address) =>
 
 /** A socket that nobody reads does not notice that it was closed. */
 const closed = (socket: Socket) =>
-  socket.closed ? Effect.void : Effect.callback<void>((resume) => void socket.resume().once("close", () => resume(Effect.void)))
+  socket.closed
+    ? Effect.void
+    : Effect.callback<void>((resume) => void socket.resume().once("close", () => resume(Effect.void)))
 
-const request = (id: number, tag: string, payload: unknown = null) => `${JSON.stringify({ _tag: "Request", id: `${id}`, tag, payload, headers: [] })}\n`
+const request = (id: number, tag: string, payload: unknown = null) =>
+  `${JSON.stringify({ _tag: "Request", id: `${id}`, tag, payload, headers: [] })}\n`
 
 describe("ND-2: bounds of a connection", () => {
   it.live("a thousand calls at once are all answered, and never more than the bound at a time", () =>
     Effect.gen(function*() {
       const { client, running } = yield* world()
       const texts = Array.from({ length: 1_000 }, (_, i) => `${i}`)
-      assert.deepStrictEqual(yield* Effect.forEach(texts, (text) => client.echo({ text }), { concurrency: "unbounded" }), texts)
+      assert.deepStrictEqual(
+        yield* Effect.forEach(texts, (text) => client.echo({ text }), { concurrency: "unbounded" }),
+        texts
+      )
       assert.isAtMost(running.most, maxCalls)
       assert.isAtLeast(running.most, 2)
     }).pipe(Effect.scoped))
@@ -112,7 +130,10 @@ describe("ND-2: bounds of a connection", () => {
       const { client, connect, waiting } = yield* world()
       yield* Effect.scoped(Effect.gen(function*() {
         const other = yield* connect
-        const waits = yield* Effect.forEach(Array.from({ length: 200 }), () => Effect.forkChild(other.wait(), { startImmediately: true }))
+        const waits = yield* Effect.forEach(
+          Array.from({ length: 200 }),
+          () => Effect.forkChild(other.wait(), { startImmediately: true })
+        )
         while ((yield* Ref.get(waiting)) < 200) yield* Effect.sleep("10 millis")
         assert.strictEqual(yield* other.echo({ text: "here" }), "here")
         yield* Fiber.interrupt(waits[0]!)
@@ -125,7 +146,9 @@ describe("ND-2: bounds of a connection", () => {
     Effect.gen(function*() {
       const { client, given } = yield* world()
       const first = yield* Deferred.make<void>()
-      const reader = yield* Effect.forkScoped(client.count().pipe(Stream.runForEach(() => Effect.andThen(Deferred.succeed(first, undefined), Effect.never))))
+      const reader = yield* Effect.forkScoped(
+        client.count().pipe(Stream.runForEach(() => Effect.andThen(Deferred.succeed(first, undefined), Effect.never)))
+      )
       yield* Deferred.await(first)
       yield* Effect.sleep("300 millis")
       assert.isBelow(yield* Ref.get(given), 40)
@@ -139,7 +162,8 @@ describe("ND-2: bounds of a connection", () => {
         const { address, client, given, running } = yield* world()
         const deaf = yield* Effect.provideService(raw(address), Scope.Scope, outlives)
         deaf.pause()
-        for (let id = 0; id < 20_000; id++) deaf.write(id % 100 === 0 ? request(id, "count") : request(id, "long", { length: 20_000 }))
+        for (let id = 0; id < 20_000; id++)
+          deaf.write(id % 100 === 0 ? request(id, "count") : request(id, "long", { length: 20_000 }))
         while (running.long === 0) yield* Effect.sleep("10 millis")
         yield* Effect.sleep("1 second")
         assert.isBelow(running.long, 2_000)
@@ -163,7 +187,10 @@ describe("ND-2: bounds of a connection", () => {
       send()
       yield* closed(socket)
       assert.isBelow(sent, 2 * maxMessage)
-      assert.match(logged.join("\n"), /a client of the settler sent a message of more than 16\.0 MiB; closing its connection/)
+      assert.match(
+        logged.join("\n"),
+        /a client of the settler sent a message of more than 16\.0 MiB; closing its connection/
+      )
       assert.strictEqual(yield* client.echo({ text: "fine" }), "fine")
     }).pipe(Effect.scoped))
 
@@ -201,7 +228,9 @@ describe("ND-2: bounds of a listener", () => {
       yield* soon(open, (n) => n <= 8)
       // A byte now and then does not make a handshake longer.
       const drip = yield* silent(address)
-      yield* Effect.forkScoped(Effect.sync(() => drip.destroyed || drip.write("\x16")).pipe(Effect.delay("100 millis"), Effect.forever))
+      yield* Effect.forkScoped(
+        Effect.sync(() => drip.destroyed || drip.write("\x16")).pipe(Effect.delay("100 millis"), Effect.forever)
+      )
       assert.strictEqual(yield* (yield* connect).echo({ text: "let in" }), "let in")
       yield* closed(drip)
       yield* soon(open, (n) => n === 0)
@@ -218,7 +247,9 @@ describe("ND-2: bounds of a listener", () => {
       yield* Effect.sleep("50 millis")
       const next = yield* raw(address)
       next.write(request(1, "echo", { text: "in" }))
-      const answer = yield* Effect.callback<string>((resume) => void next.once("data", (chunk: Buffer) => resume(Effect.succeed(chunk.toString()))))
+      const answer = yield* Effect.callback<string>((resume) =>
+        void next.once("data", (chunk: Buffer) => resume(Effect.succeed(chunk.toString())))
+      )
       assert.include(answer, `"in"`)
       assert.strictEqual(yield* client.echo({ text: "last" }), "last")
     }).pipe(Effect.scoped))
@@ -242,7 +273,9 @@ describe("ND-2: bounds of a listener", () => {
           const locate = Effect.succeed(address)
           const socket = yield* dial({ secret: key, locate, protocol })
           const attempts = [1, 2, 3].map(() => Effect.exit(Effect.scoped(socket.reader)))
-          yield* Effect.all(attempts).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => lines.push(String(message)))])))
+          yield* Effect.all(attempts).pipe(
+            Effect.provide(Logger.layer([Logger.make(({ message }) => lines.push(String(message)))]))
+          )
           assert.lengthOf(lines, 1)
           return lines[0]!.replace(`${address.host}:${address.port}`, "ADDRESS")
         })
@@ -250,7 +283,10 @@ describe("ND-2: bounds of a listener", () => {
         yield* told("lignum/9/settler"),
         "cannot connect to ADDRESS: it speaks version 1 of lignum's protocol and this process version 9: install the same release of lignum on both ends; retrying"
       )
-      assert.strictEqual(yield* told(protocolOf("barber")), "cannot connect to ADDRESS: it does not serve the barber; retrying")
+      assert.strictEqual(
+        yield* told(protocolOf("barber")),
+        "cannot connect to ADDRESS: it does not serve the barber; retrying"
+      )
       assert.strictEqual(
         yield* told(protocolOf("settler"), Redacted.make(new Uint8Array(32).fill(9))),
         "cannot connect to ADDRESS: it uses another secret, or is not lignum: copy its secret file to this machine; retrying"
@@ -262,10 +298,11 @@ describe("ND-2: bounds of a listener", () => {
       const { address, client, logged } = yield* world()
       for (const options of [{ maxVersion: "TLSv1.2", ciphers: "ALL" }, { minVersion: "TLSv1.3" }] as const) {
         const error = yield* Effect.callback<Error>((resume) =>
-          void connectTls({ ...address, ...options, rejectUnauthorized: false, ALPNProtocols: [protocolOf("settler")] }).once(
-            "error",
-            (error) => resume(Effect.succeed(error))
-          )
+          void connectTls({ ...address, ...options, rejectUnauthorized: false, ALPNProtocols: [protocolOf("settler")] })
+            .once(
+              "error",
+              (error) => resume(Effect.succeed(error))
+            )
         )
         assert.match(error.message, /alert|reset|hang up|disconnected/)
       }

@@ -97,7 +97,9 @@ describe("ND-2: roles over the memory transport", () => {
       const { client, serve } = yield* world
       const first = yield* serve(1n)
       const seen = yield* Ref.make<ReadonlyArray<bigint>>([])
-      yield* Effect.forkScoped(Stream.runForEach(client.changes(), (n) => Ref.update(seen, (all) => [...all, n])), { startImmediately: true })
+      yield* Effect.forkScoped(Stream.runForEach(client.changes(), (n) => Ref.update(seen, (all) => [...all, n])), {
+        startImmediately: true
+      })
       yield* TestClock.adjust("1 second")
       yield* Scope.close(first, Exit.void)
       yield* serve(2n)
@@ -111,7 +113,10 @@ describe("ND-2: roles over the memory transport", () => {
       yield* serve()
       const scope = yield* Scope.make()
       const other = Context.get(
-        yield* Effect.provideContext(Layer.buildWithScope(connectRole("settler", CounterRpcs, Counter), scope), transport),
+        yield* Effect.provideContext(
+          Layer.buildWithScope(connectRole("settler", CounterRpcs, Counter), scope),
+          transport
+        ),
         Counter
       )
       const call = yield* Effect.forkChild(other.wait(), { startImmediately: true })

@@ -36,20 +36,34 @@ const world = Effect.gen(function*() {
   const counter = (generation: bigint) =>
     Layer.succeed(Counter, {
       add: ({ by }) => by < 1n ? Effect.fail(new TooSmall({ least: 1n })) : Ref.updateAndGet(total, (n) => n + by),
-      wait: () => Effect.onInterrupt(Effect.andThen(Ref.update(begun, (n) => n + 1), Effect.never), () => Ref.update(interrupted, (n) => n + 1)),
+      wait: () =>
+        Effect.onInterrupt(
+          Effect.andThen(Ref.update(begun, (n) => n + 1), Effect.never),
+          () => Ref.update(interrupted, (n) => n + 1)
+        ),
       changes: () => Stream.concat(Stream.make(generation), Stream.never),
-      count: () => Stream.tap(Stream.fromIterable(Array.from({ length: 100_000 }, (_, i) => i)).pipe(Stream.rechunk(1)), () => Ref.update(given, (n) => n + 1))
+      count: () =>
+        Stream.tap(
+          Stream.fromIterable(Array.from({ length: 100_000 }, (_, i) => i)).pipe(Stream.rechunk(1)),
+          () => Ref.update(given, (n) => n + 1)
+        )
     })
   const { address, transport } = yield* SocketTransport.listening({ secret, at: loopback })
   /** Serves the counter until the scope that it answers is closed. */
   const serve = Effect.fnUntraced(function*(generation = 0n, on = transport) {
     const scope = yield* Scope.make()
-    yield* Layer.buildWithScope(serveRole("settler", CounterRpcs, Counter).pipe(Layer.provide(counter(generation))), scope).pipe(
+    yield* Layer.buildWithScope(
+      serveRole("settler", CounterRpcs, Counter).pipe(Layer.provide(counter(generation))),
+      scope
+    ).pipe(
       Effect.provideService(RoleTransport, on)
     )
     return scope
   })
-  const clientWith = (key: Secret, locate: Effect.Effect<Address, { readonly message: string }> = Effect.succeed(address)) =>
+  const clientWith = (
+    key: Secret,
+    locate: Effect.Effect<Address, { readonly message: string }> = Effect.succeed(address)
+  ) =>
     Layer.build(connectRole("settler", CounterRpcs, Counter)).pipe(
       Effect.provideService(RoleTransport, SocketTransport.connecting({ secret: key, locate })),
       Effect.map(Context.get(Counter))
@@ -57,7 +71,8 @@ const world = Effect.gen(function*() {
   return { total, interrupted, begun, given, address, serve, clientWith, client: yield* clientWith(secret) }
 })
 
-const soon = <A>(ref: Ref.Ref<A>, holds: (a: A) => boolean) => Ref.get(ref).pipe(Effect.delay("10 millis"), Effect.repeat({ until: holds }))
+const soon = <A>(ref: Ref.Ref<A>, holds: (a: A) => boolean) =>
+  Ref.get(ref).pipe(Effect.delay("10 millis"), Effect.repeat({ until: holds }))
 
 /** Everything that the other end says until it hangs up, at most for so long. */
 const told = (address: Address, say: (socket: Socket) => void) =>
@@ -118,7 +133,8 @@ describe("ND-2: roles over sockets", () => {
       const where = yield* Ref.make<Address | undefined>(undefined)
       const locate = Effect.flatMap(
         Ref.get(where),
-        (address) => address === undefined ? Effect.fail({ message: "it has not started yet" }) : Effect.succeed(address)
+        (address) =>
+          address === undefined ? Effect.fail({ message: "it has not started yet" }) : Effect.succeed(address)
       )
       const client = yield* clientWith(secret, locate)
       const seen = yield* Ref.make<ReadonlyArray<bigint>>([])
@@ -173,11 +189,16 @@ describe("ND-2: roles over sockets", () => {
         socket.on("error", () => undefined)
       })
       const port = yield* Effect.promise(() =>
-        new Promise<number>((resolve) => server.listen(0, "127.0.0.1", () => resolve((server.address() as AddressInfo).port)))
+        new Promise<number>((resolve) =>
+          server.listen(0, "127.0.0.1", () => resolve((server.address() as AddressInfo).port))
+        )
       )
       const client = yield* clientWith(secret, Effect.succeed({ host: "127.0.0.1", port }))
       const call = yield* Effect.forkChild(client.add({ by: 987_654_321n }), { startImmediately: true })
-      yield* Effect.suspend(() => Effect.succeed(heard)).pipe(Effect.delay("10 millis"), Effect.repeat({ until: (text) => text !== "" }))
+      yield* Effect.suspend(() => Effect.succeed(heard)).pipe(
+        Effect.delay("10 millis"),
+        Effect.repeat({ until: (text) => text !== "" })
+      )
       yield* Effect.sleep("200 millis")
       assert.include(heard, "lignum/1/settler", "what it wants is said openly")
       assert.notInclude(heard, "987654321")
@@ -219,11 +240,17 @@ it.live("a client warns of a server that hangs up in the handshake only when tha
   Effect.gen(function*() {
     let attempts = 0
     const server = createServer((socket) => socket.once("data", () => (attempts++, socket.destroy())))
-    yield* Effect.acquireRelease(Effect.callback((resume) => void server.listen(loopback, () => resume(Effect.void))), () => Effect.sync(() => server.close()))
+    yield* Effect.acquireRelease(
+      Effect.callback((resume) => void server.listen(loopback, () => resume(Effect.void))),
+      () => Effect.sync(() => server.close())
+    )
     const warnings = []
     const logger = Logger.layer([Logger.make(({ message }) => warnings.push([attempts, `${message}`]))])
     const locate = Effect.succeed({ ...loopback, port: (server.address() as AddressInfo).port })
-    yield* Effect.provideContext(SocketTransport.connecting({ secret, locate }).connect("settler"), yield* Layer.build(logger))
+    yield* Effect.provideContext(
+      SocketTransport.connecting({ secret, locate }).connect("settler"),
+      yield* Layer.build(logger)
+    )
     yield* until("it has tried three times", () => attempts >= 3)
     assert.match(warnings.join("\n"), /^2,cannot connect .* during the handshake[^\n]*$/)
   }).pipe(Effect.scoped))

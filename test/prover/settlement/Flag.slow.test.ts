@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * A whole node over a real chain that finds proving paid too little: real proofs earn it real reputation, its flag reaches the real
- * contract, and the sequencers read what comes of it.
+ * A whole node over a real chain that finds proving paid too little: real proofs earn it real reputation, its flag
+ * reaches the real contract, and the sequencers read what comes of it.
  */
 import { assert, layer } from "@effect/vitest"
 import { Effect, Layer, Option, Redacted, Stream } from "effect"
@@ -26,7 +26,12 @@ import { succeeds, until } from "../../support/until.ts"
 const ledger = fixedLedger("test", 2)
 
 /** One update makes a prover active here, and one prover is the quorum. No epoch ends by itself while the test runs. */
-const parameters = new ProtocolParameters({ ...defaultParameters, minUpdates: 1, signalCap: 10_000, signalEpoch: 10 * 24 * 3_600 })
+const parameters = new ProtocolParameters({
+  ...defaultParameters,
+  minUpdates: 1,
+  signalCap: 10_000,
+  signalEpoch: 10 * 24 * 3_600
+})
 
 const node = realNode("flag", ledger, {
   parameters,
@@ -50,20 +55,33 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
       const { deployment, l1, url } = scene
       const client = createPublicClient({ transport: http(url), cacheTime: 0 })
       const chain = createTestClient({ mode: "anvil", transport: http(url) })
-      const onL1 = Effect.promise(() => client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "multiplier" }))
+      const onL1 = Effect.promise(() =>
+        client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "multiplier" })
+      )
       const events = Effect.flatMap(l1.latest, ({ number }) => l1.events(deployment.block, number))
       const signals = makePriceSignals(parameters)
       yield* signals.follow.pipe(Effect.provide(Layer.provide(RollupView.layer, Alarms.layer)), Effect.forkScoped)
       const read = Effect.map(l1.latest, ({ timestamp }) => signals.multiplier(timestamp))
-      yield* until("the multiplier is read", Effect.flatMap(read, (multiplier) => multiplier === 1_000_000n ? Effect.void : Effect.fail(multiplier)), succeeds)
+      yield* until(
+        "the multiplier is read",
+        Effect.flatMap(read, (multiplier) => multiplier === 1_000_000n ? Effect.void : Effect.fail(multiplier)),
+        succeeds
+      )
 
-      // Without a bond, and before its first update, the contract would refuse the flag, and the node asks before it sends.
+      // Without a bond, and before its first update, the contract would refuse the flag, and the node asks before it
+      // sends.
       yield* startRoles()
       yield* flaggingIs({ _tag: "NotRegistered" })
-      assert.strictEqual((yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message, `L1 would refuse the call: FM3_NotRegistered(${l1.account})`)
+      assert.strictEqual(
+        (yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message,
+        `L1 would refuse the call: FM3_NotRegistered(${l1.account})`
+      )
       yield* joinTurns(scene, privateKeyToAccount(Redacted.value(l1Accounts.proverKey)))
       yield* flaggingIs({ _tag: "TooFewUpdates", updates: 0n, minUpdates: 1n })
-      assert.strictEqual((yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message, "L1 would refuse the call: FM3_NotActive(0, 1)")
+      assert.strictEqual(
+        (yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message,
+        "L1 would refuse the call: FM3_NotActive(0, 1)"
+      )
       assert.strictEqual(yield* l1.nextNonce, 1)
 
       yield* register(scene, ledger.checkpoint(2))
@@ -74,7 +92,10 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
         [true, 1n, 1_250_000n]
       )
       const gas = ledger.blocks.reduce((sum, { block }) => sum + block.header.proverGasUsed, 0n)
-      assert.isTrue(standing.reputation <= gas && standing.reputation > gas * 999n / 1_000n, "what it proved, a moment ago")
+      assert.isTrue(
+        standing.reputation <= gas && standing.reputation > gas * 999n / 1_000n,
+        "what it proved, a moment ago"
+      )
       const [flagged] = (yield* events).filter((event) => event._tag === "Flagged")
       assert.strictEqual(flagged?._tag === "Flagged" ? flagged.prover : "", l1.account)
       assert.strictEqual(yield* l1.nextNonce, 3, "a registration, an update and a flag")
@@ -83,7 +104,10 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
         "the flag is confirmed",
         Effect.flatMap(
           store.outgoing("flag", `${deployment.feeSignal}/${standing.epoch}`),
-          (found) => Option.isSome(found) && found.value.state === "confirmed" ? Effect.succeed(found.value) : Effect.fail("not yet")
+          (found) =>
+            Option.isSome(found) && found.value.state === "confirmed"
+              ? Effect.succeed(found.value)
+              : Effect.fail("not yet")
         ),
         succeeds
       )
@@ -94,19 +118,27 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
         succeeds
       )
 
-      // The next epoch has the next flag; then the node's books are good for nothing more, because its cost is what it is.
+      // The next epoch has the next flag; then the node's books are good for nothing more, because its cost is what it
+      // is.
       yield* Effect.promise(async () => {
         await chain.increaseTime({ seconds: parameters.signalEpoch })
         await chain.mine({ blocks: 1 })
       })
       yield* until(
         "L1 has raised the multiplier again",
-        Effect.flatMap(events, (all) => all.filter(({ _tag }) => _tag === "MultiplierRaised").length === 2 ? Effect.void : Effect.fail("not yet")),
+        Effect.flatMap(
+          events,
+          (all) =>
+            all.filter(({ _tag }) => _tag === "MultiplierRaised").length === 2 ? Effect.void : Effect.fail("not yet")
+        ),
         succeeds
       )
       assert.strictEqual(yield* onL1, 1_562_500n)
       assert.strictEqual(yield* l1.nextNonce, 4)
-      assert.strictEqual((yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message, `L1 would refuse the call: FM3_AlreadyFlagged(${standing.epoch + 1n})`)
+      assert.strictEqual(
+        (yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message,
+        `L1 would refuse the call: FM3_AlreadyFlagged(${standing.epoch + 1n})`
+      )
       yield* until(
         "the second raise is read",
         Effect.flatMap(read, (multiplier) => multiplier === 1_562_500n ? Effect.void : Effect.fail(multiplier)),

@@ -32,13 +32,26 @@ layer(services, { excludeTestServices: true })("redundancy on a real chain", (it
       const system = yield* ProofSystem
       const world = yield* freshWorld("redundancy", genesis, 1)
       const { l1 } = world
-      assert.deepStrictEqual(yield* l1.turn, { inFallback: false, index: 0, holder: Option.none(), endsAt: Option.none() })
+      assert.deepStrictEqual(yield* l1.turn, {
+        inFallback: false,
+        index: 0,
+        holder: Option.none(),
+        endsAt: Option.none()
+      })
       yield* joinTurns(world)
       const { checkpoints } = yield* registerChain(world, genesis, [headers[1]!])
-      const [a, b] = yield* Effect.all(blocks.map(({ witness }) => system.proveBlock(witness.sealed, prover, () => Effect.void)), { concurrency: "unbounded" })
+      const [a, b] = yield* Effect.all(
+        blocks.map(({ witness }) => system.proveBlock(witness.sealed, prover, () => Effect.void)),
+        { concurrency: "unbounded" }
+      )
       const proof = yield* mergeAll(system, prover, [a!, b!])
       const { statement } = proof
-      yield* send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: statement.proverFees })
+      yield* send(world, {
+        address: world.deployment.vault,
+        abi: rewardVaultAbi,
+        functionName: "fund",
+        value: statement.proverFees
+      })
       const registeredAt = (yield* l1.latest).timestamp
       const race = yield* l1.turn
       assert.isFalse(race.inFallback)
@@ -64,7 +77,10 @@ layer(services, { excludeTestServices: true })("redundancy on a real chain", (it
       assert.strictEqual(yield* l1.totalReputation, statement.proverGas)
 
       // The holder proves the first block itself, and has the second from the winner.
-      const own = yield* mergeAll(system, prover, [yield* system.proveBlock(blocks[0]!.witness.sealed, holder, () => Effect.void), b!])
+      const own = yield* mergeAll(system, prover, [
+        yield* system.proveBlock(blocks[0]!.witness.sealed, holder, () => Effect.void),
+        b!
+      ])
       const redundantOf = Effect.fnUntraced(function*(each: Proof) {
         return {
           transition,
@@ -77,20 +93,38 @@ layer(services, { excludeTestServices: true })("redundancy on a real chain", (it
       const redundant = yield* redundantOf(own)
       const copy = yield* redundantOf(proof)
       assert.match((yield* Effect.flip(l1.dryRun({ kind: "redundant", redundant }))).message, /RW4_NotYourTurn/)
-      const request = { address: world.deployment.stateUpdate, abi: stateUpdateAbi, functionName: "submitRedundant" } as const
+      const request = {
+        address: world.deployment.stateUpdate,
+        abi: stateUpdateAbi,
+        functionName: "submitRedundant"
+      } as const
       const copied = Effect.tryPromise({
-        try: () => createPublicClient({ transport: http(world.url) }).simulateContract({ ...request, args: [encodeRedundant(copy)], account: holder }),
+        try: () =>
+          createPublicClient({ transport: http(world.url) }).simulateContract({
+            ...request,
+            args: [encodeRedundant(copy)],
+            account: holder
+          }),
         catch: String
       })
       assert.match(yield* Effect.flip(copied), /RW4_NothingEarned/)
       yield* send(world, { ...request, args: [encodeRedundant(redundant)] })
       const latest = (yield* l1.latest).number
-      const proven = (yield* l1.events(latest, latest)).find((event): event is RedundancyProven => event._tag === "RedundancyProven")!
+      const proven = (yield* l1.events(latest, latest)).find((event): event is RedundancyProven =>
+        event._tag === "RedundancyProven"
+      )!
       const { shares, total } = redundantEarnings(transition, redundant.provers)
-      assert.deepStrictEqual([shares[0], shares[1], total], [opened.shares[0]! as bigint, 0n, opened.shares[0]! as bigint])
+      assert.deepStrictEqual(
+        [shares[0], shares[1], total],
+        [opened.shares[0]! as bigint, 0n, opened.shares[0]! as bigint]
+      )
       assert.strictEqual(proven.earned, total)
       assert.strictEqual(yield* l1.creditOf(holder), total)
-      assert.strictEqual((yield* l1.reputationOf(holder)).reputation, 0n, "the work counted for the provers of the update")
+      assert.strictEqual(
+        (yield* l1.reputationOf(holder)).reputation,
+        0n,
+        "the work counted for the provers of the update"
+      )
       assert.strictEqual(yield* l1.redundancyClaim(statement.to.hash), 0n, "it is taken once")
     }).pipe(Effect.scoped))
 })

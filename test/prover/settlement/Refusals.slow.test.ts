@@ -51,10 +51,15 @@ const services = Scene.layer.pipe(
   Layer.provideMerge(NodeServices.layer)
 )
 
-const dryRun = ({ l1 }: Effect.Success<ReturnType<typeof freshWorld>>, update: Update) => l1.dryRun({ kind: "update", update })
+const dryRun = ({ l1 }: Effect.Success<ReturnType<typeof freshWorld>>, update: Update) =>
+  l1.dryRun({ kind: "update", update })
 
 /** The custom error that a call to the registry ends with. */
-const registryRefusal = (world: Effect.Success<ReturnType<typeof freshWorld>>, checkpoint: Checkpoint, certificate = certify(world, checkpoint)) =>
+const registryRefusal = (
+  world: Effect.Success<ReturnType<typeof freshWorld>>,
+  checkpoint: Checkpoint,
+  certificate = certify(world, checkpoint)
+) =>
   Effect.promise(async () => {
     const client = createPublicClient({ transport: http(world.url) })
     const call = client.simulateContract({
@@ -68,7 +73,9 @@ const registryRefusal = (world: Effect.Success<ReturnType<typeof freshWorld>>, c
       ]
     })
     return call.then(() => "nothing", (error: unknown) => {
-      const reverted = error instanceof BaseError ? error.walk((each) => each instanceof ContractFunctionRevertedError) : null
+      const reverted = error instanceof BaseError
+        ? error.walk((each) => each instanceof ContractFunctionRevertedError)
+        : null
       return reverted instanceof ContractFunctionRevertedError ? reverted.data?.errorName : String(error)
     })
   })
@@ -124,7 +131,10 @@ layer(services, { excludeTestServices: true })("bad input is refused by the cont
       const system = yield* ProofSystem
       const two = yield* mergeAll(system, prover, [proofs[0], proofs[1]])
       const flipped = (hex: HexBytes) => (hex.slice(0, -1) + (parseInt(hex.at(-1)!, 16) ^ 1).toString(16)) as HexBytes
-      assert.strictEqual((yield* Effect.flip(system.verify(new Proof({ ...two, bytes: flipped(two.bytes) }))))._tag, "ProofInvalid")
+      assert.strictEqual(
+        (yield* Effect.flip(system.verify(new Proof({ ...two, bytes: flipped(two.bytes) }))))._tag,
+        "ProofInvalid"
+      )
       const update = yield* updateOf(system, prover, two, checkpoints.slice(0, 1))
       const refused = yield* Effect.flip(dryRun(world, { ...update, proof: flipped(update.proof) }))
       assert.match(refused.message, /ST3_(PointInvalid|ProofInvalid)/)
@@ -138,10 +148,15 @@ layer(services, { excludeTestServices: true })("bad input is refused by the cont
       const [first, ...rest] = two.statement.leaves
       const stolen = new Proof({
         ...two,
-        statement: new Statement({ from: two.statement.from, leaves: [new Leaf({ ...first, prover: stranger }), ...rest] })
+        statement: new Statement({
+          from: two.statement.from,
+          leaves: [new Leaf({ ...first, prover: stranger }), ...rest]
+        })
       })
       assert.strictEqual((yield* Effect.flip(system.verify(stolen)))._tag, "ProofInvalid")
-      const refused = yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, stolen, checkpoints.slice(0, 1))))
+      const refused = yield* Effect.flip(
+        dryRun(world, yield* updateOf(system, prover, stolen, checkpoints.slice(0, 1)))
+      )
       assert.match(refused.message, /ST3_ProofInvalid/)
     }))
 
@@ -150,12 +165,18 @@ layer(services, { excludeTestServices: true })("bad input is refused by the cont
       const { checkpoints, proofs, world } = yield* Scene
       const system = yield* ProofSystem
       const three = yield* mergeAll(system, prover, [proofs[0], proofs[1], proofs[2]])
-      const plan = planUpdate(three.statement.from, checkpoints.slice(0, 1), [three], { blocksPerUpdate: 1, maxBlocks: 8 }, true)
+      const plan = planUpdate(three.statement.from, checkpoints.slice(0, 1), [three], {
+        blocksPerUpdate: 1,
+        maxBlocks: 8
+      }, true)
       assert.isTrue(Result.isFailure(plan))
       const refused = yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, three, checkpoints.slice(0, 1))))
       assert.match(refused.message, /ST2_NotContinued/)
       // A checkpoint that does continue it is no help without the proof of ancestry.
-      assert.match((yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, three, checkpoints)))).message, /ST3_/)
+      assert.match(
+        (yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, three, checkpoints)))).message,
+        /ST3_/
+      )
     }))
 
   it.effect("ST-2: an update towards a checkpoint that is not registered", () =>
@@ -164,14 +185,20 @@ layer(services, { excludeTestServices: true })("bad input is refused by the cont
       const system = yield* ProofSystem
       const invented = new Checkpoint({ ...checkpoints[0]!, stateRoot: StateRoot.make(toHex32(1n)) })
       const two = yield* mergeAll(system, prover, [proofs[0], proofs[1]])
-      assert.match((yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, two, [invented])))).message, /ST2_CheckpointUnknown/)
+      assert.match(
+        (yield* Effect.flip(dryRun(world, yield* updateOf(system, prover, two, [invented])))).message,
+        /ST2_CheckpointUnknown/
+      )
     }))
 
   it.effect("CP-1: a checkpoint off the chain", () =>
     Effect.gen(function*() {
       const { world } = yield* Scene
       const system = yield* ProofSystem
-      const sibling = checkpointOf(genesisCheckpoint({ number: genesis.number, hash: genesis.hash } as never, genesis.stateRoot), headers[2]!)
+      const sibling = checkpointOf(
+        genesisCheckpoint({ number: genesis.number, hash: genesis.hash } as never, genesis.stateRoot),
+        headers[2]!
+      )
       assert.strictEqual(yield* registryRefusal(world, sibling), "CP1_ParentIsNotHead")
       const orphan = new Checkpoint({ ...sibling, parent: CheckpointId.make(toHex32(9n)) })
       assert.strictEqual(yield* registryRefusal(world, orphan), "CP1_ParentIsNotHead")
@@ -205,6 +232,9 @@ layer(services, { excludeTestServices: true })("bad input is refused by the cont
 
 describe("the scene", () => {
   it("is over blocks of one chain", () => {
-    assert.deepStrictEqual(headers.map(({ parentHash }) => parentHash), [genesis, ...headers].slice(0, 4).map(({ hash }) => hash))
+    assert.deepStrictEqual(
+      headers.map(({ parentHash }) => parentHash),
+      [genesis, ...headers].slice(0, 4).map(({ hash }) => hash)
+    )
   })
 })

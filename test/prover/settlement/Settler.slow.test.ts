@@ -53,7 +53,8 @@ const creditsOf = Effect.fnUntraced(function*(world: Parameters<typeof allEvents
   return (yield* allEvents(world)).filter((event): event is Credited => event._tag === "Credited")
 })
 
-const sumOf = (credits: ReadonlyArray<Credited>, kind: string) => credits.filter((credit) => credit.kind === kind).reduce((sum, { amount }) => sum + amount, 0n)
+const sumOf = (credits: ReadonlyArray<Credited>, kind: string) =>
+  credits.filter((credit) => credit.kind === kind).reduce((sum, { amount }) => sum + amount, 0n)
 
 describe("redundancy turns", () => {
   it.live("RW-4: what others were paid for is proven once more, credited, checked and drawn", () =>
@@ -63,11 +64,17 @@ describe("redundancy turns", () => {
       yield* rivalSettles(world, yield* registerCheckpoint(world, 2))
       const node = yield* startNode(world)
       const proven = yield* eventOf(world, "RedundancyProven")
-      const due = [1, 2].reduce((sum, number) => sum + splitPot(Wei.make(potOf(number)), redundancyPays.shares, false).redundancy, 0n)
+      const due = [1, 2].reduce(
+        (sum, number) => sum + splitPot(Wei.make(potOf(number)), redundancyPays.shares, false).redundancy,
+        0n
+      )
       assert.deepStrictEqual([proven.holder, proven.earned as bigint], [prover, due])
       const said = Effect.flatMap(
         booksHold(world, node, 2),
-        (report) => report.claiming._tag === "TooLittle" && report.claiming.claimAtLeast === 10n ** 18n ? Effect.succeed(report) : Effect.fail(report.claiming)
+        (report) =>
+          report.claiming._tag === "TooLittle" && report.claiming.claimAtLeast === 10n ** 18n
+            ? Effect.succeed(report)
+            : Effect.fail(report.claiming)
       )
       const { claimable, credited } = (yield* until("the auditor reports the credit", said, succeeds)).own
       assert.deepStrictEqual([claimable, credited], [due, due])
@@ -125,7 +132,10 @@ describe("a node whose prover's key is on another machine", () => {
       const claimed = yield* eventOf(world, "Claimed")
       assert.deepStrictEqual([submitter, claimed.account], [prover, prover])
       yield* booksHold({ ...world, l1 }, node, 2)
-      assert.deepStrictEqual([l1.sender, yield* world.l1.nextNonce, yield* l1.nextNonce], [toAddress(account.address), 0, 2])
+      assert.deepStrictEqual(
+        [l1.sender, yield* world.l1.nextNonce, yield* l1.nextNonce],
+        [toAddress(account.address), 0, 2]
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
   it.live("RW-7: its books match the prover's credit on L1 before it is claimed", () =>
@@ -156,11 +166,15 @@ describe("turns", () => {
       yield* booksHold(world, node, 2)
       const credits = yield* creditsOf(world)
       assert.strictEqual(sumOf(credits, "bounty"), bounty as bigint)
-      assert.isTrue(bounty > defaultParameters.fallbackBounty / 2n && bounty < defaultParameters.fallbackBounty, "a minute of the turn was over")
+      assert.isTrue(
+        bounty > defaultParameters.fallbackBounty / 2n && bounty < defaultParameters.fallbackBounty,
+        "a minute of the turn was over"
+      )
       const bonus = sumOf(credits, "bonus")
       // Of two blocks, 75 % of what four and a half of twelve hours make of the cap.
       assert.isTrue(
-        bonus > (2n * 75n * defaultParameters.bonusCap * 45n) / 12_000n && bonus < (2n * 75n * defaultParameters.bonusCap * 46n) / 12_000n,
+        bonus > (2n * 75n * defaultParameters.bonusCap * 45n) / 12_000n &&
+          bonus < (2n * 75n * defaultParameters.bonusCap * 46n) / 12_000n,
         `${bonus}`
       )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
@@ -173,15 +187,24 @@ describe("turns", () => {
       yield* setBaseFee(world, 100n * gwei)
       yield* warp(world, 5 * hour + 60)
       const node = yield* startNode(world)
-      const leaves = [1, 2].reduce((sum, number) => sum + splitPot(Wei.make(potOf(number)), defaultParameters.shares, false).leaf, 0n)
-      yield* settlerIs(node, { _tag: "Held", hold: { _tag: "GasTooDear", bound: { _tag: "Earnings", earned: leaves } } })
+      const leaves = [1, 2].reduce(
+        (sum, number) => sum + splitPot(Wei.make(potOf(number)), defaultParameters.shares, false).leaf,
+        0n
+      )
+      yield* settlerIs(node, {
+        _tag: "Held",
+        hold: { _tag: "GasTooDear", bound: { _tag: "Earnings", earned: leaves } }
+      })
       assert.strictEqual(yield* world.l1.nextNonce, 0)
       yield* setBaseFee(world, gwei)
       const { holder, submitter } = yield* eventOf(world, "UpdatedInTurn")
       assert.deepStrictEqual([holder, submitter], [rival, prover])
       yield* booksHold(world, node, 2)
       const credits = yield* creditsOf(world)
-      assert.deepStrictEqual([sumOf(credits, "leaf"), sumOf(credits, "submission"), sumOf(credits, "bounty")], [leaves, 0n, 0n])
+      assert.deepStrictEqual(
+        [sumOf(credits, "leaf"), sumOf(credits, "submission"), sumOf(credits, "bounty")],
+        [leaves, 0n, 0n]
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })
 
@@ -224,7 +247,16 @@ describe("undoing", () => {
       const { l1 } = world
       const checkpoint = yield* registerCheckpoint(world, 2)
       const { bytes, statement } = proofBy(prover, 1)
-      const update = { statement, submitter: prover, tooFew: 0, system: 1, mergers: [], checkpoints: [checkpoint], ancestry: [], proof: bytes } as const
+      const update = {
+        statement,
+        submitter: prover,
+        tooFew: 0,
+        system: 1,
+        mergers: [],
+        checkpoints: [checkpoint],
+        ancestry: [],
+        proof: bytes
+      } as const
       const call = { kind: "update", update } as const
       const fees = (price: bigint) => ({ maxFeePerGas: price * gwei, maxPriorityFeePerGas: price * gwei })
       yield* setAutomine(world, false)
@@ -236,7 +268,11 @@ describe("undoing", () => {
       yield* l1.send(nothing)
       yield* setAutomine(world, true)
       yield* warp(world, 1)
-      const receipt = yield* until("the cancellation has a receipt", Effect.flatMap(l1.receipt(nothing.hash), Effect.fromOption), succeeds)
+      const receipt = yield* until(
+        "the cancellation has a receipt",
+        Effect.flatMap(l1.receipt(nothing.hash), Effect.fromOption),
+        succeeds
+      )
       assert.deepStrictEqual([receipt.succeeded, receipt.gasUsed], [true, 21_000n])
       assert.isTrue(Option.isNone(yield* l1.receipt(signed.hash)))
       // Whoever proves nothing new is refused, though the contract would take it without an error.
@@ -245,6 +281,9 @@ describe("undoing", () => {
       const next = yield* l1.sign(call, signed.nonce + 1, 600_000n, l1.feesOf(signed))
       assert.match((yield* Effect.flip(l1.dryRunSigned(next))).message, /AlreadyProven\(1, 2\)/)
       // A block that has used the nonce may refuse the call because of that very transaction.
-      assert.strictEqual(yield* l1.dryRunSigned(yield* l1.sign(call, signed.nonce, 600_000n, l1.feesOf(signed))), 500_000n)
+      assert.strictEqual(
+        yield* l1.dryRunSigned(yield* l1.sign(call, signed.nonce, 600_000n, l1.feesOf(signed))),
+        500_000n
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })

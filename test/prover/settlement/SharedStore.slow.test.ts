@@ -21,7 +21,19 @@ import { Store } from "../../../src/prover/store/Store.ts"
 import { connectionsTo } from "../store/connections.ts"
 import { activityOf } from "../roles/outboxState.ts"
 import { databases } from "../store/databases.ts"
-import { allEvents, gwei, prover, proofBy, registerCheckpoint, rivalSettles, setAutomine, setBaseFee, settlerWorld, startNode, warp } from "./settlerWorld.ts"
+import {
+  allEvents,
+  gwei,
+  prover,
+  proofBy,
+  registerCheckpoint,
+  rivalSettles,
+  setAutomine,
+  setBaseFee,
+  settlerWorld,
+  startNode,
+  warp
+} from "./settlerWorld.ts"
 import { succeeds, until } from "../../support/until.ts"
 import { soleStore } from "../store/soleStore.ts"
 
@@ -61,7 +73,8 @@ const settlerOn = Effect.fnUntraced(function*(host: Context.Context<Database>, {
 })
 
 /** Steps until nothing is on its way. */
-const untilDone = <E, R>(advance: Effect.Effect<boolean, E, R>) => Effect.repeat(advance, { while: (more) => more, schedule: Schedule.spaced("50 millis") })
+const untilDone = <E, R>(advance: Effect.Effect<boolean, E, R>) =>
+  Effect.repeat(advance, { while: (more) => more, schedule: Schedule.spaced("50 millis") })
 
 /** The update by one block that this prover proved. */
 const updateBy = (number: number, checkpoint: Checkpoint): Intent => {
@@ -69,7 +82,16 @@ const updateBy = (number: number, checkpoint: Checkpoint): Intent => {
   return {
     call: {
       kind: "update",
-      update: { statement, submitter: prover, tooFew: 0, system: 1, mergers: [], checkpoints: [checkpoint], ancestry: [], proof: bytes }
+      update: {
+        statement,
+        submitter: prover,
+        tooFew: 0,
+        system: 1,
+        mergers: [],
+        checkpoints: [checkpoint],
+        ancestry: [],
+        proof: bytes
+      }
     },
     key: `to ${number}`,
     subject: `the update to block ${number}`,
@@ -80,9 +102,11 @@ const updateBy = (number: number, checkpoint: Checkpoint): Intent => {
   }
 }
 
-const updatesOf = (world: World) => Effect.map(allEvents(world), (events) => events.filter(({ _tag }) => _tag === "StateUpdated").length)
+const updatesOf = (world: World) =>
+  Effect.map(allEvents(world), (events) => events.filter(({ _tag }) => _tag === "StateUpdated").length)
 
-const isFencedOff = (exit: Exit.Exit<unknown, unknown>) => Exit.isFailure(exit) && Cause.squash(exit.cause) instanceof FencedOff
+const isFencedOff = (exit: Exit.Exit<unknown, unknown>) =>
+  Exit.isFailure(exit) && Cause.squash(exit.cause) instanceof FencedOff
 
 for (const database of databases()) {
   describe(`a settler on a store in ${database.name}`, { tags: database.tags }, () => {
@@ -94,7 +118,9 @@ for (const database of databases()) {
         const former = yield* a!.leases.take("settler", "a", { host: "10.0.0.1", port: 1 })
         const asFormer = Effect.provideService(Fence, former.fence)
         yield* setAutomine(world, false)
-        yield* Effect.all([a!, b!, a!, b!].map(({ offer }) => Effect.exit(offer(updateBy(1, checkpoint)))), { concurrency: "unbounded" })
+        yield* Effect.all([a!, b!, a!, b!].map(({ offer }) => Effect.exit(offer(updateBy(1, checkpoint)))), {
+          concurrency: "unbounded"
+        })
         assert.strictEqual((yield* b!.store.allOutgoing).length, 1)
         yield* asFormer(a!.advance)
 
@@ -102,7 +128,9 @@ for (const database of databases()) {
         const asPresent = Effect.provideService(Fence, present.fence)
         // A replacement is due by then.
         yield* Effect.sleep("300 millis")
-        const [zombie] = yield* Effect.all([Effect.exit(asFormer(a!.advance)), asPresent(b!.advance)], { concurrency: "unbounded" })
+        const [zombie] = yield* Effect.all([Effect.exit(asFormer(a!.advance)), asPresent(b!.advance)], {
+          concurrency: "unbounded"
+        })
         assert.isTrue(isFencedOff(zombie), "it may not replace what it sent")
         yield* setAutomine(world, true)
         yield* warp(world, 1)
@@ -142,13 +170,22 @@ for (const database of databases()) {
           "the replacement waits at the stop-loss",
           Effect.andThen(
             advance,
-            Effect.flatMap(waits, (said) => /replacement at a higher fee waits: gas at .* stop-loss of 20 gwei/.test(said) ? Effect.void : Effect.fail(said))
+            Effect.flatMap(
+              waits,
+              (said) =>
+                /replacement at a higher fee waits: gas at .* stop-loss of 20 gwei/.test(said)
+                  ? Effect.void
+                  : Effect.fail(said)
+            )
           ),
           succeeds
         )
         const prices = yield* priceOfAll
         assert.isAtLeast(prices.length, 2)
-        assert.isTrue(prices.every((price, i) => price <= maxFeePerGas && (i === 0 || 8n * price >= 9n * prices[i - 1]!)), `${prices}`)
+        assert.isTrue(
+          prices.every((price, i) => price <= maxFeePerGas && (i === 0 || 8n * price >= 9n * prices[i - 1]!)),
+          `${prices}`
+        )
         assert.strictEqual((yield* Effect.flip(offer(updateBy(2, checkpoint))))._tag, "OutboxBusy")
         yield* setBaseFee(world, gwei)
         yield* setAutomine(world, true)
@@ -160,7 +197,10 @@ for (const database of databases()) {
         yield* offer(updateBy(2, checkpoint))
         yield* rivalSettles(world, checkpoint)
         yield* advance.pipe(untilDone)
-        assert.deepStrictEqual([yield* store.inFlight, yield* l1.nextNonce, yield* updatesOf(world)], [Option.none(), 2, 2])
+        assert.deepStrictEqual(
+          [yield* store.inFlight, yield* l1.nextNonce, yield* updatesOf(world)],
+          [Option.none(), 2, 2]
+        )
         assert.strictEqual((yield* Effect.flip(offer(updateBy(2, checkpoint))))._tag, "CallRefused")
       }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
   })
@@ -173,22 +213,43 @@ for (const database of databases()) {
         yield* registerCheckpoint(world, 2)
         yield* setBaseFee(world, gwei)
         yield* setAutomine(world, false)
-        const { node } = yield* startNode(world, { auditing: { claimAtLeast: 1n, claimGasShare: 1n }, database: connectionsTo(yield* database.fresh) })
+        const { node } = yield* startNode(world, {
+          auditing: { claimAtLeast: 1n, claimGasShare: 1n },
+          database: connectionsTo(yield* database.fresh)
+        })
         const lineOnce = (
-          holds: (line: { readonly expected: bigint; readonly credited: bigint; readonly claimable: bigint; readonly claimed: bigint }) => boolean
+          holds: (
+            line: {
+              readonly expected: bigint
+              readonly credited: bigint
+              readonly claimable: bigint
+              readonly claimed: bigint
+            }
+          ) => boolean
         ) =>
           until(
             `the books show ${holds}`,
             Effect.gen(function*() {
-              const report = yield* Effect.flatMap(Stream.runHead(Context.get(node, RewardAuditor).changes()), Effect.fromOption)
+              const report = yield* Effect.flatMap(
+                Stream.runHead(Context.get(node, RewardAuditor).changes()),
+                Effect.fromOption
+              )
               assert.deepStrictEqual([report.compared, report.differences], [true, []])
               const line = report.own
               return holds(line) ? line : yield* Effect.fail(report)
             }),
             succeeds
           )
-        const update = yield* until("the update is stored", Effect.flatMap(Context.get(node, Store).inFlight, Effect.fromOption), succeeds)
-        yield* until("L1 knows the update", Effect.flatMap(world.l1.knows(update.id), (known) => known ? Effect.void : Effect.fail("it is not sent")), succeeds)
+        const update = yield* until(
+          "the update is stored",
+          Effect.flatMap(Context.get(node, Store).inFlight, Effect.fromOption),
+          succeeds
+        )
+        yield* until(
+          "L1 knows the update",
+          Effect.flatMap(world.l1.knows(update.id), (known) => known ? Effect.void : Effect.fail("it is not sent")),
+          succeeds
+        )
         // A block that it offers too little for.
         yield* setBaseFee(world, 100n * gwei)
         const before = yield* lineOnce(({ expected }) => expected > 0n)
@@ -196,9 +257,15 @@ for (const database of databases()) {
         yield* setBaseFee(world, gwei)
         yield* setAutomine(world, true)
         const earned = yield* lineOnce(({ credited }) => credited > 0n)
-        assert.deepStrictEqual([earned.expected, earned.credited, earned.claimable + earned.claimed], [0n, before.expected, before.expected])
+        assert.deepStrictEqual(
+          [earned.expected, earned.credited, earned.claimable + earned.claimed],
+          [0n, before.expected, before.expected]
+        )
         const drawn = yield* lineOnce(({ claimed }) => claimed > 0n)
-        assert.deepStrictEqual([drawn.expected, drawn.credited, drawn.claimable, drawn.claimed], [0n, before.expected, 0n, before.expected])
+        assert.deepStrictEqual(
+          [drawn.expected, drawn.credited, drawn.claimable, drawn.claimed],
+          [0n, before.expected, 0n, before.expected]
+        )
         assert.strictEqual(yield* world.l1.nextNonce, 2, "the update and the claim")
       }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
   })

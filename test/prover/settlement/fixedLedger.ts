@@ -23,10 +23,15 @@ export const fixedLedger = (seed: string, count: number) => {
       checkpointOf(parent, blocks[number - 1]!.block.header),
     layer: Layer.succeed(LedgerSource, {
       genesis: Effect.succeed(genesis),
-      blocks: (from) => Stream.fromIterable([genesis, ...blocks.map(({ block }) => block.header)].slice(from)).pipe(Stream.concat(Stream.never)),
+      blocks: (from) =>
+        Stream.fromIterable([genesis, ...blocks.map(({ block }) => block.header)].slice(from)).pipe(
+          Stream.concat(Stream.never)
+        ),
       witness: (number) => {
         const made = blocks[number - 1]
-        return made === undefined ? Effect.fail(new LedgerUnavailable({ number, reason: "not made yet" })) : Effect.succeed(made.witness.sealed)
+        return made === undefined
+          ? Effect.fail(new LedgerUnavailable({ number, reason: "not made yet" }))
+          : Effect.succeed(made.witness.sealed)
       },
       checkpoints: () => Stream.never
     })

@@ -27,7 +27,10 @@ export class Scene extends Context.Service<Scene, World>()("test/Scene") {}
 export const realNode = (
   seed: string,
   ledger: ReturnType<typeof fixedLedger>,
-  { fees, parameters = defaultParameters }: { readonly parameters?: ProtocolParameters; readonly fees?: Partial<FeeOptions> } = {}
+  { fees, parameters = defaultParameters }: {
+    readonly parameters?: ProtocolParameters
+    readonly fees?: Partial<FeeOptions>
+  } = {}
 ) => {
   const scene = Layer.effectContext(Effect.gen(function*() {
     const made = yield* freshWorld(seed, ledger.genesis, 1, undefined, parameters)

@@ -1,6 +1,6 @@
 /**
- * A node over the real contracts on a real chain, with proofs that take no time: the verifier on this chain takes any. What is under
- * test is what the node does on L1, and what the contracts answer.
+ * A node over the real contracts on a real chain, with proofs that take no time: the verifier on this chain takes any.
+ * What is under test is what the node does on L1, and what the contracts answer.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert } from "@effect/vitest"
@@ -102,7 +102,8 @@ const instantProofs = Layer.effect(
       verify: () => Effect.void,
       verifyAncestry: () => Effect.void,
       mergersOf: () => [],
-      proveForL1: ({ ancestry, proof }) => Effect.succeed((ancestry === undefined ? proof.bytes : `${proof.bytes}${ancestry.bytes.slice(2)}`) as never),
+      proveForL1: ({ ancestry, proof }) =>
+        Effect.succeed((ancestry === undefined ? proof.bytes : `${proof.bytes}${ancestry.bytes.slice(2)}`) as never),
       verifyForL1: () => Effect.void
     })
   })
@@ -116,7 +117,9 @@ const testClient = ({ url }: Pick<World, "url">) => createTestClient({ mode: "an
 /** The contracts on a fresh chain, with pots for all blocks. */
 export const settlerWorld = Effect.fnUntraced(function*(parameters: ProtocolParameters = defaultParameters) {
   const world = yield* freshWorld("settler", genesis, 1, undefined, parameters)
-  yield* Effect.promise(() => testClient(world).setCode({ address: world.deployment.proofSystems.groth16!.verifier, bytecode: takesAnything }))
+  yield* Effect.promise(() =>
+    testClient(world).setCode({ address: world.deployment.proofSystems.groth16!.verifier, bytecode: takesAnything })
+  )
   yield* send(world, {
     address: world.deployment.vault,
     abi: rewardVaultAbi,
@@ -141,7 +144,8 @@ export const settlerWorldOn = Effect.fnUntraced(function*(client) {
 type SettlerWorld = Effect.Success<ReturnType<typeof settlerWorld>>
 
 /** Pays into the protocol reserve. */
-export const endow = (world: World, value: bigint) => send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "endow", value })
+export const endow = (world: World, value: bigint) =>
+  send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "endow", value })
 
 /** L1's clock moves on. */
 export const warp = (world: World, seconds: number) =>
@@ -170,10 +174,25 @@ export const registerCheckpoint = Effect.fnUntraced(function*(world: World, numb
 /** The rival settles the first two blocks, which it proved. */
 export const rivalSettles = Effect.fnUntraced(function*(world: World, checkpoint: Checkpoint) {
   const { bytes, statement } = joined(proofBy(rival, 1), proofBy(rival, 2))
-  const update = { statement, submitter: rival, tooFew: 0, system: 1, mergers: [], checkpoints: [checkpoint], ancestry: [], proof: bytes } as const
+  const update = {
+    statement,
+    submitter: rival,
+    tooFew: 0,
+    system: 1,
+    mergers: [],
+    checkpoints: [checkpoint],
+    ancestry: [],
+    proof: bytes
+  } as const
   // An estimate has no margin, and L1 includes the update at another time and base fee.
   const gas = 1_000_000n
-  yield* send(world, { address: world.deployment.stateUpdate, abi: stateUpdateAbi, functionName: "submit", args: [encodeUpdate(update)], gas })
+  yield* send(world, {
+    address: world.deployment.stateUpdate,
+    abi: stateUpdateAbi,
+    functionName: "submit",
+    args: [encodeUpdate(update)],
+    gas
+  })
 })
 
 /** Starts a node; it runs until the scope closes. */
@@ -235,20 +254,27 @@ export const eventOf = <Tag extends L1Event["_tag"]>(world: World, tag: Tag) =>
     `L1 has the event ${tag}`,
     Effect.flatMap(
       allEvents(world),
-      (events) => Effect.fromNullishOr(events.find((event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag))
+      (events) =>
+        Effect.fromNullishOr(
+          events.find((event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag)
+        )
     ),
     succeeds
   )
 
 const now = <A, E>(stream: Stream.Stream<A, E>) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
 
-export const statusOf = ({ node }: Node) => Effect.provideContext(Effect.flatMap(Settler, (settler) => now(settler.changes())), node)
+export const statusOf = ({ node }: Node) =>
+  Effect.provideContext(Effect.flatMap(Settler, (settler) => now(settler.changes())), node)
 
 /** Waits until the settler is in a state. */
 export const settlerIs = (node: Node, expected: Expected) =>
   until(
     `the settler is ${expected._tag}`,
-    Effect.flatMap(statusOf(node), ({ activity }) => isDoing(activity, expected) ? Effect.succeed(activity) : Effect.fail(activity)),
+    Effect.flatMap(
+      statusOf(node),
+      ({ activity }) => isDoing(activity, expected) ? Effect.succeed(activity) : Effect.fail(activity)
+    ),
     succeeds
   )
 
@@ -256,7 +282,10 @@ export const settlerIs = (node: Node, expected: Expected) =>
 export const turnIs = (node: Node, expected: Expected) =>
   until(
     `the turn is ${expected._tag}`,
-    Effect.flatMap(statusOf(node), ({ redundancy }) => isDoing(redundancy?.activity, expected) ? Effect.void : Effect.fail(redundancy)),
+    Effect.flatMap(
+      statusOf(node),
+      ({ redundancy }) => isDoing(redundancy?.activity, expected) ? Effect.void : Effect.fail(redundancy)
+    ),
     succeeds
   )
 
@@ -265,8 +294,13 @@ export const booksHold = Effect.fnUntraced(function*(world: World, { node }: Nod
   const report = yield* until(
     `the auditor has checked ${checkedBlocks} blocks`,
     Effect.gen(function*() {
-      const found = yield* Effect.provideContext(Effect.flatMap(RewardAuditor, (auditor) => now(auditor.changes())), node)
-      return found.l1Block === (yield* world.l1.latest).number && found.checkedBlocks === checkedBlocks ? found : yield* Effect.fail(found)
+      const found = yield* Effect.provideContext(
+        Effect.flatMap(RewardAuditor, (auditor) => now(auditor.changes())),
+        node
+      )
+      return found.l1Block === (yield* world.l1.latest).number && found.checkedBlocks === checkedBlocks
+        ? found
+        : yield* Effect.fail(found)
     }),
     succeeds
   )

@@ -26,11 +26,17 @@ const open = Effect.fnUntraced(function*(url: string) {
   const database = Context.get(context, Database)
   const { commit, news, sql, trouble } = database
   yield* sql`CREATE TABLE written (n INTEGER)`
-  const write = commit(Effect.as(sql`INSERT INTO written VALUES (1)`, { result: undefined, news: [["roles", "written"]] as const }))
+  const write = commit(
+    Effect.as(sql`INSERT INTO written VALUES (1)`, { result: undefined, news: [["roles", "written"]] as const })
+  )
   /** Starts a write, and waits until it waits for this reason. Returns what waits for its end. */
   const waitsBecause = Effect.fnUntraced(function*(reason: RegExp) {
     const writing = yield* Effect.forkScoped(write)
-    yield* until(`a write waits because of ${reason}`, trouble, { holds: (why) => reason.test(why), every: "20 millis", within: "1 minute" })
+    yield* until(`a write waits because of ${reason}`, trouble, {
+      holds: (why) => reason.test(why),
+      every: "20 millis",
+      within: "1 minute"
+    })
     return Effect.timeout(Fiber.join(writing), "1 minute")
   })
   const hearsNews = Effect.gen(function*() {
@@ -41,35 +47,44 @@ const open = Effect.fnUntraced(function*(url: string) {
   return { ...database, context, hearsNews, waitsBecause, write }
 })
 
-const hangUpOn = (name: string) => `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '${name}'`
+const hangUpOn = (name: string) =>
+  `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '${name}'`
 
 describe("a process that uses Postgres", () => {
-  test("leaves a primary that was made read-only in place, with its locks and its listener", function*({ asOwner, server, urlOf }) {
-    asOwner("CREATE DATABASE frozen OWNER prover")
-    const { hearsNews, sql, waitsBecause } = yield* open(urlOf("frozen"))
-    yield* (yield* sql.reserve).executeRaw("SELECT pg_advisory_lock(1)", [])
-    const ask = (query: string) => psql(Redacted.value(server.url), query).stdout.trim()
-    const makeReadOnly = Effect.fnUntraced(function*(value: string) {
-      asOwner(`ALTER SYSTEM SET default_transaction_read_only = ${value}`)
-      asOwner("SELECT pg_reload_conf()")
-      yield* until("the setting holds", () => ask("SHOW transaction_read_only") === value)
-    })
-    yield* makeReadOnly("on")
-    const written = yield* waitsBecause(/default_transaction_read_only is on/)
-    yield* until("the lock is free", () => ask("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") === "0")
-    yield* makeReadOnly("off")
-    yield* Effect.andThen(written, hearsNews)
-  })
+  test(
+    "leaves a primary that was made read-only in place, with its locks and its listener",
+    function*({ asOwner, server, urlOf }) {
+      asOwner("CREATE DATABASE frozen OWNER prover")
+      const { hearsNews, sql, waitsBecause } = yield* open(urlOf("frozen"))
+      yield* (yield* sql.reserve).executeRaw("SELECT pg_advisory_lock(1)", [])
+      const ask = (query: string) => psql(Redacted.value(server.url), query).stdout.trim()
+      const makeReadOnly = Effect.fnUntraced(function*(value: string) {
+        asOwner(`ALTER SYSTEM SET default_transaction_read_only = ${value}`)
+        asOwner("SELECT pg_reload_conf()")
+        yield* until("the setting holds", () => ask("SHOW transaction_read_only") === value)
+      })
+      yield* makeReadOnly("on")
+      const written = yield* waitsBecause(/default_transaction_read_only is on/)
+      yield* until("the lock is free", () => ask("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") === "0")
+      yield* makeReadOnly("off")
+      yield* Effect.andThen(written, hearsNews)
+    }
+  )
 
   test("closes its sessions on a server that still works, once a new one leads to another", function*({ server }) {
     const { address, first } = yield* switchingPostgres
-    for (const { url } of [first, server]) psql(Redacted.value(url), "CREATE ROLE mover LOGIN SUPERUSER PASSWORD 'secret'")
+    for (const { url } of [first, server])
+      psql(Redacted.value(url), "CREATE ROLE mover LOGIN SUPERUSER PASSWORD 'secret'")
     const { read, sql } = yield* open(`postgres://mover:secret@127.0.0.1:${address.port}/postgres`)
     address.to = server.port
     const port = read(sql`SELECT current_setting('port') AS port, pg_sleep(0.1)::text`)
     yield* Effect.all([port, port, port, port], { concurrency: 4 })
     const sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'lignum'"
-    yield* until("the old server has no session", () => psql(Redacted.value(first.url), sessions).stdout.trim() === "0", { within: "20 seconds" })
+    yield* until(
+      "the old server has no session",
+      () => psql(Redacted.value(first.url), sessions).stdout.trim() === "0",
+      { within: "20 seconds" }
+    )
     assert.strictEqual((yield* port)[0].port, String(server.port))
   })
 
@@ -77,14 +92,19 @@ describe("a process that uses Postgres", () => {
     asOwner("CREATE DATABASE replaced OWNER prover")
     const { context, waitsBecause } = yield* open(urlOf("replaced"))
     const own = { deployment: { chainId: 1, registry: `0x${"1".repeat(40)}` }, secret: "01" }
-    const publish = (config: object) => `DELETE FROM operator_config; INSERT INTO operator_config VALUES ('${JSON.stringify(config)}')`
+    const publish = (config: object) =>
+      `DELETE FROM operator_config; INSERT INTO operator_config VALUES ('${JSON.stringify(config)}')`
     const create = `CREATE TABLE operator_config (body TEXT); ${publish(own)}`
     const change = (statement: string) => assert.strictEqual(psql(urlOf("replaced"), statement).status, 0)
     change(create)
     yield* Effect.provideContext(SharedConfig.stayWith({ ...own, secret: Uint8Array.of(1) } as any), context)
     for (
       const [fault, reason, cure] of [
-        [`CREATE TABLE lignum_format AS SELECT ${currentFormat + 1} AS format`, /a newer version/, "DROP TABLE lignum_format"],
+        [
+          `CREATE TABLE lignum_format AS SELECT ${currentFormat + 1} AS format`,
+          /a newer version/,
+          "DROP TABLE lignum_format"
+        ],
         [publish({ ...own, deployment: { ...own.deployment, chainId: 2 } }), /data of another rollup/, publish(own)],
         [publish({ ...own, secret: "02" }), /data of another cluster/, publish(own)],
         ["DROP TABLE operator_config", /no operator's configuration/, create]

@@ -118,7 +118,8 @@ describe("TLS to Postgres", () => {
       "sslmode=verify-full": /not trusted \(.+\); name the file of the provider's CA in sslrootcert/,
       "sslmode=require&channel_binding=require": /its certificate is not trusted/,
       [`sslmode=verify-full&sslrootcert=${at("ca.crt")}&host=localhost`]: /its certificate is for another host/,
-      [`sslmode=verify-ca&sslrootcert=${at("none")}`]: /cannot read sslrootcert .*none: the file or folder does not exist/,
+      [`sslmode=verify-ca&sslrootcert=${at("none")}`]:
+        /cannot read sslrootcert .*none: the file or folder does not exist/,
       [`sslmode=verify-ca&sslrootcert=${at("hba.conf")}`]: /hba\.conf holds no certificate/,
       "sslmode=prefer&sslrootcert=system": /needs sslmode=verify-full/,
       "sslmode=require&sslrootcert=system": /its certificate is not trusted/,
@@ -169,7 +170,10 @@ describe("faults of the server", () => {
 
   test("a host waits for a free connection, and for a replica to take over", function*({ asOwner, urlOf }) {
     asOwner("CREATE DATABASE busy OWNER prover CONNECTION LIMIT 0")
-    assert.deepInclude(yield* refusal(urlOf("busy")), { isTransient: true, serverSays: "too many connections for database \"busy\"" })
+    assert.deepInclude(yield* refusal(urlOf("busy")), {
+      isTransient: true,
+      serverSays: "too many connections for database \"busy\""
+    })
     asOwner("ALTER DATABASE busy CONNECTION LIMIT -1; ALTER DATABASE busy SET default_transaction_read_only = on")
     const { isTransient, reason } = yield* refusal(urlOf("busy"))
     assert.deepStrictEqual([isTransient, /read-only/.test(reason)], [true, true])
@@ -182,31 +186,41 @@ describe("faults of the server", () => {
     asOwner("ALTER ROLE rotated PASSWORD 'new'")
     yield* Effect.andThen(server.stop, server.startAgain)
     const asking = yield* Effect.forkChild(read(sql`SELECT 1 AS one`))
-    yield* Effect.repeat(Effect.delay(trouble, "20 millis"), { until: (why) => /password authentication failed/.test(why) })
+    yield* Effect.repeat(Effect.delay(trouble, "20 millis"), {
+      until: (why) => /password authentication failed/.test(why)
+    })
     asOwner("ALTER ROLE rotated PASSWORD 'old'")
     assert.deepStrictEqual(yield* Fiber.join(asking), [{ one: 1 }])
   })
 })
 
 describe("PgBouncer", () => {
-  test("with its defaults, every session has lignum's settings, and news arrives", function*({ asOwner, pooler, urlOf }) {
-    asOwner("CREATE DATABASE pooled OWNER prover")
-    const url = urlOf("pooled", yield* pooler())
-    assert.isUndefined(yield* databaseCheck(Redacted.make(url)).look)
-    const { commit, news, sql } = yield* open(url)
-    const limit = sql`SELECT current_setting('idle_in_transaction_session_timeout'), pg_sleep(0.05)::text`.values
-    const limits = yield* Effect.all([limit, limit, sql.withTransaction(limit), limit], { concurrency: 4 })
-    assert.deepStrictEqual(limits.map(([[value]]) => value), ["2s", "2s", "2s", "2s"])
-    const heard = yield* news("roles")
-    const tell = commit(Effect.succeed({ result: undefined, news: [["roles", "hello"]] }))
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(tell, "50 millis")))
-    yield* Stream.runHead(Stream.filter(heard, (payload) => payload === "hello"))
-  }, ["pgbouncer"])
+  test(
+    "with its defaults, every session has lignum's settings, and news arrives",
+    function*({ asOwner, pooler, urlOf }) {
+      asOwner("CREATE DATABASE pooled OWNER prover")
+      const url = urlOf("pooled", yield* pooler())
+      assert.isUndefined(yield* databaseCheck(Redacted.make(url)).look)
+      const { commit, news, sql } = yield* open(url)
+      const limit = sql`SELECT current_setting('idle_in_transaction_session_timeout'), pg_sleep(0.05)::text`.values
+      const limits = yield* Effect.all([limit, limit, sql.withTransaction(limit), limit], { concurrency: 4 })
+      assert.deepStrictEqual(limits.map(([[value]]) => value), ["2s", "2s", "2s", "2s"])
+      const heard = yield* news("roles")
+      const tell = commit(Effect.succeed({ result: undefined, news: [["roles", "hello"]] }))
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(tell, "50 millis")))
+      yield* Stream.runHead(Stream.filter(heard, (payload) => payload === "hello"))
+    },
+    ["pgbouncer"]
+  )
 
   test("a mode that shares sessions is refused", function*({ asOwner, pooler, urlOf }) {
     asOwner("CREATE DATABASE multiplexed OWNER prover")
     const transactions = "pool_mode = transaction"
-    for (const settings of [[transactions], [transactions, "server_round_robin = 1", "min_pool_size = 2"], ["pool_mode = statement"]]) {
+    for (const settings of [
+      [transactions],
+      [transactions, "server_round_robin = 1", "min_pool_size = 2"],
+      ["pool_mode = statement"]
+    ]) {
       const url = urlOf("multiplexed", yield* pooler(...settings))
       yield* expectLasting(url, /its pooler shares sessions.*set pool_mode = session/)
       assert.strictEqual(psql(url, "SHOW enable_seqscan").stdout.trim(), "on", "other clients notice nothing")
@@ -216,7 +230,10 @@ describe("PgBouncer", () => {
   test("its refusals are lasting, and a full pool is not", function*({ asOwner, pooler, urlOf }) {
     asOwner("CREATE DATABASE crowded OWNER prover")
     const port = yield* pooler()
-    yield* expectLasting(urlOf("crowded", port).replace("secret", "x"), /the user or the password.*authentication failed/)
+    yield* expectLasting(
+      urlOf("crowded", port).replace("secret", "x"),
+      /the user or the password.*authentication failed/
+    )
     yield* expectLasting(urlOf("none", port), /no database of that name/)
     yield* expectLasting(urlOf("crowded?options=-c%20colour%3Dred", port), /unsupported startup parameter/)
     const full = yield* refusal(urlOf("crowded", yield* pooler("max_client_conn = 1")))

@@ -23,11 +23,17 @@ describe("ND-1: a database that does not work for a while", () => {
       const [[pages]] = yield* sql`PRAGMA page_count`.values as Effect.Effect<[[number]]>
       yield* sql`PRAGMA max_page_count = ${sql.literal(String(pages))}`
       const proofs = Array.from({ length: 200 }, (_, i) => range(i, i + 1))
-      const writing = yield* Effect.forkChild(Effect.andThen(Effect.forEach(proofs, store.putProof), store.putOutgoing(first, [])), { startImmediately: true })
+      const writing = yield* Effect.forkChild(
+        Effect.andThen(Effect.forEach(proofs, store.putProof), store.putOutgoing(first, [])),
+        { startImmediately: true }
+      )
       yield* TestClock.adjust("1 hour")
       assert.match((yield* trouble)!, /node\.db: its disk is full.*\. Free some space/)
       assert.isTrue(Option.isNone(yield* store.inFlight), "nothing is sent that is not kept")
-      assert.isTrue(Option.isSome(yield* store.blockProof(ref(1).hash, prover(1), "groth16")), "what was kept can be read")
+      assert.isTrue(
+        Option.isSome(yield* store.blockProof(ref(1).hash, prover(1), "groth16")),
+        "what was kept can be read"
+      )
       yield* sql`PRAGMA max_page_count = 1000000`
       yield* TestClock.adjust("5 seconds")
       assert.isTrue(yield* Fiber.join(writing))
@@ -47,7 +53,10 @@ describe("ND-1: a database that does not work for a while", () => {
         read(sql`SELECT 1 AS one`),
         Effect.as(Effect.provide(makeStoreTables, database), "made")
       ], { concurrency: 3 }))
-      const why = yield* trouble.pipe(Effect.delay("50 millis"), Effect.repeat({ until: (reason) => reason !== undefined }))
+      const why = yield* trouble.pipe(
+        Effect.delay("50 millis"),
+        Effect.repeat({ until: (reason) => reason !== undefined })
+      )
       assert.match(why!, /^postgres:\/\/lignum:…@127\.0\.0\.1:\d+\/postgres: nothing answers there; start the server/)
       yield* server.startAgain
       assert.deepStrictEqual(yield* Fiber.join(asked), ["done", [{ one: 1 }], "made"])

@@ -11,9 +11,13 @@ const server = ManagedRuntime.make(Postgres.layer)
 afterAll(() => server.dispose())
 
 const withServer = <A, E>(body: Effect.Effect<A, E, Postgres | Scope.Scope>) =>
-  Effect.flatMap(Effect.promise(() => server.context()), (context) => Effect.provideContext(Effect.scoped(body), context))
+  Effect.flatMap(
+    Effect.promise(() => server.context()),
+    (context) => Effect.provideContext(Effect.scoped(body), context)
+  )
 
-const open = (url: Redacted.Redacted<string>) => Effect.map(Layer.build(Layer.fresh(PostgresDatabase.layer(url))), (built) => Context.get(built, Database))
+const open = (url: Redacted.Redacted<string>) =>
+  Effect.map(Layer.build(Layer.fresh(PostgresDatabase.layer(url))), (built) => Context.get(built, Database))
 
 describe("the shared database", () => {
   it.live("a URL that does not work is an error at once, which says the way out and no password", () =>
@@ -28,7 +32,10 @@ describe("the shared database", () => {
       const cases = [
         [changed((its) => (its.password = "wrong")), "the user or the password is not what it asks for"],
         [changed((its) => (its.username = "nobody")), "the user or the password is not what it asks for"],
-        [changed((its) => (its.pathname = "/none")), "the server has no database of that name; create it, or choose another"],
+        [
+          changed((its) => (its.pathname = "/none")),
+          "the server has no database of that name; create it, or choose another"
+        ],
         [changed((its) => (its.port = "1")), "nothing answers there; start the server, or correct the address"],
         [Redacted.make("mysql://host/name"), "it must be a URL like postgres://user:password@host:5432/name"],
         [Redacted.make("here"), "it must be a URL like postgres://user:password@host:5432/name"]
@@ -48,7 +55,10 @@ describe("the shared database", () => {
       const one = yield* open(url)
       const other = yield* open(url)
       const heard = yield* Queue.unbounded<string | undefined>()
-      yield* (yield* other.news("roles")).pipe(Stream.runForEach((payload) => Queue.offer(heard, payload)), Effect.forkScoped({ startImmediately: true }))
+      yield* (yield* other.news("roles")).pipe(
+        Stream.runForEach((payload) => Queue.offer(heard, payload)),
+        Effect.forkScoped({ startImmediately: true })
+      )
       const tell = (...news: ReadonlyArray<News>) => one.commit(Effect.succeed({ result: undefined, news }))
       /** What comes until it has heard this. */
       const until = Effect.fnUntraced(function*(last: string) {
@@ -57,14 +67,17 @@ describe("the shared database", () => {
         return payloads
       })
       // Whether it listens already shows when it hears.
-      const calling = yield* Effect.forkChild(Effect.forever(Effect.andThen(tell(["roles", "are you there"]), Effect.sleep(50))))
+      const calling = yield* Effect.forkChild(
+        Effect.forever(Effect.andThen(tell(["roles", "are you there"]), Effect.sleep(50)))
+      )
       assert.isUndefined((yield* until("are you there"))[0], "the beginning is a gap")
       yield* Fiber.interrupt(calling)
       yield* Effect.ignore(one.commit(Effect.andThen(tell(["roles", "never"]), Effect.fail("given up"))))
       yield* tell(["hosts", "another topic"], ["roles", "two words"])
       assert.notInclude(yield* until("two words"), "never")
 
-      yield* one.sql`SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()`
+      yield* one
+        .sql`SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()`
       assert.isUndefined(yield* Queue.take(heard), "there was a gap")
       yield* tell(["roles", "after it"])
       assert.deepStrictEqual(yield* until("after it"), ["after it"])

@@ -13,7 +13,8 @@ import { range } from "../../domain/builders.ts"
 import { connectionsTo } from "./connections.ts"
 import { databases } from "./databases.ts"
 
-const open = (name: string) => Layer.provideMerge(Layer.merge(SqlStore.layer, ProofFileTable.layer), connectionsTo(name))
+const open = (name: string) =>
+  Layer.provideMerge(Layer.merge(SqlStore.layer, ProofFileTable.layer), connectionsTo(name))
 
 const has = ({ id }) => Effect.flatMap(ProofFiles, (files) => Effect.map(files.get(id), Option.isSome))
 
@@ -29,10 +30,16 @@ for (const database of databases()) {
           yield* sql`DROP TABLE proof_files`
           yield* sql`DELETE FROM migrations WHERE migration_id > 9`
         }).pipe(Effect.provide(open(name)))
-        const large = yield* Effect.tap(storeInFile(range(1, 2), bytes), (proof) => Effect.flatMap(Store, (store) => store.putProof(proof)))
+        const large = yield* Effect.tap(
+          storeInFile(range(1, 2), bytes),
+          (proof) => Effect.flatMap(Store, (store) => store.putProof(proof))
+        )
           .pipe(Effect.provide(open(name)))
         yield* Effect.gen(function*() {
-          assert.deepStrictEqual((yield* (yield* Store).proofsBeyond(BlockNumber.make(0))).map(({ id }) => id), [range(0, 1).id, large.id])
+          assert.deepStrictEqual((yield* (yield* Store).proofsBeyond(BlockNumber.make(0))).map(({ id }) => id), [
+            range(0, 1).id,
+            large.id
+          ])
           assert.isTrue(bytes.equals(Option.getOrThrow(yield* (yield* ProofFiles).get(large.id))))
         }).pipe(Effect.provide(open(name)))
       }))
@@ -42,7 +49,10 @@ for (const database of databases()) {
         Effect.gen(function*() {
           const store = yield* Store
           const files = yield* ProofFiles
-          const proofs = yield* Effect.forEach(Array.from({ length: 20 }), (_, i) => storeInFile(range(i, i + 1), randomBytes(10)))
+          const proofs = yield* Effect.forEach(
+            Array.from({ length: 20 }),
+            (_, i) => storeInFile(range(i, i + 1), randomBytes(10))
+          )
           yield* store.putProof(proofs[0])
           for (const { id } of proofs.slice(0, 2)) yield* files.discard(id)
           assert.deepStrictEqual(yield* Effect.forEach(proofs.slice(0, 2), has), [true, false])

@@ -32,15 +32,19 @@ const settle = Effect.fnUntraced(function*({ store }: Opened, firstUpdate: numbe
       for (const tag of [0, 1]) yield* store.putProof(new Proof({ ...range(block - 1, block, tag), bytes }))
     }
     const end = blocks.at(-1)!
-    yield* store.putAncestry(new AncestryProof({ system: "groth16", end: ref(end).hash, via: [], checkpointBlock: ref(end + 1).hash, bytes }))
+    yield* store.putAncestry(
+      new AncestryProof({ system: "groth16", end: ref(end).hash, via: [], checkpointBlock: ref(end + 1).hash, bytes })
+    )
     const update = outgoing("update", `${ref(blocks[0]! - 1).hash}..${ref(end).hash}`, nonce)
     yield* store.putOutgoing(update, blocks.map((block) => ({ ...credit, block: upTo(block) })))
     yield* store.settleOutgoing(update.id, "confirmed")
-    if (nonce < firstUpdate + updates - 1) yield* store.putAudited(update.id, { earned: Wei.make(10n ** 16n), includedAt: 1_700_000_000_000 })
+    if (nonce < firstUpdate + updates - 1)
+      yield* store.putAudited(update.id, { earned: Wei.make(10n ** 16n), includedAt: 1_700_000_000_000 })
   }
 })
 
-const pruneAll = ({ store }: Opened, settled: number) => Effect.repeat(store.prune(upTo(settled)), { while: (more) => more })
+const pruneAll = ({ store }: Opened, settled: number) =>
+  Effect.repeat(store.prune(upTo(settled)), { while: (more) => more })
 
 /** Everything that ended did so so many days ago. */
 const age = ({ sql }: Opened, days: number) =>
@@ -54,7 +58,10 @@ const counts = ({ sql }: Opened) =>
     Effect.forEach(
       ["proofs", "ancestry_proofs", "outgoing", "variants", "expected_credits", "earnings"],
       (table) =>
-        Effect.map(sql<{ count: number | bigint }>`SELECT count(*) AS count FROM ${sql.literal(table)}`, ([row]) => [table, Number(row!.count)] as const)
+        Effect.map(
+          sql<{ count: number | bigint }>`SELECT count(*) AS count FROM ${sql.literal(table)}`,
+          ([row]) => [table, Number(row!.count)] as const
+        )
     ),
     Object.fromEntries
   )
@@ -67,7 +74,14 @@ for (const { fresh, name, tags } of databases()) {
         const { store } = opened
         yield* settle(opened, 0, 4)
         yield* pruneAll(opened, 16)
-        assert.deepStrictEqual(yield* counts(opened), { proofs: 32, ancestry_proofs: 4, outgoing: 1, variants: 1, expected_credits: 8, earnings: 3 })
+        assert.deepStrictEqual(yield* counts(opened), {
+          proofs: 32,
+          ancestry_proofs: 4,
+          outgoing: 1,
+          variants: 1,
+          expected_credits: 8,
+          earnings: 3
+        })
         assert.isTrue(Option.isNone(yield* store.blockProof(ref(16).hash, prover(1), "groth16")))
         assert.isTrue(Option.isSome(yield* store.blockProof(ref(17).hash, prover(1), "groth16")))
         assert.strictEqual(yield* store.blocksProven(prover(1)), 32, "all are counted")
@@ -80,13 +94,27 @@ for (const { fresh, name, tags } of databases()) {
         yield* age(opened, 2)
         yield* pruneAll(opened, 32)
         // The update that is not audited, and the one that is on its way.
-        assert.deepStrictEqual(yield* counts(opened), { proofs: 0, ancestry_proofs: 0, outgoing: 2, variants: 2, expected_credits: 9, earnings: 3 })
+        assert.deepStrictEqual(yield* counts(opened), {
+          proofs: 0,
+          ancestry_proofs: 0,
+          outgoing: 2,
+          variants: 2,
+          expected_credits: 9,
+          earnings: 3
+        })
         yield* age(opened, 8)
         yield* pruneAll(opened, 32)
         assert.strictEqual((yield* counts(opened)).outgoing, 2, "age alone may come from a wrong clock")
         yield* opened.sql`UPDATE outgoing SET nonce = 100 WHERE nonce = 6`
         yield* pruneAll(opened, 32)
-        assert.deepStrictEqual(yield* counts(opened), { proofs: 0, ancestry_proofs: 0, outgoing: 1, variants: 1, expected_credits: 1, earnings: 4 })
+        assert.deepStrictEqual(yield* counts(opened), {
+          proofs: 0,
+          ancestry_proofs: 0,
+          outgoing: 1,
+          variants: 1,
+          expected_credits: 1,
+          earnings: 4
+        })
         const [unaudited] = yield* store.earnings(1)
         assert.deepStrictEqual([unaudited!.nonce, unaudited!.lastBlock, unaudited!.earned], [3, 3, null] as never)
         assert.deepStrictEqual((yield* store.allOutgoing).map(({ key }) => key), ["next"])

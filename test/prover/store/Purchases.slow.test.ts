@@ -16,7 +16,9 @@ for (const { hosts, name, tags } of databases()) {
   const open = Effect.fnUntraced(function*(dailyBudget) {
     const all = yield* hosts(3)
     const opening = Effect.andThen(makeStoreTables, openPurchases({ dailyBudget, atLoss: true }))
-    const books = yield* Effect.forEach(all, (host) => Effect.provideContext(opening, host), { concurrency: "unbounded" })
+    const books = yield* Effect.forEach(all, (host) => Effect.provideContext(opening, host), {
+      concurrency: "unbounded"
+    })
     return { books, onFirst: Effect.provideContext(all[0]) }
   })
 
@@ -24,7 +26,10 @@ for (const { hosts, name, tags } of databases()) {
     it.live("only a final proof may spend the last of the budget", () =>
       Effect.gen(function*() {
         const { books: [book] } = yield* open(8n * gwei)
-        const verdicts = yield* Effect.forEach(["submission", "block", "submission"], (kind, i) => book.add(order(`job ${i}`), { ...product, kind }))
+        const verdicts = yield* Effect.forEach(
+          ["submission", "block", "submission"],
+          (kind, i) => book.add(order(`job ${i}`), { ...product, kind })
+        )
         expect(verdicts.map(({ _tag }) => _tag)).toEqual(["Stored", "OverBudget", "Stored"])
       }))
 
@@ -32,12 +37,20 @@ for (const { hosts, name, tags } of databases()) {
       Effect.gen(function*() {
         const { books, onFirst } = yield* open(20n * gwei)
         // Orders for one block would take turns without the lock, because they share the row of their price.
-        const buying = Array.from({ length: 18 }, (_, i) => books[i % 3].add(order(`job ${i}`), { ...product, block: i }))
+        const buying = Array.from(
+          { length: 18 },
+          (_, i) => books[i % 3].add(order(`job ${i}`), { ...product, block: i })
+        )
         const verdicts = yield* Effect.all(buying, { concurrency: "unbounded" })
         expect(verdicts.filter(({ _tag }) => _tag === "Stored").length).toBe(6)
-        expect(yield* books[0].prices).toMatchObject({ left: 2n * gwei, asked: buying.map(() => ({ kind: "block", gas: 1n, cost: 3n * gwei })) })
+        expect(yield* books[0].prices).toMatchObject({
+          left: 2n * gwei,
+          asked: buying.map(() => ({ kind: "block", gas: 1n, cost: 3n * gwei }))
+        })
         const totals = { owner: "", snapshotAt: null, credited: 0n, claimed: 0n }
-        expect((yield* onFirst(Effect.flatMap(profitNote, ({ countCredits }) => countCredits(totals)))).proofs).toBe(18n * gwei)
+        expect((yield* onFirst(Effect.flatMap(profitNote, ({ countCredits }) => countCredits(totals)))).proofs).toBe(
+          18n * gwei
+        )
 
         yield* onFirst(Database.use(({ sql }) => sql`UPDATE purchases SET at = at - 86400000`))
         yield* books[0].allow("job", 1n)
@@ -56,7 +69,11 @@ for (const { hosts, name, tags } of databases()) {
     it.live("of two hosts with one job, only one buys, and a repeated commit counts once", () =>
       Effect.gen(function*() {
         const { books: [one, other] } = yield* open(20n * gwei)
-        const verdicts = [yield* one.add(order("job"), product), yield* one.add(order("job"), product), yield* other.add(order("job", 1, "other"), product)]
+        const verdicts = [
+          yield* one.add(order("job"), product),
+          yield* one.add(order("job"), product),
+          yield* other.add(order("job", 1, "other"), product)
+        ]
         expect(verdicts.map(({ _tag }) => _tag)).toEqual(["Stored", "Stored", "Outdated"])
         expect([yield* other.latest("job"), (yield* other.prices).left]).toEqual([order("job"), 17n * gwei])
       }))
@@ -64,15 +81,25 @@ for (const { hosts, name, tags } of databases()) {
     it.live("lost purchases pause their job, then all jobs, and each pause ends after an hour", () =>
       Effect.gen(function*() {
         const { books: [book], onFirst } = yield* open(100n * gwei)
-        const earlier = (time) => onFirst(Database.use(({ sql }) => sql`UPDATE purchases SET concluded = concluded - ${time}`))
+        const earlier = (time) =>
+          onFirst(Database.use(({ sql }) => sql`UPDATE purchases SET concluded = concluded - ${time}`))
         const buy = Effect.fnUntraced(function*(job, number, outcome) {
           const { _tag } = yield* book.add(order(job, number), product)
           yield* Effect.andThen(earlier(1), book.conclude(order(job, number), outcome))
           return _tag
         })
-        expect([yield* buy("a", 1, "lost"), yield* buy("a", 2, "lost"), yield* buy("a", 3, "lost")]).toEqual(["Stored", "Stored", "JobLoses"])
+        expect([yield* buy("a", 1, "lost"), yield* buy("a", 2, "lost"), yield* buy("a", 3, "lost")]).toEqual([
+          "Stored",
+          "Stored",
+          "JobLoses"
+        ])
         expect(yield* buy("b", 1, "delivered")).toBe("Stored")
-        expect(yield* Effect.forEach([..."cdef"], (job) => buy(job, 1, "lost"))).toEqual(["Stored", "Stored", "Stored", "ServiceLoses"])
+        expect(yield* Effect.forEach([..."cdef"], (job) => buy(job, 1, "lost"))).toEqual([
+          "Stored",
+          "Stored",
+          "Stored",
+          "ServiceLoses"
+        ])
         yield* earlier(3_600_000)
         expect([yield* buy("a", 3, "lost"), yield* buy("f", 1, "lost")]).toEqual(["Stored", "ServiceLoses"])
       }))

@@ -1,6 +1,7 @@
 // @module-tag realtime
 /**
- * Two hosts that both take themselves for the one that has a role: whatever the moment of the takeover, the earlier one writes nothing more.
+ * Two hosts that both take themselves for the one that has a role: whatever the moment of the takeover, the earlier one
+ * writes nothing more.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Deferred, Effect, Exit, Fiber, Layer, Option, Stream } from "effect"
@@ -19,13 +20,20 @@ const hostsOf = Effect.fnUntraced(function*({ hosts }: TestDatabase, count: numb
   return yield* Effect.forEach(
     yield* hosts(count),
     Effect.fnUntraced(function*(host) {
-      const built = yield* Layer.build(Layer.fresh(Layer.merge(soleStore, RoleLeases.layer)).pipe(Layer.provide(Layer.succeedContext(host))))
-      return { database: Context.get(host, Database), leases: Context.get(built, RoleLeases), store: Context.get(built, Store) }
+      const built = yield* Layer.build(
+        Layer.fresh(Layer.merge(soleStore, RoleLeases.layer)).pipe(Layer.provide(Layer.succeedContext(host)))
+      )
+      return {
+        database: Context.get(host, Database),
+        leases: Context.get(built, RoleLeases),
+        store: Context.get(built, Store)
+      }
     })
   )
 })
 
-const under = <A, E>(fence: RoleLease["fence"], write: Effect.Effect<A, E>) => Effect.provideService(write, Fence, fence)
+const under = <A, E>(fence: RoleLease["fence"], write: Effect.Effect<A, E>) =>
+  Effect.provideService(write, Fence, fence)
 
 const assertFencedOff = (exit: Exit.Exit<unknown, unknown>, { epoch, role }: RoleLease) => {
   assert.isTrue(Exit.isFailure(exit))
@@ -36,7 +44,11 @@ const assertFencedOff = (exit: Exit.Exit<unknown, unknown>, { epoch, role }: Rol
 const stoppedWithin = Effect.fnUntraced(function*({ check }: RoleLease["fence"]) {
   const reached = yield* Deferred.make<void>()
   const gate = yield* Deferred.make<void>()
-  return { reached, gate, fence: { check: Effect.andThen(check, Effect.andThen(Deferred.succeed(reached, undefined), Deferred.await(gate))) } }
+  return {
+    reached,
+    gate,
+    fence: { check: Effect.andThen(check, Effect.andThen(Deferred.succeed(reached, undefined), Deferred.await(gate))) }
+  }
 })
 
 const [sqlite, postgres] = databases()
@@ -66,7 +78,11 @@ for (const database of [sqlite, postgres]) {
         assert.isTrue(yield* under(former.fence, a!.store.putOutgoing(first, [credit])))
         const present = yield* b!.leases.take("settler", "b", address(2))
         for (
-          const write of [a!.store.putVariant(first.id, variant(1)), a!.store.settleOutgoing(first.id, "abandoned"), a!.store.putOutgoing(second, [credit])]
+          const write of [
+            a!.store.putVariant(first.id, variant(1)),
+            a!.store.settleOutgoing(first.id, "abandoned"),
+            a!.store.putOutgoing(second, [credit])
+          ]
         ) {
           assertFencedOff(yield* Effect.exit(under(former.fence, write)), former)
         }
@@ -84,7 +100,10 @@ for (const database of [sqlite, postgres]) {
         const { fence, gate, reached } = yield* stoppedWithin(former.fence)
         const writing = yield* Effect.forkChild(under(fence, a!.store.putOutgoing(first, [])))
         yield* Deferred.await(reached)
-        const taking = yield* Effect.forkChild(Effect.andThen(b!.leases.take("settler", "b", address(2)), b!.store.inFlight), { startImmediately: true })
+        const taking = yield* Effect.forkChild(
+          Effect.andThen(b!.leases.take("settler", "b", address(2)), b!.store.inFlight),
+          { startImmediately: true }
+        )
         assert.deepStrictEqual(yield* Effect.timeoutOption(Fiber.await(taking), "300 millis"), Option.none())
         yield* Deferred.succeed(gate, undefined)
         assert.isTrue(yield* Fiber.join(writing))
@@ -105,7 +124,9 @@ for (const database of [sqlite, postgres]) {
           return { result: lease, news: [] }
         })))
         yield* Deferred.await(taken)
-        const writing = yield* Effect.forkChild(Effect.exit(under(former.fence, a!.store.putOutgoing(first, []))), { startImmediately: true })
+        const writing = yield* Effect.forkChild(Effect.exit(under(former.fence, a!.store.putOutgoing(first, []))), {
+          startImmediately: true
+        })
         assert.deepStrictEqual(yield* Effect.timeoutOption(Fiber.await(writing), "300 millis"), Option.none())
         yield* Deferred.succeed(gate, undefined)
         assertFencedOff(yield* Fiber.join(writing), former)
@@ -116,11 +137,18 @@ for (const database of [sqlite, postgres]) {
     it.live("goes to one of several hosts that take it at once, and no epoch is given twice", () =>
       Effect.gen(function*() {
         const hosts = yield* hostsOf(database, 4)
-        const leases = yield* Effect.forEach([...hosts, ...hosts], ({ leases }, i) => leases.take("settler", `host ${i}`, address(i)), {
-          concurrency: "unbounded"
-        })
+        const leases = yield* Effect.forEach(
+          [...hosts, ...hosts],
+          ({ leases }, i) => leases.take("settler", `host ${i}`, address(i)),
+          {
+            concurrency: "unbounded"
+          }
+        )
         assert.deepStrictEqual(leases.map(({ epoch }) => epoch).sort((x, y) => x - y), [1, 2, 3, 4, 5, 6, 7, 8])
-        const holding = yield* Effect.filter(leases, ({ fence }) => Effect.map(Effect.exit(fence.check), Exit.isSuccess))
+        const holding = yield* Effect.filter(
+          leases,
+          ({ fence }) => Effect.map(Effect.exit(fence.check), Exit.isSuccess)
+        )
         assert.deepStrictEqual(holding.map(({ epoch }) => epoch), [8])
         const holder = Option.getOrThrow(yield* hosts[0]!.leases.holder("settler"))
         const port = leases.findIndex(({ epoch }) => epoch === 8)
@@ -131,7 +159,9 @@ for (const database of [sqlite, postgres]) {
       Effect.gen(function*() {
         const [a, b] = yield* hostsOf(database, 2)
         const heard = yield* b!.database.news("roles")
-        const names = yield* Effect.forkChild(heard.pipe(Stream.filter((role) => role !== undefined), Stream.take(4), Stream.runCollect))
+        const names = yield* Effect.forkChild(
+          heard.pipe(Stream.filter((role) => role !== undefined), Stream.take(4), Stream.runCollect)
+        )
         const former = yield* a!.leases.take("settler", "a", address(1))
         yield* a!.leases.release(former)
         assert.deepStrictEqual(yield* b!.leases.holder("settler"), Option.none())
@@ -139,7 +169,11 @@ for (const database of [sqlite, postgres]) {
         const present = yield* b!.leases.take("settler", "b", address(2))
         assert.strictEqual(present.epoch, 2)
         yield* a!.leases.release(former)
-        assert.strictEqual(Option.getOrThrow(yield* a!.leases.holder("settler")).host, "b", "it was not the former holder's to release")
+        assert.strictEqual(
+          Option.getOrThrow(yield* a!.leases.holder("settler")).host,
+          "b",
+          "it was not the former holder's to release"
+        )
         assert.deepStrictEqual(yield* Fiber.join(names), ["settler", "settler", "settler", "settler"])
         assert.deepStrictEqual(yield* a!.leases.holder("tree-planner"), Option.none())
       }).pipe(Effect.scoped))

@@ -21,7 +21,10 @@ describe("the tables of the store", () => {
     Effect.gen(function*() {
       const file = join(yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped(), "node.db")
       yield* Effect.provide(Store, open(file))
-      const upgrade = Effect.flatMap(SqlClient.SqlClient, (sql) => sql`INSERT INTO migrations (migration_id, name) VALUES (1000, 'later')`)
+      const upgrade = Effect.flatMap(
+        SqlClient.SqlClient,
+        (sql) => sql`INSERT INTO migrations (migration_id, name) VALUES (1000, 'later')`
+      )
       yield* Effect.provide(upgrade, layerSqlite(file))
       const refused = Cause.squash(yield* Effect.flip(Effect.sandbox(Effect.provide(Store, open(file)))))
       assert.instanceOf(refused, SqliteOpenError)
@@ -35,7 +38,8 @@ describe("the tables of the store", () => {
       yield* Effect.provide(Store, open(file))
       const from = ref(0)
       const to = ref(3)
-      // As that version wrote them: the same blocks were settled by the second of two transactions, which was replaced once.
+      // As that version wrote them: the same blocks were settled by the second of two transactions, which was replaced
+      // once.
       yield* Effect.provide(
         Effect.gen(function*() {
           const sql = yield* SqlClient.SqlClient
@@ -69,7 +73,9 @@ describe("the tables of the store", () => {
               JSON.stringify({ transaction: hashOf(nonce), block, account, kind, amount: "75" })
             })`
           }
-          yield* sql`INSERT INTO replacements VALUES (${hashOf(1)}, 1, ${hashOf(2)}, ${JSON.stringify({ raw: "0x03", hash: hashOf(2) })})`
+          yield* sql`INSERT INTO replacements VALUES (${hashOf(1)}, 1, ${hashOf(2)}, ${
+            JSON.stringify({ raw: "0x03", hash: hashOf(2) })
+          })`
         }),
         layerSqlite(file)
       )
@@ -90,9 +96,16 @@ describe("the tables of the store", () => {
               new Variant({ raw: "0x03", hash: hashOf(2), cancels: false })
             ]
           })
-          assert.deepStrictEqual(yield* store.allOutgoing, [update], "the older one of two that do the same is given up")
+          assert.deepStrictEqual(
+            yield* store.allOutgoing,
+            [update],
+            "the older one of two that do the same is given up"
+          )
           const { proverFees: _, ...former } = credit
-          assert.deepStrictEqual(yield* store.unauditedCredits, [1, 2].map((n) => new ExpectedCredit({ ...former, transaction: hashOf(n) })))
+          assert.deepStrictEqual(
+            yield* store.unauditedCredits,
+            [1, 2].map((n) => new ExpectedCredit({ ...former, transaction: hashOf(n) }))
+          )
           yield* store.settleOutgoing(update.id, "confirmed")
           assert.isTrue(yield* store.putOutgoing(second, [credit]), "and it goes on from there")
         }),
@@ -104,7 +117,13 @@ describe("the tables of the store", () => {
     Effect.gen(function*() {
       const file = join(yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped(), "node.db")
       const proof = new Proof({ ...range(0, 1), system: "ultrahonk" })
-      yield* Effect.provide(Effect.flatMap(Store, (store) => Effect.andThen(store.putProof(proof), store.putNote("verifying keys", toHex32(7n)))), open(file))
+      yield* Effect.provide(
+        Effect.flatMap(
+          Store,
+          (store) => Effect.andThen(store.putProof(proof), store.putNote("verifying keys", toHex32(7n)))
+        ),
+        open(file)
+      )
       yield* Effect.provide(
         Effect.gen(function*() {
           const sql = yield* SqlClient.SqlClient

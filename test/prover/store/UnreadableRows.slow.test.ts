@@ -1,6 +1,7 @@
 // @module-tag realtime
 /**
- * Rows that a damaged disk, another version or a stranger wrote: none of them is a defect, which would end a role again and again (ND-1).
+ * Rows that a damaged disk, another version or a stranger wrote: none of them is a defect, which would end a role again
+ * and again (ND-1).
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"
@@ -18,11 +19,18 @@ import { soleStore } from "./soleStore.ts"
 type Services = Store | RoleLeases | Database
 
 const onNew = <E>({ fresh }: TestDatabase, use: Effect.Effect<void, E, Services>) =>
-  Effect.flatMap(fresh, (name) => Effect.provide(use, Layer.merge(soleStore, RoleLeases.layer).pipe(Layer.provideMerge(connectionsTo(name)))))
+  Effect.flatMap(
+    fresh,
+    (name) =>
+      Effect.provide(use, Layer.merge(soleStore, RoleLeases.layer).pipe(Layer.provideMerge(connectionsTo(name))))
+  )
 
 const start = BlockNumber.make(0)
 
-const leftOut = Effect.flatMap(Database, ({ unreadable }) => Effect.map(unreadable.leftOut, (rows) => rows.map(({ key, table }) => [table, key])))
+const leftOut = Effect.flatMap(
+  Database,
+  ({ unreadable }) => Effect.map(unreadable.leftOut, (rows) => rows.map(({ key, table }) => [table, key]))
+)
 
 for (const database of databases()) {
   describe(`ND-1: rows that cannot be read (${database.name})`, { tags: database.tags }, () => {
@@ -54,7 +62,13 @@ for (const database of databases()) {
         Effect.gen(function*() {
           const { sql } = yield* Database
           const store = yield* Store
-          const proof = new AncestryProof({ system: "groth16", end: ref(3).hash, via: [], checkpointBlock: ref(4).hash, bytes: "0x01" })
+          const proof = new AncestryProof({
+            system: "groth16",
+            end: ref(3).hash,
+            via: [],
+            checkpointBlock: ref(4).hash,
+            bytes: "0x01"
+          })
           yield* store.putAncestry(proof)
           yield* sql`UPDATE ancestry_proofs SET body = '{}'`
           assert.isTrue(Option.isNone(yield* store.ancestry(proof.end, proof.checkpointBlock)))
@@ -71,7 +85,11 @@ for (const database of databases()) {
           const store = yield* Store
           for (const name of ["a", "b"]) yield* store.putNote(name, "block 12")
           yield* sql`UPDATE notes SET body = replace(body, 'block 12', 'block 92') WHERE name = 'a'`
-          assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "c"], store.note), [Option.none(), Option.some("block 12"), Option.none()])
+          assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "c"], store.note), [
+            Option.none(),
+            Option.some("block 12"),
+            Option.none()
+          ])
           assert.deepStrictEqual(yield* leftOut, [["notes", "a"]])
         })
       ))

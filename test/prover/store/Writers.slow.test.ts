@@ -1,6 +1,7 @@
 // @module-tag realtime
 /**
- * Several writers of one store at once, and one that dies: there is one transaction on its way, and one for each deed (ND-3).
+ * Several writers of one store at once, and one that dies: there is one transaction on its way, and one for each deed
+ * (ND-3).
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option } from "effect"
@@ -18,7 +19,11 @@ const storesOf = ({ hosts }: TestDatabase, count: number) =>
     (all) =>
       Effect.forEach(
         all,
-        (host) => Effect.map(Layer.build(Layer.fresh(soleStore).pipe(Layer.provide(Layer.succeedContext(host)))), (built) => Context.get(built, Store)),
+        (host) =>
+          Effect.map(
+            Layer.build(Layer.fresh(soleStore).pipe(Layer.provide(Layer.succeedContext(host)))),
+            (built) => Context.get(built, Store)
+          ),
         {
           concurrency: "unbounded"
         }
@@ -26,14 +31,19 @@ const storesOf = ({ hosts }: TestDatabase, count: number) =>
   )
 
 /** What several answer who do something at the same time. */
-const atOnce = <A, B>(all: ReadonlyArray<A>, each: (one: A, index: number) => Effect.Effect<B>) => Effect.forEach(all, each, { concurrency: "unbounded" })
+const atOnce = <A, B>(all: ReadonlyArray<A>, each: (one: A, index: number) => Effect.Effect<B>) =>
+  Effect.forEach(all, each, { concurrency: "unbounded" })
 
 const rounds = Array.from({ length: 10 }, (_, i) => i)
 
 /** Puts a transaction on record in a process of its own, and is killed before that sends it. */
 const putAndDie = (database: string) =>
   Effect.callback<string>((resume) => {
-    const child = spawn(process.execPath, ["--no-warnings", new URL("putAndWait.ts", import.meta.url).pathname, database], {
+    const child = spawn(process.execPath, [
+      "--no-warnings",
+      new URL("putAndWait.ts", import.meta.url).pathname,
+      database
+    ], {
       stdio: ["ignore", "pipe", "inherit"]
     })
     let said = ""
@@ -59,7 +69,11 @@ for (const database of databases()) {
           yield* stores[1]!.settleOutgoing(standing.id, "confirmed")
         }
         assert.strictEqual((yield* stores[2]!.allOutgoing).length, rounds.length)
-        assert.strictEqual((yield* stores[2]!.unauditedCredits).length, rounds.length, "of those that were not taken, nothing is kept")
+        assert.strictEqual(
+          (yield* stores[2]!.unauditedCredits).length,
+          rounds.length,
+          "of those that were not taken, nothing is kept"
+        )
       }).pipe(Effect.scoped))
 
     it.live("of one deed, given up and taken up again at once by the same bytes and by others: it is done once", () =>
@@ -67,12 +81,21 @@ for (const database of databases()) {
         const stores = yield* storesOf(database, 4)
         for (const round of rounds) {
           const offers = stores.map((_, i) => outgoing("claim", `deed ${round}`, i % 2))
-          yield* Effect.forEach(offers, (offer) => Effect.andThen(stores[0]!.putOutgoing(offer, []), stores[0]!.settleOutgoing(offer.id, "abandoned")))
+          yield* Effect.forEach(
+            offers,
+            (offer) =>
+              Effect.andThen(stores[0]!.putOutgoing(offer, []), stores[0]!.settleOutgoing(offer.id, "abandoned"))
+          )
           yield* atOnce(stores, (store, i) => store.putOutgoing(offers[i]!, []))
           const kept = (yield* stores[0]!.allOutgoing).filter(({ key }) => key === `deed ${round}`)
           assert.strictEqual(kept.length, 1)
           yield* stores[0]!.settleOutgoing(kept[0]!.id, "confirmed")
-          assert.deepStrictEqual(yield* atOnce(stores, (store, i) => store.putOutgoing(offers[i]!, [])), [false, false, false, false])
+          assert.deepStrictEqual(yield* atOnce(stores, (store, i) => store.putOutgoing(offers[i]!, [])), [
+            false,
+            false,
+            false,
+            false
+          ])
         }
       }).pipe(Effect.scoped))
 
@@ -97,7 +120,10 @@ for (const database of databases()) {
         const stores = yield* storesOf(database, 4)
         yield* stores[0]!.putOutgoing(first, [])
         yield* atOnce([...stores, ...stores], (store, i) => store.putVariant(first.id, variant(i % 6)))
-        const orders = yield* Effect.forEach(stores, (store) => Effect.map(store.inFlight, (kept) => Option.getOrThrow(kept).variants.map(({ hash }) => hash)))
+        const orders = yield* Effect.forEach(
+          stores,
+          (store) => Effect.map(store.inFlight, (kept) => Option.getOrThrow(kept).variants.map(({ hash }) => hash))
+        )
         assert.strictEqual(new Set(orders[0]).size, 7)
         assert.strictEqual(orders[0]!.length, 7)
         assert.strictEqual(orders[0]![0], first.id)

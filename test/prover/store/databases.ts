@@ -16,7 +16,10 @@ export interface TestDatabase {
   readonly tags: Array<"postgres">
   /** The name of a new, empty database, for `connectionsTo`. */
   readonly fresh: Effect.Effect<string, never, Scope.Scope>
-  /** A new database as so many hosts see it at once. Only one process can have a file open: there, they are roles of that one. */
+  /**
+   * A new database as so many hosts see it at once. Only one process can have a file open: there, they are roles of
+   * that one.
+   */
   readonly hosts: (count: number) => Effect.Effect<ReadonlyArray<Context.Context<Database>>, never, Scope.Scope>
 }
 
@@ -29,7 +32,11 @@ export const sqlite: TestDatabase = {
   name: "SQLite",
   tags: [],
   fresh: freshFile,
-  hosts: (count) => Effect.map(Effect.flatMap(freshFile, (name) => Layer.build(connectionsTo(name))), (host) => Array.from({ length: count }, () => host))
+  hosts: (count) =>
+    Effect.map(
+      Effect.flatMap(freshFile, (name) => Layer.build(connectionsTo(name))),
+      (host) => Array.from({ length: count }, () => host)
+    )
 }
 
 /** A server for the tests of one file: call it where they are described. */
@@ -38,12 +45,16 @@ const postgres = (): TestDatabase => {
   let started: Promise<Context.Context<Postgres>> | undefined
   const server = Effect.promise(() => started ??= Effect.runPromise(Layer.buildWithScope(Postgres.layer, scope)))
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-  const fresh = Effect.flatMap(server, (context) => Effect.map(Effect.provideContext(freshDatabase, context), Redacted.value))
+  const fresh = Effect.flatMap(
+    server,
+    (context) => Effect.map(Effect.provideContext(freshDatabase, context), Redacted.value)
+  )
   return {
     name: "Postgres",
     tags: ["postgres"],
     fresh,
-    hosts: (count) => Effect.flatMap(fresh, (name) => Effect.all(Array.from({ length: count }, () => Layer.build(connectionsTo(name)))))
+    hosts: (count) =>
+      Effect.flatMap(fresh, (name) => Effect.all(Array.from({ length: count }, () => Layer.build(connectionsTo(name)))))
   }
 }
 

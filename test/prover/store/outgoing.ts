@@ -19,9 +19,21 @@ export const outgoing = (kind: OutgoingKind, key: string, nonce: number) =>
     state: "pending",
     worth: kind === "flag" ? null : 75n,
     expiresAt: kind === "redundant" ? 1_000n : null,
-    variants: [new Variant({ raw: "0x02", hash: keccak256(stringToHex(`${kind} ${key} ${nonce}`)) as TransactionHash, cancels: false })]
+    variants: [
+      new Variant({
+        raw: "0x02",
+        hash: keccak256(stringToHex(`${kind} ${key} ${nonce}`)) as TransactionHash,
+        cancels: false
+      })
+    ]
   })
 export const first = outgoing("update", "0..3", 0)
 export const second = outgoing("update", "3..6", 1)
-export const credit = { block: BlockNumber.make(1), account: prover(1), kind: "leaf" as const, amount: Wei.make(75n), proverFees: Wei.make(100n) }
+export const credit = {
+  block: BlockNumber.make(1),
+  account: prover(1),
+  kind: "leaf" as const,
+  amount: Wei.make(75n),
+  proverFees: Wei.make(100n)
+}
 export const expectedOf = (transaction: TransactionHash) => new ExpectedCredit({ ...credit, transaction })

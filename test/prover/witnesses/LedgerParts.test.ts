@@ -14,12 +14,15 @@ const parts = Array.from({ length: 250 }, (_, i) => toHex(i, { size: 2 }))
 const hashes = parts.map((part) => keccak256(part))
 const header = { number: 7 }
 
-const honest = { witnessParts: (_, asked) => Effect.succeed(asked.slice(0, 60).map((hash) => parts[hashes.indexOf(hash)])) }
+const honest = {
+  witnessParts: (_, asked) => Effect.succeed(asked.slice(0, 60).map((hash) => parts[hashes.indexOf(hash)]))
+}
 const wrong = { name: "wrong", witnessParts: () => Effect.succeed(["0xbad0"]) }
 
 /** `command` gets the parts so far, or undefined if it may not ask for any. */
 const prove = Effect.fnUntraced(function*(data, command, onProgress = () => Effect.void) {
-  const ask = (witness) => Effect.sync(() => command(witness.parts && readFileSync(witness.parts, "utf8").split("\n").slice(0, -1)))
+  const ask = (witness) =>
+    Effect.sync(() => command(witness.parts && readFileSync(witness.parts, "utf8").split("\n").slice(0, -1)))
   return yield* askWithParts({ header, data }, join(yield* scratchFolder(tmpdir()), "parts"), ask, onProgress)
 }, Effect.provideService(WitnessParts, partsFrom(failover([wrong, honest]))))
 
@@ -38,12 +41,17 @@ it.live("a command gets all that it misses, round after round, and nothing with 
 
 it.live("a command that keeps missing a part which it has fails, and another ledger's command gets no parts", () =>
   Effect.gen(function*() {
-    assert.include((yield* Effect.flip(prove({ source: "evm" }, () => ({ missing: [hashes[0]] })))).message, "named no part")
+    assert.include(
+      (yield* Effect.flip(prove({ source: "evm" }, () => ({ missing: [hashes[0]] })))).message,
+      "named no part"
+    )
     assert.deepStrictEqual(yield* prove("0x01", (known) => ({ known })), { known: undefined })
   }))
 
 it("a part that no server has fails the attempt, and blames the ledger", async () => {
-  const failure = await Effect.runPromise(await runVirtual(Effect.flip(partsFrom(wrong)(header, hashes)), { seed: "parts" }))
+  const failure = await Effect.runPromise(
+    await runVirtual(Effect.flip(partsFrom(wrong)(header, hashes)), { seed: "parts" })
+  )
   assert.include(failure, { retry: true, byLedger: true })
   assert.include(failure.reason, "lignum check source")
 })

@@ -58,7 +58,10 @@ it.each([
 })
 
 it("guesses this node's next block, or its place in a common queue", () => {
-  const viewWith = (...next) => ({ running: [atom(3)], next: [atom(1, "InFlight", false), atom(2, "InFlight", false), ...next] })
+  const viewWith = (...next) => ({
+    running: [atom(3)],
+    next: [atom(1, "InFlight", false), atom(2, "InFlight", false), ...next]
+  })
   expect(nextBlockOf(viewWith(atom(4, "LeftTo", false), atom(5, "Assigned"), atom(6, "LeftTo", false)), 0)).toBe(5)
   expect(nextBlockOf(viewWith(atom(4, "Helps"), atom(5, "Assigned"), atom(6, "Helps")), 0)).toBe(6)
   expect(nextBlockOf(viewWith(atom(4, "DoesNotPay", false)), 0)).toBeUndefined()

@@ -35,14 +35,16 @@ const newFolder = Effect.acquireRelease(
 
 const ledgerWith = (fields) => ({
   genesis: Effect.succeed(first.parent),
-  blocks: (from) => Stream.concat(Stream.fromIterable([first.parent, first.header, second.header].slice(from)), Stream.never),
+  blocks: (from) =>
+    Stream.concat(Stream.fromIterable([first.parent, first.header, second.header].slice(from)), Stream.never),
   witness: () => Effect.succeed(witness),
   witnessFile: () => Stream.make(bytes),
   checkpoints: () => Stream.never,
   ...fields
 })
 
-const serve = (ledger) => Effect.provideService(serveLedger({ at: { host: "127.0.0.1", port: 0 } }), LedgerSource, ledger)
+const serve = (ledger) =>
+  Effect.provideService(serveLedger({ at: { host: "127.0.0.1", port: 0 } }), LedgerSource, ledger)
 
 const read = (given = witness) => Effect.scoped(Effect.map(witnessFile(given), (path) => readFileSync(path)))
 
@@ -58,7 +60,10 @@ const codes = Effect.map(alarms, (all) => all.map(({ cause }) => cause._tag))
 
 /** Lets virtual time and the disk go on until something holds. */
 const passUntil = (holds) =>
-  Effect.repeat(Effect.andThen(TestClock.adjust("5 seconds"), Effect.andThen(TestClock.withLive(Effect.sleep(2)), holds)), { until: (isSo) => isSo })
+  Effect.repeat(
+    Effect.andThen(TestClock.adjust("5 seconds"), Effect.andThen(TestClock.withLive(Effect.sleep(2)), holds)),
+    { until: (isSo) => isSo }
+  )
 
 const test = (name, body) => it.effect(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(Alarms.layer)))
 
@@ -67,22 +72,28 @@ describe("a rollup's own ledger", () => {
     Effect.gen(function*() {
       const folder = yield* newFolder
       const data = yield* newFolder
-      const open = Effect.flatMap(Layer.build(layerLedgerFile(join(folder, "ledger.db"))), (database) =>
-        Effect.provideContext(
-          openLedger({
-            genesis: first.parent,
-            tables: { load: () => Effect.void, drop: () => Effect.void },
-            checkpointInterval: 8,
-            domain: Effect.never,
-            certify: () => Effect.never,
-            files: join(folder, "files")
-          }),
-          database
-        ))
-      const block = (file) => () => Effect.succeed({ header: first.header, data: null, file, state: undefined, store: Effect.void })
+      const open = Effect.flatMap(
+        Layer.build(layerLedgerFile(join(folder, "ledger.db"))),
+        (database) =>
+          Effect.provideContext(
+            openLedger({
+              genesis: first.parent,
+              tables: { load: () => Effect.void, drop: () => Effect.void },
+              checkpointInterval: 8,
+              domain: Effect.never,
+              certify: () => Effect.never,
+              files: join(folder, "files")
+            }),
+            database
+          )
+      )
+      const block = (file) => () =>
+        Effect.succeed({ header: first.header, data: null, file, state: undefined, store: Effect.void })
       yield* Effect.scoped(Effect.gen(function*() {
         const { append } = yield* open
-        const failure = yield* Effect.flip(append(block(Stream.concat(Stream.make(bytes), Stream.fail(new Error("no more"))))))
+        const failure = yield* Effect.flip(
+          append(block(Stream.concat(Stream.make(bytes), Stream.fail(new Error("no more")))))
+        )
         assert.include(failure.message, "its witness file cannot be stored: no more")
         assert.isEmpty(readdirSync(join(folder, "files")))
         yield* append(block(Stream.make(bytes.subarray(0, 5), bytes.subarray(5))))
@@ -90,21 +101,35 @@ describe("a rollup's own ledger", () => {
 
       const { forgetFilesBefore, source } = yield* open
       const url = yield* serve(source)
-      const served = yield* Effect.provide(Effect.flatMap(LedgerSource, (ledger) => ledger.witness(1)), RemoteLedger.layer(url))
+      const served = yield* Effect.provide(
+        Effect.flatMap(LedgerSource, (ledger) => ledger.witness(1)),
+        RemoteLedger.layer(url)
+      )
       assert.deepStrictEqual(served.file, refOf(bytes))
-      const download = Effect.provideContext(read(served), yield* witnessFilesFrom({ ledger: { url }, data }, fetchOnce))
+      const download = Effect.provideContext(
+        read(served),
+        yield* witnessFilesFrom({ ledger: { url }, data }, fetchOnce)
+      )
       yield* forgetFilesBefore(1)
       assert.isTrue(bytes.equals(yield* download))
       yield* forgetFilesBefore(2)
-      assert.include((yield* Effect.flip(download)).message, "the witness file of block 1 cannot be read: the file or folder does not exist")
+      assert.include(
+        (yield* Effect.flip(download)).message,
+        "the witness file of block 1 cannot be read: the file or folder does not exist"
+      )
       assert.isEmpty(readdirSync(data))
     }).pipe(Effect.scoped))
 
   it.live("breaks the connection if a file fails halfway, so that it does not pass for a shorter file", () =>
     Effect.gen(function*() {
-      const url = yield* serve(ledgerWith({ witnessFile: () => Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.fail(down)) }))
+      const url = yield* serve(
+        ledgerWith({ witnessFile: () => Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.fail(down)) })
+      )
       const reading = Effect.flatMap(LedgerSource, (ledger) => Stream.runDrain(ledger.witnessFile(1)))
-      assert.strictEqual((yield* Effect.flip(Effect.provide(reading, RemoteLedger.layer(url))))._tag, "LedgerUnavailable")
+      assert.strictEqual(
+        (yield* Effect.flip(Effect.provide(reading, RemoteLedger.layer(url))))._tag,
+        "LedgerUnavailable"
+      )
     }).pipe(Effect.scoped))
 })
 
@@ -134,7 +159,10 @@ describe("a host that proves", () => {
   test("takes a file whose name the ledger has corrected, and blames nobody for a replaced block", function*() {
     const corrected = yield* host({})
     assert.isTrue(bytes.equals(yield* corrected.read(new BlockWitness({ ...first, file: refOf(changed) }))))
-    const replaced = yield* host({ witnessFile: () => Stream.make(changed), witness: () => Effect.succeed(counterBlocks(9n)[0]) })
+    const replaced = yield* host({
+      witnessFile: () => Stream.make(changed),
+      witness: () => Effect.succeed(counterBlocks(9n)[0])
+    })
     assert.include((yield* Effect.flip(replaced.read())).message, "has replaced the block")
     assert.isEmpty(yield* codes)
   })
@@ -166,9 +194,13 @@ describe("a host that proves", () => {
   })
 
   test("deletes the file when its proof is cancelled", function*() {
-    const { folder, read } = yield* host({ witnessFile: () => Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.never) })
+    const { folder, read } = yield* host({
+      witnessFile: () => Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.never)
+    })
     const reading = yield* Effect.forkChild(read())
-    yield* passUntil(Effect.sync(() => readdirSync(folder, { recursive: true }).some((name) => name.endsWith("witness-1"))))
+    yield* passUntil(
+      Effect.sync(() => readdirSync(folder, { recursive: true }).some((name) => name.endsWith("witness-1")))
+    )
     yield* Fiber.interrupt(reading)
     assert.isEmpty(readdirSync(folder))
   })
@@ -202,15 +234,22 @@ describe("a host that proves", () => {
 describe("a witness that is too large for JSON", () => {
   it.live("is told apart from an outage", () =>
     Effect.gen(function*() {
-      const url = yield* serve(ledgerWith({ witness: () => Effect.succeed(new BlockWitness({ ...first, data: "0".repeat(2 ** 24) })) }))
-      const asking = Effect.provide(Effect.flatMap(LedgerSource, (ledger) => ledger.witness(1)), RemoteLedger.layer(url))
+      const url = yield* serve(
+        ledgerWith({ witness: () => Effect.succeed(new BlockWitness({ ...first, data: "0".repeat(2 ** 24) })) })
+      )
+      const asking = Effect.provide(
+        Effect.flatMap(LedgerSource, (ledger) => ledger.witness(1)),
+        RemoteLedger.layer(url)
+      )
       assert.strictEqual((yield* Effect.flip(asking)).exceededLimit, 2 ** 24)
     }).pipe(Effect.scoped))
 
   test("gets its own alarm, and is asked for every five minutes", function*() {
     let asked = 0
     const tooLarge = new LedgerUnavailable({ number: 1, reason: "it is long", exceededLimit: 2 ** 24 })
-    const ledger = ledgerWith({ witness: () => Effect.suspend(() => ++asked < 3 ? Effect.fail(tooLarge) : Effect.succeed(witness)) })
+    const ledger = ledgerWith({
+      witness: () => Effect.suspend(() => ++asked < 3 ? Effect.fail(tooLarge) : Effect.succeed(witness))
+    })
     const reading = yield* Effect.forkChild((yield* Effect.provideService(makeWitnessReader, LedgerSource, ledger))(1))
     yield* TestClock.adjust("9 minutes")
     assert.deepStrictEqual([asked, yield* codes], [2, ["WitnessTooLarge"]])
@@ -222,7 +261,11 @@ describe("a witness that is too large for JSON", () => {
 })
 
 test("the headers of an ancestry need no witness", function*() {
-  const headers = yield* headersUpTo(ledgerWith({ witness: () => assert.fail("a witness was fetched") }), 1, second.header.ref)
+  const headers = yield* headersUpTo(
+    ledgerWith({ witness: () => assert.fail("a witness was fetched") }),
+    1,
+    second.header.ref
+  )
   assert.deepStrictEqual(headers, Option.some([first.header, second.header]))
 })
 
@@ -240,7 +283,10 @@ it.live("downloads in turn from the servers that have the same file, unless `led
         witnessFile: () => (served.push(place), Stream.make(content))
       })))
     for (const [settings, expected] of [[{}, [0, 0, 2, 2]], [{ spread: false }, [0, 0, 0, 0]]]) {
-      const files = yield* witnessFilesFrom({ ledger: { url: urls.join(), ...settings }, data: yield* newFolder }, fetchOnce)
+      const files = yield* witnessFilesFrom(
+        { ledger: { url: urls.join(), ...settings }, data: yield* newFolder },
+        fetchOnce
+      )
       yield* Effect.replicateEffect(Effect.provideContext(read(), files), 4)
       assert.deepStrictEqual(served.splice(0).toSorted(), expected)
     }

@@ -25,11 +25,21 @@ beforeEach(() => {
   cpSync(join(packageRoot, "examples/sample-chain/keys"), at("keys"), { recursive: true })
 })
 
-const common = { l1: { url: "http://127.0.0.1:1", chainId: 1 }, validators: ["a.json"], proofSystems: [{ keys: "keys" }] }
+const common = {
+  l1: { url: "http://127.0.0.1:1", chainId: 1 },
+  validators: ["a.json"],
+  proofSystems: [{ keys: "keys" }]
+}
 const start = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
 const traffic = { blockTime: "2 seconds", gas: 15e6 }
 const sample = { ...common, source: { kind: "evm", start, traffic }, price: { floor: "0.001 gwei" } }
-const sequenced = { ...common, genesis: { stateRoot: hash }, blockGas: 22_000, blockTime: "12 seconds", checkpointInterval: 64 }
+const sequenced = {
+  ...common,
+  genesis: { stateRoot: hash },
+  blockGas: 22_000,
+  blockTime: "12 seconds",
+  checkpointInterval: 64
+}
 
 const read = (json) => run(readRollupFile(write("rollup.json", json)))
 
@@ -55,23 +65,37 @@ describe("a new rollup", () => {
   })
 
   it("with very slow blocks counts votes only after its leader's time", async () => {
-    const file = await read({ ...sequenced, blockTime: "10 minutes", settling: { blocksPerUpdate: 128, maxBlocks: 128 } })
+    const file = await read({
+      ...sequenced,
+      blockTime: "10 minutes",
+      settling: { blocksPerUpdate: 128, maxBlocks: 128 }
+    })
     const { market } = withExpectedRules(file, { id: "own", merges: true, maxBlocks: 128 }).parameters
     expect(market.signalIdle).toBeGreaterThan(market.leadTime)
   })
 
   it("has derived values that follow an edit of the price", async () => {
     const { parameters, price } = await read({ ...sample, price: undefined, "price.floor": "0.01 gwei" })
-    expect([price.ceiling, parameters.bonusCap, parameters.bond]).toEqual([40_000_000n, 95_000n * gwei, 46n * 10n ** 18n])
+    expect([price.ceiling, parameters.bonusCap, parameters.bond]).toEqual([
+      40_000_000n,
+      95_000n * gwei,
+      46n * 10n ** 18n
+    ])
   })
 
   it("with a sequencer has a price that follows demand, below a ceiling", async () => {
-    expect(rollupConfigOf(await read(sequenced), "groth16").price).toMatchObject({ ceiling: 80n * gwei, backlogStep: 0n })
+    expect(rollupConfigOf(await read(sequenced), "groth16").price).toMatchObject({
+      ceiling: 80n * gwei,
+      backlogStep: 0n
+    })
     expect((await read(sequenced)).price.demand).not.toBe(false)
   })
 
   it("gets the open race, and no fund, by one line each", async () => {
-    expect(await read({ ...sample, "market.ledRuns": false })).toMatchObject({ market: { ledRuns: false }, parameters: { minUpdates: 3 } })
+    expect(await read({ ...sample, "market.ledRuns": false })).toMatchObject({
+      market: { ledRuns: false },
+      parameters: { minUpdates: 3 }
+    })
     const plain = await read({ ...sample, market: "none", governor: "None" })
     expect([plain.market, plain.governor, plain.price.ceiling]).toEqual([undefined, undefined, 4_000_000n])
   })
@@ -84,8 +108,13 @@ describe("a new rollup", () => {
   })
 
   it("derives nothing permanent from a nearly empty chain, unless the team states that traffic", async () => {
-    const known = { traffic: Result.succeed({ blockTime: 2_000, gas: [0, 21_000] }), system: Result.succeed({ id: "own", maxBlocks: 128 }), speed: {} }
-    const resolving = (json) => resolveRollup(documentOf("rollup.json", { ...sample, source: { kind: "evm" }, ...json }), known)
+    const known = {
+      traffic: Result.succeed({ blockTime: 2_000, gas: [0, 21_000] }),
+      system: Result.succeed({ id: "own", maxBlocks: 128 }),
+      speed: {}
+    }
+    const resolving = (json) =>
+      resolveRollup(documentOf("rollup.json", { ...sample, source: { kind: "evm" }, ...json }), known)
     expect(await refusal(resolving({}))).toMatch(/nearly empty, with 10,500 gas every 2 s.*--traffic/)
     await run(resolving({ source: { kind: "evm", traffic: { ...traffic, gas: 0 } } }))
 
@@ -120,7 +149,10 @@ describe("a deployed rollup", () => {
     async (name) => {
       const json = restore(name)
       expect(valuesOf(await read(json))).toEqual(await deployed())
-      const bare = { ...Struct.omit(json, Object.keys(RollupTerms.fields)), source: json.source && { kind: json.source.kind } }
+      const bare = {
+        ...Struct.omit(json, Object.keys(RollupTerms.fields)),
+        source: json.source && { kind: json.source.kind }
+      }
       const file = await read(bare)
       expect(valuesOf(file)).toEqual(await deployed())
       expect(reserveOf(file)).toBe(10n ** 16n)
@@ -149,11 +181,20 @@ describe("a deployed rollup", () => {
   it("has its start and its reserve in addresses.json", async () => {
     const json = Struct.omit(restore("recommended"), ["market", "parameters", "price", "reserve"])
     const joinFile = await run(readJoinFile(at("join.json")))
-    await run(writeDeployment(at("addresses.json"), withRecord(await run(readDeployment(at("join.json"))), recordOf(joinFile, 7n * gwei))))
+    await run(
+      writeDeployment(
+        at("addresses.json"),
+        withRecord(await run(readDeployment(at("join.json"))), recordOf(joinFile, 7n * gwei))
+      )
+    )
     expect(reserveOf(await read(json))).toBe(7n * gwei)
     rmSync(at("join.json"))
     const file = await read(json)
-    expect([valuesOf(file), file.source.start, reserveOf(file)]).toEqual([valuesOf(joinFile), joinFile.source.start, 7n * gwei])
+    expect([valuesOf(file), file.source.start, reserveOf(file)]).toEqual([
+      valuesOf(joinFile),
+      joinFile.source.start,
+      7n * gwei
+    ])
   })
 
   it("with a sequencer moves its ceiling with an edited floor", async () => {
@@ -161,7 +202,9 @@ describe("a deployed rollup", () => {
     const stored = JSON.parse(readFileSync(at("join.json"), "utf8"))
     stored.rollup.price.ceiling = String(200n * gwei)
     write("join.json", stored)
-    const { price } = Schema.encodeSync(RollupTerms)(Struct.pick(await read({ ...json, price: { floor: "1 gwei" } }), Object.keys(RollupTerms.fields)))
+    const { price } = Schema.encodeSync(RollupTerms)(
+      Struct.pick(await read({ ...json, price: { floor: "1 gwei" } }), Object.keys(RollupTerms.fields))
+    )
     expect(price.ceiling).toBe(`${10n * gwei} wei`)
   })
 })

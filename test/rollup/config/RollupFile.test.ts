@@ -47,16 +47,24 @@ it("a path may begin with the home folder", async () => {
 
 it("an amount needs its unit", async () => {
   const message = await refusal(readRollupFile(write("rollup.json", { ...clean, parameters: { bond: 1 } })))
-  expect(message).toMatch(/rollup\.json: parameters\.bond: Expected an amount with its unit.*the unit is missing \(line \d+\)$/)
+  expect(message).toMatch(
+    /rollup\.json: parameters\.bond: Expected an amount with its unit.*the unit is missing \(line \d+\)$/
+  )
 })
 
 it("a mistake of a validator is named in that validator's file", async () => {
   write("validator.json", { ...validator, publicKey: validator.publicKey.slice(0, -2) })
-  expect(await refusal(readRollupFile(write("rollup.json", clean)))).toMatch(/validator\.json: publicKey: Expected 0x and 512 .*\(line 2\)$/)
+  expect(await refusal(readRollupFile(write("rollup.json", clean)))).toMatch(
+    /validator\.json: publicKey: Expected 0x and 512 .*\(line 2\)$/
+  )
 })
 
 it("what no prover could use stops a deployment, but not the sequencer", async () => {
-  const path = write("rollup.json", { bootstrap: ["127.0.0.1"], settling: { blocksPerUpdate: 32, maxBlocks: 16 }, ...clean })
+  const path = write("rollup.json", {
+    bootstrap: ["127.0.0.1"],
+    settling: { blocksPerUpdate: 32, maxBlocks: 16 },
+    ...clean
+  })
   const message = await refusal(readRollup(path))
   expect(message).toMatch(/rollup\.json: \n  bootstrap\[0\]: Expected a multiaddress like .*\(line 3\)\n/)
   expect(message).toMatch(/settling: Expected a `blocksPerUpdate` of at most `maxBlocks` \(line 5\)$/)

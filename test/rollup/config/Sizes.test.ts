@@ -22,7 +22,12 @@ afterAll(() => void server.close())
 const writeKeys = (changes) => void write("keys/manifest.json", { ...manifestJson, ...changes })
 beforeEach(() => writeKeys({}))
 
-const sourceWith = (gas, blockTime = "2 seconds") => ({ kind: "evm", witnesses: false, carryOverflow: false, traffic: { blockTime, gas } })
+const sourceWith = (gas, blockTime = "2 seconds") => ({
+  kind: "evm",
+  witnesses: false,
+  carryOverflow: false,
+  traffic: { blockTime, gas }
+})
 const fileWith = (changes) => write("rollup.json", { ...rollupJson, source: sourceWith(45e6), ...changes })
 const sizesFor = async (changes, node?) => sizesOf((await run(readTerms(fileWith(changes), node))).terms)
 const studyOf = (changes, scenario = {}, node?) => {
@@ -66,7 +71,12 @@ describe("`settleWithin`", () => {
   it("derives all sizes from the node", async () => {
     const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
     const source = { kind: "evm", witnesses: false }
-    expect(await sizesFor({ source }, url)).toEqual({ blockGas: 1e9, blockTime: 36_000, checkpointInterval: 64, settling })
+    expect(await sizesFor({ source }, url)).toEqual({
+      blockGas: 1e9,
+      blockTime: 36_000,
+      checkpointInterval: 64,
+      settling
+    })
   })
 
   it("keeps an EVM's batches within the cap of their witnesses, although the key folder states none", async () => {
@@ -86,8 +96,16 @@ describe("`settleWithin`", () => {
   it("keeps what the file states, and what is deployed", async () => {
     expect(await sizesFor({ blockGas: 500e6 })).toMatchObject({ blockGas: 500e6, blockTime: 20_000 })
     const settling = { blocksPerUpdate: 4, maxBlocks: 8 }
-    write("join.json", { rollup: { ...leastJoin.rollup, blockGas: "1000", blockTime: "7 seconds", checkpointInterval: 2 }, settling })
-    expect(await sizesFor({ market: undefined })).toEqual({ blockGas: 1_000, blockTime: 7_000, checkpointInterval: 2, settling })
+    write("join.json", {
+      rollup: { ...leastJoin.rollup, blockGas: "1000", blockTime: "7 seconds", checkpointInterval: 2 },
+      settling
+    })
+    expect(await sizesFor({ market: undefined })).toEqual({
+      blockGas: 1_000,
+      blockTime: 7_000,
+      checkpointInterval: 2,
+      settling
+    })
   })
 
   it("makes no batch that outlasts `timeouts.prove`, and warns of a stated one", async () => {
@@ -117,16 +135,24 @@ describe("`settleWithin`", () => {
 describe("the simulator", () => {
   it("makes more batches of more demand, and advises sizes that keep up", async () => {
     writeKeys({ maxBlocks: 16 })
-    const { cases: [only], sizing } = await answerOf({ ...byHand, source: { kind: "evm", witnesses: false } }, { demand: { targets: 22.5 } })
+    const { cases: [only], sizing } = await answerOf(
+      { ...byHand, source: { kind: "evm", witnesses: false } },
+      { demand: { targets: 22.5 } }
+    )
     expect(only.blocks * only.meanUse).toBeCloseTo(20 * 22.5)
     expect([only.isLate, only.changed.isLate]).toEqual([true, false])
     expect(sizing.warnings[0]).toMatch(/falls behind for ever.*"blockGas":1000000000/)
   })
 
-  it.each([[45e6, 0], [1e6, 1], [500e6, 1]])("compares a stated traffic of %d gas with the node's", async (gas, count) => {
-    const { warnings } = await studyOf({ ...byHand, source: sourceWith(gas) }, {}, url)
-    expect(warnings).toEqual(Array(count).fill(expect.stringMatching(/states .* --source shows 4\S+ million gas every 2 s/)))
-  })
+  it.each([[45e6, 0], [1e6, 1], [500e6, 1]])(
+    "compares a stated traffic of %d gas with the node's",
+    async (gas, count) => {
+      const { warnings } = await studyOf({ ...byHand, source: sourceWith(gas) }, {}, url)
+      expect(warnings).toEqual(
+        Array(count).fill(expect.stringMatching(/states .* --source shows 4\S+ million gas every 2 s/))
+      )
+    }
+  )
 
   it("warns that it leaves a change of terms out", async () => {
     write("join.json", leastJoin)
@@ -143,9 +169,19 @@ describe("the simulator", () => {
   })
 
   it("advises one checkpoint for each update, although the run is sound", async () => {
-    const terms = { ...byHand, source: undefined, blockTime: "12 seconds", checkpointInterval: 4, price: { floor: "0.01 gwei" } }
+    const terms = {
+      ...byHand,
+      source: undefined,
+      blockTime: "12 seconds",
+      checkpointInterval: 4,
+      price: { floor: "0.01 gwei" }
+    }
     const { cases: [only] } = await answerOf(terms, { duration: "1 hour", l1: { baseFees: ["10 gwei"] } })
-    expect(only).toMatchObject({ isLate: false, losesMoney: false, changes: [{ field: "checkpointInterval", value: 64 }] })
+    expect(only).toMatchObject({
+      isLate: false,
+      losesMoney: false,
+      changes: [{ field: "checkpointInterval", value: 64 }]
+    })
     expect(10n * only.changed.perBlock.checkpoints).toBeLessThan(only.perBlock.checkpoints)
   })
 })

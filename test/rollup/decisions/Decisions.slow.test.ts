@@ -10,7 +10,8 @@ deployed(
   "CP-3: three of four validators hand over",
   { ...withSource, validators: entries.slice(0, 4) },
   async (its) => {
-    const { approve, approving, at, checking, config, deploying, edit, joined, json, ok, proposing, refused, sent } = its
+    const { approve, approving, at, checking, config, deploying, edit, joined, json, ok, proposing, refused, sent } =
+      its
     assert.include(await refused(proposing("hand-over")), "active already")
     edit({ validators: entries.slice(1), l1: { ...its.configuration.l1, keyFile: undefined } })
     assert.include(await refused(["propose", "hand-over", ...config, "--out", at("0.key")]), "is no proposal")
@@ -18,7 +19,10 @@ deployed(
     edit({ validators: entries.slice(1) })
     assert.include(await refused(deploying), "lignum propose hand-over")
 
-    assert.match(await refused(approving(0)), /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/)
+    assert.match(
+      await refused(approving(0)),
+      /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/
+    )
     assert.include(await refused(approving(4)), "not an active validator")
     assert.include(await refused(["review", at("join.json"), ...config]), "join.json is not a proposal")
     const [a, b, c] = [await approve(0), await approve(1), await approve(3)].map(({ file }) => file)
@@ -71,7 +75,10 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   assert.include(await refused(deploying), "lignum propose upgrade")
   const manifest = json("keys-2/manifest.json")
   writeFileSync(at("keys-2/manifest.json"), JSON.stringify({ ...manifest, verifyingKeys: `0x${"3".repeat(64)}` }))
-  assert.match(await its.refused(proposing("upgrade")), /states the verifying keys 0x3+, but its verifier reports 0x0+2/)
+  assert.match(
+    await its.refused(proposing("upgrade")),
+    /states the verifying keys 0x3+, but its verifier reports 0x0+2/
+  )
   writeFileSync(at("keys-2/manifest.json"), JSON.stringify(manifest))
   for (const _ of [1, 2]) assert.notInclude(await ok(proposing("upgrade")), "but its verifier reports")
 
@@ -106,46 +113,59 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   assert.deepStrictEqual(await freshNode(url, old), { tip: 2, proves: false })
 })
 
-deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a checkpoint", { ledger: undefined }, async (its) => {
-  const { approve, at, checking, deploying, json, ok, pass, proposing, refused } = its
-  for (const number of [1, 2]) await its.register(number)
-  assert.include(await refused(proposing("switch-off", "groth16")), "one of these: stand-in")
-  assert.match((await pass("switch-off", "stand-in")).shown, /proofs of stand-in[^]*the last verifier[^]*no key may be lost.\nWARNING/)
-  assert.isFalse(await its.settle(1))
-  assert.include(await ok(deploying), "WARN one lost validator key stops the rollup for ever")
-  assert.include(await ok(checking()), "stand-in is switched off")
+deployed(
+  "ST-11: a switch-off, a withdrawal, and a successor that resumes at a checkpoint",
+  { ledger: undefined },
+  async (its) => {
+    const { approve, at, checking, deploying, json, ok, pass, proposing, refused } = its
+    for (const number of [1, 2]) await its.register(number)
+    assert.include(await refused(proposing("switch-off", "groth16")), "one of these: stand-in")
+    assert.match(
+      (await pass("switch-off", "stand-in")).shown,
+      /proofs of stand-in[^]*the last verifier[^]*no key may be lost.\nWARNING/
+    )
+    assert.isFalse(await its.settle(1))
+    assert.include(await ok(deploying), "WARN one lost validator key stops the rollup for ever")
+    assert.include(await ok(checking()), "stand-in is switched off")
 
-  const withdrawn = await pass("upgrade", "--resume-at", "1")
-  assert.match(withdrawn.shown, /SKIPS PROOFS.*block, 0,.*block 1 [^]*BLOCK IS UNKNOWN[^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/)
-  const { contract } = json("proposal.json").decision
-  assert.include(await ok(checking()), `${contract} will skip the proofs up to checkpoint 1`)
-  assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
-  assert.include((await pass("upgrade", "--withdraw")).shown, `WITHDRAWAL: the named successor ${contract}`)
-  assert.include(await refused(withdrawn.deciding), "stale")
+    const withdrawn = await pass("upgrade", "--resume-at", "1")
+    assert.match(
+      withdrawn.shown,
+      /SKIPS PROOFS.*block, 0,.*block 1 [^]*BLOCK IS UNKNOWN[^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/
+    )
+    const { contract } = json("proposal.json").decision
+    assert.include(await ok(checking()), `${contract} will skip the proofs up to checkpoint 1`)
+    assert.match(
+      (await lignumHere(["watch", ...its.joined, "--once"])).stdout,
+      /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/
+    )
+    assert.include((await pass("upgrade", "--withdraw")).shown, `WITHDRAWAL: the named successor ${contract}`)
+    assert.include(await refused(withdrawn.deciding), "stale")
 
-  // The same code, with a storage that lignum's constructor has not written.
-  await its.chain.setCode({ address: team, bytecode: await its.chain.getCode({ address: contract }) })
-  const proposal = json("proposal.json")
-  const decision = { kind: "successor", contract: team, namings: 2, created: [{ contract, fromBlock: 0 }] }
-  writeFileSync(at("proposal.json"), JSON.stringify({ ...proposal, decision }))
-  assert.include(await refused(its.approving(0)), "was not created as lignum creates it")
-  await its.chain.setCode({ address: team, bytecode: "0x60605ff3" })
-  assert.include((await approve(0)).shown, "UNKNOWN CODE")
+    // The same code, with a storage that lignum's constructor has not written.
+    await its.chain.setCode({ address: team, bytecode: await its.chain.getCode({ address: contract }) })
+    const proposal = json("proposal.json")
+    const decision = { kind: "successor", contract: team, namings: 2, created: [{ contract, fromBlock: 0 }] }
+    writeFileSync(at("proposal.json"), JSON.stringify({ ...proposal, decision }))
+    assert.include(await refused(its.approving(0)), "was not created as lignum creates it")
+    await its.chain.setCode({ address: team, bytecode: "0x60605ff3" })
+    assert.include((await approve(0)).shown, "UNKNOWN CODE")
 
-  const late = await pass("upgrade", "--successor", contract)
-  assert.include(late.shown, "SKIPS PROOFS")
-  await its.passDays(14)
-  assert.include(await refused(late.deciding), "the time to install")
-  const { deciding } = await pass("upgrade", "--successor", contract)
-  await its.passDays(7)
-  await its.insisting(deciding)
-  assert.include(await ok(proposing("wind-down", "--to", prover)), "BRIDGES CAN OPEN NO BLOCK")
-  assert.isTrue(await its.settle(2))
-  assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 2, proves: true })
+    const late = await pass("upgrade", "--successor", contract)
+    assert.include(late.shown, "SKIPS PROOFS")
+    await its.passDays(14)
+    assert.include(await refused(late.deciding), "the time to install")
+    const { deciding } = await pass("upgrade", "--successor", contract)
+    await its.passDays(7)
+    await its.insisting(deciding)
+    assert.include(await ok(proposing("wind-down", "--to", prover)), "BRIDGES CAN OPEN NO BLOCK")
+    assert.isTrue(await its.settle(2))
+    assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 2, proves: true })
 
-  await its.chain.setCode({ address: contract, bytecode: `${await its.chain.getCode({ address: contract })}00` })
-  assert.include(await ok(proposing("upgrade")), `bridges go on believing ${contract}`)
-})
+    await its.chain.setCode({ address: contract, bytecode: `${await its.chain.getCode({ address: contract })}00` })
+    assert.include(await ok(proposing("upgrade")), `bridges go on believing ${contract}`)
+  }
+)
 
 const market = { highestBaseFee: "100 gwei", gas: { update: 400_000, block: 20_000 } }
 
@@ -163,7 +183,10 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   assert.include(shown, `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
   assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
   await its.passDays(7)
-  assert.match(await its.insisting(deciding), /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/)
+  assert.match(
+    await its.insisting(deciding),
+    /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/
+  )
   const left = await chain.getBalance(vault)
   assert.isBelow(Number(left - credit), 256)
   assert.strictEqual(await chain.getBalance({ address: team }), held - left)
@@ -173,7 +196,9 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   for (const command of [deciding, deploying, checking()]) assert.include(await ok(command), "wound the rollup down")
   assert.strictEqual(await sent(), before)
   assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 1, proves: false })
-  const posting = await readHeadAndFees(chain, json("join.json"), await chain.getBlockNumber({ cacheTime: 0 })).catch(String)
+  const posting = await readHeadAndFees(chain, json("join.json"), await chain.getBlockNumber({ cacheTime: 0 })).catch(
+    String
+  )
   assert.match(posting, /nothing is posted or paid/)
   for (const functionName of ["fund", "fundSettlement"]) {
     const hash = await wallet.writeContract({ ...vault, functionName, value: fees })

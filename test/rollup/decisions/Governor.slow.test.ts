@@ -44,8 +44,15 @@ governed("CP-5: two of three owners bring back a rollup whose validators' keys a
 
   const written = json("proposal.json")
   const [call] = written.transactions
-  const forgeries = [[call, call], [{ ...call, to: safe }], [{ ...call, value: "1" }], [{ ...call, data: `${call.data}00` }]]
-  for (const change of [...forgeries.map((transactions) => ({ transactions })), { chainId: "1" }, { proposal: undefined }]) {
+  const forgeries = [
+    [call, call],
+    [{ ...call, to: safe }],
+    [{ ...call, value: "1" }],
+    [{ ...call, data: `${call.data}00` }]
+  ]
+  for (
+    const change of [...forgeries.map((transactions) => ({ transactions })), { chainId: "1" }, { proposal: undefined }]
+  ) {
     writeFileSync(file, JSON.stringify({ ...written, ...change }))
     assert.include(await refused(reviewing), "Do not sign it")
   }
@@ -59,48 +66,62 @@ governed("CP-5: two of three owners bring back a rollup whose validators' keys a
   assert.isTrue(await its.settle(1))
 })
 
-governed("CP-5, ST-10: the Safe switches off, upgrades and winds down, and settled blocks stay open", {}, async (its) => {
-  const { govern, install, isOpen } = its
-  for (const number of [1, 3]) await its.register(number)
-  assert.deepStrictEqual([await its.settle(1), await its.settle(2, undefined, 3)], [true, true])
-  assert.include(await govern("switch-off", "stand-in"), "SWITCH-OFF")
-  assert.isFalse(await its.settle(3))
+governed(
+  "CP-5, ST-10: the Safe switches off, upgrades and winds down, and settled blocks stay open",
+  {},
+  async (its) => {
+    const { govern, install, isOpen } = its
+    for (const number of [1, 3]) await its.register(number)
+    assert.deepStrictEqual([await its.settle(1), await its.settle(2, undefined, 3)], [true, true])
+    assert.include(await govern("switch-off", "stand-in"), "SWITCH-OFF")
+    assert.isFalse(await its.settle(3))
 
-  its.edit({ proofSystems: its.program(2) })
-  assert.match(await govern("upgrade"), /UPGRADE[^]*Bridges can still open/)
-  await install()
-  assert.deepStrictEqual(await freshNode(its.url, its.json("join.json")), { tip: 2, proves: true })
+    its.edit({ proofSystems: its.program(2) })
+    assert.match(await govern("upgrade"), /UPGRADE[^]*Bridges can still open/)
+    await install()
+    assert.deepStrictEqual(await freshNode(its.url, its.json("join.json")), { tip: 2, proves: true })
 
-  const credit = await its.read(its.vault, "creditOf", prover)
-  assert.match(await govern("wind-down", "--to", its.safe), /WIND-DOWN[^]*bridges can open is block 1\./)
-  await install(its.insisting)
-  assert.isAbove(Number(await its.chain.getBalance({ address: its.safe })), 0)
-  assert.deepStrictEqual([await isOpen(1), await isOpen(2), await its.read(its.vault, "creditOf", prover)], [true, false, credit])
-})
-
-governed("CP-5: stolen keys name no successor, and the Safe replaces the verifiers that they switch off", {}, async (its) => {
-  const { govern, json, read, registry } = its
-  const asThief = async (functionName, digestName, ...what) => {
-    const args = [...what, 2n ** 40n]
-    const { signature, signers } = certifyDigest(await read(registry, digestName, ...args), new Map([[0, pairs[0].secretKey]]))
-    return its.send({ ...registry, functionName, args: [...args, signers, signature] })
+    const credit = await its.read(its.vault, "creditOf", prover)
+    assert.match(await govern("wind-down", "--to", its.safe), /WIND-DOWN[^]*bridges can open is block 1\./)
+    await install(its.insisting)
+    assert.isAbove(Number(await its.chain.getBalance({ address: its.safe })), 0)
+    assert.deepStrictEqual(
+      [await isOpen(1), await isOpen(2), await its.read(its.vault, "creditOf", prover)],
+      [true, false, credit]
+    )
   }
-  await govern("upgrade")
-  const spoiled = json("proposal.json").proposal.decision.contract
-  assert.include(await its.refused([...its.approving(0), "--yes"]), `only the governor ${its.safe} decides this`)
-  await expect(asThief("nameSuccessor", "successorDigest", spoiled)).rejects.toThrow("CP5_OnlyGovernor")
-  await asThief("switchOff", "switchOffDigest", spoiled, 1)
-  assert.include((await its.pass("switch-off", "stand-in")).said, "is switched off")
-  await its.register(1)
+)
 
-  its.edit({ validators: [entries[1]] })
-  await govern("hand-over")
-  assert.include(await govern("upgrade", "--withdraw"), `WITHDRAWAL: the named successor ${spoiled}`)
-  assert.notInclude(await govern("upgrade"), spoiled)
-  await its.install(its.insisting)
-  assert.isFalse(await its.isOpen(1))
-  assert.isTrue(await its.settle(1))
-})
+governed(
+  "CP-5: stolen keys name no successor, and the Safe replaces the verifiers that they switch off",
+  {},
+  async (its) => {
+    const { govern, json, read, registry } = its
+    const asThief = async (functionName, digestName, ...what) => {
+      const args = [...what, 2n ** 40n]
+      const { signature, signers } = certifyDigest(
+        await read(registry, digestName, ...args),
+        new Map([[0, pairs[0].secretKey]])
+      )
+      return its.send({ ...registry, functionName, args: [...args, signers, signature] })
+    }
+    await govern("upgrade")
+    const spoiled = json("proposal.json").proposal.decision.contract
+    assert.include(await its.refused([...its.approving(0), "--yes"]), `only the governor ${its.safe} decides this`)
+    await expect(asThief("nameSuccessor", "successorDigest", spoiled)).rejects.toThrow("CP5_OnlyGovernor")
+    await asThief("switchOff", "switchOffDigest", spoiled, 1)
+    assert.include((await its.pass("switch-off", "stand-in")).said, "is switched off")
+    await its.register(1)
+
+    its.edit({ validators: [entries[1]] })
+    await govern("hand-over")
+    assert.include(await govern("upgrade", "--withdraw"), `WITHDRAWAL: the named successor ${spoiled}`)
+    assert.notInclude(await govern("upgrade"), spoiled)
+    await its.install(its.insisting)
+    assert.isFalse(await its.isOpen(1))
+    assert.isTrue(await its.settle(1))
+  }
+)
 
 const passTurn = ({ chain }) => chain.increaseTime({ seconds: 1_801 }).then(() => chain.mine({ blocks: 1 }))
 
@@ -134,44 +155,54 @@ governed("CP-7: the Safe reverts early, and each command says what stands in the
   assert.include(await ok(deciding), "L1 has made a revert, and has settled up to batch 2")
 })
 
-governed("CP-7, ST-10: post carries out an early revert, and installs only the successor that it is told", withSource, async (its) => {
-  const { govern, json, read, registry } = its
-  const said = []
-  const logger = Logger.make(({ message }) => said.push(String(message)))
-  const posting = (install, meanwhile) => {
-    const running = postRollup(its.at("rollup.json"), { host: "127.0.0.1", port: 0 }, { install })
-    return Effect.runPromise(
-      Effect.andThen(running, Effect.promise(meanwhile)).pipe(
-        Effect.scoped,
-        Effect.provide([NodeServices.layer, Logger.layer([logger])]),
-        Effect.provideService(L1PollInterval, "100 millis")
+governed(
+  "CP-7, ST-10: post carries out an early revert, and installs only the successor that it is told",
+  withSource,
+  async (its) => {
+    const { govern, json, read, registry } = its
+    const said = []
+    const logger = Logger.make(({ message }) => said.push(String(message)))
+    const posting = (install, meanwhile) => {
+      const running = postRollup(its.at("rollup.json"), { host: "127.0.0.1", port: 0 }, { install })
+      return Effect.runPromise(
+        Effect.andThen(running, Effect.promise(meanwhile)).pipe(
+          Effect.scoped,
+          Effect.provide([NodeServices.layer, Logger.layer([logger])]),
+          Effect.provideService(L1PollInterval, "100 millis")
+        )
       )
-    )
-  }
-  const soon = (functionName) => expect.poll(() => read(registry, functionName), { timeout: 30_000 })
-  its.edit({ proofSystems: its.program(2) })
-  await govern("upgrade")
-  const { contract } = json("proposal.json").proposal.decision
-  assert.include(await its.ok(its.deciding), `--install ${contract}`)
-  await its.passDays(7)
-  await its.register(1)
-  await its.chain.increaseTime({ seconds: 5 })
-  await govern("revert")
-  await passTurn(its)
+    }
+    const soon = (functionName) => expect.poll(() => read(registry, functionName), { timeout: 30_000 })
+    its.edit({ proofSystems: its.program(2) })
+    await govern("upgrade")
+    const { contract } = json("proposal.json").proposal.decision
+    assert.include(await its.ok(its.deciding), `--install ${contract}`)
+    await its.passDays(7)
+    await its.register(1)
+    await its.chain.increaseTime({ seconds: 5 })
+    await govern("revert")
+    await passTurn(its)
 
-  await posting(team, () => soon("generation").toBe(1))
-  assert.strictEqual((await read(registry, "successor"))[0], getAddress(contract))
-  assert.match(said.join(), new RegExp(`L1 does not name ${team}`, "i"))
-  await posting(contract, () => expect.poll(() => said.join(), { timeout: 30_000 }).toContain(`${contract} is installed`))
-  assert.strictEqual(await read(registry, "stateUpdate"), getAddress(contract))
-})
+    await posting(team, () => soon("generation").toBe(1))
+    assert.strictEqual((await read(registry, "successor"))[0], getAddress(contract))
+    assert.match(said.join(), new RegExp(`L1 does not name ${team}`, "i"))
+    await posting(
+      contract,
+      () => expect.poll(() => said.join(), { timeout: 30_000 }).toContain(`${contract} is installed`)
+    )
+    assert.strictEqual(await read(registry, "stateUpdate"), getAddress(contract))
+  }
+)
 
 governed("CP-5: the role moves to another Safe, and each command shows who governs", {}, async (its) => {
   const { checking, deploying, edit, govern, ok, proposing, refused, safe } = its
   const next = await createSafe(its)
   assert.match(await ok(deploying), new RegExp(`${safe}, a Safe that needs 2 of 3 owners`))
   assert.include(await refused(proposing("governor", "--accept")), "no offer")
-  assert.include(await govern("governor", "--to", team), `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
+  assert.include(
+    await govern("governor", "--to", team),
+    `WARNING: on this L1, ${team} is an address at which nothing is deployed`
+  )
   assert.include(await govern("governor", "--withdraw"), `${team} can no longer accept`)
   await govern("governor", "--to", next)
   const watched = await ok(["watch", ...its.joined, "--once"])

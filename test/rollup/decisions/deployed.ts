@@ -22,7 +22,8 @@ const blocksOf = ({ chain, wallet }, join) => {
   const registry = { address: join.registry, abi: checkpointRegistryAbi }
   const vault = { address: join.vault, abi: rewardVaultAbi }
   const read = (contract, functionName, ...args) => chain.readContract({ ...contract, functionName, args })
-  const send = async (call) => chain.waitForTransactionReceipt({ hash: await wallet.writeContract(call), pollingInterval: 20 })
+  const send = async (call) =>
+    chain.waitForTransactionReceipt({ hash: await wallet.writeContract(call), pollingInterval: 20 })
   const active = async () => ({ address: await read(registry, "stateUpdate"), abi: stateUpdateAbi })
   const checkpoints = []
   /** Registers a child of L1's head without paying for it. `signers` are the pairs in the first seats. */

@@ -4,7 +4,8 @@ import { createRequire } from "node:module"
 import { concat, encodeFunctionData, getAddress, keccak256, toHex, zeroAddress } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 
-const artifact = (path) => createRequire(import.meta.url)(`@safe-global/safe-smart-account/build/artifacts/contracts/${path}.json`)
+const artifact = (path) =>
+  createRequire(import.meta.url)(`@safe-global/safe-smart-account/build/artifacts/contracts/${path}.json`)
 const singleton = artifact("Safe.sol/Safe")
 const factory = artifact("proxies/SafeProxyFactory.sol/SafeProxyFactory")
 
@@ -15,9 +16,14 @@ const owners = [1, 2, 3].map((n) => privateKeyToAccount(keccak256(toHex(`owner $
 const mined = async (chain, sending) => chain.waitForTransactionReceipt({ hash: await sending, pollingInterval: 20 })
 
 export const createSafe = async ({ chain, wallet }) => {
-  const create = async ({ abi, bytecode }) => (await mined(chain, wallet.deployContract({ abi, bytecode }))).contractAddress
+  const create = async ({ abi, bytecode }) =>
+    (await mined(chain, wallet.deployContract({ abi, bytecode }))).contractAddress
   const setup = [owners.map(({ address }) => address), 2n, zeroAddress, "0x", zeroAddress, zeroAddress, 0n, zeroAddress]
-  const args = [await create(singleton), encodeFunctionData({ abi: singleton.abi, functionName: "setup", args: setup }), 0n]
+  const args = [
+    await create(singleton),
+    encodeFunctionData({ abi: singleton.abi, functionName: "setup", args: setup }),
+    0n
+  ]
   const call = { address: await create(factory), abi: factory.abi, functionName: "createProxyWithNonce", args }
   return getAddress((await mined(chain, wallet.writeContract(call))).logs[0].address)
 }
@@ -33,6 +39,9 @@ export const execute = async ({ chain, wallet }, file, signers = 2) => {
   const nonce = await chain.readContract({ ...safe, functionName: "nonce" })
   const hash = await chain.readContract({ ...safe, functionName: "getTransactionHash", args: [...transaction, nonce] })
   const signatures = concat(await Promise.all(owners.slice(0, signers).map((owner) => owner.sign({ hash }))))
-  await mined(chain, wallet.writeContract({ ...safe, functionName: "execTransaction", args: [...transaction, signatures] }))
+  await mined(
+    chain,
+    wallet.writeContract({ ...safe, functionName: "execTransaction", args: [...transaction, signatures] })
+  )
   return hash
 }

@@ -28,18 +28,26 @@ live("stale answers about a contract's code never condemn a deployment", ({ chai
     assert.strictEqual(yield* Effect.promise(() => chain.getTransactionCount(account)), 2)
   }))
 
-live("a contract that a reorganisation takes back is created again, and announced once", ({ chain, url }) =>
-  Effect.gen(function*() {
-    const account = l1Accounts.treasury
-    const { add, creations } = listCreations(account.address, 0)
-    for (const name of ["First", "Second"]) add(name, creationCode)
-    const id = yield* Effect.promise(() => chain.snapshot())
-    const announced = []
-    const reorganise = Effect.promise(async () => {
-      await chain.revert({ id })
-      await chain.mine({ blocks: 3 })
+live(
+  "a contract that a reorganisation takes back is created again, and announced once",
+  ({ chain, url }) =>
+    Effect.gen(function*() {
+      const account = l1Accounts.treasury
+      const { add, creations } = listCreations(account.address, 0)
+      for (const name of ["First", "Second"]) add(name, creationCode)
+      const id = yield* Effect.promise(() => chain.snapshot())
+      const announced = []
+      const reorganise = Effect.promise(async () => {
+        await chain.revert({ id })
+        await chain.mine({ blocks: 3 })
+      })
+      yield* createContracts(
+        { account, chainId: 31_337, url },
+        creations,
+        ({ name }) => announced.push(name) === 1 ? reorganise : Effect.void
+      )
+      assert.deepStrictEqual(announced, ["First", "Second"])
+      for (const { address } of creations)
+        assert.strictEqual(yield* Effect.promise(() => chain.getCode({ address })), "0x00")
     })
-    yield* createContracts({ account, chainId: 31_337, url }, creations, ({ name }) => announced.push(name) === 1 ? reorganise : Effect.void)
-    assert.deepStrictEqual(announced, ["First", "Second"])
-    for (const { address } of creations) assert.strictEqual(yield* Effect.promise(() => chain.getCode({ address })), "0x00")
-  }))
+)

@@ -2,13 +2,27 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
-import { createPublicClient, createWalletClient, http, type LocalAccount, parseEventLogs, toFunctionSelector, zeroAddress } from "viem"
+import {
+  createPublicClient,
+  createWalletClient,
+  http,
+  type LocalAccount,
+  parseEventLogs,
+  toFunctionSelector,
+  zeroAddress
+} from "viem"
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil, mainnet, sepolia } from "viem/chains"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { BlockHash, type CheckpointId, StateRoot, toHex32 } from "../../../src/domain/Hash.ts"
-import { certifyDigest, handOverDigest, provePossession, type ValidatorKeyPair, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
+import {
+  certifyDigest,
+  handOverDigest,
+  provePossession,
+  type ValidatorKeyPair,
+  validatorKeyPairFrom
+} from "../../../src/domain/QuorumCertificate.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../../src/domain/contracts/Rewards.ts"
@@ -23,15 +37,25 @@ import {
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
-import { type Deployment, DeploymentUnreadable, readDeployment, writeDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
+import {
+  type Deployment,
+  DeploymentUnreadable,
+  readDeployment,
+  writeDeployment
+} from "../../../src/chains/l1/contracts/Deployment.ts"
 import { DeploymentFailed } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
 import { groth16Verifier } from "../../../src/rollup/creation/VerifierCode.ts"
 import { loadVerifyingKeys } from "../../../src/proofs/keys/CircuitKeys.ts"
 
 const chainId = anvil.id
 const account = mnemonicToAccount("test test test test test test test test test test test junk") as LocalAccount
-const genesis = { number: BlockNumber.make(0), hash: BlockHash.make(toHex32(1n)), stateRoot: StateRoot.make(toHex32(2n)) }
-const validators = (count: number) => Array.from({ length: count }, (_, index) => validatorKeyPairFrom(`deploy/${index}`))
+const genesis = {
+  number: BlockNumber.make(0),
+  hash: BlockHash.make(toHex32(1n)),
+  stateRoot: StateRoot.make(toHex32(2n))
+}
+const validators = (count: number) =>
+  Array.from({ length: count }, (_, index) => validatorKeyPairFrom(`deploy/${index}`))
 const registration = (pairs: ReadonlyArray<ValidatorKeyPair>) => ({
   publicKeys: pairs.map((pair) => pair.publicKey),
   possessions: pairs.map(provePossession)
@@ -70,8 +94,16 @@ const checkpointAfter = (parent: CheckpointId, number: number) =>
     totalProverGas: 4n
   })
 
-const registerArguments = (checkpoint: Checkpoint, digest: `0x${string}`, pairs: ReadonlyArray<ValidatorKeyPair>, signers: ReadonlyArray<number>) => {
-  const { signature, signers: bitmap } = certifyDigest(digest, new Map(signers.map((index) => [index, pairs[index]!.secretKey])))
+const registerArguments = (
+  checkpoint: Checkpoint,
+  digest: `0x${string}`,
+  pairs: ReadonlyArray<ValidatorKeyPair>,
+  signers: ReadonlyArray<number>
+) => {
+  const { signature, signers: bitmap } = certifyDigest(
+    digest,
+    new Map(signers.map((index) => [index, pairs[index]!.secretKey]))
+  )
   return [encodeCheckpoint(checkpoint), bitmap, signature] as const
 }
 
@@ -81,14 +113,26 @@ const domainOf = ({ registry }: Deployment) => ({ chainId: BigInt(chainId), regi
 const register = ({ client, wallet }: Chain, deployment: Deployment, args: ReturnType<typeof registerArguments>) =>
   Effect.promise(async () =>
     client.waitForTransactionReceipt({
-      hash: await wallet.writeContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "register", args })
+      hash: await wallet.writeContract({
+        address: deployment.registry,
+        abi: checkpointRegistryAbi,
+        functionName: "register",
+        args
+      })
     })
   )
 
 /** Why the registry refuses a checkpoint. */
 const refusal = ({ client }: Chain, deployment: Deployment, args: ReturnType<typeof registerArguments>) =>
   Effect.tryPromise({
-    try: () => client.simulateContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "register", args, gas: 10_000_000n }),
+    try: () =>
+      client.simulateContract({
+        address: deployment.registry,
+        abi: checkpointRegistryAbi,
+        functionName: "register",
+        args,
+        gas: 10_000_000n
+      }),
     catch: String
   }).pipe(Effect.flip)
 
@@ -112,11 +156,23 @@ describe("deployment on a real chain", () => {
       const here = yield* chain(pairs)
       const deployment = yield* deploy(here.options)
       const first = checkpointAfter(deployment.genesis, 4)
-      yield* register(here, deployment, registerArguments(first, checkpointDigest(domainOf(deployment), first.id), pairs, [0, 1, 2, 3]))
+      yield* register(
+        here,
+        deployment,
+        registerArguments(first, checkpointDigest(domainOf(deployment), first.id), pairs, [0, 1, 2, 3])
+      )
       const second = checkpointAfter(first.id, 8)
-      const receipt = yield* register(here, deployment, registerArguments(second, checkpointDigest(domainOf(deployment), second.id), pairs, [0, 2, 3]))
+      const receipt = yield* register(
+        here,
+        deployment,
+        registerArguments(second, checkpointDigest(domainOf(deployment), second.id), pairs, [0, 2, 3])
+      )
 
-      const [event] = parseEventLogs({ abi: checkpointRegistryAbi, eventName: "CheckpointRegistered", logs: receipt.logs })
+      const [event] = parseEventLogs({
+        abi: checkpointRegistryAbi,
+        eventName: "CheckpointRegistered",
+        logs: receipt.logs
+      })
       assert.strictEqual(event!.args.id, second.id)
       assert.strictEqual(event!.args.signers, 0b1101n)
       assert.isBelow(Number(receipt.gasUsed), 260_000)
@@ -135,9 +191,15 @@ describe("deployment on a real chain", () => {
         "CP2_QuorumNotReached(uint256 signers, uint256 needed)"
       )
       const otherChain = checkpointDigest({ ...domainOf(deployment), chainId: 1n }, checkpoint.id)
-      assert.include(yield* refusal(here, deployment, registerArguments(checkpoint, otherChain, pairs, [0, 1, 2])), "CP2_SignatureInvalid()")
+      assert.include(
+        yield* refusal(here, deployment, registerArguments(checkpoint, otherChain, pairs, [0, 1, 2])),
+        "CP2_SignatureInvalid()"
+      )
       const handOver = handOverDigest(domainOf(deployment), here.options.validators.publicKeys, 2n ** 64n - 1n)
-      assert.include(yield* refusal(here, deployment, registerArguments(checkpoint, handOver, pairs, [0, 1, 2])), "CP2_SignatureInvalid()")
+      assert.include(
+        yield* refusal(here, deployment, registerArguments(checkpoint, handOver, pairs, [0, 1, 2])),
+        "CP2_SignatureInvalid()"
+      )
       const [preimage, , signature] = registerArguments(checkpoint, digest, pairs, [0, 1, 2])
       assert.include(yield* refusal(here, deployment, [preimage, 0b1011n, signature]), "CP2_SignatureInvalid()")
     }).pipe(Effect.provide(NodeServices.layer)))
@@ -148,7 +210,9 @@ describe("deployment on a real chain", () => {
       const here = yield* chain(pairs)
       const [, second, ...rest] = registration(pairs).possessions
       const possessions = [second!, second!, ...rest]
-      const early = yield* Effect.flip(deploy({ ...here.options, validators: { ...here.options.validators, possessions } }))
+      const early = yield* Effect.flip(
+        deploy({ ...here.options, validators: { ...here.options.validators, possessions } })
+      )
       assert.instanceOf(early, DeploymentFailed)
       assert.match(early.message, /validator 0 does not prove that it holds its key/)
 
@@ -160,7 +224,14 @@ describe("deployment on a real chain", () => {
             abi: checkpointRegistryAbi,
             bytecode,
             args: [
-              { parentId: toHex32(0n), number: 0n, blockHash: genesis.hash, stateRoot: genesis.stateRoot, totalProverFees: 0n, totalProverGas: 0n },
+              {
+                parentId: toHex32(0n),
+                number: 0n,
+                blockHash: genesis.hash,
+                stateRoot: genesis.stateRoot,
+                totalProverFees: 0n,
+                totalProverGas: 0n
+              },
               `0x${here.options.validators.publicKeys.map((key) => key.slice(2)).join("")}`,
               `0x${possessions.map((each) => each.slice(2)).join("")}`,
               provers,
@@ -181,7 +252,11 @@ describe("deployment on a real chain", () => {
       const deployment = yield* deploy(here.options)
       const all = pairs.map((_, index) => index)
       const first = checkpointAfter(deployment.genesis, 4)
-      yield* register(here, deployment, registerArguments(first, checkpointDigest(domainOf(deployment), first.id), pairs, all))
+      yield* register(
+        here,
+        deployment,
+        registerArguments(first, checkpointDigest(domainOf(deployment), first.id), pairs, all)
+      )
       const second = checkpointAfter(first.id, 8)
       const digest = checkpointDigest(domainOf(deployment), second.id)
       const receipt = yield* register(here, deployment, registerArguments(second, digest, pairs, all.slice(21)))
@@ -189,7 +264,14 @@ describe("deployment on a real chain", () => {
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it("RW-5: no contract takes orders from its deployer", () => {
-    const callable = [...checkpointRegistryAbi, ...proverRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi, ...groth16BatchVerifierAbi, ...feeSignalAbi]
+    const callable = [
+      ...checkpointRegistryAbi,
+      ...proverRegistryAbi,
+      ...stateUpdateAbi,
+      ...rewardVaultAbi,
+      ...groth16BatchVerifierAbi,
+      ...feeSignalAbi
+    ]
       .flatMap((item) => item.type === "function" && item.stateMutability !== "view" ? [item.name] : [])
     assert.sameMembers(callable, [
       "register",
@@ -251,7 +333,10 @@ describe("deployment on a real chain", () => {
       const here = yield* chain(validators(1), sepolia.id)
       const refusal = yield* Effect.flip(deploy(here.options))
       assert.strictEqual(refusal.step, "checking the proving keys")
-      assert.match(refusal.reason, /for development only.*docs\/rollup\/ceremony\.md.*`developmentKeys` if chain 11155111 is a testnet/)
+      assert.match(
+        refusal.reason,
+        /for development only.*docs\/rollup\/ceremony\.md.*`developmentKeys` if chain 11155111 is a testnet/
+      )
       const real = yield* Effect.flip(deploy({ ...here.options, chainId: mainnet.id, developmentKeys: true }))
       assert.match(real.reason, /Ethereum is no testnet/)
 
@@ -265,7 +350,10 @@ describe("deployment on a real chain", () => {
       const here = yield* chain(validators(1))
       const { block, ...others } = yield* loadVerifyingKeys()
       const failure = yield* Effect.flip(
-        deploy({ ...here.options, verifiers: [groth16Verifier({ ...others, block: { ...block, vk_delta_2: block.vk_gamma_2 } })] })
+        deploy({
+          ...here.options,
+          verifiers: [groth16Verifier({ ...others, block: { ...block, vk_delta_2: block.vk_gamma_2 } })]
+        })
       )
       assert.match(failure.reason, /anyone can forge proofs/)
     }).pipe(Effect.provide(NodeServices.layer)))
@@ -274,7 +362,9 @@ describe("deployment on a real chain", () => {
     Effect.gen(function*() {
       const here = yield* chain(validators(1))
       const { ancestry, block, manifest } = yield* loadVerifyingKeys()
-      const failure = yield* Effect.flip(deploy({ ...here.options, verifiers: [groth16Verifier({ manifest, block: ancestry, ancestry: block })] }))
+      const failure = yield* Effect.flip(
+        deploy({ ...here.options, verifiers: [groth16Verifier({ manifest, block: ancestry, ancestry: block })] })
+      )
       assert.strictEqual(failure.step, "deploying Groth16BatchVerifier")
       assert.strictEqual(failure.reason, "ST3_KeyLength(20, 26)")
     }).pipe(Effect.provide(NodeServices.layer)))
@@ -283,15 +373,23 @@ describe("deployment on a real chain", () => {
     Effect.gen(function*() {
       const here = yield* chain(validators(1))
       const shares = new RewardShares({ leaf: 1, merge: 2, submission: 3, redundancy: 4, reserve: 9990 })
-      const deployment = yield* deploy({ ...here.options, parameters: new ProtocolParameters({ ...defaultParameters, shares }) })
-      const split = yield* Effect.promise(() => here.client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "shares" }))
+      const deployment = yield* deploy({
+        ...here.options,
+        parameters: new ProtocolParameters({ ...defaultParameters, shares })
+      })
+      const split = yield* Effect.promise(() =>
+        here.client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "shares" })
+      )
       assert.deepStrictEqual(split, { ...shares })
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it.live("FM-3: reputation halves in the time that the vault was told", () =>
     Effect.gen(function*() {
       const here = yield* chain(validators(1))
-      const deployment = yield* deploy({ ...here.options, parameters: new ProtocolParameters({ ...defaultParameters, reputationHalfLife: 1009 }) })
+      const deployment = yield* deploy({
+        ...here.options,
+        parameters: new ProtocolParameters({ ...defaultParameters, reputationHalfLife: 1009 })
+      })
       const halfLife = yield* Effect.promise(() =>
         here.client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "reputationHalfLife" })
       )

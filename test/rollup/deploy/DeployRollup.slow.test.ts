@@ -10,29 +10,48 @@ import { registerProver } from "../../../src/chains/l1/account/Registration.ts"
 import { account, live, transactions } from "../deploying.ts"
 
 describe("lignum deploy", () => {
-  live("deploys a rollup once, and writes what its provers need", ({ at, configure, deploy, sent }) =>
-    Effect.gen(function*() {
-      assert.isUndefined(yield* deployRollup(at("rollup.json"), true))
-      assert.isFalse(existsSync(at("addresses.json")) || existsSync(at("deployment.json")))
+  live(
+    "deploys a rollup once, and writes what its provers need",
+    ({ at, configure, deploy, sent }) =>
+      Effect.gen(function*() {
+        assert.isUndefined(yield* deployRollup(at("rollup.json"), true))
+        assert.isFalse(existsSync(at("addresses.json")) || existsSync(at("deployment.json")))
 
-      const joinFile = yield* deploy
-      assert.strictEqual(yield* sent, transactions)
-      assert.isFalse(existsSync(at("deployment.json")))
-      const deployment = yield* readDeployment(at("addresses.json"))
-      assert.deepStrictEqual({ ...(yield* readDeployment(at("join.json"))), values: deployment.values }, { ...deployment })
-      assert.notProperty(JSON.parse(readFileSync(at("join.json"), "utf8")), "values", "nodes of 0.10.0 refuse that field")
-      const { parameters, price } = joinFile!.rollup
-      const { bond, idleFallback, shares, signalMax, signalQuorum, turnLength } = parameters
-      assert.deepStrictEqual([idleFallback, turnLength, signalQuorum, signalMax, shares.leaf], [7_200, 1_800, 4_000, 4_000_000, 7_000])
-      assert.deepStrictEqual<ReadonlyArray<bigint>>([bond, price.floor, price.target], [5n * 10n ** 17n, 20n * 10n ** 9n, 11_000n])
+        const joinFile = yield* deploy
+        assert.strictEqual(yield* sent, transactions)
+        assert.isFalse(existsSync(at("deployment.json")))
+        const deployment = yield* readDeployment(at("addresses.json"))
+        assert.deepStrictEqual(
+          { ...(yield* readDeployment(at("join.json"))), values: deployment.values },
+          { ...deployment }
+        )
+        assert.notProperty(
+          JSON.parse(readFileSync(at("join.json"), "utf8")),
+          "values",
+          "nodes of 0.10.0 refuse that field"
+        )
+        const { parameters, price } = joinFile!.rollup
+        const { bond, idleFallback, shares, signalMax, signalQuorum, turnLength } = parameters
+        assert.deepStrictEqual(
+          [idleFallback, turnLength, signalQuorum, signalMax, shares.leaf],
+          [7_200, 1_800, 4_000, 4_000_000, 7_000]
+        )
+        assert.deepStrictEqual<ReadonlyArray<bigint>>(
+          [bond, price.floor, price.target],
+          [5n * 10n ** 17n, 20n * 10n ** 9n, 11_000n]
+        )
 
-      configure({ ledger: { url: "http://ledger.example" } })
-      yield* deploy
-      assert.include(readFileSync(at("join.json"), "utf8"), "http://ledger.example")
-      assert.strictEqual(yield* sent, transactions)
-      configure({ parameters: { idleFallback: "3 hours" } })
-      assert.match(yield* Effect.map(Effect.flip(deploy), ({ message }) => message), /idleFallback is 7200 instead of 10800.*deploy from a new folder/)
-    }))
+        configure({ ledger: { url: "http://ledger.example" } })
+        yield* deploy
+        assert.include(readFileSync(at("join.json"), "utf8"), "http://ledger.example")
+        assert.strictEqual(yield* sent, transactions)
+        configure({ parameters: { idleFallback: "3 hours" } })
+        assert.match(
+          yield* Effect.map(Effect.flip(deploy), ({ message }) => message),
+          /idleFallback is 7200 instead of 10800.*deploy from a new folder/
+        )
+      })
+  )
 
   live(
     "goes on with a live rollup whose addresses.json is lost, and keeps each join.json that it replaces",
@@ -94,15 +113,18 @@ describe("lignum deploy", () => {
       })
   )
 
-  live("a prover learns that a restarted test chain has lost the contracts", ({ at, chain, deploy, url }) =>
-    Effect.gen(function*() {
-      const before = yield* Effect.promise(() => chain.snapshot())
-      yield* deploy
-      const deployment = yield* readDeployment(at("addresses.json"))
-      yield* Effect.promise(() => chain.revert({ id: before }))
-      const { message } = yield* Effect.flip(registerProver({ account, deployment, maxFeePerGas: 10n ** 11n, url }))
-      assert.include(message, `L1 has no contract at ${deployment.provers} with the function isRegistered`)
-    }))
+  live(
+    "a prover learns that a restarted test chain has lost the contracts",
+    ({ at, chain, deploy, url }) =>
+      Effect.gen(function*() {
+        const before = yield* Effect.promise(() => chain.snapshot())
+        yield* deploy
+        const deployment = yield* readDeployment(at("addresses.json"))
+        yield* Effect.promise(() => chain.revert({ id: before }))
+        const { message } = yield* Effect.flip(registerProver({ account, deployment, maxFeePerGas: 10n ** 11n, url }))
+        assert.include(message, `L1 has no contract at ${deployment.provers} with the function isRegistered`)
+      })
+  )
 
   live("goes on after a crash, with a transaction on its way", ({ at, chain, deploy, sent }) =>
     Effect.gen(function*() {
@@ -124,49 +146,61 @@ describe("lignum deploy", () => {
       assert.isTrue(existsSync(at("join.json")))
     }))
 
-  live("fills the protocol reserve once, also if it was stopped while the payment waited", ({ chain, configure, deploy, sent }) =>
-    Effect.gen(function*() {
-      configure({ reserve: "0 wei" })
-      yield* deploy
-      assert.strictEqual(yield* sent, transactions - 1)
-      configure({ reserve: "2 ETH" })
-      yield* Effect.promise(() => chain.setAutomine(false))
-      const run = yield* Effect.forkChild(deploy)
-      yield* Effect.promise(() => chain.getTransactionCount({ address: account.address, blockTag: "pending" })).pipe(
-        Effect.delay("20 millis"),
-        Effect.repeat({ until: (count) => count === transactions })
-      )
-      yield* Fiber.interrupt(run)
-      const again = yield* Effect.forkChild(deploy)
-      // The second run has seen the contracts, and meets the payment that waits.
-      yield* Effect.sleep("1 second")
-      yield* Effect.promise(() => chain.mine({ blocks: 1 }))
-      const { vault } = (yield* Fiber.join(again))!
-      assert.deepStrictEqual([yield* sent, yield* Effect.promise(() => chain.getBalance({ address: vault }))], [transactions, 2n * 10n ** 18n])
-    }))
+  live(
+    "fills the protocol reserve once, also if it was stopped while the payment waited",
+    ({ chain, configure, deploy, sent }) =>
+      Effect.gen(function*() {
+        configure({ reserve: "0 wei" })
+        yield* deploy
+        assert.strictEqual(yield* sent, transactions - 1)
+        configure({ reserve: "2 ETH" })
+        yield* Effect.promise(() => chain.setAutomine(false))
+        const run = yield* Effect.forkChild(deploy)
+        yield* Effect.promise(() => chain.getTransactionCount({ address: account.address, blockTag: "pending" })).pipe(
+          Effect.delay("20 millis"),
+          Effect.repeat({ until: (count) => count === transactions })
+        )
+        yield* Fiber.interrupt(run)
+        const again = yield* Effect.forkChild(deploy)
+        // The second run has seen the contracts, and meets the payment that waits.
+        yield* Effect.sleep("1 second")
+        yield* Effect.promise(() => chain.mine({ blocks: 1 }))
+        const { vault } = (yield* Fiber.join(again))!
+        assert.deepStrictEqual(
+          [yield* sent, yield* Effect.promise(() => chain.getBalance({ address: vault }))],
+          [transactions, 2n * 10n ** 18n]
+        )
+      })
+  )
 
-  live("stops when gas becomes much dearer, and goes on later", ({ at, chain, deploy, refusal, sent }) =>
-    Effect.gen(function*() {
-      yield* Effect.promise(() => chain.setAutomine(false))
-      const run = yield* Effect.forkChild(refusal)
-      yield* Effect.promise(() => chain.getTransactionCount({ address: account.address, blockTag: "pending" })).pipe(
-        Effect.delay("20 millis"),
-        Effect.repeat({ until: (count) => count > 0 })
-      )
-      yield* Effect.promise(() => chain.mine({ blocks: 1 }))
-      yield* Effect.promise(() => chain.setNextBlockBaseFeePerGas({ baseFeePerGas: 10n ** 12n }))
-      yield* Effect.promise(() => chain.mine({ blocks: 1 }))
-      assert.match(yield* Fiber.join(run), /asks for 1\d\d\d.* gwei per gas, and the limit is \d+.* gwei.*the next attempt goes on/)
-      const before = yield* sent
-      assert.isBelow(before, transactions)
+  live(
+    "stops when gas becomes much dearer, and goes on later",
+    ({ at, chain, deploy, refusal, sent }) =>
+      Effect.gen(function*() {
+        yield* Effect.promise(() => chain.setAutomine(false))
+        const run = yield* Effect.forkChild(refusal)
+        yield* Effect.promise(() => chain.getTransactionCount({ address: account.address, blockTag: "pending" })).pipe(
+          Effect.delay("20 millis"),
+          Effect.repeat({ until: (count) => count > 0 })
+        )
+        yield* Effect.promise(() => chain.mine({ blocks: 1 }))
+        yield* Effect.promise(() => chain.setNextBlockBaseFeePerGas({ baseFeePerGas: 10n ** 12n }))
+        yield* Effect.promise(() => chain.mine({ blocks: 1 }))
+        assert.match(
+          yield* Fiber.join(run),
+          /asks for 1\d\d\d.* gwei per gas, and the limit is \d+.* gwei.*the next attempt goes on/
+        )
+        const before = yield* sent
+        assert.isBelow(before, transactions)
 
-      yield* Effect.promise(() => chain.setAutomine(true))
-      yield* Effect.promise(() => chain.setNextBlockBaseFeePerGas({ baseFeePerGas: 10n ** 9n }))
-      yield* Effect.promise(() => chain.mine({ blocks: 1 }))
-      yield* deploy
-      assert.strictEqual(yield* sent, transactions)
-      assert.isTrue(existsSync(at("join.json")))
-    }))
+        yield* Effect.promise(() => chain.setAutomine(true))
+        yield* Effect.promise(() => chain.setNextBlockBaseFeePerGas({ baseFeePerGas: 10n ** 9n }))
+        yield* Effect.promise(() => chain.mine({ blocks: 1 }))
+        yield* deploy
+        assert.strictEqual(yield* sent, transactions)
+        assert.isTrue(existsSync(at("join.json")))
+      })
+  )
 
   live(
     "does not complete a deployment whose nonces or configuration have changed",
@@ -174,13 +208,23 @@ describe("lignum deploy", () => {
       Effect.gen(function*() {
         yield* Effect.promise(() => chain.setAutomine(false))
         const run = yield* Effect.forkChild(deploy)
-        yield* Effect.sync(() => existsSync(at("deployment.json"))).pipe(Effect.delay("20 millis"), Effect.repeat({ until: (started) => started }))
+        yield* Effect.sync(() => existsSync(at("deployment.json"))).pipe(
+          Effect.delay("20 millis"),
+          Effect.repeat({ until: (started) => started })
+        )
         yield* Fiber.interrupt(run)
         configure({ parameters: { bond: "3 ETH" } })
         assert.match(yield* refusal, /another account, configuration.*delete .*deployment\.json/)
 
         // Takes the place of the first contract's transaction.
-        yield* Effect.promise(() => wallet.sendTransaction({ to: account.address, nonce: 0, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 11n }))
+        yield* Effect.promise(() =>
+          wallet.sendTransaction({
+            to: account.address,
+            nonce: 0,
+            maxFeePerGas: 10n ** 11n,
+            maxPriorityFeePerGas: 10n ** 11n
+          })
+        )
         yield* Effect.promise(() => chain.setAutomine(true))
         yield* Effect.promise(() => chain.mine({ blocks: 1 }))
         configure({})
@@ -189,42 +233,68 @@ describe("lignum deploy", () => {
       })
   )
 
-  live("names what is wrong before it spends anything", ({ chain, configuration, configure, refusal, sent }) =>
-    Effect.gen(function*() {
-      const refused = (changes: object) => Effect.suspend(() => {
-        configure(changes)
-        return refusal
-      })
-      assert.match(
-        yield* refused({ parameters: { idleFallback: "five hours", bond: "1", signalCap: "1/3" }, blockgas: 5 }),
-        /blockgas: there is no such field.*blockGas[^]*parameters\.idleFallback: Expected a finite duration[^]*parameters\.bond: Expected an amount with its unit[^]*parameters\.signalCap: Expected a percentage/
-      )
-      assert.match(yield* refused({ parameters: { turnLength: "2 days" } }), /parameters: .*a leave delay of at least one turn/)
-      assert.match(yield* refused({ genesis: { ...configuration.genesis, proverFees: "7" } }), /genesis: Expected a genesis header/)
-      assert.match(
-        yield* refused({ validators: configuration.validators.map(({ publicKey }) => ({ publicKey, possession: configuration.validators[1]!.possession })) }),
-        /validator 0 does not prove/
-      )
-      assert.match(yield* refused({ validators: ["alice.json"] }), /alice\.json: the file does not exist.*`lignum validator create .* > alice\.json` writes it/)
-      assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1 } }), /for development only/)
-      assert.match(yield* refused({ l1: { ...configuration.l1, url: "http://127.0.0.1:1024" } }), /asking L1 for its chain id: .*ECONNREFUSED/)
-      assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1_337 } }), /is chain 31337, not 1337/)
-      assert.match(yield* refused({ l1: { ...configuration.l1, maxFeePerGas: "0.5 gwei" } }), /asks for [\d.]+ gwei per gas, and the limit is 0\.5 gwei/)
-      const twice = [...configuration.proofSystems, ...configuration.proofSystems]
-      assert.match(yield* refused({ proofSystems: twice }), /two folders .* groth16/)
-      const baseFee = (gwei: bigint) =>
-        Effect.promise(async () => {
-          await chain.setNextBlockBaseFeePerGas({ baseFeePerGas: gwei * 10n ** 9n })
-          await chain.mine({ blocks: 1 })
+  live(
+    "names what is wrong before it spends anything",
+    ({ chain, configuration, configure, refusal, sent }) =>
+      Effect.gen(function*() {
+        const refused = (changes: object) => Effect.suspend(() => {
+          configure(changes)
+          return refusal
         })
-      yield* baseFee(300n)
-      assert.match(yield* refused({}), /asks for 30\d.* gwei per gas, and the limit is 100 gwei/)
-      yield* baseFee(1n)
-      assert.match(yield* refused({ parameters: { crossSystemRedundancy: true } }), /trying StateUpdate: RW4_NoOtherSystem/)
-      yield* Effect.promise(() => chain.setBalance({ address: account.address, value: 10n ** 15n }))
-      assert.match(yield* refused({}), /has 0\.001 ETH, and needs 0\.\d+ ETH/)
-      assert.strictEqual(yield* sent, 0)
-    }))
+        assert.match(
+          yield* refused({ parameters: { idleFallback: "five hours", bond: "1", signalCap: "1/3" }, blockgas: 5 }),
+          /blockgas: there is no such field.*blockGas[^]*parameters\.idleFallback: Expected a finite duration[^]*parameters\.bond: Expected an amount with its unit[^]*parameters\.signalCap: Expected a percentage/
+        )
+        assert.match(
+          yield* refused({ parameters: { turnLength: "2 days" } }),
+          /parameters: .*a leave delay of at least one turn/
+        )
+        assert.match(
+          yield* refused({ genesis: { ...configuration.genesis, proverFees: "7" } }),
+          /genesis: Expected a genesis header/
+        )
+        assert.match(
+          yield* refused({
+            validators: configuration.validators.map(({ publicKey }) => ({
+              publicKey,
+              possession: configuration.validators[1]!.possession
+            }))
+          }),
+          /validator 0 does not prove/
+        )
+        assert.match(
+          yield* refused({ validators: ["alice.json"] }),
+          /alice\.json: the file does not exist.*`lignum validator create .* > alice\.json` writes it/
+        )
+        assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1 } }), /for development only/)
+        assert.match(
+          yield* refused({ l1: { ...configuration.l1, url: "http://127.0.0.1:1024" } }),
+          /asking L1 for its chain id: .*ECONNREFUSED/
+        )
+        assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1_337 } }), /is chain 31337, not 1337/)
+        assert.match(
+          yield* refused({ l1: { ...configuration.l1, maxFeePerGas: "0.5 gwei" } }),
+          /asks for [\d.]+ gwei per gas, and the limit is 0\.5 gwei/
+        )
+        const twice = [...configuration.proofSystems, ...configuration.proofSystems]
+        assert.match(yield* refused({ proofSystems: twice }), /two folders .* groth16/)
+        const baseFee = (gwei: bigint) =>
+          Effect.promise(async () => {
+            await chain.setNextBlockBaseFeePerGas({ baseFeePerGas: gwei * 10n ** 9n })
+            await chain.mine({ blocks: 1 })
+          })
+        yield* baseFee(300n)
+        assert.match(yield* refused({}), /asks for 30\d.* gwei per gas, and the limit is 100 gwei/)
+        yield* baseFee(1n)
+        assert.match(
+          yield* refused({ parameters: { crossSystemRedundancy: true } }),
+          /trying StateUpdate: RW4_NoOtherSystem/
+        )
+        yield* Effect.promise(() => chain.setBalance({ address: account.address, value: 10n ** 15n }))
+        assert.match(yield* refused({}), /has 0\.001 ETH, and needs 0\.\d+ ETH/)
+        assert.strictEqual(yield* sent, 0)
+      })
+  )
 })
 
 live("a new rollup gets today's defaults for the price, and keeps them", ({ deploy }) =>
@@ -234,12 +304,18 @@ live("a new rollup gets today's defaults for the price, and keeps them", ({ depl
     }
   }))
 
-live("a rollup with the first defaults keeps them, though its file names none", ({ at, deploy, url }) =>
-  Effect.gen(function*() {
-    const { contracts } = yield* readRollup(at("rollup.json"))
-    const parameters = { ...contracts.parameters, bonusCap: 10n ** 15n, signalEpoch: 3_600, signalStep: 1_250_000 }
-    yield* writeDeployment(at("addresses.json"), yield* deployContracts({ ...contracts, parameters, url, chainId: 31_337, account }))
-    for (const { rollup } of [yield* deploy, yield* deploy]) {
-      assert.deepStrictEqual([rollup.parameters.signalEpoch, rollup.price.backlogStep], [3_600, rollup.price.target])
-    }
-  }))
+live(
+  "a rollup with the first defaults keeps them, though its file names none",
+  ({ at, deploy, url }) =>
+    Effect.gen(function*() {
+      const { contracts } = yield* readRollup(at("rollup.json"))
+      const parameters = { ...contracts.parameters, bonusCap: 10n ** 15n, signalEpoch: 3_600, signalStep: 1_250_000 }
+      yield* writeDeployment(
+        at("addresses.json"),
+        yield* deployContracts({ ...contracts, parameters, url, chainId: 31_337, account })
+      )
+      for (const { rollup } of [yield* deploy, yield* deploy]) {
+        assert.deepStrictEqual([rollup.parameters.signalEpoch, rollup.price.backlogStep], [3_600, rollup.price.target])
+      }
+    })
+)

@@ -17,7 +17,12 @@ live(
         price: { floor: "0 wei" },
         genesis: undefined,
         ledger: undefined,
-        source: { kind: "evm", finality: "latest", traffic, start: { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" } },
+        source: {
+          kind: "evm",
+          finality: "latest",
+          traffic,
+          start: { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
+        },
         validators: [{ ...configuration.validators[0], url: "http://127.0.0.1:4600" }],
         proofSystems: [{ keys: "keys" }]
       })
@@ -26,7 +31,12 @@ live(
       const check = await lignumHere(["check", "source", ...words])
       assert.strictEqual(deployment.code, 0, deployment.stderr)
       assert.notStrictEqual(check.code, 0)
-      for (const text of ["the source is L1 itself", "--source has another block", "debug_executionWitness failed", "anvil/v"]) {
+      for (const text of [
+        "the source is L1 itself",
+        "--source has another block",
+        "debug_executionWitness failed",
+        "anvil/v"
+      ]) {
         assert.include(deployment.stderr, text)
         assert.include(check.stdout, text)
       }

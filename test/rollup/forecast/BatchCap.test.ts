@@ -44,18 +44,24 @@ describe("the warnings of the worst case", () => {
   }
 
   it("name the time limit with which the first attempt ends before its deadline", () => {
-    expect(warningsOf({})).toEqual([expect.stringMatching(/takes one worker 1 h \d min.*Set `timeouts.prove` to "2 hours"/)])
+    expect(warningsOf({})).toEqual([
+      expect.stringMatching(/takes one worker 1 h \d min.*Set `timeouts.prove` to "2 hours"/)
+    ])
     expect(warningsOf({ timeLimit: 2 * hour })).toEqual([])
     expect(warningsOf({ timeLimit: 1.2 * hour }), "the deadline is at nine tenths").toHaveLength(1)
   })
 
   it("name a service's four hours, which no time limit lengthens", () => {
-    expect(warningsOf({ gasPerSecond: 175_000, timeLimit: 11 * hour })).toEqual([expect.stringMatching(/9 h.*after 4 h.*lower `blockGas`/)])
+    expect(warningsOf({ gasPerSecond: 175_000, timeLimit: 11 * hour })).toEqual([
+      expect.stringMatching(/9 h.*after 4 h.*lower `blockGas`/)
+    ])
   })
 
   it("name a witness that can be too large, if the key folder has no cap or a higher one", () => {
     const patient = { gasPerSecond: 1e8 }
-    expect(warningsOf(patient, 1e9, { kind: "evm" })).toEqual([expect.stringContaining("terms change --block-gas 95000000")])
+    expect(warningsOf(patient, 1e9, { kind: "evm" })).toEqual([
+      expect.stringContaining("terms change --block-gas 95000000")
+    ])
     expect(warningsOf(patient, evmWitnessCap, { kind: "evm" })).toEqual([])
     expect(warningsOf(patient, 1e9, { kind: "evm", witnesses: false })).toEqual([])
     expect(warningsOf(patient, 1e9, { kind: "command" })).toEqual([])
@@ -64,7 +70,8 @@ describe("the warnings of the worst case", () => {
 
 describe("a rollup with led runs that lowers `blockGas` after its deployment", () => {
   const deployed = chainOf(15e6, { ...uncapped, hasShortRuns: true })
-  const lowered = (blockGas) => marketOf(varied(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
+  const lowered = (blockGas) =>
+    marketOf(varied(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
 
   it.each([[50e6, true], [25e6, false]])("keeps up at %d as the forecast says", async (blockGas, keepsUp) => {
     const market = lowered(blockGas)

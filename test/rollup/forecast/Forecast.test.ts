@@ -20,29 +20,50 @@ const sequenced = { blockGas: 22_000, blockTime: "12 seconds", checkpointInterva
 const planOf = async (json, traffic?) => {
   const terms = withMarketRules((await run(readTerms(write("rollup.json", json)))).terms, ultrahonk)
   const workload = traffic && workloadOf(terms, traffic, ultrahonk, {}, "Osaka")
-  return { fork: "Osaka", terms, workload, hasSource: Boolean(traffic), account: {}, gasPrice: { baseFee: gwei, priorityFee: 0n }, mindsGas: true }
+  return {
+    fork: "Osaka",
+    terms,
+    workload,
+    hasSource: Boolean(traffic),
+    account: {},
+    gasPrice: { baseFee: gwei, priorityFee: 0n },
+    mindsGas: true
+  }
 }
 
 const busyPlan = (floor, gas = 45e6) => {
-  const sizes = { blockGas: 1e9, blockTime: "36 seconds", checkpointInterval: 64, settling: { blocksPerUpdate: 64, maxBlocks: 64 } }
+  const sizes = {
+    blockGas: 1e9,
+    blockTime: "36 seconds",
+    checkpointInterval: 64,
+    settling: { blocksPerUpdate: 64, maxBlocks: 64 }
+  }
   return planOf({ ...sequenced, ...sizes, price: { floor } }, { blockTime: 2_000, gas: [gas] })
 }
 
 const textOf = (plan) => forecastRollup(plan).facts.map((fact) => fact.join(" ")).join("\n")
 
 describe("redundant proofs", () => {
-  const withParameters = (plan, change) => ({ ...plan, terms: { ...plan.terms, parameters: { ...plan.terms.parameters, ...change } } })
+  const withParameters = (plan, change) => ({
+    ...plan,
+    terms: { ...plan.terms, parameters: { ...plan.terms.parameters, ...change } }
+  })
 
   it("have a share at the present price of gas, and workers of their own", async () => {
     const plan = await busyPlan("0.0005 gwei")
-    expect(textOf(plan)).toMatch(/workers 36 .*\n  for the latency 18 .*\n  for redundancy 3 .*\nredundant proofs 34 % .* 1 gwei/)
+    expect(textOf(plan)).toMatch(
+      /workers 36 .*\n  for the latency 18 .*\n  for redundancy 3 .*\nredundant proofs 34 % .* 1 gwei/
+    )
     const dear = { ...plan, gasPrice: { baseFee: 100n * gwei, priorityFee: 0n } }
     expect(forecastRollup(dear).redundantShare).toBeLessThan(forecastRollup(plan).redundantShare / 10)
   })
 
   it("need a second prover, and time for every block if they must use another proof system", async () => {
     const plan = await busyPlan("0.0005 gwei")
-    const without = [{ ...plan, provers: { count: 1, costPerGas: 0n } }, withParameters(plan, { crossSystemRedundancy: true })]
+    const without = [
+      { ...plan, provers: { count: 1, costPerGas: 0n } },
+      withParameters(plan, { crossSystemRedundancy: true })
+    ]
     expect(without.map((each) => forecastRollup(each).redundantShare)).toEqual([0, 0])
   })
 
@@ -62,14 +83,18 @@ describe("a day's cost", () => {
     // A deposit pays for one update of empty blocks, which lasts for 2.6 usual ones.
     expect(Number(cost.posting / gwei)).toBeCloseTo(1_800 * 245_400 + 42.8 * 37_100, -4)
     expect(cost.total).toBe(cost.proverFees + cost.refunds + cost.posting)
-    expect(textOf(plan)).toMatch(/cost a day 2\.27\d+ ETH[^]*0\.396 ETH if all blocks are empty\ncost in a spike 70\.\d+ ETH[^]*Osaka/)
+    expect(textOf(plan)).toMatch(
+      /cost a day 2\.27\d+ ETH[^]*0\.396 ETH if all blocks are empty\ncost in a spike 70\.\d+ ETH[^]*Osaka/
+    )
   })
 
   it("assumes Amsterdam unless L1 has told its fork", async () => {
     const plan = { ...await planOf({ ...sequenced, market: "none" }), fork: undefined }
     expect(costOf(plan).posting).toBe(1_800n * 350_200n * gwei)
     expect(textOf(plan)).toContain("L1's fork Amsterdam is assumed")
-    expect(textOf({ ...plan, fork: "Osaka", isForkAssumed: false })).toContain("Osaka sets these gas costs. Amsterdam raises")
+    expect(textOf({ ...plan, fork: "Osaka", isForkAssumed: false })).toContain(
+      "Osaka sets these gas costs. Amsterdam raises"
+    )
   })
 
   it("has priority fees only for the account's own transactions", async () => {
@@ -114,7 +139,9 @@ it.each([
 })
 
 it("a limit that lasts a usual day says how long it lasts in a spike", async () => {
-  expect(textOf({ ...await busyPlan("0.1 gwei"), account: { dailyBudget: eth / 10n } })).toMatch(/l1.dailyBudget .* lasts only 2 h .* in a spike/)
+  expect(textOf({ ...await busyPlan("0.1 gwei"), account: { dailyBudget: eth / 10n } })).toMatch(
+    /l1.dailyBudget .* lasts only 2 h .* in a spike/
+  )
 })
 
 it("the price from a worker's cost pays for the workers that the forecast counts", async () => {

@@ -13,7 +13,8 @@ const { terms, workload } = marketOf(configured(usualSetting(1), true))
 const { blockGas, parameters, price } = terms
 
 it("the defaults are no risk, and each unsafe value is one", () => {
-  const risks = (change) => [...incentiveRisks({ ...parameters, ...change }, { ...price, blockGas, ...change })].map(({ subject }) => subject)
+  const risks = (change) =>
+    [...incentiveRisks({ ...parameters, ...change }, { ...price, blockGas, ...change })].map(({ subject }) => subject)
   expect(risks({ schedule: { MODEXP: 3, L1_RECEIPT_KIB: 9_000 } })).toEqual([])
   expect(risks({ schedule: { MODEXP: 5 } })).toEqual(["the gas schedule"])
   expect(risks({ ceiling: undefined })).toEqual(["the price ceiling"])
@@ -22,9 +23,15 @@ it("the defaults are no risk, and each unsafe value is one", () => {
 
 it("a new deployment with unsafe values learns what to write", () => {
   expect(draftWarnings({ ...terms, source: {} })).toEqual([])
-  const unsafe = { parameters: { ...parameters, bonusCap: 7n * 10n ** 15n }, price: { floor: 10n ** 6n }, blockGas: 1e9 }
+  const unsafe = {
+    parameters: { ...parameters, bonusCap: 7n * 10n ** 15n },
+    price: { floor: 10n ** 6n },
+    blockGas: 1e9
+  }
   for (const source of [{}, undefined]) {
-    expect(draftWarnings({ ...unsafe, source }).join()).toMatch(/write `price.ceiling` "0.004 gwei".*write `parameters.bonusCap` "0.0001 ETH"/)
+    expect(draftWarnings({ ...unsafe, source }).join()).toMatch(
+      /write `price.ceiling` "0.004 gwei".*write `parameters.bonusCap` "0.0001 ETH"/
+    )
   }
 })
 
@@ -37,7 +44,9 @@ it.each([
   ["no ceiling", { ceiling: undefined }, ["there is none"]]
 ])("a change of terms to %s warns of the risks that it adds", (_, change, words) => {
   const after = { ...price, blockGas, ...change }
-  const added = addedRisks(parameters, { ...price, blockGas }, after).map(({ problem, subject }) => `${subject}: ${problem}`)
+  const added = addedRisks(parameters, { ...price, blockGas }, after).map(({ problem, subject }) =>
+    `${subject}: ${problem}`
+  )
   expect(added).toEqual(words.map((word) => expect.stringContaining(word)))
   expect(addedRisks(parameters, after, after)).toEqual([])
 })
@@ -66,7 +75,15 @@ it("the worst day has full blocks at the highest rate and the ceiling, and refun
 
 it("a vote beyond the ceiling tells the team what to change", () => {
   const alarmAt = (multiplier, ceiling) =>
-    conditionsOf(summaryOf({ multiplier }), { ...config, price: { floor: 10n, ceiling } }).find(({ _tag }) => _tag === "PriceAtCeiling")
-  expect(cureOf(alarmAt(6_500_000n, 40n))).toMatch(/terms change --price PRICE --ceiling PRICE.*without `work.reservationPrice`/)
-  expect([alarmAt(4_000_000n, 40n), alarmAt(6_500_000n, 80n), alarmAt(8_000_000n)]).toEqual([undefined, undefined, undefined])
+    conditionsOf(summaryOf({ multiplier }), { ...config, price: { floor: 10n, ceiling } }).find(({ _tag }) =>
+      _tag === "PriceAtCeiling"
+    )
+  expect(cureOf(alarmAt(6_500_000n, 40n))).toMatch(
+    /terms change --price PRICE --ceiling PRICE.*without `work.reservationPrice`/
+  )
+  expect([alarmAt(4_000_000n, 40n), alarmAt(6_500_000n, 80n), alarmAt(8_000_000n)]).toEqual([
+    undefined,
+    undefined,
+    undefined
+  ])
 })

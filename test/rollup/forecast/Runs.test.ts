@@ -21,7 +21,11 @@ const patient = chains["quiet, 12 h"].chain
 /** In minutes, and in million gas a day. */
 const figuresOf = (chain, speed) => {
   const { blockTime, rollup: { parameters: { market } }, sizing } = marketOf(settingOf(chain, speed))
-  return { run: Math.round(market.updateBlocks * blockTime / 60), lead: market.leadTime / 60, gas: Math.round(sizing.usual.gasADay / 1e6) }
+  return {
+    run: Math.round(market.updateBlocks * blockTime / 60),
+    lead: market.leadTime / 60,
+    gas: Math.round(sizing.usual.gasADay / 1e6)
+  }
 }
 
 const factsOf = (chain) => {
@@ -66,9 +70,13 @@ describe("ST-12: the runs of a new rollup", () => {
 
 describe("the forecast of led runs", () => {
   it("names the target from which no more gas is saved, and that target gets that gas", () => {
-    expect(factsOf(quiet)).toContain("a longer target 26.9 million gas a day for a new rollup with a `settleWithin` of 1 h 48 min")
+    expect(factsOf(quiet)).toContain(
+      "a longer target 26.9 million gas a day for a new rollup with a `settleWithin` of 1 h 48 min"
+    )
     expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 26.9 million gas")
-    expect(figuresOf({ ...quiet, settleWithin: "108 minutes" }).gas).toBe(Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6))
+    expect(figuresOf({ ...quiet, settleWithin: "108 minutes" }).gas).toBe(
+      Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6)
+    )
     expect(factsOf(patient)).toContain("a longer target saves no gas")
   })
 
@@ -87,7 +95,9 @@ describe("the forecast of led runs", () => {
 
   it("warns if batches have outgrown `leaderProofTime`, and names a value that ends the warning", () => {
     const { terms, workload } = marketOf(settingOf(sampleChain))
-    const warningsAt = (seconds) => reviewRuns({ ...terms, market: { ...terms.market, leaderProofTime: Duration.seconds(seconds) } }, workload).warnings
+    const warningsAt = (seconds) =>
+      reviewRuns({ ...terms, market: { ...terms.market, leaderProofTime: Duration.seconds(seconds) } }, workload)
+        .warnings
     expect([warningsAt(50), warningsAt(193)]).toEqual([[expect.stringContaining(`write "193 seconds"`)], []])
   })
 
@@ -100,7 +110,9 @@ describe("the forecast of led runs", () => {
     }
     expect(warningsAt(15)).toContain(`write "1200 seconds"`)
     expect(warningsAt(15, { leaderProofTime: Duration.seconds(1_200) })).toBe("")
-    expect(warningsAt(20)).toMatch(/^a batch's proof takes 1265 s.*raise the lead time .*`market.patience`.* to 23 min$/)
+    expect(warningsAt(20)).toMatch(
+      /^a batch's proof takes 1265 s.*raise the lead time .*`market.patience`.* to 23 min$/
+    )
     expect(warningsAt(20, { leaderProofTime: undefined }, 23 * 60)).toBe("")
   })
 
@@ -128,7 +140,9 @@ describe("the forecast of led runs", () => {
 
   it("names the shortest target that a stated patience allows", () => {
     const { workload } = marketOf(settingOf(quiet))
-    expect(explainNoSizes(workload, 30 * 60_000)).toMatch(/absent for its lead time of 21 min. Set `settleWithin` to "\d\d minutes"/)
+    expect(explainNoSizes(workload, 30 * 60_000)).toMatch(
+      /absent for its lead time of 21 min. Set `settleWithin` to "\d\d minutes"/
+    )
   })
 
   it("has 30 % more traffic cost a half more gas, because a batch then has four blocks instead of six", () => {
@@ -162,8 +176,13 @@ describe("long runs in the pure engine", () => {
     expect(outcome.longestWait).toBeLessThan(90 * 60)
   })
 
-  it.each([["honest", 2], ["ignores-bound", 3]])("OC-7: with a slow prover that is %s, %i provers book", async (player, bookings) => {
-    const groups = [provers(setting, 2), provers(setting, 1, { name: "slow", speed: 0.25, player })]
-    expect(await Effect.runPromise(run(varied(setting, { hours: 1, baseFee: 1, provers: groups })))).toMatchObject({ bookings })
-  })
+  it.each([["honest", 2], ["ignores-bound", 3]])(
+    "OC-7: with a slow prover that is %s, %i provers book",
+    async (player, bookings) => {
+      const groups = [provers(setting, 2), provers(setting, 1, { name: "slow", speed: 0.25, player })]
+      expect(await Effect.runPromise(run(varied(setting, { hours: 1, baseFee: 1, provers: groups })))).toMatchObject({
+        bookings
+      })
+    }
+  )
 })

@@ -18,33 +18,49 @@ const review = (speed, hasSchedule, { blockGas = 1e9, firstBlockGas = blockGas, 
 it("names the costliest block, and a batch that no attempt finishes without a schedule", () => {
   expect(review(stated, false)).toEqual([
     "costliest block 26 min for one worker: 45 million gas at 50 times the usual work; within the time limit",
-    expect.stringMatching(/^costliest batch 9 h 5\d min because no schedule counts costly work; beyond every time limit$/),
+    expect.stringMatching(
+      /^costliest batch 9 h 5\d min because no schedule counts costly work; beyond every time limit$/
+    ),
     expect.stringMatching(/settlement could stop there.*lower `blockGas`, or adopt a schedule/)
   ])
-  expect(review(stated, true).slice(1)).toEqual([expect.stringMatching(/^costliest batch 47 min .*; within the time limit$/)])
+  expect(review(stated, true).slice(1)).toEqual([
+    expect.stringMatching(/^costliest batch 47 min .*; within the time limit$/)
+  ])
 })
 
 it("lets a block's time limit grow with its prover gas", () => {
   const large = { gasLimit: 900e6 }
   expect(review(stated, true, large)[0]).toMatch(/^costliest block 8 h .*; within the time limit$/)
   expect(review(stated, false, large).at(-1)).toContain("lower the L2's gas limit")
-  expect(review(stated, true, { ...large, firstBlockGas: 1e11 })[0], "nodes keep the first terms").toContain("beyond every time limit")
+  expect(review(stated, true, { ...large, firstBlockGas: 1e11 })[0], "nodes keep the first terms").toContain(
+    "beyond every time limit"
+  )
   expect(review({ ...stated, timeLimit: 1_000_000 }, true)[1]).toContain("only at attempt 3")
 })
 
 it("says what it assumes, and warns only of limits that a manifest states", () => {
-  expect(review(assumedSpeed, false)).toEqual([expect.stringMatching(/an assumed \d+ times the usual work$/), expect.stringMatching(/costly work$/)])
+  expect(review(assumedSpeed, false)).toEqual([
+    expect.stringMatching(/an assumed \d+ times the usual work$/),
+    expect.stringMatching(/costly work$/)
+  ])
 })
 
 it("needs no gas limit to warn of a batch whose work is measured", () => {
   const reviewOf = (speed) => reviewWorstCase({ speed, traffic: {} }, { blockGas: 1e9, firstBlockGas: 1e9 })
-  expect(reviewOf(stated)).toEqual({ facts: [], warnings: [expect.stringMatching(/9 h 5\d min.*Set `timeouts.prove`.*lower `blockGas`/)] })
+  expect(reviewOf(stated)).toEqual({
+    facts: [],
+    warnings: [expect.stringMatching(/9 h 5\d min.*Set `timeouts.prove`.*lower `blockGas`/)]
+  })
   expect(reviewOf({ ...stated, costliest: undefined })).toEqual({ facts: [], warnings: [] })
 })
 
 it("advises only what shortens the costliest batch", () => {
-  expect(review(stated, false, { gasLimit: 150e6 }).at(-1)).toContain("lower the L2's gas limit and `blockGas`, or adopt")
-  expect(review(stated, false, { gasLimit: 150e6, blockGas: 95e6, firstBlockGas: 150e6 }).at(-1)).toContain("gas limit, or adopt")
+  expect(review(stated, false, { gasLimit: 150e6 }).at(-1)).toContain(
+    "lower the L2's gas limit and `blockGas`, or adopt"
+  )
+  expect(review(stated, false, { gasLimit: 150e6, blockGas: 95e6, firstBlockGas: 150e6 }).at(-1)).toContain(
+    "gas limit, or adopt"
+  )
   const uncounted = { ...stated, costliest: { gas: 42, proverGas: 42 } }
   expect(review(uncounted, false).at(-1)).toMatch(/or lower `blockGas`$/)
 })
@@ -60,13 +76,19 @@ const stallOf = (speed, { gasLimit, schedule, ...given }) => {
   const workload = { gas, speed, system, traffic: { blockTime: 2_000, gas: [45e6], gasLimit } }
   const sizes = deriveSizes(workload, 3_600_000, given)
   const times = { blockTime: Duration.millis(sizes.blockTime), settleWithin: Duration.hours(1) }
-  return stallWarnings({ schedule, workload, terms: { ...sizes, ...times, parameters: { idleFallback: 5 * 3_600 } } }).join()
+  return stallWarnings({ schedule, workload, terms: { ...sizes, ...times, parameters: { idleFallback: 5 * 3_600 } } })
+    .join()
 }
 
 it.each([
   ["without a schedule", assumedSpeed, undefined, /for 1[01] h .*, at an assumed 55 times/],
   ["beyond the time limits", stated, undefined, /beyond the nodes' time limits/],
-  ["under a schedule, after two lost attempts", { ...stated, measuredRates: { MODEXP: 47 } }, { MODEXP: 3 }, /for 5 h \d min/]
+  [
+    "under a schedule, after two lost attempts",
+    { ...stated, measuredRates: { MODEXP: 47 } },
+    { MODEXP: 3 },
+    /for 5 h \d min/
+  ]
 ])("names the largest blockGas that settles before turns begin: %s", (_, speed, schedule, words) => {
   const warning = stallOf(speed, { schedule })
   expect(warning).toMatch(words)

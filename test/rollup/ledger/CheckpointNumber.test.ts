@@ -1,7 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { nextCheckpointNumber } from "../../../src/rollup/ledger/CheckpointNumber.ts"
 
-const after = (interval: number, floor: number, tips: Array<number>) => nextCheckpointNumber(interval, 0, { floor, tips })
+const after = (interval: number, floor: number, tips: Array<number>) =>
+  nextCheckpointNumber(interval, 0, { floor, tips })
 
 it("CP-4: after each revert, the first checkpoint is of another block near the tip", () => {
   assert.deepStrictEqual([[0], [0, 0], [0, 0, 16]].map((tips) => after(150, 150, tips)), [1, 2, 17])

@@ -25,7 +25,10 @@ const assertDocumented = Effect.fnUntraced(function*(path: string, answer: HttpS
   const reference = answer.status === 200 ? place : "/components/responses/Error"
   const type = answer.headers["content-type"]!.split(";")[0]!
   const isValid = ajv.getSchema(`ledger#${reference}/content/${type.replaceAll("/", "~1")}/schema`)
-  assert(isValid !== undefined, `${path} answers with status ${answer.status} and ${type}, which the document does not have`)
+  assert(
+    isValid !== undefined,
+    `${path} answers with status ${answer.status} and ${type}, which the document does not have`
+  )
   const body = yield* bodyOf(answer)
   assert.isTrue(isValid(body), `${path}: ${ajv.errorsText(isValid.errors)} in ${JSON.stringify(body)}`)
 })

@@ -19,7 +19,8 @@ it.effect("CP-6: the last block before a pause gets a checkpoint, and another on
       domain: Effect.succeed({ chainId: 1n, registry: zeroAddress, epoch: 0n }),
       certify: () => Effect.succeed(new QuorumCertificate({ signature: "0x", signers: 1n }))
     })
-    const append = (header) => ledger.append(() => Effect.succeed({ header, data: null, state: undefined, store: Effect.void }))
+    const append = (header) =>
+      ledger.append(() => Effect.succeed({ header, data: null, state: undefined, store: Effect.void }))
     const numbers = (count) => {
       const all = Stream.runCollect(Stream.take(ledger.source.checkpoints(0), count))
       return Effect.map(all, (found) => found.map(({ checkpoint }) => checkpoint.number))

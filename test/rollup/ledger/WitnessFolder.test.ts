@@ -23,7 +23,10 @@ const test = (name, body) =>
 test("a compressed file keeps its hash, and goes out compressed to clients that accept that", function*(folder, file) {
   assert.include(file, { size: witness.length, sha256: sha256(witness) })
   assert.isBelow(file.gzip.size, witness.length / 10)
-  const routes = routesOf({ genesis: Effect.never }, (number) => Effect.succeed({ bytes: folder.read(number), isGzip: true }))
+  const routes = routesOf(
+    { genesis: Effect.never },
+    (number) => Effect.succeed({ bytes: folder.read(number), isGzip: true })
+  )
   const url = yield* listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 8 })
   const client = yield* RemoteLedger.clientOf(url)
   for (const [accepted, wanted] of [["br, gzip;q=0.5", file.gzip], ["identity", file], ["gzip;q=0", file]]) {
@@ -40,5 +43,8 @@ test("a full disk or a failing node leaves the former file, and nothing else", f
   assert.isTrue(isDiskFull(yield* Effect.flip(folder.put(7, unasked, { gzip: true, keepFree: 2 ** 60 }))))
   const broken = Stream.concat(Stream.make(witness), Stream.fail(new Error("no state")))
   assert.include((yield* Effect.flip(folder.put(7, broken, { gzip: true }))).reason, "no state")
-  assert.deepStrictEqual([readdirSync(path), yield* folder.list, yield* hashOf(folder.read(7))], [["7"], [7], file.gzip.sha256])
+  assert.deepStrictEqual(
+    [readdirSync(path), yield* folder.list, yield* hashOf(folder.read(7))],
+    [["7"], [7], file.gzip.sha256]
+  )
 })

@@ -20,13 +20,21 @@ const batches = batchesUpTo(2)
 const first = certified(checkpointOf(root, batches[1]))
 const second = checkpointOf(first.checkpoint, batches[2])
 const judge = (configured) => {
-  return new CertificateJudge({ chainId: 1, registry: zeroAddress }, { validators: Effect.succeed(validators) }, validators, configured)
+  return new CertificateJudge(
+    { chainId: 1, registry: zeroAddress },
+    { validators: Effect.succeed(validators) },
+    validators,
+    configured
+  )
 }
 const stateWith = (head, live) => ({ head, epoch: 0n, seen: { behind: root, beyond: [live] } })
 const test = (name, body) => it.effect(name, () => Effect.gen(body))
 
 test("a first checkpoint that the validators have not certified is refused", function*() {
-  assert.match((yield* Effect.flip(judge().validPart([certified(first.checkpoint, "thief")], 0n))).message, /have not certified/)
+  assert.match(
+    (yield* Effect.flip(judge().validPart([certified(first.checkpoint, "thief")], 0n))).message,
+    /have not certified/
+  )
 })
 
 test("a chain ends before a later checkpoint that they have not certified", function*() {
@@ -47,11 +55,18 @@ it("the fees in a log count only if the registry's head commits to them", () => 
 
 it("a sole provider's validators count only if the configuration has them", () => {
   const state = stateWith(first.checkpoint.id, first)
-  assert.deepStrictEqual([judge(validators.publicKeys).hasCertificate(state), judge().hasCertificate(state) === true], [true, false])
+  assert.deepStrictEqual(
+    [judge(validators.publicKeys).hasCertificate(state), judge().hasCertificate(state) === true],
+    [true, false]
+  )
 })
 
 test("a payment is cut to what is left of the day's limit", function*() {
-  const limit = new PaymentLimit(budgetInMemory(10n), { address: zeroAddress, withLock: () => (work) => work }, { observe: () => Effect.void })
+  const limit = new PaymentLimit(
+    budgetInMemory(10n),
+    { address: zeroAddress, withLock: () => (work) => work },
+    { observe: () => Effect.void }
+  )
   yield* limit.count(0, 7n)
   assert.deepStrictEqual([yield* limit.allowed("deposits", 1, 5n), yield* limit.allowed("deposits", 0, 9n)], [3n, 9n])
 })

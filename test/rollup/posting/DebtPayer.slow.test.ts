@@ -48,17 +48,24 @@ indebted("a poster that only registers leaves the debts to the payer", function*
   assert.isEmpty(yield* poster.included)
 })
 
-indebted("a poor account keeps its ether for checkpoints, and credits the debts once it has more", function*({ committee, owed, poster }) {
-  yield* Ref.set(poster.line.funds, 10_000_000n * gwei)
-  yield* poster.start()
-  yield* wait(1_000)
-  assert.lengthOf(poster.log.filter((line) => /debts.*Send ether to it/.test(line)), 4, "after 1, 3, 7 and 15 minutes")
-  yield* committee.after(60, { final: 102 })
-  assert.deepStrictEqual(yield* poster.included, ["fund", "fund", "checkpoint"])
-  yield* Ref.set(poster.line.funds, 10n ** 18n)
-  yield* wait(300)
-  assert.strictEqual(yield* owed, 0n)
-})
+indebted(
+  "a poor account keeps its ether for checkpoints, and credits the debts once it has more",
+  function*({ committee, owed, poster }) {
+    yield* Ref.set(poster.line.funds, 10_000_000n * gwei)
+    yield* poster.start()
+    yield* wait(1_000)
+    assert.lengthOf(
+      poster.log.filter((line) => /debts.*Send ether to it/.test(line)),
+      4,
+      "after 1, 3, 7 and 15 minutes"
+    )
+    yield* committee.after(60, { final: 102 })
+    assert.deepStrictEqual(yield* poster.included, ["fund", "fund", "checkpoint"])
+    yield* Ref.set(poster.line.funds, 10n ** 18n)
+    yield* wait(300)
+    assert.strictEqual(yield* owed, 0n)
+  }
+)
 
 indebted("the debts leave half of the daily budget for checkpoints", function*({ committee, owed, poster }) {
   const budget = budgetInMemory(4_000_000n * gwei)

@@ -13,9 +13,13 @@ it.effect("ProverFeesHigh counts the last 24 hours, also across a restart", () =
     const totals = yield* Queue.unbounded()
     const told = yield* Queue.unbounded()
     const recorder = { observe: (_, seen) => Queue.offer(told, seen?.fees ?? "off") }
-    const start = Effect.forkChild(Effect.provideService(watchFees({ dailyLimit: 10n, feesFile }, zeroAddress, totals), Alarms, recorder))
-    const read = (...paid) => Effect.forEach(paid, (total) => Effect.andThen(Queue.offer(totals, total), Queue.take(told)))
-    const restart = (fiber, after) => Fiber.interrupt(fiber).pipe(Effect.andThen(TestClock.adjust(after)), Effect.andThen(start))
+    const start = Effect.forkChild(
+      Effect.provideService(watchFees({ dailyLimit: 10n, feesFile }, zeroAddress, totals), Alarms, recorder)
+    )
+    const read = (...paid) =>
+      Effect.forEach(paid, (total) => Effect.andThen(Queue.offer(totals, total), Queue.take(told)))
+    const restart = (fiber, after) =>
+      Fiber.interrupt(fiber).pipe(Effect.andThen(TestClock.adjust(after)), Effect.andThen(start))
 
     yield* fs.writeFileString(feesFile, "damaged")
     const first = yield* start

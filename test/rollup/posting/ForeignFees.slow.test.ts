@@ -11,18 +11,24 @@ const ether = 10n ** 18n
 const batches = batchesUpTo(8)
 
 for (const [funds, daily] of [[3n, 5n], [3n, undefined], [2_000n, undefined]]) {
-  test(`a head with false totals is not paid, and holds nothing up: ${funds} ETH, limit ${daily}`, function*(committee) {
-    const poster = yield* openPoster(committee)
-    yield* Ref.set(poster.line.funds, funds * ether)
-    yield* committee.after(5, { final: 2 })
-    yield* committee.steal(batches[2], { totalProverFees: 1_000n * ether })
-    const validatorKeys = committee.join.validators.map(({ publicKey }) => publicKey)
-    yield* poster.start({ paymentBudget: daily && budgetInMemory(daily * ether), validatorKeys })
-    yield* wait(60)
-    assert.isEmpty(yield* poster.included)
-    yield* committee.after(40, { final: 4 })
-    assert.deepStrictEqual([(yield* poster.registered).at(-1).number, yield* poster.paid], [4, batches[4].totals.fees])
-  })
+  test(
+    `a head with false totals is not paid, and holds nothing up: ${funds} ETH, limit ${daily}`,
+    function*(committee) {
+      const poster = yield* openPoster(committee)
+      yield* Ref.set(poster.line.funds, funds * ether)
+      yield* committee.after(5, { final: 2 })
+      yield* committee.steal(batches[2], { totalProverFees: 1_000n * ether })
+      const validatorKeys = committee.join.validators.map(({ publicKey }) => publicKey)
+      yield* poster.start({ paymentBudget: daily && budgetInMemory(daily * ether), validatorKeys })
+      yield* wait(60)
+      assert.isEmpty(yield* poster.included)
+      yield* committee.after(40, { final: 4 })
+      assert.deepStrictEqual(
+        [(yield* poster.registered).at(-1).number, yield* poster.paid],
+        [4, batches[4].totals.fees]
+      )
+    }
+  )
 }
 
 test("a true head whose payment fails holds no checkpoint up", function*(committee) {

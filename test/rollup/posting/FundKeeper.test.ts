@@ -19,10 +19,18 @@ const depositsAround = Effect.fnUntraced(function*(factor: number, isCrossChecke
   const values: Array<bigint> = []
   let predecessors = 0
   const state = () => {
-    const seen = { predecessors, tip: { number: 2 * predecessors }, behind: { number: 0, totalProverFees: 0n }, beyond: [] }
+    const seen = {
+      predecessors,
+      tip: { number: 2 * predecessors },
+      behind: { number: 0, totalProverFees: 0n },
+      beyond: []
+    }
     return { seen, nonce: predecessors, paid: 0n, fund: 0n, baseFee: 1n, balance: 10n ** 18n }
   }
-  const limit = { allowed: (_, __, value) => Effect.succeed(value), count: (_, value) => Effect.sync(() => values.push(value)) }
+  const limit = {
+    allowed: (_, __, value) => Effect.succeed(value),
+    count: (_, value) => Effect.sync(() => values.push(value))
+  }
   const keeper = new FundKeeper({ parameters: { market: refunding(1) }, advance: 0n }, zeroAddress, state(), limit)
   const fundRules = Effect.sync(() => refunding(predecessors === 0 ? 1 : factor))
   for (; predecessors < 2; predecessors++) {
@@ -37,5 +45,8 @@ const depositsAround = Effect.fnUntraced(function*(factor: number, isCrossChecke
 
 it.effect("ST-10: deposits follow a successor's refund, but not a steep one that a sole provider shows", () =>
   Effect.gen(function*() {
-    assert.deepStrictEqual([yield* depositsAround(3, false), yield* depositsAround(9, true), yield* depositsAround(9, false)], [3, 9, 1])
+    assert.deepStrictEqual(
+      [yield* depositsAround(3, false), yield* depositsAround(9, true), yield* depositsAround(9, false)],
+      [3, 9, 1]
+    )
   }))

@@ -4,7 +4,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, FileSystem, Layer, Logger, Schedule, Schema } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { encodeAbiParameters, encodeEventTopics, type Log, pad, parseTransaction, toFunctionSelector, toHex } from "viem"
+import {
+  encodeAbiParameters,
+  encodeEventTopics,
+  type Log,
+  pad,
+  parseTransaction,
+  toFunctionSelector,
+  toHex
+} from "viem"
 import { Header } from "../../../src/domain/Block.ts"
 import { blockCost, depositBatch } from "../../../src/domain/fees/FundDeposit.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
@@ -45,9 +53,17 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
       load: ({ number }) => Effect.sync(() => states.get(number)!),
       drop: (blocks) => Effect.sync(() => blocks.forEach(({ header }) => states.delete(header.number)))
     },
-    domain: Effect.flatMap(Deferred.await(contracts), readValidators).pipe(Effect.orDie, Effect.map(({ domain }) => domain)),
+    domain: Effect.flatMap(Deferred.await(contracts), readValidators).pipe(
+      Effect.orDie,
+      Effect.map(({ domain }) => domain)
+    ),
     certify: (digest, { epoch }) =>
-      Effect.sync(() => certifyDigest(digest, new Map((epoch === 0n ? first : nextValidators).map(({ secretKey }, index) => [index, secretKey]))))
+      Effect.sync(() =>
+        certifyDigest(
+          digest,
+          new Map((epoch === 0n ? first : nextValidators).map(({ secretKey }, index) => [index, secretKey]))
+        )
+      )
   }).pipe(Effect.provideContext(yield* Layer.build(layerLedgerFile(":memory:"))))
   return {
     ledger: yield* Effect.provideService(serveLedger({ at: loopback }), LedgerSource, source),
@@ -63,7 +79,13 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
           })).json()
         )
         const state = counter + 1n
-        const fields = { ...Schema.encodeSync(Header)(parent), ...next, stateRoot: toHex32(stateRoot(state)), proverGasUsed: "1", proverFees: String(price) }
+        const fields = {
+          ...Schema.encodeSync(Header)(parent),
+          ...next,
+          stateRoot: toHex32(stateRoot(state)),
+          proverGasUsed: "1",
+          proverFees: String(price)
+        }
         const header = yield* Schema.decodeUnknownEffect(Header)(fields)
         return { header, data: null, state, store: Effect.sync(() => states.set(header.number, state)) }
       })),
@@ -85,7 +107,10 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
 const behindLiar = (name: string, lie, test, options = {}) =>
   it.live(name, () => {
     const log: Array<string> = []
-    const heard = (text: string) => Effect.repeat(Effect.delay(Effect.sync(() => log.some((line) => line.includes(text))), "100 millis"), { until: Boolean })
+    const heard = (text: string) =>
+      Effect.repeat(Effect.delay(Effect.sync(() => log.some((line) => line.includes(text))), "100 millis"), {
+        until: Boolean
+      })
     return Effect.gen(function*() {
       const { deployed, ledger, makeBlock } = yield* openSequencer(validators)
       const rollup = yield* deployCounter(ledger, options)
@@ -95,10 +120,20 @@ const behindLiar = (name: string, lie, test, options = {}) =>
       yield* lie(provider, rollup)
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
       const { url } = yield* Effect.provideService(postRollup(config, loopback), ReplaceAfter, "5 seconds")
-      yield* test({ ...rollup, provider, heard, log, url, makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 }) })
+      yield* test({
+        ...rollup,
+        provider,
+        heard,
+        log,
+        url,
+        makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 })
+      })
     }).pipe(
       Effect.scoped,
-      Effect.provide([NodeServices.layer, Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])]),
+      Effect.provide([
+        NodeServices.layer,
+        Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
+      ]),
       Effect.provideService(L1PollInterval, "100 millis")
     )
   })
@@ -119,7 +154,10 @@ describe("lignum post behind a provider that lies", () => {
       Effect.sync(() =>
         provider.lie(
           "eth_getLogs",
-          async (_, ask) => (await ask()).map((log) => log.topics[0] === fundedTopic ? { ...log, topics: [fundedTopic, pad("0x01")] } : log)
+          async (_, ask) =>
+            (await ask()).map((log) =>
+              log.topics[0] === fundedTopic ? { ...log, topics: [fundedTopic, pad("0x01")] } : log
+            )
         )
       ),
     Effect.fnUntraced(function*({ heard, makeBlocks, paid, registers }) {
@@ -133,7 +171,10 @@ describe("lignum post behind a provider that lies", () => {
     "pays twice at most if logs and state hide each payment, and goes on when they show them",
     Effect.fnUntraced(function*(provider, { chain }) {
       const before = toHex(yield* Effect.promise(() => chain.getBlockNumber()))
-      provider.lie("eth_getLogs", async (_, ask) => (await ask()).filter(({ blockNumber }) => Number(blockNumber) <= Number(before)))
+      provider.lie(
+        "eth_getLogs",
+        async (_, ask) => (await ask()).filter(({ blockNumber }) => Number(blockNumber) <= Number(before))
+      )
       for (const method of ["eth_call", "eth_estimateGas"]) {
         provider.lie(method, ([call]) => chain.request({ method, params: [call, before] }))
       }
@@ -159,12 +200,19 @@ describe("lignum post behind a provider that lies", () => {
         const event = checkpointRegistryAbi.find(({ name }) => name === "CheckpointsReverted")
         const values = [1, deployment.genesis, 0n, 0n]
         const words = event.inputs.map((input, i) => ({ ...input, word: encodeAbiParameters([input], [values[i]]) }))
-        const topics = [encodeEventTopics({ abi: [event] })[0], ...words.filter(({ indexed }) => indexed).map(({ word }) => word)]
+        const topics = [
+          encodeEventTopics({ abi: [event] })[0],
+          ...words.filter(({ indexed }) => indexed).map(({ word }) => word)
+        ]
         const data = `0x${words.filter(({ indexed }) => !indexed).map(({ word }) => word.slice(2)).join("")}`
         provider.lie(
           "eth_getLogs",
           async (_, ask) =>
-            (await ask()).flatMap((log) => isCheckpoint(log) ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log])
+            (await ask()).flatMap((log) =>
+              isCheckpoint(log)
+                ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }]
+                : [log]
+            )
         )
       }),
     Effect.fnUntraced(function*({ chain, heard, log, makeBlocks, paid, provider, registers }) {
@@ -241,7 +289,12 @@ describe("RW-11: lignum post with a settlement fund", () => {
   behindLiar(
     "pays nothing by rules that the provider invents, and goes on with the checkpoints",
     (provider) =>
-      Effect.sync(() => provider.lie("eth_call", async ([call], ask) => asks(call, "market()") ? pad("0xffffffffffff") + (await ask()).slice(66) : ask())),
+      Effect.sync(() =>
+        provider.lie(
+          "eth_call",
+          async ([call], ask) => asks(call, "market()") ? pad("0xffffffffffff") + (await ask()).slice(66) : ask()
+        )
+      ),
     Effect.fnUntraced(function*(its) {
       yield* its.makeBlocks(2)
       yield* its.registers(2n)
@@ -254,7 +307,12 @@ describe("RW-11: lignum post with a settlement fund", () => {
   behindLiar(
     "registers a checkpoint whose deposit L1 refuses, and pays again for one that L1 takes back",
     (provider) =>
-      Effect.sync(() => provider.lie("eth_estimateGas", ([call], ask) => asks(call, "fundSettlement()") ? Promise.reject(new RpcRefusal("not today")) : ask())),
+      Effect.sync(() =>
+        provider.lie(
+          "eth_estimateGas",
+          ([call], ask) => asks(call, "fundSettlement()") ? Promise.reject(new RpcRefusal("not today")) : ask()
+        )
+      ),
     Effect.fnUntraced(function*(its) {
       yield* its.makeBlocks(2)
       yield* its.registers(2n)
@@ -333,7 +391,8 @@ describe("lignum post", () => {
   it.live("posts the checkpoints of a ledger once, also after a restart, and tells the sequencer about reverts", () =>
     Effect.gen(function*() {
       const { deployed, follow, ledger, makeBlock } = yield* openSequencer(validators)
-      const { chain, config, deployment, handOver, l1, paid, registered, registers, revert, waiting } = yield* deployCounter(ledger)
+      const { chain, config, deployment, handOver, l1, paid, registered, registers, revert, waiting } =
+        yield* deployCounter(ledger)
       yield* deployed({ deployment, url: l1 })
 
       yield* Effect.scoped(Effect.gen(function*() {
@@ -351,7 +410,9 @@ describe("lignum post", () => {
       yield* Effect.promise(() => chain.mine({ blocks: 1 }))
       assert.strictEqual(yield* paid, 4n * price)
       yield* Effect.promise(() => chain.setAutomine(true))
-      const refusal = yield* Effect.promise(() => fetch(`${url}/next-header`, { method: "POST", headers: { "content-type": "application/json" }, body: "{}" }))
+      const refusal = yield* Effect.promise(() =>
+        fetch(`${url}/next-header`, { method: "POST", headers: { "content-type": "application/json" }, body: "{}" })
+      )
       assert.strictEqual(refusal.status, 400)
       assert.match(yield* Effect.promise(() => refusal.text()), /the body must be the parent's header/)
 
@@ -381,18 +442,29 @@ describe("lignum post", () => {
   it.live("pays nothing for checkpoints that the validators have not certified", () => {
     const log: Array<string> = []
     return Effect.gen(function*() {
-      const { deployed, ledger, makeBlock } = yield* openSequencer(validators.map((_, index) => validatorKeyPairFrom(`stranger ${index}`)))
+      const { deployed, ledger, makeBlock } = yield* openSequencer(
+        validators.map((_, index) => validatorKeyPairFrom(`stranger ${index}`))
+      )
       const { config, deployment, l1, paid } = yield* deployCounter(ledger)
       yield* deployed({ deployment, url: l1 })
       const { url } = yield* postRollup(config, loopback)
       yield* Effect.repeat(makeBlock(url), { times: 1 })
-      yield* Effect.repeat(Effect.delay(Effect.sync(() => log.filter((line) => line.includes("CP2_SignatureInvalid")).length), "100 millis"), {
-        until: (refusals) => refusals > 0
-      })
+      yield* Effect.repeat(
+        Effect.delay(
+          Effect.sync(() => log.filter((line) => line.includes("CP2_SignatureInvalid")).length),
+          "100 millis"
+        ),
+        {
+          until: (refusals) => refusals > 0
+        }
+      )
       assert.strictEqual(yield* paid, 0n)
     }).pipe(
       Effect.scoped,
-      Effect.provide([NodeServices.layer, Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])]),
+      Effect.provide([
+        NodeServices.layer,
+        Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
+      ]),
       Effect.provideService(L1PollInterval, "100 millis")
     )
   })
@@ -404,7 +476,10 @@ describe("lignum post", () => {
       yield* deployed({ deployment, url: l1 })
       const provider = yield* startHostileProvider(l1)
       const isPayment = yield* laterPayments(chain)
-      provider.lie("eth_getLogs", async (_, ask) => (await ask() as ReadonlyArray<Log>).filter((each) => !isPayment(each)))
+      provider.lie(
+        "eth_getLogs",
+        async (_, ask) => (await ask() as ReadonlyArray<Log>).filter((each) => !isPayment(each))
+      )
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
 
       const { url } = yield* postRollup(config, loopback)

@@ -32,7 +32,9 @@ const settings = {
 }
 
 const offering = (number, hash = 2n) => ({
-  checkpoints: [new Checkpoint({ ...genesis, parent: genesis.id, number, blockHash: toHex32(hash), totalProverFees: 9n })]
+  checkpoints: [
+    new Checkpoint({ ...genesis, parent: genesis.id, number, blockHash: toHex32(hash), totalProverFees: 9n })
+  ]
 })
 const sound = offering(2)
 const all = (offer) => [offer, offer, offer, offer]
@@ -82,7 +84,10 @@ const start = Effect.fnUntraced(function*(offers, source = layerGatherer(setting
     }),
     expectRecovery: Effect.gen(function*() {
       yield* pass("2 minutes")
-      assert.include(yield* Effect.flatMap(model.account.blockNumber, getters.stateAt), { head: sound.checkpoints[0].id, paid: 9n })
+      assert.include(yield* Effect.flatMap(model.account.blockNumber, getters.stateAt), {
+        head: sound.checkpoints[0].id,
+        paid: 9n
+      })
       assert.isEmpty(yield* alarms)
     })
   }
@@ -92,9 +97,17 @@ const test = (name, body) => virtual(name, () => Effect.gen(body))
 
 for (
   const [what, offers, words] of [
-    ["have other intervals", [sound, sound, offering(3), offering(3)], /3 \(v3\) and 4 \(v4\): offering batch 3 .*join\.json/],
+    [
+      "have other intervals",
+      [sound, sound, offering(3), offering(3)],
+      /3 \(v3\) and 4 \(v4\): offering batch 3 .*join\.json/
+    ],
     ["have other blocks", [sound, offering(2, 5n), sound, offering(2, 5n)], /2 \(v2\) and 4 \(v4\): .*another batch 2/],
-    ["stand still without a word", [{}, {}, {}, sound], /1 \(v1\), 2 \(v2\) and 3 \(v3\): offering nothing\. Validator 4/],
+    [
+      "stand still without a word",
+      [{}, {}, {}, sound],
+      /1 \(v1\), 2 \(v2\) and 3 \(v3\): offering nothing\. Validator 4/
+    ],
     ["have batches, and offer none", all({ newest: 9 }), /offering nothing, at batch 9/],
     ["state a fault", all({ trouble: "L1 is slow to finalise" }), /L1 is slow to finalise/]
   ]
@@ -109,10 +122,14 @@ for (
 
 for (const [when, signsAfter] of [["before", 0], ["after", 3_000]]) {
   test(`names a wrong signer that answers ${when} the quorum, and registers the checkpoint without it`, function*() {
-    const { alarms, chain } = yield* start(all({ ...sound, signsAfter: 100 }).with(3, { ...sound, signsAs: 0, signsAfter }))
+    const { alarms, chain } = yield* start(
+      all({ ...sound, signsAfter: 100 }).with(3, { ...sound, signsAs: 0, signsAfter })
+    )
     yield* pass("1 minute")
     assert.strictEqual((yield* chain.head).state.registry.headId, sound.checkpoints[0].id)
-    assert.deepStrictEqual((yield* alarms).map(({ message }) => message), ["the validator 4 (v4) is left out: its signature for batch 2 is wrong"])
+    assert.deepStrictEqual((yield* alarms).map(({ message }) => message), [
+      "the validator 4 (v4) is left out: its signature for batch 2 is wrong"
+    ])
   })
 }
 
@@ -171,7 +188,10 @@ for (
 ) {
   test(`the alarm names a ledger that ${what}`, function*() {
     const ledger = { name: "sequencer", checkpoints: () => checkpoints, blocks: (number) => Stream.make({ number }) }
-    const { expectStall } = yield* start([], Layer.provide(layerLedgerCheckpoints(2), Layer.succeed(LedgerSource, ledger)))
+    const { expectStall } = yield* start(
+      [],
+      Layer.provide(layerLedgerCheckpoints(2), Layer.succeed(LedgerSource, ledger))
+    )
     yield* pass("1 minute")
     yield* expectStall(words)
   })
@@ -204,7 +224,14 @@ test("a derived limit follows a higher price at once, and a lower one once the l
   assert.strictEqual(yield* paid, 6n)
 
   limit = 1n
-  const earlier = { account: account.address, nonce: -1, worst: 50n, cost: 50n, limit: 58n, at: yield* Clock.currentTimeMillis }
+  const earlier = {
+    account: account.address,
+    nonce: -1,
+    worst: 50n,
+    cost: 50n,
+    limit: 58n,
+    at: yield* Clock.currentTimeMillis
+  }
   yield* paymentBudget.write([...yield* paymentBudget.read, earlier])
   yield* pass("7 minutes")
   assert.strictEqual(yield* paid, 8n)
@@ -219,7 +246,8 @@ const certified = ({ checkpoints: [checkpoint] }) => {
 /** A poster for a sequencer whose ledger has one checkpoint at a time. */
 const startForLedger = Effect.fnUntraced(function*(first) {
   const newest = yield* SubscriptionRef.make(first)
-  const checkpoints = (after) => Stream.filter(SubscriptionRef.changes(newest), (each) => each?.checkpoint.number > after)
+  const checkpoints = (after) =>
+    Stream.filter(SubscriptionRef.changes(newest), (each) => each?.checkpoint.number > after)
   const ledger = Layer.succeed(LedgerSource, { checkpoints, blocks: () => Stream.never })
   const poster = yield* start([], Layer.provide(layerLedgerCheckpoints(2), ledger))
   return { ...poster, serve: (offer) => SubscriptionRef.set(newest, certified(offer)) }

@@ -38,7 +38,14 @@ const deploy = Effect.gen(function*() {
   const certify = (parent, number, pairs = validators) => {
     const hash = toHex32(BigInt(number))
     const totalProverFees = BigInt(number) * fee
-    const checkpoint = new Checkpoint({ parent, number, blockHash: hash, stateRoot: hash, totalProverFees, totalProverGas: 0n })
+    const checkpoint = new Checkpoint({
+      parent,
+      number,
+      blockHash: hash,
+      stateRoot: hash,
+      totalProverFees,
+      totalProverGas: 0n
+    })
     numbers.set(checkpoint.id, number)
     const digest = checkpointDigest(certificateDomainOf(deployment), checkpoint.id)
     const certificate = certifyDigest(digest, new Map(pairs.map(({ secretKey }, index) => [index, secretKey])))
@@ -58,14 +65,20 @@ const deploy = Effect.gen(function*() {
     deposits: async () => (await chain.getContractEvents({ ...vault, eventName: "Reserved", fromBlock })).length,
     /** Mines one block when so many transactions wait. */
     mine: (count, account) =>
-      Effect.andThen(until("the transactions are pending", async () => await pending(account) === count), Effect.promise(() => chain.mine({ blocks: 1 }))),
+      Effect.andThen(
+        until("the transactions are pending", async () => await pending(account) === count),
+        Effect.promise(() => chain.mine({ blocks: 1 }))
+      ),
     /** Supplies the checkpoints of a list of blocks, which may grow. All but the first lack a signer. */
     supply: (blocks) => (head) =>
       Effect.map(
         until("there is a new block", () => blocks.at(-1) > numbers.get(head)),
         () =>
           blocks.filter((number) => number > numbers.get(head)).reduce((made, number, index) => {
-            return [...made, certify(made.at(-1)?.checkpoint.id ?? head, number, validators.slice(0, index === 0 ? 4 : 3))]
+            return [
+              ...made,
+              certify(made.at(-1)?.checkpoint.id ?? head, number, validators.slice(0, index === 0 ? 4 : 3))
+            ]
           }, [])
       ),
     start: (changes) => {
@@ -106,7 +119,10 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
         yield* Effect.promise(() => rig.chain.setAutomine(false))
         const expect = (wanted) =>
           Effect.promise(async () => {
-            assert.include({ head: await rig.head(), paid: await rig.paidBlocks(), deposits: await rig.deposits() }, wanted)
+            assert.include(
+              { head: await rig.head(), paid: await rig.paidBlocks(), deposits: await rig.deposits() },
+              wanted
+            )
           })
         yield* body({ ...rig, expect })
       }).pipe(Effect.scoped))
@@ -137,7 +153,10 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     test(`one pays only for the checkpoints before ${what}`, function*(rig) {
       const first = rig.certify(rig.rollup.deployment.genesis, 1)
       const faulty = second(rig, first.checkpoint.id)
-      yield* rig.start({ ...noFund, waiting: () => Effect.succeed([first, faulty, rig.certify(faulty.checkpoint.id, 3)]) })
+      yield* rig.start({
+        ...noFund,
+        waiting: () => Effect.succeed([first, faulty, rig.certify(faulty.checkpoint.id, 3)])
+      })
       yield* rig.mine(2)
       yield* rig.expect({ head: 1, paid: 1 })
     })
@@ -152,56 +171,64 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
 
   // A digit names the poster whose offer L1 prefers for a nonce. Each block has one transaction.
   for (const order of ["0010", "1101"]) {
-    test(`two with one account and different chains pay once, across a restart and a reorganisation: ${order}`, function*(rig) {
-      const pools = [yield* privatePool(rig), yield* privatePool(rig)]
-      const chains = [[1, 2], [3, 4]]
-      const start = (index) => rig.start({ url: pools[index].url, waiting: rig.supply(chains[index]), replaceAfter: "2 seconds" })
-      yield* start(0)
-      const second = yield* start(1)
-      const first = yield* Effect.promise(() => rig.nonce("latest"))
-      const include = async () => {
-        const nonce = await rig.nonce("latest")
-        const preferred = Number(order[(nonce - first) % order.length])
-        const [raw] = pools[preferred].offers.get(nonce) ?? pools[1 - preferred].offers.get(nonce) ?? []
-        if (raw === undefined) return await rig.head() === chains[1].at(-1) && await rig.paidBlocks() >= chains[1].at(-1)
-        await rig.chain.sendRawTransaction({ serializedTransaction: raw })
-        await rig.chain.mine({ blocks: 1 })
+    test(
+      `two with one account and different chains pay once, across a restart and a reorganisation: ${order}`,
+      function*(rig) {
+        const pools = [yield* privatePool(rig), yield* privatePool(rig)]
+        const chains = [[1, 2], [3, 4]]
+        const start = (index) =>
+          rig.start({ url: pools[index].url, waiting: rig.supply(chains[index]), replaceAfter: "2 seconds" })
+        yield* start(0)
+        const second = yield* start(1)
+        const first = yield* Effect.promise(() => rig.nonce("latest"))
+        const include = async () => {
+          const nonce = await rig.nonce("latest")
+          const preferred = Number(order[(nonce - first) % order.length])
+          const [raw] = pools[preferred].offers.get(nonce) ?? pools[1 - preferred].offers.get(nonce) ?? []
+          if (raw === undefined)
+            return await rig.head() === chains[1].at(-1) && await rig.paidBlocks() >= chains[1].at(-1)
+          await rig.chain.sendRawTransaction({ serializedTransaction: raw })
+          await rig.chain.mine({ blocks: 1 })
+        }
+        for (const last of [first, first + 3]) {
+          yield* until("both have offered", () => pools.every(({ offers }) => offers.has(last)))
+          yield* Effect.promise(include)
+        }
+        yield* Effect.andThen(Fiber.interrupt(second), start(1))
+        yield* until("all is posted", include)
+        yield* rig.expect({ paid: 4, deposits: 1 })
+        for (const { offers } of pools) offers.clear()
+        const depth = (yield* Effect.promise(() => rig.nonce("latest"))) - first
+        yield* Effect.promise(() => rig.chain.request({ method: "anvil_reorg", params: [depth, []] }))
+        chains[1].push(40)
+        yield* until("all is posted again", include)
+        yield* rig.expect({ paid: 40, deposits: 1 })
       }
-      for (const last of [first, first + 3]) {
-        yield* until("both have offered", () => pools.every(({ offers }) => offers.has(last)))
-        yield* Effect.promise(include)
-      }
-      yield* Effect.andThen(Fiber.interrupt(second), start(1))
-      yield* until("all is posted", include)
-      yield* rig.expect({ paid: 4, deposits: 1 })
-      for (const { offers } of pools) offers.clear()
-      const depth = (yield* Effect.promise(() => rig.nonce("latest"))) - first
-      yield* Effect.promise(() => rig.chain.request({ method: "anvil_reorg", params: [depth, []] }))
-      chains[1].push(40)
-      yield* until("all is posted again", include)
-      yield* rig.expect({ paid: 40, deposits: 1 })
-    })
+    )
   }
 
-  test("one that has reached its cap by lost payments goes on registering, and pays with a later checkpoint", function*(rig) {
-    const { account } = rig.rollup
-    const blocks = [1]
-    const provider = yield* startHostileProvider(rig.rollup.url)
-    let lost = 0
-    provider.lie("eth_sendRawTransaction", async (_, ask) => {
-      if (++lost > 2) return ask()
-      await rig.other.sendTransaction({ account, to: account.address })
-      await rig.chain.mine({ blocks: 1 })
-      throw new RpcRefusal("nonce too low")
-    })
-    yield* rig.start({ ...noFund, url: provider.url, waiting: rig.supply(blocks), replaceAfter: "1 second" })
-    yield* until("two payments are lost", () => lost > 2)
-    yield* rig.mine(1)
-    yield* rig.expect({ head: 1, paid: 0 })
-    blocks.push(2)
-    yield* rig.mine(2)
-    yield* rig.expect({ head: 2, paid: 2 })
-  })
+  test(
+    "one that has reached its cap by lost payments goes on registering, and pays with a later checkpoint",
+    function*(rig) {
+      const { account } = rig.rollup
+      const blocks = [1]
+      const provider = yield* startHostileProvider(rig.rollup.url)
+      let lost = 0
+      provider.lie("eth_sendRawTransaction", async (_, ask) => {
+        if (++lost > 2) return ask()
+        await rig.other.sendTransaction({ account, to: account.address })
+        await rig.chain.mine({ blocks: 1 })
+        throw new RpcRefusal("nonce too low")
+      })
+      yield* rig.start({ ...noFund, url: provider.url, waiting: rig.supply(blocks), replaceAfter: "1 second" })
+      yield* until("two payments are lost", () => lost > 2)
+      yield* rig.mine(1)
+      yield* rig.expect({ head: 1, paid: 0 })
+      blocks.push(2)
+      yield* rig.mine(2)
+      yield* rig.expect({ head: 2, paid: 2 })
+    }
+  )
 
   test("the loser of a race stands back, and takes over when the winner dies", function*(rig) {
     const pool = yield* privatePool(rig)
@@ -238,64 +265,91 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     yield* rig.expect({ head: 1, paid: 1 })
   })
 
-  test("another account waits and only registers, and the payer pays for that without a further checkpoint", function*(rig) {
-    const { account } = rig.other
-    yield* rig.start({ account, registersOnly: true, waiting: rig.supply([100]) })
-    yield* Effect.sleep("1 second")
-    assert.strictEqual(yield* Effect.promise(() => rig.pending(account)), 0)
-    yield* until("it has registered", () => rig.chain.mine({ blocks: 1 }).then(rig.head))
-    yield* rig.expect({ head: 100, paid: 0, deposits: 0 })
+  test(
+    "another account waits and only registers, and the payer pays for that without a further checkpoint",
+    function*(rig) {
+      const { account } = rig.other
+      yield* rig.start({ account, registersOnly: true, waiting: rig.supply([100]) })
+      yield* Effect.sleep("1 second")
+      assert.strictEqual(yield* Effect.promise(() => rig.pending(account)), 0)
+      yield* until("it has registered", () => rig.chain.mine({ blocks: 1 }).then(rig.head))
+      yield* rig.expect({ head: 100, paid: 0, deposits: 0 })
 
-    const alarms = yield* Layer.build(Alarms.layer)
-    yield* Effect.provideContext(rig.start({ waiting: () => Effect.never, dailyLimit: 100n * fee, feesFile: undefined }), alarms)
-    yield* Effect.andThen(rig.mine(1), rig.mine(1))
-    yield* rig.expect({ paid: 100, deposits: 1 })
+      const alarms = yield* Layer.build(Alarms.layer)
+      yield* Effect.provideContext(
+        rig.start({ waiting: () => Effect.never, dailyLimit: 100n * fee, feesFile: undefined }),
+        alarms
+      )
+      yield* Effect.andThen(rig.mine(1), rig.mine(1))
+      yield* rig.expect({ paid: 100, deposits: 1 })
 
-    const { certificate, checkpoint } = rig.certify(rig.certify(rig.rollup.deployment.genesis, 100).checkpoint.id, 300)
-    const args = [encodeCheckpoint(checkpoint), certificate.signers, certificate.signature]
-    yield* Effect.promise(() => rig.other.writeContract({ ...rig.registry, functionName: "register", args }))
-    yield* Effect.all([rig.mine(1, account), rig.mine(1), rig.mine(1)])
-    yield* rig.expect({ head: 300, paid: 300, deposits: 2 })
-    const isHigh = ({ cause }) => cause._tag === "ProverFeesHigh" && cause.fees === 300n * fee
-    yield* Stream.runHead(Stream.filter(Context.get(alarms, Alarms).changes, (all) => all.some(isHigh)))
-  })
-
-  test("whatever stolen keys certify, fees and deposits stay within l1.dailyPayments, also after a restart", function*(rig) {
-    const { at, deployment } = rig.rollup
-    const file = JSON.parse(readFileSync(at("rollup.json"), "utf8"))
-    writeFileSync(at("limited.json"), JSON.stringify({ ...file, l1: { ...file.l1, dailyPayments: "3 ETH" } }))
-    // L1 has forgotten what the other tests have paid.
-    rmSync(at("l1-payments.json"), { force: true })
-    const held = Effect.promise(() => rig.chain.getBalance({ address: deployment.vault }))
-    const before = yield* held
-    for (const blocks of [[1, 900], [1_800]]) {
-      const poster = yield* rig.start({ ...yield* readDeployedRollup(at("limited.json")), waiting: rig.supply(blocks) })
-      yield* until("it has registered", async () => await rig.chain.mine({ blocks: 1 }).then(rig.head) === blocks.at(-1))
-      // The deposit or the fees may use up the limit, and the fees may miss that block.
-      const mined = Effect.andThen(Effect.promise(() => rig.chain.mine({ blocks: 1 })), held)
-      yield* until("it has paid", mined, { holds: (now) => now - before >= 3n * fee })
-      yield* Fiber.interrupt(poster)
-      assert.strictEqual((yield* held) - before, 3n * fee)
+      const { certificate, checkpoint } = rig.certify(
+        rig.certify(rig.rollup.deployment.genesis, 100).checkpoint.id,
+        300
+      )
+      const args = [encodeCheckpoint(checkpoint), certificate.signers, certificate.signature]
+      yield* Effect.promise(() => rig.other.writeContract({ ...rig.registry, functionName: "register", args }))
+      yield* Effect.all([rig.mine(1, account), rig.mine(1), rig.mine(1)])
+      yield* rig.expect({ head: 300, paid: 300, deposits: 2 })
+      const isHigh = ({ cause }) => cause._tag === "ProverFeesHigh" && cause.fees === 300n * fee
+      yield* Stream.runHead(Stream.filter(Context.get(alarms, Alarms).changes, (all) => all.some(isHigh)))
     }
-    assert.isAbove(yield* Effect.promise(rig.deposits), 0)
-  })
+  )
 
-  test("none believes a head that only logs show, that former validators have certified, or that a sole provider has invented", function*({ certify, rollup }) {
-    const start = rollup.deployment.genesis
-    const judge = new CertificateJudge(rollup.deployment, { isCrossChecked: false }, (yield* readValidators(rollup)).validators, rollup.validatorKeys)
-    const confirmed = (logged, head = logged.checkpoint.id, epoch = 0n) => judge.hasCertificate({ epoch, head, seen: { beyond: [logged] } })
-    assert.isFalse(confirmed(certify(start, 1), start))
-    assert.isFalse(confirmed(certify(start, 1, strangers)))
-    assert.isFalse(confirmed(certify(start, 1), undefined, 1n))
-    assert.isTrue(confirmed(certify(start, 1)))
+  test(
+    "whatever stolen keys certify, fees and deposits stay within l1.dailyPayments, also after a restart",
+    function*(rig) {
+      const { at, deployment } = rig.rollup
+      const file = JSON.parse(readFileSync(at("rollup.json"), "utf8"))
+      writeFileSync(at("limited.json"), JSON.stringify({ ...file, l1: { ...file.l1, dailyPayments: "3 ETH" } }))
+      // L1 has forgotten what the other tests have paid.
+      rmSync(at("l1-payments.json"), { force: true })
+      const held = Effect.promise(() => rig.chain.getBalance({ address: deployment.vault }))
+      const before = yield* held
+      for (const blocks of [[1, 900], [1_800]]) {
+        const poster = yield* rig.start({
+          ...yield* readDeployedRollup(at("limited.json")),
+          waiting: rig.supply(blocks)
+        })
+        yield* until(
+          "it has registered",
+          async () => await rig.chain.mine({ blocks: 1 }).then(rig.head) === blocks.at(-1)
+        )
+        // The deposit or the fees may use up the limit, and the fees may miss that block.
+        const mined = Effect.andThen(Effect.promise(() => rig.chain.mine({ blocks: 1 })), held)
+        yield* until("it has paid", mined, { holds: (now) => now - before >= 3n * fee })
+        yield* Fiber.interrupt(poster)
+        assert.strictEqual((yield* held) - before, 3n * fee)
+      }
+      assert.isAbove(yield* Effect.promise(rig.deposits), 0)
+    }
+  )
 
-    const invented = certify(start, 1, strangers)
-    const misled = new CertificateJudge(
-      rollup.deployment,
-      { isCrossChecked: false },
-      { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) },
-      rollup.validatorKeys
-    )
-    assert.isFalse(misled.hasCertificate({ epoch: 0n, head: invented.checkpoint.id, seen: { beyond: [invented] } }))
-  })
+  test(
+    "none believes a head that only logs show, that former validators have certified, or that a sole provider has invented",
+    function*({ certify, rollup }) {
+      const start = rollup.deployment.genesis
+      const judge = new CertificateJudge(
+        rollup.deployment,
+        { isCrossChecked: false },
+        (yield* readValidators(rollup)).validators,
+        rollup.validatorKeys
+      )
+      const confirmed = (logged, head = logged.checkpoint.id, epoch = 0n) =>
+        judge.hasCertificate({ epoch, head, seen: { beyond: [logged] } })
+      assert.isFalse(confirmed(certify(start, 1), start))
+      assert.isFalse(confirmed(certify(start, 1, strangers)))
+      assert.isFalse(confirmed(certify(start, 1), undefined, 1n))
+      assert.isTrue(confirmed(certify(start, 1)))
+
+      const invented = certify(start, 1, strangers)
+      const misled = new CertificateJudge(
+        rollup.deployment,
+        { isCrossChecked: false },
+        { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) },
+        rollup.validatorKeys
+      )
+      assert.isFalse(misled.hasCertificate({ epoch: 0n, head: invented.checkpoint.id, seen: { beyond: [invented] } }))
+    }
+  )
 })

@@ -30,9 +30,20 @@ const fund = toFunctionSelector("fund()")
 const certified = []
 for (let number = 1; number <= 6; number++) {
   const parent = certified.at(-1)?.checkpoint.id ?? genesis.id
-  const checkpoint = new Checkpoint({ ...genesis, parent, number, blockHash: toHex32(BigInt(number + 1)), totalProverFees: BigInt(9 * number) })
+  const checkpoint = new Checkpoint({
+    ...genesis,
+    parent,
+    number,
+    blockHash: toHex32(BigInt(number + 1)),
+    totalProverFees: BigInt(9 * number)
+  })
   const digest = checkpointDigest({ chainId: 1n, registry, epoch: 0n }, checkpoint.id)
-  certified.push(new CertifiedCheckpoint({ checkpoint, certificate: certifyDigest(digest, new Map(keys.map(({ secretKey }, index) => [index, secretKey]))) }))
+  certified.push(
+    new CertifiedCheckpoint({
+      checkpoint,
+      certificate: certifyDigest(digest, new Map(keys.map(({ secretKey }, index) => [index, secretKey])))
+    })
+  )
 }
 
 /** A poster whose source has six checkpoints, and offers one at a time. */
@@ -48,7 +59,11 @@ const start = Effect.fnUntraced(function*(accountOf) {
     wait: Effect.succeed({ text: "a checkpoint", isIdle: true }),
     confirmed: () => Effect.void
   }
-  const outside = model.services.pipe(Context.add(L1Account, account), Context.add(PostingGetters, getters), Context.add(CheckpointSource, source))
+  const outside = model.services.pipe(
+    Context.add(L1Account, account),
+    Context.add(PostingGetters, getters),
+    Context.add(CheckpointSource, source)
+  )
   const services = yield* Poster.layer({ deployment, validatorKeys: keys.map(({ publicKey }) => publicKey) }).pipe(
     Layer.provide([TxManager.layer({}), RollupView.layer]),
     Layer.provideMerge(Alarms.layer),
@@ -57,7 +72,10 @@ const start = Effect.fnUntraced(function*(accountOf) {
   )
   return {
     reverted: account.reverted,
-    pauses: Effect.map(Context.get(services, Alarms).active, (all) => all.filter(({ cause }) => cause._tag === "PostingPaused")),
+    pauses: Effect.map(
+      Context.get(services, Alarms).active,
+      (all) => all.filter(({ cause }) => cause._tag === "PostingPaused")
+    ),
     state: Effect.flatMap(model.account.blockNumber, getters.stateAt)
   }
 })
@@ -106,7 +124,9 @@ test("a rival that wins five races in a row does not pause the poster", function
       if (transaction.data !== fund && wins < 5) {
         const fees = { maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 10n }
         const call = { kind: "checkpoint", ...certified[wins] }
-        yield* chain.send(rawOf(new ModelTransaction({ sender: prover(9), nonce: wins++, gas: 500_000n, ...fees, call })))
+        yield* chain.send(
+          rawOf(new ModelTransaction({ sender: prover(9), nonce: wins++, gas: 500_000n, ...fees, call }))
+        )
       }
       return yield* account.sign(transaction, bid)
     })
@@ -121,10 +141,18 @@ test("a rival that wins five races in a row does not pause the poster", function
 const openManager = Effect.fnUntraced(function*(accountOf) {
   const model = yield* openModelPayer()
   const account = accountOf(model.account)
-  const manager = yield* Effect.provide(Effect.service(TxManager), Layer.provide(TxManager.layer({}), Layer.succeed(L1Account, account)))
+  const manager = yield* Effect.provide(
+    Effect.service(TxManager),
+    Layer.provide(TxManager.layer({}), Layer.succeed(L1Account, account))
+  )
   const paidAt = (block) => Effect.map(modelGetters(model.chain).stateAt(Number(block)), ({ paid }) => paid)
   const missing = (block) => Effect.map(paidAt(block), (paid) => paid === 0n ? { data: fund, value: 7n } : undefined)
-  return { manager, reverted: account.reverted, pay: manager.send({ step: "paying", missing }), paid: Effect.flatMap(account.blockNumber, paidAt) }
+  return {
+    manager,
+    reverted: account.reverted,
+    pay: manager.send({ step: "paying", missing }),
+    paid: Effect.flatMap(account.blockNumber, paidAt)
+  }
 })
 
 test("a rival that makes each payment need more gas than its limit does not pause the poster", function*() {
@@ -132,7 +160,10 @@ test("a rival that makes each payment need more gas than its limit does not paus
   const usedOf = (_, limit) => Effect.sync(() => (needed = limit + 1n, limit))
   const { manager } = yield* openManager((account) => spoiling(account, () => needed, usedOf))
   for (let nonce = 0; nonce < 4; nonce++) {
-    assert.strictEqual(yield* manager.offer(nonce, [{ step: "paying", transaction: { data: fund, value: 7n } }]), "lost")
+    assert.strictEqual(
+      yield* manager.offer(nonce, [{ step: "paying", transaction: { data: fund, value: 7n } }]),
+      "lost"
+    )
   }
 })
 

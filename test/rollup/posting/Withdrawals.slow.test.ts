@@ -31,16 +31,20 @@ const expectChain = function*({ chain: { final, fork } }, poster, last) {
   assert.strictEqual(yield* poster.pending, 0)
 }
 
-test("a certificate that waits for cheaper gas is not sent once the validators have dropped its batch", function*(committee) {
-  const poster = yield* openPoster(committee)
-  yield* poster.setPrice(150n)
-  yield* poster.start()
-  yield* committee.after(20, { final: 2 })
-  assert.match(poster.log.join(), /gas is cheaper/)
-  yield* committee.after(90, { final: 4, fork: 2 })
-  yield* expectChain(committee, poster, 4)
-  assert.notInclude(yield* poster.included, "nothing")
-}, { size: 4 })
+test(
+  "a certificate that waits for cheaper gas is not sent once the validators have dropped its batch",
+  function*(committee) {
+    const poster = yield* openPoster(committee)
+    yield* poster.setPrice(150n)
+    yield* poster.start()
+    yield* committee.after(20, { final: 2 })
+    assert.match(poster.log.join(), /gas is cheaper/)
+    yield* committee.after(90, { final: 4, fork: 2 })
+    yield* expectChain(committee, poster, 4)
+    assert.notInclude(yield* poster.included, "nothing")
+  },
+  { size: 4 }
+)
 
 for (const isRestarted of [false, true]) {
   for (
@@ -51,14 +55,17 @@ for (const isRestarted of [false, true]) {
       ["only the last of several is dropped", 8, { final: 7, fork: 7 }, 60, 7]
     ]
   ) {
-    test(`a pending registration is cancelled ${isRestarted ? "after a restart " : ""}if ${what}`, function*(committee) {
-      const poster = yield* leavePending(committee, before)
-      if (isRestarted) yield* poster.stop
-      yield* committee.after(seconds, changes)
-      if (isRestarted) yield* Effect.andThen(poster.start(), wait(5))
-      yield* expectChain(committee, poster, last)
-      assert.match(poster.log.join(), /cancelling the withdrawn checkpoint of block \d: empty transactions take/)
-    })
+    test(
+      `a pending registration is cancelled ${isRestarted ? "after a restart " : ""}if ${what}`,
+      function*(committee) {
+        const poster = yield* leavePending(committee, before)
+        if (isRestarted) yield* poster.stop
+        yield* committee.after(seconds, changes)
+        if (isRestarted) yield* Effect.andThen(poster.start(), wait(5))
+        yield* expectChain(committee, poster, last)
+        assert.match(poster.log.join(), /cancelling the withdrawn checkpoint of block \d: empty transactions take/)
+      }
+    )
   }
 }
 
@@ -78,15 +85,18 @@ test("validators that are silent, or whose nodes are down, withdraw nothing", fu
   assert.deepStrictEqual(yield* poster.included, ["fund", "checkpoint"])
 }, { size: 4 })
 
-test("a certificate is sent when gas is cheaper, although its signers are silent by then", function*(committee, member) {
-  const poster = yield* openPoster(committee)
-  yield* poster.setPrice(150n)
-  yield* poster.start()
-  yield* committee.after(20, { final: 2 })
-  yield* member.stop()
-  yield* wait(30)
-  yield* expectChain(committee, poster, 2)
-})
+test(
+  "a certificate is sent when gas is cheaper, although its signers are silent by then",
+  function*(committee, member) {
+    const poster = yield* openPoster(committee)
+    yield* poster.setPrice(150n)
+    yield* poster.start()
+    yield* committee.after(20, { final: 2 })
+    yield* member.stop()
+    yield* wait(30)
+    yield* expectChain(committee, poster, 2)
+  }
+)
 
 test("one validator of four cancels nothing", function*(committee, forked) {
   const poster = yield* leavePending(committee, 2)

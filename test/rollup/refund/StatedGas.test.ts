@@ -27,17 +27,35 @@ it("RW-11: with an unknown verifier, stated gas must at least cover lignum's con
 })
 
 it("RW-11: a refund that is prepared for Amsterdam has that fork's booking and storage", () => {
-  const led = { parameters: { market: { ...parameters.market, leadTime: 600 } }, systems: [builtInSystems.groth16], checkpointInterval: 4 }
+  const led = {
+    parameters: { market: { ...parameters.market, leadTime: 600 } },
+    systems: [builtInSystems.groth16],
+    checkpointInterval: 4
+  }
   const refundOf = (more) => Effect.runSync(refundsUnder({ ...led, ...more }, "Osaka"))[0]
   const gas = { update: 500_000, block: 60_000 }
   expect([undefined, "Amsterdam"].map((fork) => refundOf({ gas, fork }).figures.updateGas)).toEqual([548_000, 650_000])
-  expect(refundOf({ fork: "Amsterdam" })).toMatchObject({ origin: "assumed", figures: { updateGas: 683_000, ancestryGas: 194_000 } })
+  expect(refundOf({ fork: "Amsterdam" })).toMatchObject({
+    origin: "assumed",
+    figures: { updateGas: 683_000, ancestryGas: 194_000 }
+  })
 })
 
 it("RW-11: a refund for Osaka gets a warning on a chain that has scheduled Amsterdam", () => {
-  const options = { parameters, systems: [builtInSystems.groth16], checkpointInterval: 4, gas: { update: 600_000, block: 60_000 }, chainId: 1 }
-  const warningOf = (change, present = "Osaka") => Effect.runSync(refundsUnder({ ...options, ...change }, present))[0].warning
+  const options = {
+    parameters,
+    systems: [builtInSystems.groth16],
+    checkpointInterval: 4,
+    gas: { update: 600_000, block: 60_000 },
+    chainId: 1
+  }
+  const warningOf = (change, present = "Osaka") =>
+    Effect.runSync(refundsUnder({ ...options, ...change }, present))[0].warning
   expect(warningOf({})).toMatch(/^the refund .* 26 January 2027\. Write "fork": "Amsterdam"/)
   expect(warningOf({ gas: { update: 100_000, block: 1_000 } })).toMatch(/stop settling.*Also, the refund/)
-  expect([warningOf({ fork: "Amsterdam" }), warningOf({}, "Amsterdam"), warningOf({ chainId: 31_337 })]).toEqual([undefined, undefined, undefined])
+  expect([warningOf({ fork: "Amsterdam" }), warningOf({}, "Amsterdam"), warningOf({ chainId: 31_337 })]).toEqual([
+    undefined,
+    undefined,
+    undefined
+  ])
 })

@@ -32,8 +32,11 @@ const fetch = (client, backends) => {
     const block = backends[field] ?? final
     const refuse = (reason) => Effect.fail(down(`${method} failed: ${reason}`))
     if (which === "0x7") return Effect.succeed(block[field])
-    if (takingHashes[client].includes(method)) return which === block.hash ? Effect.succeed(block[field]) : refuse("block not found")
-    return refuse([witness, raw].includes(method) ? "invalid argument 0" : `the method ${method} does not exist/is not available`)
+    if (takingHashes[client].includes(method))
+      return which === block.hash ? Effect.succeed(block[field]) : refuse("block not found")
+    return refuse(
+      [witness, raw].includes(method) ? "invalid argument 0" : `the method ${method} does not exist/is not available`
+    )
   }
   return Effect.match(Stream.runCollect(evmSource(call, {}).witness([final])), {
     onSuccess: (chunks) => JSON.parse(Buffer.concat(chunks))[0],
@@ -41,17 +44,25 @@ const fetch = (client, backends) => {
   })
 }
 
-it.effect.each(Object.keys(takingHashes))("%s gives the same file", (client) =>
-  Effect.map(fetch(client, {}), (entry) => {
-    assert.deepStrictEqual(entry, { block: final.raw, witness: { ...final.witness, codes: [], keys: [] } })
-  }))
+it.effect.each(Object.keys(takingHashes))(
+  "%s gives the same file",
+  (client) =>
+    Effect.map(fetch(client, {}), (entry) => {
+      assert.deepStrictEqual(entry, { block: final.raw, witness: { ...final.witness, codes: [], keys: [] } })
+    })
+)
 
-it.effect.each(Object.keys(takingHashes).slice(0, -1))("a stale backend of %s is an error for either request", (client) =>
-  Effect.gen(function*() {
-    for (const field of ["raw", "witness"]) assert.include(yield* fetch(client, { [field]: sibling }), "block not found")
-  }))
+it.effect.each(Object.keys(takingHashes).slice(0, -1))(
+  "a stale backend of %s is an error for either request",
+  (client) =>
+    Effect.gen(function*() {
+      for (const field of ["raw", "witness"])
+        assert.include(yield* fetch(client, { [field]: sibling }), "block not found")
+    })
+)
 
 it.effect.each([{ raw: sibling }, { raw: { raw: "0xdead" } }, { witness: cousin }])(
   "an answer by height is compared with the hashes (%#)",
-  (backends) => Effect.map(fetch("a client without hashes", backends), (error) => assert.include(error, "another block 7"))
+  (backends) =>
+    Effect.map(fetch("a client without hashes", backends), (error) => assert.include(error, "another block 7"))
 )

@@ -2,7 +2,14 @@
 import { runInNewContext } from "node:vm"
 import { bytesToHex, hexToBytes } from "viem"
 import { expect, it } from "vitest"
-import { addressOf, bulkMark, callCounter, callCounterIn, mostCallInput, precompiles } from "../../../src/rollup/sources/CallCounter.ts"
+import {
+  addressOf,
+  bulkMark,
+  callCounter,
+  callCounterIn,
+  mostCallInput,
+  precompiles
+} from "../../../src/rollup/sources/CallCounter.ts"
 
 const { KZG_POINT_EVALUATION: kzg, SHA256: sha256 } = precompiles
 const contract = 0xc0ffee
@@ -16,10 +23,19 @@ const play = (tracer, { calls = [], error, gas = 0, input = 0, to, type = "STATI
 }
 
 it.each([
-  ["each of 100 calls", Array.from({ length: 100 }, () => ({ to: kzg, gas: 50_000 })), { KZG_POINT_EVALUATION: 5_010_000 }],
-  ["each precompile apart", [{ to: sha256, gas: 60 }, { to: kzg, gas: 50_000 }], { SHA256: 160, KZG_POINT_EVALUATION: 50_100 }],
-  ["only the used gas of a failed call", [{ to: kzg, gas: 70_000, error: "invalid proof" }], { KZG_POINT_EVALUATION: 70_000 }],
-  ["a nested call, without its caller's gas", [{ to: contract, gas: 9_000, calls: [{ to: sha256, gas: 60 }] }], { SHA256: 160 }],
+  ["each of 100 calls", Array.from({ length: 100 }, () => ({ to: kzg, gas: 50_000 })), {
+    KZG_POINT_EVALUATION: 5_010_000
+  }],
+  ["each precompile apart", [{ to: sha256, gas: 60 }, { to: kzg, gas: 50_000 }], {
+    SHA256: 160,
+    KZG_POINT_EVALUATION: 50_100
+  }],
+  ["only the used gas of a failed call", [{ to: kzg, gas: 70_000, error: "invalid proof" }], {
+    KZG_POINT_EVALUATION: 70_000
+  }],
+  ["a nested call, without its caller's gas", [{ to: contract, gas: 9_000, calls: [{ to: sha256, gas: 60 }] }], {
+    SHA256: 160
+  }],
   ["nothing for the heir of a destroyed contract", [{ to: sha256, type: "SELFDESTRUCT" }], {}]
 ])("counts %s", (_, calls, counts) => {
   const tracer = newTracer()

@@ -8,7 +8,8 @@ import { keccak256 } from "viem/utils"
 import { temporaryDisk } from "../../../src/platform/files/ScratchFolder.ts"
 import { openSource } from "../../../src/rollup/sources/openSource.ts"
 
-const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
+const live = (name, test) =>
+  it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
 
 const part = "0xc0ffee"
 const hash = keccak256(part)
@@ -37,7 +38,9 @@ live("a program that offers no parts never gets the request", function*() {
 
 live("a request is repeated after the program's error, and after its end", function*() {
   const block = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "7", timestamp: "0" }
-  const flaky = `[ "$failed" ] && { echo '${JSON.stringify(block)}'; continue; }; failed=1; echo '{"error": "bad gateway"}'`
+  const flaky = `[ "$failed" ] && { echo '${
+    JSON.stringify(block)
+  }'; continue; }; failed=1; echo '{"error": "bad gateway"}'`
   assert.strictEqual((yield* (yield* sourceWith({ height: 1 }, flaky)).block(1)).gas, 7n)
   const ending = yield* openSource({ kind: "command" }, `read line; echo '{"height": 1}'; read line; exit 1`)
   assert.deepStrictEqual(yield* Effect.replicateEffect(ending.finalHeight, 2), [1, 1])

@@ -11,7 +11,8 @@ import { findStart, SourceSection } from "../../../src/rollup/sources/SourceSect
 const hash = toHex32(2n ** 256n - 1n)
 const block = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "1", timestamp: "1" }
 
-const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
+const live = (name, test) =>
+  it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
 
 const inboxOf = Effect.fnUntraced(function*(rules, inbox) {
   const command = `while read line; do echo '${JSON.stringify({ ...block, inbox })}'; done`

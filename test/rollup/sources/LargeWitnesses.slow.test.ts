@@ -31,12 +31,17 @@ const test = (name, body) =>
   it.live(name, () => {
     const folder = mkdtempSync(join(tmpdir(), "lignum-test-"))
     const check = Effect.sync(() => assert.deepStrictEqual([readdirSync(folder), openFiles(folder)], [[], []]))
-    return Effect.gen(() => body(folder)).pipe(Effect.andThen(check), Effect.ensuring(Effect.sync(() => rmSync(folder, { recursive: true }))))
+    return Effect.gen(() => body(folder)).pipe(
+      Effect.andThen(check),
+      Effect.ensuring(Effect.sync(() => rmSync(folder, { recursive: true })))
+    )
   })
 
 const inChunks = (text, size) => {
   const bytes = Buffer.from(text)
-  return Stream.fromArray(Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size)))
+  return Stream.fromArray(
+    Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size))
+  )
 }
 
 const answerOf = (result) => inChunks(`${JSON.stringify({ jsonrpc: "2.0", id: 1, result })}\n`, 65_521)
@@ -44,14 +49,22 @@ const answerOf = (result) => inChunks(`${JSON.stringify({ jsonrpc: "2.0", id: 1,
 const nodeWith = (witnessAt) => {
   const post = (_, { body }) => {
     const { method, params: [height] } = JSON.parse(Buffer.from(body.body))
-    return Effect.sync(() => ({ status: 200, stream: method === "debug_getRawBlock" ? answerOf(height) : witnessAt(Number(height)) }))
+    return Effect.sync(() => ({
+      status: 200,
+      stream: method === "debug_getRawBlock" ? answerOf(height) : witnessAt(Number(height))
+    }))
   }
   return Effect.provideService(jsonRpc("http://node"), HttpClient.HttpClient, { post })
 }
 
 /** A node's answer for each block is too large for the memory, however short it is. */
 const alwaysOnDisk = (call) => (result, method, params, options) => {
-  return call(result, method, params, options?.overflow ? { ...options, overflow: { ...options.overflow, above: 0 } } : options)
+  return call(
+    result,
+    method,
+    params,
+    options?.overflow ? { ...options, overflow: { ...options.overflow, above: 0 } } : options
+  )
 }
 
 const blocksAt = (heights) => heights.map((height) => ({ height, hash: `0x${height.toString(16)}` }))
@@ -65,7 +78,8 @@ const expectSameBytes = Effect.fnUntraced(function*(call, folder, heights, chang
 })
 
 /** They come unsorted, each one twice, and differ only at their ends. */
-const partsOf = (count, length) => Array.from({ length: count }, (_, i) => `0x${String(i * 7_919 % (count / 2)).padStart(length, "5b")}`)
+const partsOf = (count, length) =>
+  Array.from({ length: count }, (_, i) => `0x${String(i * 7_919 % (count / 2)).padStart(length, "5b")}`)
 const headers = [{ parentHash: "0x01", number: "0x2", baseFeePerGas: null, nested: { list: [1.5, true] } }, "0xc0"]
 
 test("a block of 60 MB between small ones has the bytes of version 0.7.0", function*(folder) {
@@ -78,7 +92,11 @@ test("every form of a witness has those bytes when it is parsed from the disk", 
   const forms = [
     { headers: null, state: null },
     { headers, state: [], codes: {}, keys: ["0x02", "0x01", "0x", "0x02"], unknown: { state: ["0xff"] } },
-    { state: { b: "0x02", a: "0x0A", c: "0x02", 7: "0x0a" }, codes: ["", "\"\\\n", "\uff5e", "😀", "ä", "\ud800"], headers }
+    {
+      state: { b: "0x02", a: "0x0A", c: "0x02", 7: "0x0a" },
+      codes: ["", "\"\\\n", "\uff5e", "😀", "ä", "\ud800"],
+      headers
+    }
   ]
   const call = yield* nodeWith((height) => inChunks(JSON.stringify({ result: forms[height % 3] }, null, height % 2), 7))
   yield* expectSameBytes(call, folder, [0, 1, 2, 3, 4, 5], alwaysOnDisk)
@@ -116,21 +134,30 @@ for (
 test("headers that are nested without bounds are a fault, in memory and on the disk", function*(folder) {
   const nested = "[".repeat(1e5) + "]".repeat(1e5)
   const call = yield* nodeWith(() => inChunks(`{"result":{"state":[],"headers":[${nested}]}}`, 2 ** 16))
-  for (const each of [call, alwaysOnDisk(call)]) assert.include((yield* Effect.flip(fileOf(each, folder, [1]))).reason, "a wrong answer")
+  for (const each of [call, alwaysOnDisk(call)])
+    assert.include((yield* Effect.flip(fileOf(each, folder, [1]))).reason, "a wrong answer")
 })
 
 test("a disk that is nearly full is named, and the node is not asked again", function*(folder) {
   let asked = 0
   const call = alwaysOnDisk(yield* nodeWith(() => (asked++, answerOf({ headers, state: [] }))))
   yield* leaveFree(1e8)
-  const failure = yield* Effect.flip(witnessFolder(folder).put(1, evmSource(call, {}, folder).witness(blocksAt([1])), { gzip: true }))
+  const failure = yield* Effect.flip(
+    witnessFolder(folder).put(1, evmSource(call, {}, folder).witness(blocksAt([1])), { gzip: true })
+  )
   assert.isTrue(isDiskFull(failure))
   assert.deepStrictEqual([asked, failure.reason.endsWith("less than 200 MB free")], [1, true])
 })
 
 test("a temporary file has no name while it is in use, and goes when its reader is interrupted", function*(folder) {
   const { promise: isStored, resolve } = Promise.withResolvers()
-  const endless = Stream.concat(Stream.rechunk(answerOf({}), 1), Stream.fromEffect(Effect.andThen(Effect.sync(resolve), Effect.never)))
+  const endless = Stream.concat(
+    Stream.rechunk(answerOf({}), 1),
+    Stream.fromEffect(Effect.andThen(Effect.sync(resolve), Effect.never))
+  )
   const look = Effect.map(Effect.promise(() => isStored), () => [readdirSync(folder).length, openFiles(folder).length])
-  assert.deepStrictEqual(yield* Effect.raceFirst(fileOf(alwaysOnDisk(yield* nodeWith(() => endless)), folder, [1]), look), [0, 1])
+  assert.deepStrictEqual(
+    yield* Effect.raceFirst(fileOf(alwaysOnDisk(yield* nodeWith(() => endless)), folder, [1]), look),
+    [0, 1]
+  )
 })

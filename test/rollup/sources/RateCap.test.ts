@@ -3,7 +3,8 @@ import { expect, it } from "vitest"
 import { faultOfEvmSchedule } from "../../../src/rollup/sources/CallCounter.ts"
 import { cappedRates, rateWarnings } from "../../../src/rollup/sources/RateCap.ts"
 
-const measured = (program) => JSON.parse(readFileSync(`examples/sp1/programs/${program}/schedule.json`, "utf8")).surcharges
+const measured = (program) =>
+  JSON.parse(readFileSync(`examples/sp1/programs/${program}/schedule.json`, "utf8")).surcharges
 
 it("caps the rates of precompiles and bulk calls, and keeps the others", () => {
   const { L1_RECEIPT_KIB, SHA256, ...others } = cappedRates(measured("op-evm"))

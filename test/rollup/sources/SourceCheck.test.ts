@@ -16,7 +16,12 @@ const faulty = "Geth/v1.16.7-stable/linux-amd64/go1.25.1"
 
 const blocksWith = (fields) => (tag) => {
   const height = tag === "finalized" || tag === "latest" ? 500 : Number(tag)
-  const hashes = { hash: word(height), parentHash: word(height - 1), stateRoot: keccak256(root), parentBeaconBlockRoot: word(0) }
+  const hashes = {
+    hash: word(height),
+    parentHash: word(height - 1),
+    stateRoot: keccak256(root),
+    parentBeaconBlockRoot: word(0)
+  }
   return { ...hashes, number: toHex(height), gasUsed: "0x0", timestamp: toHex(2 * height), ...fields }
 }
 
@@ -40,7 +45,9 @@ const nodeWith = (changes) => {
 
 const l1 = (hasBlock) => ({ l1: { chainId: 7, hasBlock: () => Effect.succeed(hasBlock) } })
 const start = (height, hash) => ({ start: { height, hash, stateRoot: keccak256(root) } })
-const statesFrom = (oldest) => ({ debug_executionWitness: (height) => height >= oldest ? witness : down("missing trie node") })
+const statesFrom = (oldest) => ({
+  debug_executionWitness: (height) => height >= oldest ? witness : down("missing trie node")
+})
 const never = () => assert.fail("it asked for a witness")
 
 it.effect("names a sound chain's id, client and pace", () =>
@@ -54,13 +61,37 @@ const cases = [
   ["L1 itself", {}, l1(true), ["chain id"], /L1 itself/],
   ["another chain than the start's", {}, start(9, word(1)), ["start"], /another block/],
   ["a chain that ends before the start", {}, start(900, word(900)), ["start"], /ends at block 500/],
-  ["a missing finality tag", { eth_getBlockByNumber: () => down("Unknown block") }, {}, ["final block"], /source\.finality/],
-  ["a node without witnesses", { debug_executionWitness: undefined }, {}, ["witnesses", "old witnesses"], /--http\.api/],
+  [
+    "a missing finality tag",
+    { eth_getBlockByNumber: () => down("Unknown block") },
+    {},
+    ["final block"],
+    /source\.finality/
+  ],
+  [
+    "a node without witnesses",
+    { debug_executionWitness: undefined },
+    {},
+    ["witnesses", "old witnesses"],
+    /--http\.api/
+  ],
   ["short-lived witnesses", statesFrom(373), {}, ["old witnesses"], /--state\.scheme hash/],
   ["a start before the oldest state", statesFrom(100), { firstUnproven: 10 }, ["old witnesses"], /archive/],
   ["a node without parts", { debug_dbGet: undefined }, {}, ["missing parts of witnesses"], /debug_dbGet/],
-  ["a geth that may halt", { web3_clientVersion: () => faulty, debug_executionWitness: never }, {}, ["client"], /1\.17\.2/],
-  ["a chain before Cancun", { eth_getBlockByNumber: blocksWith({ parentBeaconBlockRoot: null }) }, {}, ["rules"], /older/],
+  [
+    "a geth that may halt",
+    { web3_clientVersion: () => faulty, debug_executionWitness: never },
+    {},
+    ["client"],
+    /1\.17\.2/
+  ],
+  [
+    "a chain before Cancun",
+    { eth_getBlockByNumber: blocksWith({ parentBeaconBlockRoot: null }) },
+    {},
+    ["rules"],
+    /older/
+  ],
   ["a difficulty", { eth_getBlockByNumber: blocksWith({ difficulty: "0x1" }) }, {}, ["rules"], /difficulty/],
   ["two blocks in a second", { eth_getBlockByNumber: blocksWith({ timestamp: "0x1" }) }, {}, ["rules"], /not later/],
   ["withdrawals", { eth_getBlockByNumber: blocksWith({ withdrawals: [{}] }) }, {}, ["rules"], /create ether/]
@@ -79,13 +110,23 @@ it.effect("tells a chain on another client how many validators need a geth", () 
   Effect.gen(function*() {
     const reth = nodeWith({ web3_clientVersion: () => "reth/v1.9.3", debug_dbGet: undefined })
     const cureUnder = (schedule) =>
-      Effect.map(examineSource(reth, { schedule }), (all) => all.find(({ subject }) => subject === "missing parts of witnesses").cure)
+      Effect.map(
+        examineSource(reth, { schedule }),
+        (all) => all.find(({ subject }) => subject === "missing parts of witnesses").cure
+      )
     assert.match(yield* cureUnder(undefined), /^The chain can keep its client.*Only one validator/)
     assert.match(yield* cureUnder({ SHA256: 2 }), /^The chain can keep its client.*every validator/)
   }))
 
 it("knows the releases of geth that may halt", () => {
-  const clients = ["Geth/v1.16.3", "Geth/v1.16.4-stable", "Geth/alice/v1.17.1", "Geth/v1.17.2", "Geth/v1.17.10", "reth/v1.16.5"]
+  const clients = [
+    "Geth/v1.16.3",
+    "Geth/v1.16.4-stable",
+    "Geth/alice/v1.17.1",
+    "Geth/v1.17.2",
+    "Geth/v1.17.10",
+    "reth/v1.16.5"
+  ]
   assert.deepStrictEqual(clients.filter(haltsOnWitness), clients.slice(1, 3))
 })
 
@@ -108,7 +149,9 @@ it.effect("beside such a geth, a validator raises an alarm, and asks for witness
 
 it.effect("a witness may have maps in the place of lists", () =>
   Effect.gen(function*() {
-    const node = nodeWith({ debug_executionWitness: () => ({ headers: [], state: { a: "0x02", b: "0x01" }, codes: {} }) })
+    const node = nodeWith({
+      debug_executionWitness: () => ({ headers: [], state: { a: "0x02", b: "0x01" }, codes: {} })
+    })
     const [{ witness }] = JSON.parse(Buffer.concat(yield* Stream.runCollect(node.witness([{ height: 1 }]))))
     assert.deepStrictEqual(witness.state, ["0x01", "0x02"])
   }))

@@ -22,20 +22,32 @@ const proxy = (tagged, numbered, finality = "finalized") => {
 }
 
 const linked = (finality, block) =>
-  Effect.repeat(finality.link(block), { while: (link) => link === "linking" }).pipe(Effect.catch(({ code }) => Effect.succeed(code)))
+  Effect.repeat(finality.link(block), { while: (link) => link === "linking" }).pipe(
+    Effect.catch(({ code }) => Effect.succeed(code))
+  )
 
 for (const finality of ["finalized", "safe", "latest", 3]) {
   test(`with the finality ${finality}, no block of a stale backend is final`, function*() {
     const final = finality === 3 ? 17 : 20
     for (const staleHead of [final, 20]) {
       let isStale = true
-      const source = proxy(() => blockAt(20), (at) => !isStale ? blockAt(at) : at > staleHead ? null : blockAt(at, 15), finality)
+      const source = proxy(
+        () => blockAt(20),
+        (at) => !isStale ? blockAt(at) : at > staleHead ? null : blockAt(at, 15),
+        finality
+      )
       const links = new Finality(source)
-      for (const height of [15, final]) assert.oneOf(yield* linked(links, blockAt(height, 15)), ["other", "SourceBehind"])
+      for (const height of [15, final])
+        assert.oneOf(yield* linked(links, blockAt(height, 15)), ["other", "SourceBehind"])
       if (staleHead === 20) assert.include((yield* Effect.flip(finalBlock(source, final))).reason, "do not lead to")
       isStale = false
       const blocks = [blockAt(15, 15), blockAt(15), blockAt(final), blockAt(final + 1)]
-      assert.deepStrictEqual(yield* Effect.forEach(blocks, (block) => linked(links, block)), ["other", "final", "final", "other"])
+      assert.deepStrictEqual(yield* Effect.forEach(blocks, (block) => linked(links, block)), [
+        "other",
+        "final",
+        "final",
+        "other"
+      ])
     }
   })
 }
@@ -51,10 +63,16 @@ test("a reorg between two requests is no fault, and a depth costs one header for
 })
 
 test("far behind a growing chain, one anchor serves all batches, with little memory and in spite of errors", function*() {
-  const source = proxy((count) => blockAt(5_000 + 1_000 * count), (at, count) => count % 500 > 480 ? "down" : blockAt(at))
+  const source = proxy(
+    (count) => blockAt(5_000 + 1_000 * count),
+    (at, count) => count % 500 > 480 ? "down" : blockAt(at)
+  )
   const links = new Finality(source, 512)
   for (let height = 10; height <= 5_000; height += 10) {
-    assert.strictEqual(yield* Effect.repeat(linked(links, blockAt(height)), { while: (link) => link === "SourceDown" }), "final")
+    assert.strictEqual(
+      yield* Effect.repeat(linked(links, blockAt(height)), { while: (link) => link === "SourceDown" }),
+      "final"
+    )
   }
   assert.strictEqual(source.asked.tags, 1)
   assert.isBelow(source.asked.numbers, 2.2 * 5_000)
@@ -63,11 +81,15 @@ test("far behind a growing chain, one anchor serves all batches, with little mem
 test("a backend that is always a block late reaches the anchor", function*() {
   let head = 20
   yield* Effect.forkChild(Effect.forever(Effect.delay(Effect.sync(() => head++), "300 millis")))
-  assert.strictEqual(yield* new Finality(proxy(() => blockAt(head), (at) => at < head ? blockAt(at) : null)).link(blockAt(10)), "final")
+  assert.strictEqual(
+    yield* new Finality(proxy(() => blockAt(head), (at) => at < head ? blockAt(at) : null)).link(blockAt(10)),
+    "final"
+  )
 })
 
 test("heights that the chain leaves out are passed", function*() {
-  const numbered = (at) => at === 40 ? { ...blockAt(40), parentHash: blockAt(10).hash } : at > 10 && at < 40 ? null : blockAt(at)
+  const numbered = (at) =>
+    at === 40 ? { ...blockAt(40), parentHash: blockAt(10).hash } : at > 10 && at < 40 ? null : blockAt(at)
   for (const [block, link] of [[blockAt(5), "final"], [blockAt(10), "final"], [blockAt(10, 10), "other"]]) {
     assert.strictEqual(yield* new Finality(proxy(() => blockAt(50), numbered)).link(block), link)
   }

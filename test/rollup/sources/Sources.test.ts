@@ -1,4 +1,6 @@
-/** Answers of sound nodes that are slow, long or unusual. The node is a stand-in behind an HTTP client without a socket. */
+/**
+ * Answers of sound nodes that are slow, long or unusual. The node is a stand-in behind an HTTP client without a socket.
+ */
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Stream } from "effect"
 import { HttpClient, HttpClientError, HttpClientRequest } from "effect/http"
@@ -23,10 +25,15 @@ const open = (kind, methods) => {
     const answer = result instanceof Error ? { error: { message: result.message } } : { result }
     return { status: 200, stream: Stream.make(Buffer.from(JSON.stringify(answer))) }
   })
-  return jsonRpc("http://node").pipe(Effect.map((call) => kind(call, {})), Effect.provideService(HttpClient.HttpClient, { post }))
+  return jsonRpc("http://node").pipe(
+    Effect.map((call) => kind(call, {})),
+    Effect.provideService(HttpClient.HttpClient, { post })
+  )
 }
 
-const header = (fields) => ({ header: { time: "2026-01-01T00:00:00.5Z", last_block_id: { hash: "AB" }, app_hash: "", ...fields } })
+const header = (fields) => ({
+  header: { time: "2026-01-01T00:00:00.5Z", last_block_id: { hash: "AB" }, app_hash: "", ...fields }
+})
 const comet = {
   status: () => ({ sync_info: { latest_block_height: "20", earliest_block_height: "10" } }),
   header: () => header(),
@@ -36,11 +43,23 @@ const comet = {
 const longHash = "CD".repeat(64)
 for (
   const [name, methods, wanted] of [
-    ["an app hash of 64 bytes", { header: () => header({ app_hash: longHash }) }, { stateRoot: keccak256(`0x${longHash}`) }],
+    [
+      "an app hash of 64 bytes",
+      { header: () => header({ app_hash: longHash }) },
+      { stateRoot: keccak256(`0x${longHash}`) }
+    ],
     ["a time before 1970", { header: () => header({ time: "0001-01-01T00:00:00Z" }) }, { timestamp: 0n }],
-    ["gas in any form", { block_results: () => ({ txs_results: [{}, null, { gas_used: 3 }, { gas_used: "-1" }] }) }, { gas: 3n }],
+    [
+      "gas in any form",
+      { block_results: () => ({ txs_results: [{}, null, { gas_used: 3 }, { gas_used: "-1" }] }) },
+      { gas: 3n }
+    ],
     ["results without a list", { block_results: () => ({}) }, { gas: 0n }],
-    ["an empty block without results", { header: () => header({ data_hash: sha256("0x").slice(2) }), block_results: null }, { gas: 0n }],
+    [
+      "an empty block without results",
+      { header: () => header({ data_hash: sha256("0x").slice(2) }), block_results: null },
+      { gas: 0n }
+    ],
     ["a node without `header`", { header: null, commit: () => ({ signed_header: header() }) }, { hash: toHex32(0xabn) }]
   ]
 ) {
@@ -52,12 +71,18 @@ for (
 test("cometbft tells a new genesis from a pruned node", function*() {
   for (const [hash, code] of [["", "SourceRestarted"], ["AB", "SourcePruned"]]) {
     const from10 = (height) => height < 10 ? new Error("lowest height is 10") : header({ last_block_id: { hash } })
-    assert.strictEqual((yield* Effect.flip((yield* open(cometBftSource, { ...comet, header: from10 })).block(8))).code, code)
+    assert.strictEqual(
+      (yield* Effect.flip((yield* open(cometBftSource, { ...comet, header: from10 })).block(8))).code,
+      code
+    )
   }
 })
 
 test("a block gets as long as it needs, and a silent node at most a minute", function*() {
-  const slow = yield* open(cometBftSource, { ...comet, block_results: () => Effect.delay(Effect.sync(comet.block_results), "10 minutes") })
+  const slow = yield* open(cometBftSource, {
+    ...comet,
+    block_results: () => Effect.delay(Effect.sync(comet.block_results), "10 minutes")
+  })
   assert.strictEqual((yield* Effect.retry(slow.block(12), { times: 3 })).gas, 5n)
   const silent = yield* open(cometBftSource, { status: () => Effect.never })
   // A signer asks in this way.
@@ -66,7 +91,10 @@ test("a block gets as long as it needs, and a silent node at most a minute", fun
 })
 
 test("a closed connection and a rate limit are no fault", function*() {
-  const reason = new HttpClientError.TransportError({ request: HttpClientRequest.get("http://node"), cause: new Error("read ECONNRESET") })
+  const reason = new HttpClientError.TransportError({
+    request: HttpClientRequest.get("http://node"),
+    cause: new Error("read ECONNRESET")
+  })
   const answers = [Effect.fail(reason), new Error("Too many requests"), comet.status()]
   assert.strictEqual(yield* (yield* open(cometBftSource, { status: () => answers.shift() })).finalHeight, 19)
 })
@@ -86,7 +114,8 @@ const transientErrors = {
 for (const [name, failure] of Object.entries(transientErrors)) {
   test(`a long run of requests repeats only the one that meets ${name}`, function*() {
     const asked = { blocks: 0, witnesses: 0, raw: 0 }
-    const flaky = (kind, answer) => (height) => Number.isNaN(height) ? evmBlock(1) : ++asked[kind] % 7 === 0 ? failure() : answer(height)
+    const flaky = (kind, answer) => (height) =>
+      Number.isNaN(height) ? evmBlock(1) : ++asked[kind] % 7 === 0 ? failure() : answer(height)
     const source = yield* open(evmSource, {
       eth_getBlockByNumber: flaky("blocks", evmBlock),
       debug_executionWitness: flaky("witnesses", () => ({ headers: [], state: [] })),
@@ -112,7 +141,9 @@ for (
 ) {
   test(`a node that ${name}`, function*() {
     let asked = 0
-    const source = yield* open(evmSource, { eth_getBlockByNumber: (height) => height === 1 ? evmBlock(1) : (asked++, failure()) })
+    const source = yield* open(evmSource, {
+      eth_getBlockByNumber: (height) => height === 1 ? evmBlock(1) : (asked++, failure())
+    })
     yield* source.block(1)
     const [took] = yield* Effect.timed(Effect.flip(source.block(2)))
     assert.deepStrictEqual([asked, Duration.toMillis(took)], [requests, millis])
@@ -121,35 +152,61 @@ for (
 
 test("evm reads any gas, capital digits, and a time in nanoseconds", function*() {
   const hash = `0x${"AB".repeat(32)}`
-  const block = { number: "0x1", hash, parentHash: hash, stateRoot: "0x", gasUsed: toHex(2n ** 70n), timestamp: toHex(18n * 10n ** 17n) }
+  const block = {
+    number: "0x1",
+    hash,
+    parentHash: hash,
+    stateRoot: "0x",
+    gasUsed: toHex(2n ** 70n),
+    timestamp: toHex(18n * 10n ** 17n)
+  }
   const read = yield* (yield* open(evmSource, { eth_getBlockByNumber: () => block })).block(1)
   assert.include(inSeconds(read), { hash: hash.toLowerCase(), gas: 2n ** 64n - 1n, timestamp: 1_800_000_000n })
 })
 
-for (const [name, capacity, millis] of [["eight at once", Infinity, 400], ["a node that takes one at a time", 1, 2_000]]) {
+for (
+  const [name, capacity, millis] of [["eight at once", Infinity, 400], ["a node that takes one at a time", 1, 2_000]]
+) {
   test(`evm makes the same witness file with ${name}`, function*() {
     const stateAt = (height) => Array.from({ length: height === 3 ? 5_000 : height }, (_, i) => toHex(i, { size: 2 }))
     let busy = 0
     const execute = (height) => {
-      const answer = ++busy > capacity ? new Error("busy") : { headers: [{ height }], codes: null, state: stateAt(height).toReversed() }
+      const answer = ++busy > capacity
+        ? new Error("busy")
+        : { headers: [{ height }], codes: null, state: stateAt(height).toReversed() }
       return Effect.ensuring(Effect.delay(Effect.succeed(answer), 50 - height), Effect.sync(() => busy--))
     }
     const source = yield* open(evmSource, { debug_executionWitness: execute, debug_getRawBlock: () => "0x01" })
     const blocks = Array.from({ length: 24 }, (_, height) => ({ height, hash: toHex(height) }))
-    const wanted = blocks.map(({ height }) => ({ block: "0x01", witness: { headers: [{ height }], codes: [], state: stateAt(height), keys: [] } }))
-    assert.strictEqual(Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString(), JSON.stringify(wanted))
+    const wanted = blocks.map(({ height }) => ({
+      block: "0x01",
+      witness: { headers: [{ height }], codes: [], state: stateAt(height), keys: [] }
+    }))
+    assert.strictEqual(
+      Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString(),
+      JSON.stringify(wanted)
+    )
     assert.isBelow(yield* Clock.currentTimeMillis, millis)
   })
 }
 
 it("large answers overlap less", () => {
   const overlap = new Overlap({ most: 4, bytes: 32 })
-  assert.deepStrictEqual([0, 1, 1, 1, 10, 100, 1].map((bytes) => (overlap.succeed(bytes), overlap.width)), [2, 3, 4, 4, 3, 1, 1])
+  assert.deepStrictEqual([0, 1, 1, 1, 10, 100, 1].map((bytes) => (overlap.succeed(bytes), overlap.width)), [
+    2,
+    3,
+    4,
+    4,
+    3,
+    1,
+    1
+  ])
 })
 
 it("JSON that is too long for a string is read in pieces", () => {
   const value = { "a:,": [1, [], {}, null, "]}\\\",ä", [[true, "\\"]]], b: { c: -1.5 } }
-  for (const indent of [0, 1]) assert.deepStrictEqual(parseLargeJson(Buffer.from(JSON.stringify(value, null, indent)), 8), value)
+  for (const indent of [0, 1])
+    assert.deepStrictEqual(parseLargeJson(Buffer.from(JSON.stringify(value, null, indent)), 8), value)
   assert.throws(() => parseLargeJson(Buffer.from("[1, [2, 3], \"4]"), 8), "has no end")
 })
 
@@ -157,8 +214,14 @@ test("cometbft anchors its blocks in the hash that `status` names", function*() 
   const status = () => ({ sync_info: { latest_block_height: "20", latest_block_hash: "CD" } })
   const late = [new Error("height 20 must be less than or equal to the current blockchain height 19")]
   const serving = (hash) => {
-    return open(cometBftSource, { status, commit: () => late.pop() ?? { signed_header: { ...header(), commit: { block_id: { hash } } } } })
+    return open(cometBftSource, {
+      status,
+      commit: () => late.pop() ?? { signed_header: { ...header(), commit: { block_id: { hash } } } }
+    })
   }
-  assert.deepStrictEqual(yield* (yield* serving("CD")).final, { height: 19, anchor: { height: 19, hash: toHex32(0xabn) } })
+  assert.deepStrictEqual(yield* (yield* serving("CD")).final, {
+    height: 19,
+    anchor: { height: 19, hash: toHex32(0xabn) }
+  })
   assert.strictEqual((yield* Effect.flip((yield* serving("EF")).final)).code, "SourceBehind")
 })

@@ -22,9 +22,15 @@ const test = (name, body) =>
 test("a validator warns of a client that miscounts SELFDESTRUCT, and goes on counting", function*(source) {
   yield* source.evm(Schema.Unknown, "evm_mine", [])
   yield* Effect.forkScoped(keepCheckingSource(source, {}, () => ({ schedule })))
-  const alarms = Stream.filter(Stream.flattenIterable((yield* Alarms).changes), ({ cause }) => cause.subject === "tracers")
+  const alarms = Stream.filter(
+    Stream.flattenIterable((yield* Alarms).changes),
+    ({ cause }) => cause.subject === "tracers"
+  )
   const [{ cause }] = yield* Stream.runCollect(Stream.take(alarms, 1))
-  expect(cause).toMatchObject({ _tag: "SourceUnfit", reason: expect.stringMatching(/geth: it miscounts calls that end in SELFDESTRUCT$/) })
+  expect(cause).toMatchObject({
+    _tag: "SourceUnfit",
+    reason: expect.stringMatching(/geth: it miscounts calls that end in SELFDESTRUCT$/)
+  })
   expect(yield* metered(source, schedule).block(1)).toMatchObject({ surcharge: 0n })
 })
 
@@ -32,7 +38,10 @@ test("it finds each precompile that a tracer omits for its empty account", funct
   // A STAND-IN for revm-inspectors 0.44.2, which is newer than anvil's.
   const withoutEmpty = Record.filter(({ balance = 0, nonce = 0 }) => BigInt(balance) > 0n || nonce > 0)
   const newer = (schema, method, params) =>
-    Effect.map(evm(schema, method, params), (answer) => params[2]?.tracer === "prestateTracer" ? withoutEmpty(answer) : answer)
+    Effect.map(
+      evm(schema, method, params),
+      (answer) => params[2]?.tracer === "prestateTracer" ? withoutEmpty(answer) : answer
+    )
   const omittedAfterFunding = Effect.fnUntraced(function*(name) {
     yield* evm(Schema.Unknown, "anvil_setBalance", [addressOf(precompiles[name]), "0x1"])
     return (yield* sampleTracers(newer, Object.keys(schedule))).mismatches.filter((text) => text.includes("omits"))

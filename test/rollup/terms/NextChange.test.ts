@@ -9,7 +9,13 @@ import { KnownTerms } from "../../../src/rollup/terms/KnownTerms.ts"
 import { nextChange, warningsOf } from "../../../src/rollup/terms/NextChange.ts"
 import { blockAt, genesis, rules } from "../validator/model.ts"
 
-const change = (fromBatch, values) => ({ fromBatch, floor: 1_000n, blockGas: 100, blockTime: rules.blockTime, ...values })
+const change = (fromBatch, values) => ({
+  fromBatch,
+  floor: 1_000n,
+  blockGas: 100,
+  blockTime: rules.blockTime,
+  ...values
+})
 const capped = [change(41, { ceiling: 2_000n })]
 const having = (...lists) => lists.map((changes) => ({ changes }))
 
@@ -23,10 +29,30 @@ const survey = {
 }
 
 it.each([
-  ["an hour at the real pace, and moves the ceiling with the floor", { floor: 7n }, {}, change(771, { floor: 7n, ceiling: 14n })],
-  ["the batch after a checkpoint", { ceiling: 3_000n, notice: Duration.seconds(1) }, {}, change(53, { ceiling: 3_000n })],
-  ["a past batch with --replace", { ceiling: 3_000n, fromBatch: 41, replace: true }, {}, change(41, { ceiling: 3_000n })],
-  ["a ceiling for terms that had none", { blockGas: 50 }, { changes: [], validators: having([]) }, change(771, { blockGas: 50, ceiling: 4_000n })]
+  [
+    "an hour at the real pace, and moves the ceiling with the floor",
+    { floor: 7n },
+    {},
+    change(771, { floor: 7n, ceiling: 14n })
+  ],
+  [
+    "the batch after a checkpoint",
+    { ceiling: 3_000n, notice: Duration.seconds(1) },
+    {},
+    change(53, { ceiling: 3_000n })
+  ],
+  [
+    "a past batch with --replace",
+    { ceiling: 3_000n, fromBatch: 41, replace: true },
+    {},
+    change(41, { ceiling: 3_000n })
+  ],
+  [
+    "a ceiling for terms that had none",
+    { blockGas: 50 },
+    { changes: [], validators: having([]) },
+    change(771, { blockGas: 50, ceiling: 4_000n })
+  ]
 ])("takes %s", (_, request, facts, expected) => {
   expect(Result.merge(nextChange({ ...survey, ...facts }, request))).toEqual(expected)
 })
@@ -55,7 +81,9 @@ it.each([
 })
 
 it("a ceiling limits the provers' multiplier until a change lifts it", () => {
-  const priceOf = (batch) => closeBatch(rulesAt(rules, [...capped, change(45)], batch), genesis, { last: blockAt(1), gas: 7n }, 8_000_000n).header.proverPrice
+  const priceOf = (batch) =>
+    closeBatch(rulesAt(rules, [...capped, change(45)], batch), genesis, { last: blockAt(1), gas: 7n }, 8_000_000n)
+      .header.proverPrice
   expect([40, 41, 44, 45].map(priceOf)).toEqual([8_000n, 2_000n, 2_000n, 8_000n])
 })
 
@@ -68,7 +96,10 @@ it("tells which side lacks a change, and ignores one that was taken back", () =>
 
 it.effect("alarms expect the next checkpoint by the longer of two batch times", () =>
   Effect.gen(function*() {
-    const terms = yield* KnownTerms.follow(rules, Effect.succeed([change(4, { blockTime: Duration.hours(1) }), change(8)]))
+    const terms = yield* KnownTerms.follow(
+      rules,
+      Effect.succeed([change(4, { blockTime: Duration.hours(1) }), change(8)])
+    )
     expect([0, 2, 6, 8].map((head) => Duration.toSeconds(terms.after(head).blockTime))).toEqual([10, 3_600, 3_600, 10])
   }))
 

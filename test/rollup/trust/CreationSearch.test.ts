@@ -15,7 +15,8 @@ const isFromFactory = ({ createdIn, oldest = 0, pruned = error, transactions = [
   const client = {
     getBlockNumber: async () => 1_000n,
     getBlock: async () => ({ transactions }),
-    getCode: async ({ address, blockNumber }) => blockNumber < oldest ? pruned() : blockNumber >= (since[address] ?? 0) ? "0x01" : undefined
+    getCode: async ({ address, blockNumber }) =>
+      blockNumber < oldest ? pruned() : blockNumber >= (since[address] ?? 0) ? "0x01" : undefined
   }
   return new CreationSearch(client).isFromFactory({ registry: "registry" }, "contract")
 }
@@ -26,7 +27,11 @@ it.each([
   ["a pruned provider shows a recent creation", { createdIn: 990, oldest: 900 }, true],
   ["a refused state shows nothing", { createdIn: 500, oldest: 900 }, false],
   ["a state that the provider calls empty shows nothing", { createdIn: 500, oldest: 900, pruned: noCode }, false],
-  ["a provider that answers with the newest state shows nothing", { createdIn: 500, oldest: 900, pruned: () => "0x01" }, false],
+  [
+    "a provider that answers with the newest state shows nothing",
+    { createdIn: 500, oldest: 900, pruned: () => "0x01" },
+    false
+  ],
   ["a block without its transactions shows nothing", { createdIn: 500, transactions: [] }, false],
   ["an address without code shows nothing", { createdIn: Infinity }, false]
 ])("a creation by a factory: %s", async (_, provider, wanted) => {
@@ -38,12 +43,17 @@ it("a successor's naming leads to its creation, although the provider has no sta
   const client = {
     getBlockNumber: async () => 1_000n,
     getCode: error,
-    getBlock: async ({ blockNumber }) => ({ transactions: blockNumber === 490n ? [{ from: zeroAddress, to: null, nonce: 0, input: "0x01" }] : [] }),
+    getBlock: async ({ blockNumber }) => ({
+      transactions: blockNumber === 490n ? [{ from: zeroAddress, to: null, nonce: 0, input: "0x01" }] : []
+    }),
     getContractEvents: async ({ fromBlock, toBlock }) => {
       return toBlock - fromBlock >= 10 ? error() : fromBlock <= 500 && toBlock >= 500 ? [{ blockNumber: 500n }] : []
     }
   }
-  expect(await new CreationSearch(client).anywhere({ block: 100, registry: "registry" }, [], successor)).toEqual({ block: 490, data: "0x01" })
+  expect(await new CreationSearch(client).anywhere({ block: 100, registry: "registry" }, [], successor)).toEqual({
+    block: 490,
+    data: "0x01"
+  })
 })
 
 const created = toAddress(getContractAddress({ from: zeroAddress, nonce: 0n }))

@@ -30,7 +30,9 @@ const toolsOf = async (its) => {
   const [, stranger] = await chain.request({ method: "eth_accounts" })
   const mined = (hash) => chain.waitForTransactionReceipt({ hash, pollingInterval: 20 })
   const create = async (data) => {
-    return getAddress((await mined(await wallet.sendTransaction({ account: stranger, data, gas: 16_000_000n }))).contractAddress)
+    return getAddress(
+      (await mined(await wallet.sendTransaction({ account: stranger, data, gas: 16_000_000n }))).contractAddress
+    )
   }
   /** A constructor runs the creation code. */
   const createByFactory = async (data) => {
@@ -81,9 +83,22 @@ const toolsOf = async (its) => {
     const honest = new RegExp(its.json("successors.json").at(-1).contract.slice(2), "gi")
     const alike = (found) => found === found.toLowerCase() ? forged.slice(2).toLowerCase() : forged.slice(2)
     writeFileSync(at("upgrade.json"), JSON.stringify(its.json("upgrade.json")).replace(honest, alike))
-    expect(await its.refused(["review", at("upgrade.json"), ...its.joined])).toContain("was not created as lignum creates it")
+    expect(await its.refused(["review", at("upgrade.json"), ...its.joined])).toContain(
+      "was not created as lignum creates it"
+    )
   }
-  return { create, createByFactory, expectCheck, expectRefusedReview, install, join, name, propose, redeploy, successor }
+  return {
+    create,
+    createByFactory,
+    expectCheck,
+    expectRefusedReview,
+    install,
+    join,
+    name,
+    propose,
+    redeploy,
+    successor
+  }
 }
 
 const governed = (name, test, fields = {}) => {
@@ -99,14 +114,17 @@ governed("a predecessor that the file hides fails the check, and a review names 
   expect(await propose("upgrade.json", "upgrade")).toMatch(new RegExp(`WARNING: .*hides its predecessor ${hidden}`))
 })
 
-governed("a node's check stops speaking of an upgrade when its successor expires", async ({ at, join, name, passDays, successor, url }) => {
-  const remark = Effect.flatMap(verifiersCheck(url, join, { keys: [at("keys-1")] }), (check) => check.remark)
-  const ask = () => Effect.runPromise(Effect.provide(remark, NodeServices.layer))
-  await name(await successor())
-  expect(await ask()).toContain("ready for the upgrade")
-  await passDays(15)
-  expect(await ask()).toBeUndefined()
-})
+governed(
+  "a node's check stops speaking of an upgrade when its successor expires",
+  async ({ at, join, name, passDays, successor, url }) => {
+    const remark = Effect.flatMap(verifiersCheck(url, join, { keys: [at("keys-1")] }), (check) => check.remark)
+    const ask = () => Effect.runPromise(Effect.provide(remark, NodeServices.layer))
+    await name(await successor())
+    expect(await ask()).toContain("ready for the upgrade")
+    await passDays(15)
+    expect(await ask()).toBeUndefined()
+  }
+)
 
 governed("a foreign successor gets a warning from its naming until a resumption disowns it", async (its) => {
   const { create, expectCheck, install, name, propose, successor } = its
@@ -123,7 +141,11 @@ governed("a foreign successor gets a warning from its naming until a resumption 
   const totals = { totalProverFees: 0n, totalProverGas: 0n }
   const checkpoint = await its.certify({ number: 1, blockHash: word(1), stateRoot: word(9), ...totals })
   await install(await successor({ checkpoint }))
-  await expectCheck(0, "the upgrades", `^ok: .*has skipped the proofs up to checkpoint 1.*${word(9)}.*disowned ${between}`)
+  await expectCheck(
+    0,
+    "the upgrades",
+    `^ok: .*has skipped the proofs up to checkpoint 1.*${word(9)}.*disowned ${between}`
+  )
 })
 
 governed("a contract that takes office twice cannot hide the ones before it", async (its) => {
@@ -148,26 +170,37 @@ governed("a successor with lignum's code and another creation fails, also withou
   await expectCheck(2, "their creation", fault)
 })
 
-governed("a successor or a verifier from a factory fails, and gets a warning if the provider cannot show that", async (its) => {
-  const { at, chain, createByFactory, expectCheck, join, name, ok, successor, url } = its
-  const verifier = await createByFactory(leaving(await chain.getCode({ address: join.proofSystems["stand-in"].verifier })))
-  await name(await successor({ verifiers: [verifier] }))
-  for (const folders of [["keys-1"], []]) {
-    await expectCheck(2, "the verifiers' code", `^missing: the verifier ${verifier} .* was created by another contract`, folders)
+governed(
+  "a successor or a verifier from a factory fails, and gets a warning if the provider cannot show that",
+  async (its) => {
+    const { at, chain, createByFactory, expectCheck, join, name, ok, successor, url } = its
+    const verifier = await createByFactory(
+      leaving(await chain.getCode({ address: join.proofSystems["stand-in"].verifier }))
+    )
+    await name(await successor({ verifiers: [verifier] }))
+    for (const folders of [["keys-1"], []]) {
+      await expectCheck(
+        2,
+        "the verifiers' code",
+        `^missing: the verifier ${verifier} .* was created by another contract`,
+        folders
+      )
+    }
+
+    const forged = await createByFactory(leaving(await chain.getCode({ address: await successor() })))
+    await its.expectRefusedReview(forged)
+    await its.install(forged)
+    await expectCheck(2, "their creation", `^missing: StateUpdate .${forged}. was created by another contract`)
+
+    // anvil keeps the states of 256 blocks.
+    await chain.mine({ blocks: 300 })
+    await expectCheck(2, "their creation", `^unchecked: the creation of StateUpdate .${forged}. was not found`)
+    expect(await ok(["check", "deployment", at("join.json"), "--l1", url, "--keys", at("keys-1"), "--as-prover"]))
+      .toMatch(
+        /^▲ .*WARNING about their creation.*It remains unverified whether a contract was created with an invented block/m
+      )
   }
-
-  const forged = await createByFactory(leaving(await chain.getCode({ address: await successor() })))
-  await its.expectRefusedReview(forged)
-  await its.install(forged)
-  await expectCheck(2, "their creation", `^missing: StateUpdate .${forged}. was created by another contract`)
-
-  // anvil keeps the states of 256 blocks.
-  await chain.mine({ blocks: 300 })
-  await expectCheck(2, "their creation", `^unchecked: the creation of StateUpdate .${forged}. was not found`)
-  expect(await ok(["check", "deployment", at("join.json"), "--l1", url, "--keys", at("keys-1"), "--as-prover"])).toMatch(
-    /^▲ .*WARNING about their creation.*It remains unverified whether a contract was created with an invented block/m
-  )
-})
+)
 
 governed("a successor with another vault, or with a verifier under a second id, fails", async (its) => {
   const { chain, create, expectCheck, install, join, name, successor } = its
@@ -224,7 +257,9 @@ governed("an honest upgrade is checked by its record and by both key folders", a
   await ok(deploying)
   await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
   await expectCheck(0, "the verifiers' code", "^ok", ["keys-1", "keys-2"])
-  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the present one", ["keys-1"])
+  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the present one", [
+    "keys-1"
+  ])
   await expectCheck(2, "their creation", "^ok", [])
   writeFileSync(at("successors.json"), "[{")
   await expectCheck(2, "their creation", "^unchecked: the creation of StateUpdate .*successors.json", [])

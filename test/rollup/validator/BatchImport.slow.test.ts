@@ -17,7 +17,8 @@ function* age(committee, extra = 0n) {
 }
 
 function* move(member, file, options = {}) {
-  const between = (first, last) => Effect.succeed(file.filter(({ header: { number } }) => first <= number && number <= last))
+  const between = (first, last) =>
+    Effect.succeed(file.filter(({ header: { number } }) => first <= number && number <= last))
   member.batches = undefined
   member.files.clear()
   yield* member.start({ ...options, old: { path: "old", between } })

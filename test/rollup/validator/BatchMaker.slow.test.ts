@@ -37,31 +37,37 @@ for (
   })
 }
 
-test("SourcePruned ends when an archive node has replaced that node, although it still syncs", function*(world, validator) {
-  yield* world.after(5, { final: 4 })
-  yield* world.after(30, { final: 8, oldest: 7 })
-  assert.deepStrictEqual(yield* validator.codes(), ["SourcePruned"])
-  yield* world.after(300, { final: 2, oldest: 0 })
-  assert.deepStrictEqual(yield* validator.codes(), ["SourceBehind"])
-})
-
-test("names a node of another chain, also a shorter one, and offers no cure for a disaster", function*(world, validator) {
-  yield* world.after(5, { final: 6 })
-  yield* world.post(6)
-  yield* world.settle(right, 4)
-  for (const final of [20, 2]) {
-    yield* world.after(60, { final, fork: 0 })
-    const [{ cure, message }] = yield* validator.alarms()
-    assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [["SourceForeign"], []])
-    assert.match(message, /^--source leads to another chain: the rollup starts at block 0/)
-    assert.notMatch(cure, /stolen|restart|resync/i)
+test(
+  "SourcePruned ends when an archive node has replaced that node, although it still syncs",
+  function*(world, validator) {
+    yield* world.after(5, { final: 4 })
+    yield* world.after(30, { final: 8, oldest: 7 })
+    assert.deepStrictEqual(yield* validator.codes(), ["SourcePruned"])
+    yield* world.after(300, { final: 2, oldest: 0 })
+    assert.deepStrictEqual(yield* validator.codes(), ["SourceBehind"])
   }
-  yield* world.after(60, { final: 8, fork: 3 })
-  assert.deepStrictEqual(yield* validator.codes(), ["SourceForked"])
-  yield* world.after(360, { final: 9, fork: undefined })
-  assert.isEmpty(yield* validator.codes())
-  yield* assertRight(validator, 9)
-})
+)
+
+test(
+  "names a node of another chain, also a shorter one, and offers no cure for a disaster",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6 })
+    yield* world.post(6)
+    yield* world.settle(right, 4)
+    for (const final of [20, 2]) {
+      yield* world.after(60, { final, fork: 0 })
+      const [{ cure, message }] = yield* validator.alarms()
+      assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [["SourceForeign"], []])
+      assert.match(message, /^--source leads to another chain: the rollup starts at block 0/)
+      assert.notMatch(cure, /stolen|restart|resync/i)
+    }
+    yield* world.after(60, { final: 8, fork: 3 })
+    assert.deepStrictEqual(yield* validator.codes(), ["SourceForked"])
+    yield* world.after(360, { final: 9, fork: undefined })
+    assert.isEmpty(yield* validator.codes())
+    yield* assertRight(validator, 9)
+  }
+)
 
 test("is blocked by a block from the future, and tells the poster whose clock is ahead", function*(world, validator) {
   yield* world.after(70, { final: 1, blocks: { 1: { timestamp: 7_200n } } })
@@ -72,7 +78,10 @@ test("is blocked by a block from the future, and tells the poster whose clock is
 for (const [size, severity] of [[1, "blocking"], [4, "warning"]]) {
   test(`a missing witness is ${severity} at one of ${size} validators, which still signs`, function*(world, validator) {
     yield* world.after(90, { final: 2, client: undefined })
-    assert.deepStrictEqual((yield* validator.alarms()).map((alarm) => [alarm.cause._tag, alarm.severity]), [["WitnessMissing", severity]])
+    assert.deepStrictEqual((yield* validator.alarms()).map((alarm) => [alarm.cause._tag, alarm.severity]), [[
+      "WitnessMissing",
+      severity
+    ]])
     assert.deepStrictEqual([(yield* validator.offer).trouble, yield* validator.offered()], [undefined, [2]])
   }, { size })
 }
@@ -104,24 +113,36 @@ test("passes over heights that the chain has left out", function*(world, validat
 
 test("signs no checkpoint that is out of reach, between intervals, or of another parent", function*(world, validator) {
   yield* world.after(5, { final: 12 })
-  for (const [parent, number] of [[root.id, 8], [root.id, 3], [root.id, 0], [root.blockHash, 2], [checkpointOf(root, right[2]).id, 4]]) {
+  for (const [parent, number] of [
+    [root.id, 8],
+    [root.id, 3],
+    [root.id, 0],
+    [root.blockHash, 2],
+    [checkpointOf(root, right[2]).id, 4]
+  ]) {
     assert.include(yield* refusal(validator.sign(parent, number)), "only the checkpoints of GET /offer")
   }
   assert.isEmpty(yield* validator.record`SELECT * FROM signed`)
 })
 
-test("CP-4: finds a new checkpoint after each revert, although its node has pruned those blocks", function*(world, validator) {
-  yield* world.after(5, { final: 12 })
-  yield* world.post(4)
-  yield* world.settle(right, 2)
-  world.chain.oldest = 11
-  for (const first of [3, 5, 6]) {
-    yield* world.revert()
-    assert.strictEqual((yield* validator.offered())[0], first)
-    yield* world.post(first)
-    assert.strictEqual(Option.getOrThrow(yield* Stream.runHead(validator.ledger.checkpoints(0))).checkpoint.number, first)
+test(
+  "CP-4: finds a new checkpoint after each revert, although its node has pruned those blocks",
+  function*(world, validator) {
+    yield* world.after(5, { final: 12 })
+    yield* world.post(4)
+    yield* world.settle(right, 2)
+    world.chain.oldest = 11
+    for (const first of [3, 5, 6]) {
+      yield* world.revert()
+      assert.strictEqual((yield* validator.offered())[0], first)
+      yield* world.post(first)
+      assert.strictEqual(
+        Option.getOrThrow(yield* Stream.runHead(validator.ledger.checkpoints(0))).checkpoint.number,
+        first
+      )
+    }
   }
-})
+)
 
 test("copies no batches that L1's checkpoint or its own node contradicts", function*(world, validator) {
   yield* world.after(5, { final: 25 })

@@ -47,12 +47,24 @@ test("with sound parts, it signs", function*() {
 })
 
 const faults = {
-  "its key has left the set": [({ rollup }) => rollup.validators.push({ epoch: 1n, publicKeys: [other.publicKey] }), /not in L1's/],
-  "it has signed another batch with the number": [({ protection }) => protection.takenAfter = () => Effect.succeed([2]), /another batch 2/],
+  "its key has left the set": [
+    ({ rollup }) => rollup.validators.push({ epoch: 1n, publicKeys: [other.publicKey] }),
+    /not in L1's/
+  ],
+  "it has signed another batch with the number": [
+    ({ protection }) => protection.takenAfter = () => Effect.succeed([2]),
+    /another batch 2/
+  ],
   "its batches are not in step with L1": [({ maker }) => maker.isInStepWith = () => false, /signs only/],
   "its batches do not continue L1's head": [({ store }) => store.continues = () => Effect.succeed(false), /signs only/],
-  "its node does not confirm the batch": [({ maker }) => maker.confirm = () => Effect.fail({ message: "forked" }), /forked/],
-  "the record does not take the checkpoint": [({ protection }) => protection.note = () => Effect.fail({ message: "disk" }), /disk/],
+  "its node does not confirm the batch": [
+    ({ maker }) => maker.confirm = () => Effect.fail({ message: "forked" }),
+    /forked/
+  ],
+  "the record does not take the checkpoint": [
+    ({ protection }) => protection.note = () => Effect.fail({ message: "disk" }),
+    /disk/
+  ],
   "a gap in the record opens while it asks its node": [
     ({ maker, protection }) => maker.confirm = () => Effect.sync(() => protection.isComplete = false),
     /record is incomplete/
@@ -79,7 +91,12 @@ test("signs no batch after another parent than it offers", function*() {
 })
 
 const openProtection = Effect.flatMap(database, (sql) => {
-  const store = { lastSigned: () => Effect.undefined, traceOf: () => Effect.succeed(noTrace), putTrace: () => Effect.void, noteSigned: () => Effect.void }
+  const store = {
+    lastSigned: () => Effect.undefined,
+    traceOf: () => Effect.succeed(noTrace),
+    putTrace: () => Effect.void,
+    noteSigned: () => Effect.void
+  }
   return SlashingProtection.open({ sql, signatory, store }, undefined)
 })
 

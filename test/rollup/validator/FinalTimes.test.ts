@@ -18,7 +18,12 @@ class Node {
   unsettled = 1
   finalHeight = Effect.sync(() => this.made.length - 1 - this.unfinal)
   head = Effect.suspend(() => this.block(this.made.length - 1))
-  block = (height) => Effect.succeed({ height, hash: (height < this.forksAt ? "" : this.fork) + height, timestamp: BigInt(60 * this.made[height]) })
+  block = (height) =>
+    Effect.succeed({
+      height,
+      hash: (height < this.forksAt ? "" : this.fork) + height,
+      timestamp: BigInt(60 * this.made[height])
+    })
 }
 
 const test = (name, body) =>
@@ -36,7 +41,8 @@ const test = (name, body) =>
           if (looks) yield* look
         }
       })
-      const finalAt = (height) => Effect.map(Effect.flatMap(open, (times) => times.finalAt(height)), (at) => at && at / minute)
+      const finalAt = (height) =>
+        Effect.map(Effect.flatMap(open, (times) => times.finalAt(height)), (at) => at && at / minute)
       yield* Effect.gen(() => body({ node, open, look, pass, finalAt }))
     }).pipe(Effect.provide(layerSqlite(":memory:"))))
 
@@ -100,7 +106,10 @@ test("a batched block waits, also if the node goes down before the next look", f
   const times = yield* open
   yield* times.look(1)
   yield* pass(1, { looks: false })
-  const batches = [2, 3].map((height, number) => ({ height, header: { number, timestamp: BigInt(60 * node.made[height]) } }))
+  const batches = [2, 3].map((height, number) => ({
+    height,
+    header: { number, timestamp: BigInt(60 * node.made[height]) }
+  }))
   const at = (...numbers) => Effect.succeed(batches.filter((_, number) => numbers.includes(number)))
   const store = { at, syncStatus: { newest: batches[1] } }
   const { report } = new Reporter({ store, times, alarms: { changes: Stream.empty }, providers: "" })
@@ -119,30 +128,36 @@ test("a settled block keeps its time for a day, in case L1 takes its update back
   assert.strictEqual(yield* finalAt(10), 49)
 })
 
-test("a stall of finality outlasts a restart, and a head that only stays ahead is none", function*({ node, open, pass }) {
-  const growsSince = Effect.flatMap(open, (times) => Effect.map(times.look(1), () => times.heights.growsSince))
-  yield* pass(5, { looks: false })
-  node.unfinal = 3
-  yield* pass(60, { grows: false })
-  assert.isNull(yield* growsSince)
-  node.unfinal++
-  yield* pass(1)
-  yield* pass(60, { grows: false })
-  assert.strictEqual(yield* growsSince, 66 * minute)
-  node.unfinal--
-  assert.isNull(yield* growsSince)
-})
+test(
+  "a stall of finality outlasts a restart, and a head that only stays ahead is none",
+  function*({ node, open, pass }) {
+    const growsSince = Effect.flatMap(open, (times) => Effect.map(times.look(1), () => times.heights.growsSince))
+    yield* pass(5, { looks: false })
+    node.unfinal = 3
+    yield* pass(60, { grows: false })
+    assert.isNull(yield* growsSince)
+    node.unfinal++
+    yield* pass(1)
+    yield* pass(60, { grows: false })
+    assert.strictEqual(yield* growsSince, 66 * minute)
+    node.unfinal--
+    assert.isNull(yield* growsSince)
+  }
+)
 
 for (const [kind, minutes] of [["a node", 551], ["a command", 61]]) {
-  test(`a stall that began while the validator was down counts from its start, as far as ${kind} tells`, function*({ node, open, pass }) {
-    if (kind === "a command") node.head = Effect.sync(() => ({ height: node.made.length - 1 }))
-    yield* pass(1)
-    yield* pass(549, { looks: false, grows: false })
-    yield* pass(10, { looks: false })
-    yield* pass(41, { looks: false, grows: false })
-    node.unfinal = 10
-    const times = yield* open
-    yield* times.look(1)
-    assert.strictEqual(times.heights.growsSince, minutes * minute)
-  })
+  test(
+    `a stall that began while the validator was down counts from its start, as far as ${kind} tells`,
+    function*({ node, open, pass }) {
+      if (kind === "a command") node.head = Effect.sync(() => ({ height: node.made.length - 1 }))
+      yield* pass(1)
+      yield* pass(549, { looks: false, grows: false })
+      yield* pass(10, { looks: false })
+      yield* pass(41, { looks: false, grows: false })
+      node.unfinal = 10
+      const times = yield* open
+      yield* times.look(1)
+      assert.strictEqual(times.heights.growsSince, minutes * minute)
+    }
+  )
 }

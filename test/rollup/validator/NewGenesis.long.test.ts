@@ -1,5 +1,7 @@
 // @module-tag realtime
-/** "Restart the ledger" of docs/rollup/recovery.md, with real CometBFT, contracts and commands. Proofs are stand-ins. */
+/**
+ * "Restart the ledger" of docs/rollup/recovery.md, with real CometBFT, contracts and commands. Proofs are stand-ins.
+ */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { rmSync } from "node:fs"

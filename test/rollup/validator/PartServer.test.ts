@@ -34,7 +34,9 @@ test("an answer with large contracts ends early", function*() {
 })
 
 it("the route takes only up to 100 hashes", async () => {
-  const { dispose, handler } = HttpRouter.toWebHandler(partRoute({ part: () => Effect.succeedNone }), { disableLogger: true })
+  const { dispose, handler } = HttpRouter.toWebHandler(partRoute({ part: () => Effect.succeedNone }), {
+    disableLogger: true
+  })
   const statusOf = async (list) => (await handler(new Request(`http://localhost/witness-parts?hashes=${list}`))).status
   const lists = [hashes.slice(0, 2), [], ["LastBlock"], [...hashes, hashes[0]]]
   assert.deepStrictEqual(await Promise.all(lists.map(statusOf)), [200, 400, 400, 400])

@@ -1,4 +1,6 @@
-/** CP-6: real validators whose chain pauses. Updates have two batches of ten seconds, so a block is overdue after 30. */
+/**
+ * CP-6: real validators whose chain pauses. Updates have two batches of ten seconds, so a block is overdue after 30.
+ */
 import { assert } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { refusal, test, wait } from "./committee.ts"
@@ -29,22 +31,29 @@ function* pause(committee) {
   yield* committee.after(40, { final: 4 })
 }
 
-test("a deployed rollup keeps its open batch, and its closed batches still get a checkpoint", function*(committee, validator) {
-  yield* committee.after(25, { blocks: { 4: { timestamp: 30n } }, final: 4 })
-  assert.deepStrictEqual(yield* validator.offered(), [2])
-  yield* wait(15)
-  assert.deepStrictEqual(yield* validator.offered(), [2, 3])
-  yield* committee.post(3)
-  yield* wait(120)
-  assert.deepStrictEqual([yield* validator.offered(), yield* heights(validator)], [[], [0, 1, 2, 3]])
-})
-
-test("a chain at its planned pace gets only the usual checkpoints, also while no poster runs", function*(committee, validator) {
-  for (let final = 1; final <= 13; final++) {
-    yield* committee.after(10, { final })
-    assert.isEmpty((yield* validator.offered()).filter((number) => number % 2 === 1))
+test(
+  "a deployed rollup keeps its open batch, and its closed batches still get a checkpoint",
+  function*(committee, validator) {
+    yield* committee.after(25, { blocks: { 4: { timestamp: 30n } }, final: 4 })
+    assert.deepStrictEqual(yield* validator.offered(), [2])
+    yield* wait(15)
+    assert.deepStrictEqual(yield* validator.offered(), [2, 3])
+    yield* committee.post(3)
+    yield* wait(120)
+    assert.deepStrictEqual([yield* validator.offered(), yield* heights(validator)], [[], [0, 1, 2, 3]])
   }
-}, alone)
+)
+
+test(
+  "a chain at its planned pace gets only the usual checkpoints, also while no poster runs",
+  function*(committee, validator) {
+    for (let final = 1; final <= 13; final++) {
+      yield* committee.after(10, { final })
+      assert.isEmpty((yield* validator.offered()).filter((number) => number % 2 === 1))
+    }
+  },
+  alone
+)
 
 test("a cut is served only once L1 has its checkpoint, and a mirror finds it there", function*(committee, validator) {
   yield* pause(committee)
@@ -89,27 +98,35 @@ test("a proposal that no validator has signed ends with the next block", functio
   assert.deepStrictEqual(yield* heights(validator), [0, 1, 2, 5])
 }, alone)
 
-test("two of four have signed a cut when one last, backdated block comes: all four sign it", function*(committee, ...all) {
-  yield* pause(committee)
-  yield* committee.certify(3, all.slice(0, 2))
-  yield* committee.after(1, { final: 5 })
-  for (const member of all) yield* member.start()
-  assert.isUndefined((yield* all[0].offer).withdrawn)
-  yield* wait(300)
-  yield* committee.post(3, all.slice(1))
-  yield* wait(35)
-  yield* committee.post(4)
-  yield* expectAll(all, heights, [0, 1, 2, 4, 5])
-}, four)
+test(
+  "two of four have signed a cut when one last, backdated block comes: all four sign it",
+  function*(committee, ...all) {
+    yield* pause(committee)
+    yield* committee.certify(3, all.slice(0, 2))
+    yield* committee.after(1, { final: 5 })
+    for (const member of all) yield* member.start()
+    assert.isUndefined((yield* all[0].offer).withdrawn)
+    yield* wait(300)
+    yield* committee.post(3, all.slice(1))
+    yield* wait(35)
+    yield* committee.post(4)
+    yield* expectAll(all, heights, [0, 1, 2, 4, 5])
+  },
+  four
+)
 
-test("one of four has signed a cut when the chain goes on: the others end the batch later", function*(committee, ...all) {
-  yield* pause(committee)
-  yield* committee.certify(3, all.slice(0, 1))
-  yield* committee.after(40, { final: 5 })
-  assert.include(yield* refusal(all[0].sign(committee.live.at(-1).id, 3)), "signed another batch 3")
-  yield* committee.post(3, all.slice(1))
-  yield* expectAll(all, heights, [0, 1, 2, 5])
-}, four)
+test(
+  "one of four has signed a cut when the chain goes on: the others end the batch later",
+  function*(committee, ...all) {
+    yield* pause(committee)
+    yield* committee.certify(3, all.slice(0, 1))
+    yield* committee.after(40, { final: 5 })
+    assert.include(yield* refusal(all[0].sign(committee.live.at(-1).id, 3)), "signed another batch 3")
+    yield* committee.post(3, all.slice(1))
+    yield* expectAll(all, heights, [0, 1, 2, 5])
+  },
+  four
+)
 
 test("a certificate of a cut arrives after the chain has closed that batch itself", function*(committee, ...all) {
   yield* pause(committee)
@@ -121,32 +138,44 @@ test("a certificate of a cut arrives after the chain has closed that batch itsel
   yield* expectAll(all, codes, [])
 }, four)
 
-test("while a signed cut stands, no later batch is closed that its checkpoint would replace", function*(committee, ...all) {
-  yield* pause(committee)
-  const certified = yield* committee.certify(3)
-  yield* committee.after(100, { final: 10 })
-  yield* expectAll(all, heights, [0, 1, 2, 7])
-  yield* committee.register(certified)
-  yield* expectAll(all, heights, [0, 1, 2, 4, 7, 8, 9, 10])
-}, four)
+test(
+  "while a signed cut stands, no later batch is closed that its checkpoint would replace",
+  function*(committee, ...all) {
+    yield* pause(committee)
+    const certified = yield* committee.certify(3)
+    yield* committee.after(100, { final: 10 })
+    yield* expectAll(all, heights, [0, 1, 2, 7])
+    yield* committee.register(certified)
+    yield* expectAll(all, heights, [0, 1, 2, 4, 7, 8, 9, 10])
+  },
+  four
+)
 
-test("a restart revives no cut that one validator has left behind while the others were down", function*(committee, ...all) {
-  yield* pause(committee)
-  yield* committee.certify(3, all)
-  for (const member of all.slice(1)) yield* member.stop()
-  yield* committee.after(150, { final: 10 })
-  for (const member of all) {
-    yield* member.start()
-    assert.deepStrictEqual([(yield* member.offer).withdrawn, (yield* heights(member)).at(-1)], [[3], 10])
-  }
-}, four)
+test(
+  "a restart revives no cut that one validator has left behind while the others were down",
+  function*(committee, ...all) {
+    yield* pause(committee)
+    yield* committee.certify(3, all)
+    for (const member of all.slice(1)) yield* member.stop()
+    yield* committee.after(150, { final: 10 })
+    for (const member of all) {
+      yield* member.start()
+      assert.deepStrictEqual([(yield* member.offer).withdrawn, (yield* heights(member)).at(-1)], [[3], 10])
+    }
+  },
+  four
+)
 
-test("the chain drops the last block of a signed cut, and the validators withdraw it at once", function*(committee, ...all) {
-  yield* pause(committee)
-  yield* committee.certify(3, all)
-  yield* committee.after(5, { fork: 4 })
-  for (const member of all) assert.deepStrictEqual((yield* member.offer).withdrawn, [3])
-}, four)
+test(
+  "the chain drops the last block of a signed cut, and the validators withdraw it at once",
+  function*(committee, ...all) {
+    yield* pause(committee)
+    yield* committee.certify(3, all)
+    yield* committee.after(5, { fork: 4 })
+    for (const member of all) assert.deepStrictEqual((yield* member.offer).withdrawn, [3])
+  },
+  four
+)
 
 test("the chain replaces the open batch's last block by one that closes it, and ends", function*(committee, validator) {
   yield* pause(committee)

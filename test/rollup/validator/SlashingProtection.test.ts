@@ -15,23 +15,26 @@ function* assertStopped(world, validator) {
   return cause.code
 }
 
-test("without its folder, it serves the ledger, and signs only after a confirmation of this loss", function*(world, validator) {
-  yield* world.after(5, { final: 6 })
-  yield* world.post(2)
-  yield* world.settle(batchesUpTo(2), 2)
-  let confirmation
-  for (let loss = 0; loss < 2; loss++) {
-    validator.record = validator.batches = undefined
-    yield* validator.start({ confirmation })
-    confirmation = yield* assertStopped(world, validator)
-    yield* validator.start({ confirmation: "another" })
-    assert.strictEqual(yield* assertStopped(world, validator), confirmation)
-    for (const flags of [{ confirmation }, {}]) {
-      yield* validator.start(flags)
-      assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [4, 6]])
+test(
+  "without its folder, it serves the ledger, and signs only after a confirmation of this loss",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6 })
+    yield* world.post(2)
+    yield* world.settle(batchesUpTo(2), 2)
+    let confirmation
+    for (let loss = 0; loss < 2; loss++) {
+      validator.record = validator.batches = undefined
+      yield* validator.start({ confirmation })
+      confirmation = yield* assertStopped(world, validator)
+      yield* validator.start({ confirmation: "another" })
+      assert.strictEqual(yield* assertStopped(world, validator), confirmation)
+      for (const flags of [{ confirmation }, {}]) {
+        yield* validator.start(flags)
+        assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [4, 6]])
+      }
     }
   }
-})
+)
 
 test("one confirmation is enough, even if the operator is quicker than L1's provider", function*(world, validator) {
   yield* world.after(5, { final: 6 })
@@ -66,28 +69,32 @@ function* backUp({ record }) {
   const copy = yield* database
   for (const { name, sql } of yield* record`SELECT name, sql FROM sqlite_master WHERE type = 'table'`) {
     yield* copy.unsafe(sql)
-    for (const row of yield* record`SELECT * FROM ${record(name)}`) yield* copy`INSERT INTO ${copy(name)} ${copy.insert(row)}`
+    for (const row of yield* record`SELECT * FROM ${record(name)}`)
+      yield* copy`INSERT INTO ${copy(name)} ${copy.insert(row)}`
   }
   return copy
 }
 
-test("a backup that replaces a lost record does not end the alarm, and the complete record does", function*(world, validator) {
-  yield* world.after(5, { final: 6 })
-  yield* validator.sign(root.id, 2)
-  const backup = yield* backUp(validator)
-  yield* validator.sign(root.id, 4)
-  const complete = validator.record
-  const codes = new Set()
-  for (const record of [undefined, backup]) {
-    validator.record = record
+test(
+  "a backup that replaces a lost record does not end the alarm, and the complete record does",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6 })
+    yield* validator.sign(root.id, 2)
+    const backup = yield* backUp(validator)
+    yield* validator.sign(root.id, 4)
+    const complete = validator.record
+    const codes = new Set()
+    for (const record of [undefined, backup]) {
+      validator.record = record
+      yield* validator.start()
+      codes.add(yield* assertStopped(world, validator))
+    }
+    assert.strictEqual(codes.size, 1)
+    validator.record = complete
     yield* validator.start()
-    codes.add(yield* assertStopped(world, validator))
+    assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
   }
-  assert.strictEqual(codes.size, 1)
-  validator.record = complete
-  yield* validator.start()
-  assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
-})
+)
 
 test("notices a backup that has the last signed number, and lacks a higher one", function*(world, validator) {
   yield* world.after(5, { final: 6 })
@@ -103,17 +110,20 @@ test("notices a backup that has the last signed number, and lacks a higher one",
   assert.isEmpty(yield* validator.codes())
 })
 
-test("keeps the alarm of a lost folder when a backup replaces the record, and when the batches go", function*(world, validator) {
-  yield* world.after(5, { final: 6 })
-  yield* world.post(2)
-  const backup = yield* backUp(validator)
-  yield* validator.sign(world.live[1].id, 4)
-  validator.record = validator.batches = undefined
-  for (const files of [{}, { record: backup }, { batches: undefined }]) {
-    yield* Object.assign(validator, files).start()
-    yield* assertStopped(world, validator)
+test(
+  "keeps the alarm of a lost folder when a backup replaces the record, and when the batches go",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6 })
+    yield* world.post(2)
+    const backup = yield* backUp(validator)
+    yield* validator.sign(world.live[1].id, 4)
+    validator.record = validator.batches = undefined
+    for (const files of [{}, { record: backup }, { batches: undefined }]) {
+      yield* Object.assign(validator, files).start()
+      yield* assertStopped(world, validator)
+    }
   }
-})
+)
 
 test("a code in the unit file does not confirm a backup from the time of its alarm", function*(world, validator) {
   yield* world.after(5, { final: 6 })
@@ -129,20 +139,24 @@ test("a code in the unit file does not confirm a backup from the time of its ala
   assert.notStrictEqual(yield* assertStopped(world, validator), confirmation)
 })
 
-test("asks for a confirmation of a new record if its provider has no old certificates", function*(world, validator, other) {
-  yield* world.after(5, { final: 6 })
-  yield* world.post(2)
-  yield* world.settle(batchesUpTo(2), 2)
-  const logsFrom = (yield* world.l1.head).number + 1
-  for (let i = 0; i < 300; i++) yield* world.l1.mine
-  validator.record = validator.batches = undefined
-  for (const member of [validator, other]) {
-    yield* member.start({ logsFrom })
-    yield* wait(40)
-  }
-  yield* assertStopped(world, validator)
-  assert.deepStrictEqual(yield* other.offered(), [4, 6])
-}, { size: 2 })
+test(
+  "asks for a confirmation of a new record if its provider has no old certificates",
+  function*(world, validator, other) {
+    yield* world.after(5, { final: 6 })
+    yield* world.post(2)
+    yield* world.settle(batchesUpTo(2), 2)
+    const logsFrom = (yield* world.l1.head).number + 1
+    for (let i = 0; i < 300; i++) yield* world.l1.mine
+    validator.record = validator.batches = undefined
+    for (const member of [validator, other]) {
+      yield* member.start({ logsFrom })
+      yield* wait(40)
+    }
+    yield* assertStopped(world, validator)
+    assert.deepStrictEqual(yield* other.offered(), [4, 6])
+  },
+  { size: 2 }
+)
 
 test("notices that both databases are lost, although it remembers what it has read of L1", function*(world, validator) {
   let view = Option.none()

@@ -9,12 +9,17 @@ import { keepCheckingSource } from "../../../src/rollup/validator/SourceFitness.
 /** Stands in for geth, which `SourceCheck`'s own tests run with both schemes. */
 const node = { scheme: "path", isDown: false }
 
-const answers = { eth_chainId: "0x7", web3_clientVersion: "Geth/v1.17.10", eth_getBlockByNumber: { parentBeaconBlockRoot: "0x01" } }
+const answers = {
+  eth_chainId: "0x7",
+  web3_clientVersion: "Geth/v1.17.10",
+  eth_getBlockByNumber: { parentBeaconBlockRoot: "0x01" }
+}
 
 const source = {
   finalHeight: Effect.suspend(() => node.isDown ? down("ECONNREFUSED") : Effect.succeed(300)),
   block: (height) => Effect.succeed({ height, stateRoot: keccak256("0xc0"), timestamp: BigInt(height) }),
-  witness: ([{ height }]) => node.scheme === "path" && height < 172 ? Stream.fail(down("state is not available")) : Stream.empty,
+  witness: ([{ height }]) =>
+    node.scheme === "path" && height < 172 ? Stream.fail(down("state is not available")) : Stream.empty,
   evm: (_, method) => {
     if (method in answers) return Effect.succeed(answers[method])
     return node.scheme === "hash" ? Effect.succeed("0xc0") : down("pebble: not found")
@@ -24,7 +29,8 @@ const source = {
 it.effect("a validator warns of a node with geth's default scheme, until another node answers", () =>
   Effect.gen(function*() {
     const { changes } = yield* Alarms
-    const after = (time) => Effect.andThen(TestClock.adjust(time), Effect.map(Stream.runHead(changes), Option.getOrThrow))
+    const after = (time) =>
+      Effect.andThen(TestClock.adjust(time), Effect.map(Stream.runHead(changes), Option.getOrThrow))
     yield* Effect.forkChild(keepCheckingSource(source, {}))
     const alarms = yield* after("10 seconds")
     assert.deepStrictEqual(alarms.map(({ cause, severity }) => [cause.subject, severity]), [
@@ -45,7 +51,9 @@ it.effect("a gas limit above the cap is an alarm until it is lowered, and so are
     node.scheme = "hash"
     const now = { gasLimit: 30e6, blockGas: undefined }
     const gasLimit = Effect.sync(() => now.gasLimit)
-    yield* Effect.forkChild(keepCheckingSource({ ...source, gasLimit }, { cap: 95e6 }, () => ({ blockGas: now.blockGas })))
+    yield* Effect.forkChild(
+      keepCheckingSource({ ...source, gasLimit }, { cap: 95e6 }, () => ({ blockGas: now.blockGas }))
+    )
     assert.isEmpty(yield* alarmsAfter("1 minute"))
     now.gasLimit = 300e6
     assert.match((yield* alarmsAfter("6 minutes"))[0].message, /gas limit: the chain allows 300 million/)

@@ -13,12 +13,15 @@ test("a validator makes no batch of a stale backend's blocks, and goes on after 
 })
 
 for (const final of [4, 400]) {
-  test(`it does not sign stale batches that an earlier version has stored, if block ${final} is final`, function*(its, alice) {
-    yield* its.after(60, { final: 4, fork: 3, namesHash: false })
-    assert.include(yield* alice.offered(), 4)
-    Object.assign(its.chain, { final, tags: {}, namesHash: true })
-    assert.include(yield* refusal(alice.sign(root.id, 4)), "do not lead to the block that it names as final")
-  })
+  test(
+    `it does not sign stale batches that an earlier version has stored, if block ${final} is final`,
+    function*(its, alice) {
+      yield* its.after(60, { final: 4, fork: 3, namesHash: false })
+      assert.include(yield* alice.offered(), 4)
+      Object.assign(its.chain, { final, tags: {}, namesHash: true })
+      assert.include(yield* refusal(alice.sign(root.id, 4)), "do not lead to the block that it names as final")
+    }
+  )
 }
 
 test("far behind, it signs while it catches up, but nothing of a stale backend", function*(its, alice) {
@@ -26,7 +29,11 @@ test("far behind, it signs while it catches up, but nothing of a stale backend",
   assert.deepStrictEqual([yield* alice.offered(), yield* alice.codes()], [[], ["SourceBehind"]])
   yield* its.after(20, { blocks: undefined })
   assert.strictEqual((yield* its.post(2)).stateRoot, blockAt(2).stateRoot)
-  assert.isAtMost(Math.max(...its.chain.counted), 8 * 35, "it has traced only what 35 seconds allow, at eight blocks a second")
+  assert.isAtMost(
+    Math.max(...its.chain.counted),
+    8 * 35,
+    "it has traced only what 35 seconds allow, at eight blocks a second"
+  )
 }, { schedule: { KZG: 1 } })
 
 test("a reorg within the depth raises no alarm, also to a shorter chain", function*(its, alice) {

@@ -3,7 +3,13 @@ import { assert } from "@effect/vitest"
 import { Duration } from "effect"
 import { test, wait } from "./committee.ts"
 
-const change = (fromBatch, values) => ({ fromBatch, floor: 1_000n, blockGas: 100, blockTime: Duration.seconds(10), ...values })
+const change = (fromBatch, values) => ({
+  fromBatch,
+  floor: 1_000n,
+  blockGas: 100,
+  blockTime: Duration.seconds(10),
+  ...values
+})
 const dearer = [change(3, { floor: 9_000n })]
 
 function* fieldOf(member, name, ...numbers) {
@@ -14,7 +20,11 @@ function* fieldOf(member, name, ...numbers) {
 
 test("changes price and size in both directions, without a restart", function*(world, validator) {
   const slow = Duration.seconds(40)
-  validator.termsFile = [change(2, { floor: 9_000n, blockTime: slow }), change(4, { floor: 5n, blockGas: 14, blockTime: slow }), change(6)]
+  validator.termsFile = [
+    change(2, { floor: 9_000n, blockTime: slow }),
+    change(4, { floor: 5n, blockGas: 14, blockTime: slow }),
+    change(6)
+  ]
   yield* wait(5)
   yield* world.after(5, { final: 20 })
   assert.deepStrictEqual(yield* fieldOf(validator, "proverPrice", 1, 2, 3, 4, 5, 6), [1_000, 9_000, 9_000, 5, 5, 1_000])
@@ -37,43 +47,50 @@ test("keeps its terms through a restart when the file is lost, edited or unreada
   assert.isEmpty(yield* validator.codes())
 })
 
-test("a change that L1 has overtaken begins after its newest checkpoint, also for a new mirror", function*(world, validator) {
-  yield* world.after(5, { final: 8 })
-  yield* world.post(4)
-  validator.termsFile = dearer
-  yield* wait(5)
-  assert.deepStrictEqual(yield* fieldOf(validator, "proverPrice", 4, 5), [1_000, 9_000])
-  assert.strictEqual(yield* validator.file(5), "sound 5")
-  yield* world.post(6)
-  const mirror = world.mirror()
-  yield* mirror.start()
-  yield* wait(320)
-  assert.strictEqual((yield* mirror.header(8)).hash, (yield* validator.header(8)).hash)
-})
-
-test("a split of two and two ends with the file, although a stranger has had both sides sign", function*(world, ...all) {
-  const early = world.mirror()
-  all[0].termsFile = all[1].termsFile = dearer
-  yield* wait(5)
-  yield* early.start()
-  yield* world.after(5, { final: 8 })
-  const { id } = yield* world.post(2)
-  for (const { sign } of all) yield* sign(id, 4)
-  assert.deepStrictEqual(yield* fieldOf(early, "proverPrice", 4), [1_000])
-
-  all[2].termsFile = dearer
-  yield* wait(60)
-  const { blockHash } = yield* world.post(5)
-  assert.deepStrictEqual(yield* all[3].codes(), ["SourceForked"])
-  all[3].termsFile = dearer
-  const fresh = world.mirror()
-  yield* fresh.start()
-  yield* wait(5)
-  for (const member of [...all, early, fresh]) {
-    assert.include(yield* member.header(5), { hash: blockHash, proverPrice: 9_000n })
-    assert.isEmpty(yield* member.codes())
+test(
+  "a change that L1 has overtaken begins after its newest checkpoint, also for a new mirror",
+  function*(world, validator) {
+    yield* world.after(5, { final: 8 })
+    yield* world.post(4)
+    validator.termsFile = dearer
+    yield* wait(5)
+    assert.deepStrictEqual(yield* fieldOf(validator, "proverPrice", 4, 5), [1_000, 9_000])
+    assert.strictEqual(yield* validator.file(5), "sound 5")
+    yield* world.post(6)
+    const mirror = world.mirror()
+    yield* mirror.start()
+    yield* wait(320)
+    assert.strictEqual((yield* mirror.header(8)).hash, (yield* validator.header(8)).hash)
   }
-}, { size: 4 })
+)
+
+test(
+  "a split of two and two ends with the file, although a stranger has had both sides sign",
+  function*(world, ...all) {
+    const early = world.mirror()
+    all[0].termsFile = all[1].termsFile = dearer
+    yield* wait(5)
+    yield* early.start()
+    yield* world.after(5, { final: 8 })
+    const { id } = yield* world.post(2)
+    for (const { sign } of all) yield* sign(id, 4)
+    assert.deepStrictEqual(yield* fieldOf(early, "proverPrice", 4), [1_000])
+
+    all[2].termsFile = dearer
+    yield* wait(60)
+    const { blockHash } = yield* world.post(5)
+    assert.deepStrictEqual(yield* all[3].codes(), ["SourceForked"])
+    all[3].termsFile = dearer
+    const fresh = world.mirror()
+    yield* fresh.start()
+    yield* wait(5)
+    for (const member of [...all, early, fresh]) {
+      assert.include(yield* member.header(5), { hash: blockHash, proverPrice: 9_000n })
+      assert.isEmpty(yield* member.codes())
+    }
+  },
+  { size: 4 }
+)
 
 test("a validator that took a change alone follows the others once the team takes it back", function*(world, ...all) {
   all[3].termsFile = dearer
@@ -83,7 +100,9 @@ test("a validator that took a change alone follows the others once the team take
   all[3].termsFile = [...dearer, change(3)]
   yield* wait(10)
   assert.isEmpty(yield* all[3].codes())
-  assert.deepStrictEqual((yield* all[3].offer).checkpoints.map(({ id }) => id), [(yield* all[0].offer).checkpoints[0].id])
+  assert.deepStrictEqual((yield* all[3].offer).checkpoints.map(({ id }) => id), [
+    (yield* all[0].offer).checkpoints[0].id
+  ])
 }, { size: 4 })
 
 test("registered batches that are too large to prove are cut anew after the revert", function*(world, validator) {
@@ -95,5 +114,8 @@ test("registered batches that are too large to prove are cut anew after the reve
   yield* world.revert()
   yield* wait(60)
   yield* world.post(1)
-  assert.deepStrictEqual([yield* fieldOf(validator, "proverGasUsed", 1, 2, 12), yield* validator.codes()], [[7, 7, 7], []])
+  assert.deepStrictEqual(
+    [yield* fieldOf(validator, "proverGasUsed", 1, 2, 12), yield* validator.codes()],
+    [[7, 7, 7], []]
+  )
 })

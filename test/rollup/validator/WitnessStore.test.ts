@@ -16,18 +16,22 @@ test("makes a missing file again unasked, and a damaged one after its download",
   assert.deepStrictEqual(world.chain.witnessed.slice(3), ["sound 2", "sound 1"])
 })
 
-test("asks again for the next update's witnesses while nothing settles, and keeps them if that fails", function*(world, validator) {
-  yield* world.after(5, { final: 6, client: "faulty" })
-  for (const number of [2, 4]) yield* world.post(number)
-  yield* world.after(200, { client: undefined })
-  assert.deepStrictEqual([yield* validator.file(1), yield* validator.codes()], ["faulty 1", []])
-  yield* world.after(360, { client: "sound" })
-  assert.deepStrictEqual([yield* validator.file(2), yield* validator.file(3)], ["sound 2", "faulty 3"])
-  assert.strictEqual((yield* validator.ledger.witness(1)).file.sha256, sha256(Buffer.from("sound 1")))
-  yield* world.settle(batchesUpTo(4), 4)
-  yield* wait(800)
-  assert.lengthOf(world.chain.witnessed, 6 + 2 + 2)
-}, { maxBlocks: 2 })
+test(
+  "asks again for the next update's witnesses while nothing settles, and keeps them if that fails",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6, client: "faulty" })
+    for (const number of [2, 4]) yield* world.post(number)
+    yield* world.after(200, { client: undefined })
+    assert.deepStrictEqual([yield* validator.file(1), yield* validator.codes()], ["faulty 1", []])
+    yield* world.after(360, { client: "sound" })
+    assert.deepStrictEqual([yield* validator.file(2), yield* validator.file(3)], ["sound 2", "faulty 3"])
+    assert.strictEqual((yield* validator.ledger.witness(1)).file.sha256, sha256(Buffer.from("sound 1")))
+    yield* world.settle(batchesUpTo(4), 4)
+    yield* wait(800)
+    assert.lengthOf(world.chain.witnessed, 6 + 2 + 2)
+  },
+  { maxBlocks: 2 }
+)
 
 test("signs without witnesses, and gets them when the node has them", function*(world, validator) {
   yield* world.after(30, { final: 4, client: undefined })
@@ -38,7 +42,10 @@ test("signs without witnesses, and gets them when the node has them", function*(
 })
 
 test("suspects no witness while the proofs of long batches are on time", function*(world, validator) {
-  Object.assign(world.join.rollup, { checkpointInterval: 40, parameters: { ...world.join.rollup.parameters, targetLag: 1_800 } })
+  Object.assign(world.join.rollup, {
+    checkpointInterval: 40,
+    parameters: { ...world.join.rollup.parameters, targetLag: 1_800 }
+  })
   yield* validator.start()
   yield* world.after(5, { final: 40 })
   yield* world.post(40)

@@ -12,7 +12,12 @@ import { defaultParameters, scaleTime } from "../../../src/domain/contracts/Prot
 import { step } from "../../../src/domain/contracts/Settlement.ts"
 import { installSuccessor } from "../../../src/domain/contracts/Succession.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
-import { aggregateSignatures, certifyDigest, quorumOf, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
+import {
+  aggregateSignatures,
+  certifyDigest,
+  quorumOf,
+  verifyCertificate
+} from "../../../src/domain/QuorumCertificate.ts"
 import { remembered } from "../../../src/domain/Remembered.ts"
 import { Batch } from "../../../src/domain/source/Batch.ts"
 import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
@@ -28,11 +33,16 @@ import { blockAt, checkpointOf, root, rules } from "./model.ts"
 
 /** A revert is possible after about two minutes. */
 const parameters = { ...scaleTime(defaultParameters, 720), signalEpoch: 3_600 }
-const verifyOnce = remembered(verifyCertificate, (set, _, { id }, { signature }) => `${set.publicKeys} ${id} ${signature}`)
+const verifyOnce = remembered(
+  verifyCertificate,
+  (set, _, { id }, { signature }) => `${set.publicKeys} ${id} ${signature}`
+)
 
 export const wait = (seconds) => Effect.sleep(1_000 * seconds)
 export const refusal = (effect) => Effect.map(Effect.flip(effect), ({ message }) => message)
-export const database = Effect.suspend(() => Effect.map(Layer.build(layerSqlite(":memory:")), Context.get(SqlClient.SqlClient)))
+export const database = Effect.suspend(() =>
+  Effect.map(Layer.build(layerSqlite(":memory:")), Context.get(SqlClient.SqlClient))
+)
 
 /** A test changes the fields of `node`. `blocks` has other fields for some heights, or null for a missing block. */
 const sourceOf = (node) => ({
@@ -42,7 +52,9 @@ const sourceOf = (node) => ({
     const height = node.final + (node.depth ?? 0)
     const { blocks, fork } = node.tags ?? node
     const anchor = { ...blockAt(height, fork), ...blocks?.[height] }
-    return node.isDown ? down("no connection") : Effect.succeed(node.namesHash === false ? undefined : { height: node.final, anchor })
+    return node.isDown
+      ? down("no connection")
+      : Effect.succeed(node.namesHash === false ? undefined : { height: node.final, anchor })
   }),
   head: Effect.sync(() => ({ height: node.head ?? node.final })),
   block: (height) =>
@@ -53,7 +65,9 @@ const sourceOf = (node) => ({
   usage: ({ height }) =>
     Effect.suspend(() => {
       node.counted.push(height)
-      return height < node.countsFrom ? pruned("no state") : Effect.succeed(node.usage ?? { KZG: height % 2 === 0 ? 3n : 0n })
+      return height < node.countsFrom
+        ? pruned("no state")
+        : Effect.succeed(node.usage ?? { KZG: height % 2 === 0 ? 3n : 0n })
     }).pipe((counting) => node.countsFor ? Effect.delay(counting, node.countsFor) : counting),
   witness: (blocks) => {
     const text = `${node.client} ${blocks.map(({ height }) => height)}`
@@ -63,8 +77,15 @@ const sourceOf = (node) => ({
 })
 
 const folderOf = (files) => ({
-  put: (number, bytes) => Effect.map(Stream.runCollect(bytes), ([file]) => (files.set(number, file), { size: file.length, sha256: sha256(file) })),
-  read: (number, start) => Stream.suspend(() => files.has(number) ? Stream.make(files.get(number).subarray(start)) : Stream.fail({ reason: "no file" })),
+  put: (number, bytes) =>
+    Effect.map(
+      Stream.runCollect(bytes),
+      ([file]) => (files.set(number, file), { size: file.length, sha256: sha256(file) })
+    ),
+  read: (number, start) =>
+    Stream.suspend(() =>
+      files.has(number) ? Stream.make(files.get(number).subarray(start)) : Stream.fail({ reason: "no file" })
+    ),
   list: Effect.sync(() => [...files.keys()]),
   forgetBefore: () => Effect.void
 })
@@ -97,8 +118,19 @@ class Member {
     const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
     const memory = Layer.succeed(RollupMemory, this.memory)
     const outside = Layer.mergeAll(provider, memory, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
-    const readTerms = Effect.suspend(() => this.termsFile instanceof Error ? Effect.fail(this.termsFile) : Effect.succeed(this.termsFile))
-    const layer = Validator.layer({ ...files, join, old, signal, signing, restartAt, readTerms, source: sourceOf(this.node) })
+    const readTerms = Effect.suspend(() =>
+      this.termsFile instanceof Error ? Effect.fail(this.termsFile) : Effect.succeed(this.termsFile)
+    )
+    const layer = Validator.layer({
+      ...files,
+      join,
+      old,
+      signal,
+      signing,
+      restartAt,
+      readTerms,
+      source: sourceOf(this.node)
+    })
     this.scope = yield* Scope.fork(yield* Effect.scope)
     this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
     Object.assign(this, Context.get(this.services, Validator))
@@ -129,7 +161,11 @@ class Member {
 
   /** Its batches by their numbers, as `settle` takes them. */
   *stored() {
-    const page = yield* Effect.provideService(askJson(this.url, "batches?from=0", Schema.Array(Batch)), HttpClient.HttpClient, this.committee.client)
+    const page = yield* Effect.provideService(
+      askJson(this.url, "batches?from=0", Schema.Array(Batch)),
+      HttpClient.HttpClient,
+      this.committee.client
+    )
     return Object.assign([], Object.fromEntries(page.map((batch) => [batch.header.number, batch])))
   }
 
@@ -167,10 +203,11 @@ class Committee {
     }
     this.client = HttpClient.make((request, { pathname, port, search }) => {
       const asked = HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search })
-      return Effect.scoped(this.servers[port - 1].app ?? Effect.succeed(HttpServerResponse.empty({ status: 502 }))).pipe(
-        Effect.provideService(HttpServerRequest.HttpServerRequest, asked),
-        Effect.map((answer) => HttpServerResponse.toClientResponse(answer, { request }))
-      )
+      return Effect.scoped(this.servers[port - 1].app ?? Effect.succeed(HttpServerResponse.empty({ status: 502 })))
+        .pipe(
+          Effect.provideService(HttpServerRequest.HttpServerRequest, asked),
+          Effect.map((answer) => HttpServerResponse.toClientResponse(answer, { request }))
+        )
     })
   }
 
@@ -194,7 +231,10 @@ class Committee {
     const signed = yield* Effect.forEach(signers, ({ sign }) => sign(this.live.at(-1).id, number))
     const signature = Result.getOrThrow(aggregateSignatures(signed.map((each) => each.signature)))
     const bits = signers.reduce((sum, member) => sum + 2 ** this.members.indexOf(member), 0)
-    return { checkpoint: signed[0].checkpoint, certificate: new QuorumCertificate({ signature, signers: BigInt(bits) }) }
+    return {
+      checkpoint: signed[0].checkpoint,
+      certificate: new QuorumCertificate({ signature, signers: BigInt(bits) })
+    }
   }
 
   *register(certified) {
@@ -210,7 +250,10 @@ class Committee {
   /** Registers a batch with all keys, past the validators' programs. `changes` falsifies the checkpoint. */
   *steal(batch, changes) {
     const checkpoint = new Checkpoint({ ...checkpointOf(this.live.at(-1), batch), ...changes })
-    const digest = checkpointDigest({ chainId: this.l1.chainId, registry: this.join.registry, epoch: 0n }, checkpoint.id)
+    const digest = checkpointDigest(
+      { chainId: this.l1.chainId, registry: this.join.registry, epoch: 0n },
+      checkpoint.id
+    )
     const certificate = certifyDigest(digest, new Map(this.members.map(({ key }, seat) => [seat, key.secretKey])))
     yield* this.register({ checkpoint, certificate })
     // A real team replaces the keys. Here they stay, so each operator confirms the signature that its record lacks.
@@ -221,13 +264,18 @@ class Committee {
     return checkpoint
   }
 
-  /** Installs a successor that resumes at a checkpoint, without the week's wait. `test/rollup/decisions` has real ones. */
+  /**
+   * Installs a successor that resumes at a checkpoint, without the week's wait. `test/rollup/decisions` has real ones.
+   */
   *resume(resumeAt = this.live.at(-1)) {
     const successor = toAddress(resumeAt.id.slice(0, 42))
     yield* this.l1.amend((state, dueAt) => {
       const office = { ...state.office, named: { stateUpdate: successor, systems: state.systems, resumeAt, dueAt } }
       const installed = Result.getOrThrow(installSuccessor({ ...state, office }, dueAt))
-      return { state: { ...state, ...installed.state }, effects: [{ _tag: "SuccessorNamed", successor, dueAt }, ...installed.effects] }
+      return {
+        state: { ...state, ...installed.state },
+        effects: [{ _tag: "SuccessorNamed", successor, dueAt }, ...installed.effects]
+      }
     })
     this.tip = resumeAt
     yield* wait(15)
@@ -247,7 +295,15 @@ class Committee {
     })
     const end = this.live.find(({ number }) => number >= last).number
     const checkpoints = this.live.filter(({ number }) => number > this.tip.number && number <= end)
-    const update = { system: 1, submitter: sender, tooFew: 0, from: this.tip.blockHash, leaves, mergers: [], checkpoints }
+    const update = {
+      system: 1,
+      submitter: sender,
+      tooFew: 0,
+      from: this.tip.blockHash,
+      leaves,
+      mergers: [],
+      checkpoints
+    }
     yield* this.call({ _tag: "SubmitUpdate", update, proofHolds: true, baseFee: 1n })
     this.tip = { number: last, blockHash: batches[last].header.hash }
   }
@@ -261,13 +317,22 @@ class Committee {
 }
 
 /** `body` gets the committee, and then its running members. */
-export const test = (name, body, { closeOnPause = false, maxBlocks = rules.maxBlocks, schedule = undefined, size = 1 } = {}) =>
+export const test = (
+  name,
+  body,
+  { closeOnPause = false, maxBlocks = rules.maxBlocks, schedule = undefined, size = 1 } = {}
+) =>
   it(name, async () => {
     const l1 = ModelChain.layer({ parameters, genesis: root, validators: modelValidators("tests", size) })
     const program = Effect.gen(function*() {
       const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks, { closeOnPause, schedule })
       for (const member of committee.members) yield* member.start()
       yield* body(committee, ...committee.members)
-    }).pipe(Effect.scoped, Effect.timeout("1 hour"), Effect.provideService(CertificateCheck, verifyOnce), Effect.provide([l1, Logger.layer([])]))
+    }).pipe(
+      Effect.scoped,
+      Effect.timeout("1 hour"),
+      Effect.provideService(CertificateCheck, verifyOnce),
+      Effect.provide([l1, Logger.layer([])])
+    )
     await Effect.runPromise(await runVirtual(program, { seed: name }))
   })

@@ -16,7 +16,14 @@ export const rules = {
 /** Each block is a batch. From the height `fork` on, the blocks are others. */
 export const blockAt = (height, fork = Infinity) => {
   const hashAt = (at) => toHex32(BigInt(at + (at >= fork ? 1e6 : 1)))
-  return { height, hash: hashAt(height), parentHash: hashAt(height - 1), stateRoot: hashAt(height), gas: 7n, timestamp: BigInt(10 * height) }
+  return {
+    height,
+    hash: hashAt(height),
+    parentHash: hashAt(height - 1),
+    stateRoot: hashAt(height),
+    gas: 7n,
+    timestamp: BigInt(10 * height)
+  }
 }
 
 export const genesis = genesisBatch(blockAt(0), rules.price.floor)
@@ -24,7 +31,8 @@ export const root = genesisCheckpoint(genesis.header.ref, genesis.header.stateRo
 
 export const batchesUpTo = (last, fork) => {
   const all = [genesis]
-  while (all.length <= last) all.push(closeBatch(rules, all.at(-1), { last: blockAt(all.length, fork), gas: 7n }, 1_000_000n))
+  while (all.length <= last)
+    all.push(closeBatch(rules, all.at(-1), { last: blockAt(all.length, fork), gas: 7n }, 1_000_000n))
   return all
 }
 

@@ -8,7 +8,11 @@ const absentAfter = (submitters, { blocks = 4, leadTime = 60, later = [], others
   const updates = [...submitters].map((submitter, i) => {
     return { _tag: "StateUpdated", at: { timestamp: BigInt(i + 1) }, from: { number: blocks * i }, submitter }
   })
-  return absentLeadersIn([...others, ...updates, ...later], { proverCount: 3, provers: [..."abc"] }, { leadTime, updateBlocks: 4 }).join("")
+  return absentLeadersIn(
+    [...others, ...updates, ...later],
+    { proverCount: 3, provers: [..."abc"] },
+    { leadTime, updateBlocks: 4 }
+  ).join("")
 }
 
 it.each([

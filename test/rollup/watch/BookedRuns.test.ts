@@ -12,7 +12,12 @@ const runsOfBob = (...submitters) =>
   ])
 
 const line = { page: [{ leader: bob, deputy: alice, lastBlock: 8 }], length: 1 }
-const after = (more, provers = [alice, bob]) => ({ shown: [...events, ...more], line, provers, proverCount: provers.length })
+const after = (more, provers = [alice, bob]) => ({
+  shown: [...events, ...more],
+  line,
+  provers,
+  proverCount: provers.length
+})
 
 it.each([
   ["it settles its runs", runsOfBob(bob, bob), [], []],
@@ -32,7 +37,9 @@ it("ST-12: the deputy leads for a leader that has left, whose misses no longer s
 
 it("`watch` names the next leader, its deputy, and who has missed a run", () => {
   const text = watchLines(statusOf(after(runsOfBob(alice))), 120).join("\n")
-  expect(text).toMatch(new RegExp(`next leader.*block 8.*\n.*${bob}.*\n.*its deputy.*\n.*${alice}.*\n.*missed.*1 run.*\n.*${bob}`))
+  expect(text).toMatch(
+    new RegExp(`next leader.*block 8.*\n.*${bob}.*\n.*its deputy.*\n.*${alice}.*\n.*missed.*1 run.*\n.*${bob}`)
+  )
   expect(summaryOf({}).bookedRuns).toBeNull()
 })
 

@@ -14,15 +14,27 @@ import { alice, config, start, statusOf, summaryOf } from "./readings.ts"
 
 const minute = 60_000
 
-/** A batch comes each minute, and a checkpoint each fourth. The update with the nth comes at the minute `settles(n)`. */
+/**
+ * A batch comes each minute, and a checkpoint each fourth. The update with the nth comes at the minute `settles(n)`.
+ */
 const summaryAt = (now, settles) => {
   const at = (minutes) => ({ timestamp: BigInt(Math.round((start + minutes * minute) / 1_000)) })
   const all = Array.from({ length: Math.floor(now / 4) + 1 }, (_, n) => n)
   const settled = all.filter((n) => n > 0 && settles(n) <= now)
   const sums = { totals: { fees: 0n, gas: 0n }, totalProverFees: 0n, totalProverGas: 0n }
   const shown = [
-    ...all.map((n) => ({ _tag: "CheckpointRegistered", at: at(4 * n), checkpoint: { id: n, parent: n - 1, number: 4 * n, ...sums } })),
-    ...settled.map((n) => ({ _tag: "StateUpdated", at: at(settles(n)), from: { number: 4 * n - 4 }, to: { number: 4 * n }, submitter: alice }))
+    ...all.map((n) => ({
+      _tag: "CheckpointRegistered",
+      at: at(4 * n),
+      checkpoint: { id: n, parent: n - 1, number: 4 * n, ...sums }
+    })),
+    ...settled.map((n) => ({
+      _tag: "StateUpdated",
+      at: at(settles(n)),
+      from: { number: 4 * n - 4 },
+      to: { number: 4 * n },
+      submitter: alice
+    }))
   ].sort((one, other) => Number(one.at.timestamp - other.at.timestamp))
   const head = { number: 4 * all.at(-1), registeredAt: start + 4 * all.at(-1) * minute }
   const idleSince = start + Math.max(settled.length && settles(settled.length), 4 * settled.length + 4) * minute
@@ -57,7 +69,10 @@ describe("the alarm of a growing backlog", () => {
 
 describe("a block's place", () => {
   const join = { rollup: config, settling: { blocksPerUpdate: 4 }, source: { start: { height: 100 } } }
-  const batches = Array.from({ length: 403 }, (_, number) => ({ header: { number, timestamp: 60n * BigInt(number) }, height: 100 + 30 * number }))
+  const batches = Array.from({ length: 403 }, (_, number) => ({
+    header: { number, timestamp: 60n * BigInt(number) },
+    height: 100 + 30 * number
+  }))
   const locate = (block, settles = (n) => 4 * n + 5, oldest = 0) => {
     const ask = (from) => Effect.succeed(batches.slice(Math.max(from, oldest)).slice(0, 64))
     return Effect.runSync(locateBlock(block, join, summaryAt(402, settles), ask))
@@ -71,7 +86,10 @@ describe("a block's place", () => {
     [12_160, "batched", 402, 7 * minute],
     [12_161, "unbatched", null, 7 * minute],
     [12_221, "unbatched", null, 11 * minute]
-  ])("block %d is %s", ([block, stage, batch, settledIn]) => expect(locate(block)).toMatchObject({ stage, batch, settledIn }))
+  ])(
+    "block %d is %s",
+    ([block, stage, batch, settledIn]) => expect(locate(block)).toMatchObject({ stage, batch, settledIn })
+  )
 
   it("follows the provers' pace in a growing backlog", () => {
     expect(locate(12_100, (n) => 8 * n).settledIn / (398 * minute)).toBeCloseTo(1, 1)
@@ -102,17 +120,26 @@ it.for([
   ["reads too slowly", 700n, [], 240_000],
   ["lacks witnesses", 990n, [3, 4], 700_000]
 ])("the lag of a validator that %s", ([, timestamp, missing, lag]) => {
-  const source = { finalHeight: Effect.succeed(9), block: () => Effect.succeed({ timestamp: 1_000n }), witness: () => {} }
+  const source = {
+    finalHeight: Effect.succeed(9),
+    block: () => Effect.succeed({ timestamp: 1_000n }),
+    witness: () => {}
+  }
   const store = {
     syncStatus: { oldest: 0, newest: { header: { timestamp } } },
     withoutFileAfter: () => Effect.succeed(missing),
     at: (number) => Effect.succeed([{ header: { timestamp: 100n * BigInt(number) } }])
   }
-  expect(Effect.runSync(measureLag({ source, store, tip: Effect.succeed(0), blockTimeAfter: () => Duration.minutes(1) }))).toBe(lag)
+  expect(
+    Effect.runSync(measureLag({ source, store, tip: Effect.succeed(0), blockTimeAfter: () => Duration.minutes(1) }))
+  ).toBe(lag)
 })
 
 it("only a validator that says so is behind", async () => {
-  const answers = { "/late/status": { alarms: [{ code: "BatchesLate" }], sourceLag: 5 }, "/well/status": { alarms: [], sourceLag: 0 } }
+  const answers = {
+    "/late/status": { alarms: [{ code: "BatchesLate" }], sourceLag: 5 },
+    "/well/status": { alarms: [], sourceLag: 0 }
+  }
   const server = createServer(({ url }, response) => response.end(JSON.stringify(answers[url] ?? { alarms: [] })))
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => void server.close())
@@ -124,18 +151,21 @@ it("only a validator that says so is behind", async () => {
   expect([await again(urls[2]), await again(urls[1])], "only an answer ends the alarm").toEqual([found, []])
 })
 
-it.for([[500_000, 500_000], [0, null]])("when its node fails, a validator with a lag of %d tells %s", ([lag, told]) =>
-  Effect.gen(function*() {
-    const readings = [Effect.succeed(lag)]
-    const newest = yield* followLag(Effect.suspend(() => readings.pop() ?? Effect.fail("down")))
-    yield* TestClock.adjust("30 seconds")
-    expect(newest()).toBe(told)
-  }).pipe(
-    Effect.provideService(Alarms, { observe: () => Effect.void }),
-    Effect.scoped,
-    Effect.provide(TestClock.layer()),
-    Effect.runPromise
-  ))
+it.for([[500_000, 500_000], [0, null]])(
+  "when its node fails, a validator with a lag of %d tells %s",
+  ([lag, told]) =>
+    Effect.gen(function*() {
+      const readings = [Effect.succeed(lag)]
+      const newest = yield* followLag(Effect.suspend(() => readings.pop() ?? Effect.fail("down")))
+      yield* TestClock.adjust("30 seconds")
+      expect(newest()).toBe(told)
+    }).pipe(
+      Effect.provideService(Alarms, { observe: () => Effect.void }),
+      Effect.scoped,
+      Effect.provide(TestClock.layer()),
+      Effect.runPromise
+    )
+)
 
 it("a defect does not end the watch of the lag", () =>
   Effect.gen(function*() {

@@ -28,7 +28,14 @@ const look = (validators, changes = {}, wasOverdue = false) => {
   const reading = { ...readingOf(changes), settledHeight: 104 }
   const summary = summaryOf({ ...changes, settledHeight: 104, told: { validators } })
   const { keepsBatchOpen } = changes
-  const [alarm] = findOverdue({ reading, summary, config, validators, keepsBatchOpen, found: conditionsOf(summary, config) }, wasOverdue)
+  const [alarm] = findOverdue({
+    reading,
+    summary,
+    config,
+    validators,
+    keepsBatchOpen,
+    found: conditionsOf(summary, config)
+  }, wasOverdue)
   return { ...summary.progress, code: alarm?._tag, alarm: alarm && `${explainCondition(alarm)}. ${cureOf(alarm)}` }
 }
 
@@ -47,8 +54,19 @@ describe("the wait", () => {
       at: { timestamp: BigInt((start + 23 * hour) / 1_000) },
       checkpoint: { ...events.at(-1).checkpoint, id: "again" }
     }
-    const reverted = { after: 23 * hour, shown: [...events, again], headId: "again", idleSince: start + 23 * hour, reverts: 1, floor: 4 }
-    expect(look([], reverted)).toMatchObject({ wait: 23 * hour, isWaitExact: false, alarm: expect.stringMatching(/already reverted/) })
+    const reverted = {
+      after: 23 * hour,
+      shown: [...events, again],
+      headId: "again",
+      idleSince: start + 23 * hour,
+      reverts: 1,
+      floor: 4
+    }
+    expect(look([], reverted)).toMatchObject({
+      wait: 23 * hour,
+      isWaitExact: false,
+      alarm: expect.stringMatching(/already reverted/)
+    })
   })
 
   it("is zero on an idle chain, also after a revert of blocks that the chain has dropped", () => {
@@ -70,7 +88,12 @@ describe("the wait", () => {
   })
 
   it("is planned by `settleWithin`, or else by the sizes and `targetLag`", () => {
-    const terms = { blockTime: Duration.minutes(1), checkpointInterval: 16, blocksPerUpdate: 16, parameters: { targetLag: 1_800 } }
+    const terms = {
+      blockTime: Duration.minutes(1),
+      checkpointInterval: 16,
+      blocksPerUpdate: 16,
+      parameters: { targetLag: 1_800 }
+    }
     expect(plannedWait(terms)).toBe(46 * 60_000)
     expect(plannedWait({ ...terms, blocksPerUpdate: 4 })).toBe(46 * 60_000)
     expect(2 * plannedWait({ ...terms, blockTime: Duration.minutes(30) })).toBe((480 + 30 + 600) * 60_000)
@@ -94,21 +117,56 @@ describe("the alarm", () => {
       {},
       /^block 105 has been final for 3 h, and should settle within 1 h: it is in batch 5, which has a checkpoint.*ask the provers/
     ],
-    ["no poster", [validator("a", 3)], idle, /batch 5, which waits for a checkpoint\. The team should check that `lignum post`/],
-    ["no batch", [validator("a", 3, { newestBatch: 4, ...alarms("SourcePruned") })], idle, /in no batch yet; SourcePruned at a: its .*operator of a/],
-    ["no witness", [validator("a", 3, alarms("WitnessMissing")), validator("b", 3, alarms("WitnessMissing"))], {}, /WitnessMissing at a and b: /],
+    [
+      "no poster",
+      [validator("a", 3)],
+      idle,
+      /batch 5, which waits for a checkpoint\. The team should check that `lignum post`/
+    ],
+    [
+      "no batch",
+      [validator("a", 3, { newestBatch: 4, ...alarms("SourcePruned") })],
+      idle,
+      /in no batch yet; SourcePruned at a: its .*operator of a/
+    ],
+    [
+      "no witness",
+      [validator("a", 3, alarms("WitnessMissing")), validator("b", 3, alarms("WitnessMissing"))],
+      {},
+      /WitnessMissing at a and b: /
+    ],
     ["a silent validator", [validator("a", 3), silent], idle, /no answer comes from b\. The operator of b/],
-    ["a lone claim", [validator("a", 0.1), validator("b", 3), validator("c", null)], {}, /only known at b\. The operator of b/],
+    [
+      "a lone claim",
+      [validator("a", 0.1), validator("b", 3), validator("c", null)],
+      {},
+      /only known at b\. The operator of b/
+    ],
     ["an empty fund", [validator("a", 3)], { fund: 0n }, /the settlement fund holds 0 ETH.*The team must pay/],
-    ["stalled finality", [validator("a", 3, { quietFor: 3 * hour, unfinalFor: hour })], idle, /later blocks are not final.*finality stops/],
+    [
+      "stalled finality",
+      [validator("a", 3, { quietFor: 3 * hour, unfinalFor: hour })],
+      idle,
+      /later blocks are not final.*finality stops/
+    ],
     [
       "no finality on L1",
       [validator("a", 3, { newestBatch: 4, ...alarms("L1FinalityStalled") })],
       idle,
       /L1FinalityStalled at a: .*If L1 itself does not finalize, wait/
     ],
-    ["an empty account", [validator("a", 3)], { ...idle, balance: 0n }, /the paying account holds 0 ETH.*Send ether to 0x99/],
-    ["no verifier", [validator("a", 3)], { hasVerifier: false }, /all verifiers are switched off.*must install a successor/]
+    [
+      "an empty account",
+      [validator("a", 3)],
+      { ...idle, balance: 0n },
+      /the paying account holds 0 ETH.*Send ether to 0x99/
+    ],
+    [
+      "no verifier",
+      [validator("a", 3)],
+      { hasVerifier: false },
+      /all verifiers are switched off.*must install a successor/
+    ]
   ])("names the place, the cause and who must act: %s", (_, validators, changes, text) => {
     const { alarm } = look(validators, changes)
     expect(alarm).toMatch(text)
@@ -117,14 +175,18 @@ describe("the alarm", () => {
 
   it("names `closeOnPause` if a rollup lacks it, and its chain has paused", () => {
     const isNamed = (keepsBatchOpen, quietFor) => {
-      return look([validator("a", 3, { newestBatch: 4, quietFor })], { ...idle, keepsBatchOpen }).alarm.includes("closeOnPause")
+      return look([validator("a", 3, { newestBatch: 4, quietFor })], { ...idle, keepsBatchOpen }).alarm.includes(
+        "closeOnPause"
+      )
     }
     expect([isNamed(true, hour), isNamed(true, 0), isNamed(false, hour)]).toEqual([true, false, false])
   })
 
   it("asks for a transaction if the last blocks of a quiet chain have no checkpoint", () => {
     const alarmOf = (changes, quietFor = hour) => look([validator("a", 3, { quietFor })], changes).alarm
-    expect(alarmOf({ ...idle, reverts: 1, floor: 4 })).toMatch(/accepts no reverted checkpoint.*\. The team must send a transaction/)
+    expect(alarmOf({ ...idle, reverts: 1, floor: 4 })).toMatch(
+      /accepts no reverted checkpoint.*\. The team must send a transaction/
+    )
     expect(alarmOf(idle)).toMatch(/check that `lignum post`.*send a transaction/)
     expect(alarmOf(idle, 0) + alarmOf({})).not.toContain("send a transaction")
   })

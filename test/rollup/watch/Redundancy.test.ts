@@ -6,14 +6,23 @@ import { alice, hour, start, statusOf, summaryOf } from "./readings.ts"
 
 const at = (hours) => ({ timestamp: BigInt((start + hours * hour) / 1_000) })
 const update = (number, hours) => {
-  return { _tag: "StateUpdated", at: at(hours), from: { number: number - 1 }, to: { number, hash: `0x${number}` }, submitter: alice }
+  return {
+    _tag: "StateUpdated",
+    at: at(hours),
+    from: { number: number - 1 },
+    to: { number, hash: `0x${number}` },
+    submitter: alice
+  }
 }
 const proof = (number, hours) => ({ _tag: "RedundancyProven", at: at(hours), to: `0x${number}` })
 
 /** The first proof is of an update before the window. */
 const shown = [proof(0, -8), update(1, -8), update(2, -6), proof(2, -5.5), update(3, -4), update(4, -2)]
 
-const metricsOf = (status) => ["share_ratio", "proof_age_seconds"].map((name) => watchFamilies[`lignum_rollup_redundant_${name}`].read(status, start))
+const metricsOf = (status) =>
+  ["share_ratio", "proof_age_seconds"].map((name) =>
+    watchFamilies[`lignum_rollup_redundant_${name}`].read(status, start)
+  )
 const lineOf = (status) => watchLines(status, 200).find((line) => line.includes("redundant proofs"))
 
 it("RW-4: watch shows the share of updates with a redundant proof, and the age of the newest", () => {

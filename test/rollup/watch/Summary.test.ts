@@ -54,11 +54,23 @@ it.for([[11n, 1], [12n, 0]])("an account's alarm ends at four days: %s ETH", ([b
 it.for([
   ["a deposit is no cost", {}, { account: { days: 100 }, fund: { days: 2 }, reserve: { perDayWei: 0n, days: null } }],
   ["a block with a bonus counts once", {}, { provers: [{ share: 0.75 }, { share: 0.25 }] }],
-  ["the price is that of the checkpoints", { multiplier: 1_250_000n }, { price: { paidWei: 12_500_000_000n, multiplier: 1.25 } }],
+  [
+    "the price is that of the checkpoints",
+    { multiplier: 1_250_000n },
+    { price: { paidWei: 12_500_000_000n, multiplier: 1.25 } }
+  ],
   ["an update does not restart the lag", { tip: 2 }, { settling: { lag: 6 * hour, isLagExact: true } }],
   ["older checkpoints may wait", { tip: 2, shown: events.slice(3) }, { settling: { isLagExact: false } }],
-  ["no events, no estimates", { shown: [] }, { window: null, account: { perDayWei: null }, provers: [{ share: null }] }],
-  ["unlisted provers may be registered", { proverCount: 99 }, { provers: [{ isRegistered: true }, { isRegistered: null }] }],
+  [
+    "no events, no estimates",
+    { shown: [] },
+    { window: null, account: { perDayWei: null }, provers: [{ share: null }] }
+  ],
+  [
+    "unlisted provers may be registered",
+    { proverCount: 99 },
+    { provers: [{ isRegistered: true }, { isRegistered: null }] }
+  ],
   [
     "new turns wait for the end of the old one",
     { turnLength: 8 * hour, turn: { isOn: true, holder: alice, endsAt: start + 7 * hour } },
@@ -90,7 +102,9 @@ const advance = (known, latest, refusal = () => undefined) => {
   const logs = (from, to) => {
     requests++
     const error = refusal(from, to)
-    return error ? Effect.fail(error) : Effect.succeed(Array.from({ length: to - from + 1 }, (_, i) => ({ at: { block: from + i } })))
+    return error
+      ? Effect.fail(error)
+      : Effect.succeed(Array.from({ length: to - from + 1 }, (_, i) => ({ at: { block: from + i } })))
   }
   return { ...Effect.runSync(advanceWindow({ deployedAt: 1, events: logs }, known, latest)), requests }
 }
@@ -106,16 +120,27 @@ it.for([
   ["with few logs", emptyWindow, 10_000, (from) => from <= 9_780 && { historyMissing: true }, 9_781, 9]
 ])("the window has each block once, %s", ([, known, latest, refusal, oldest, requests]) => {
   const window = advance(known, latest, refusal)
-  expect([window.events[0].at.block, window.events.length, window.requests]).toEqual([oldest, latest - oldest + 1, requests])
+  expect([window.events[0].at.block, window.events.length, window.requests]).toEqual([
+    oldest,
+    latest - oldest + 1,
+    requests
+  ])
 })
 
 it("a window that lacks a settlement is read again, from another provider if need be, and is never shown", () => {
-  const updates = [1, 2, 3].map((n) => ({ _tag: "StateUpdated", at: { block: 100 * n }, from: { number: n - 1 }, to: { number: n } }))
+  const updates = [1, 2, 3].map((n) => ({
+    _tag: "StateUpdated",
+    at: { block: 100 * n },
+    from: { number: n - 1 },
+    to: { number: n }
+  }))
   const without = (hidden) => ({
     deployedAt: 1,
-    events: (from, to) => Effect.succeed(updates.filter(({ at: { block } }) => from <= block && block <= to && block !== hidden))
+    events: (from, to) =>
+      Effect.succeed(updates.filter(({ at: { block } }) => from <= block && block <= to && block !== hidden))
   })
-  const read = (...sources) => Effect.runSync(advanceWithoutGap(sources, emptyWindow, { block: 400, tip: { number: 3 } })).events
+  const read = (...sources) =>
+    Effect.runSync(advanceWithoutGap(sources, emptyWindow, { block: 400, tip: { number: 3 } })).events
   for (const hidden of [200, 300]) {
     expect(read(without(hidden), without(hidden), without(0))).toEqual(updates)
     expect(() => read(without(hidden))).toThrow("but L1 had settled")
@@ -123,7 +148,9 @@ it("a window that lacks a settlement is read again, from another provider if nee
 })
 
 it("a passing fault does not cost the window", () => {
-  expect(() => advance(full, 10_050, (from) => from < 10_020 && new L1Unavailable({ operation: "eth_getLogs", reason: "busy" }))).toThrow("busy")
+  expect(() =>
+    advance(full, 10_050, (from) => from < 10_020 && new L1Unavailable({ operation: "eth_getLogs", reason: "busy" }))
+  ).toThrow("busy")
 })
 
 it.for([[10.5, false], [11.5, true]])("a checkpoint is due after 10 hours, and missing after %d", ([hours, isOn]) => {
@@ -138,5 +165,8 @@ it("does not say that any prover may settle a run that has a leader", () => {
     const summary = summarize(readingOf(), { ...config, parameters }, { plannedWait: hour, validators: [] })
     return settlingFigures(summary).find(({ name }) => name === "turns").note
   }
-  expect([noteOf({}), noteOf({ leadTime: 600 })]).toEqual(["until then, any prover may settle", "until then, a run's leader may settle first"])
+  expect([noteOf({}), noteOf({ leadTime: 600 })]).toEqual([
+    "until then, any prover may settle",
+    "until then, a run's leader may settle first"
+  ])
 })

@@ -31,7 +31,14 @@ const vote = async ({ at, chain }) => {
   for (let epoch = 0; epoch < 6; epoch++) {
     await chain.setNextBlockTimestamp({ timestamp: ((await chain.getBlock()).timestamp / 900n + 1n) * 900n })
     for (const account of (await wallet.getAddresses()).slice(-2)) {
-      await wallet.writeContractSync({ ...signal, functionName: "flag", account, chain: null, gas: 200_000n, pollingInterval: 50 })
+      await wallet.writeContractSync({
+        ...signal,
+        functionName: "flag",
+        account,
+        chain: null,
+        gas: 200_000n,
+        pollingInterval: 50
+      })
     }
   }
   for (const contract of replaced) await chain.setCode(contract)
@@ -47,11 +54,16 @@ const alarmOf = ({ at, l1 }) =>
   })
 
 const priceOf = ({ ledger }, block) => {
-  const asking = Effect.promise(() => fetch(`${ledger}/witness?block=${block}`).then((answer) => answer.json()).catch(() => ({})))
-  return Effect.map(until(`block ${block}`, asking, { holds: ({ header }) => header !== undefined, within }), ({ header }) => {
-    expect(Number(header.signalMultiplier)).toBeGreaterThan(1_000_000)
-    return BigInt(header.proverPrice)
-  })
+  const asking = Effect.promise(() =>
+    fetch(`${ledger}/witness?block=${block}`).then((answer) => answer.json()).catch(() => ({}))
+  )
+  return Effect.map(
+    until(`block ${block}`, asking, { holds: ({ header }) => header !== undefined, within }),
+    ({ header }) => {
+      expect(Number(header.signalMultiplier)).toBeGreaterThan(1_000_000)
+      return BigInt(header.proverPrice)
+    }
+  )
 }
 
 const test = (name, rollup, time, body) =>
@@ -70,7 +82,10 @@ test("the printed command brings an existing L2's price back to the floor", "val
   yield* postRollup(at("rollup.json"), { ...listen, port: 0 })
   expect(yield* priceOf(stage, 8)).toBeGreaterThan(floor)
 
-  const { cure } = yield* until("the cost", alarmOf(stage), { holds: ({ message }) => /adds about .* a day/.test(message), within })
+  const { cure } = yield* until("the cost", alarmOf(stage), {
+    holds: ({ message }) => /adds about .* a day/.test(message),
+    within
+  })
   const words = /`lignum (.+?)`/.exec(cure)[1].match(/'.+?'|\S+/g).map((word) => word.replaceAll("'", ""))
   expect(yield* Effect.promise(() => lignumHere([...words, "--config", at("rollup.json")]))).toMatchObject({ code: 0 })
   const show = Effect.promise(() => lignumHere(["terms", "show", "--json", "--config", at("rollup.json")]))
@@ -78,7 +93,10 @@ test("the printed command brings an existing L2's price back to the floor", "val
   const [{ fromBatch }] = jsonIn(at("terms.json")).changes
   growTo(fromBatch + 2)
   expect(yield* priceOf(stage, fromBatch)).toBe(floor)
-  yield* until("the end of the cost", alarmOf(stage), { holds: ({ message }) => message.includes("costs nothing"), within })
+  yield* until("the end of the cost", alarmOf(stage), {
+    holds: ({ message }) => message.includes("costs nothing"),
+    within
+  })
 })
 
 test("the printed steps do so for a rollup with its own sequencer", "sequencer", "now", function*(stage) {

@@ -16,14 +16,19 @@ it.each([
   [4_000_000n, 4n * floor, "PriceRaised", / 0.48 ETH a day/],
   [8_000_000n, 4n * floor, "PriceAtCeiling", /8 times.* 0.48 ETH a day/],
   [8_000_000n, undefined, "PriceRaised", / 1.12 ETH a day/]
-])("a vote for %s under the ceiling %s raises %s, with its cost and the command", (multiplier, ceiling, code, message) => {
-  const [alarm, ...others] = alarmsAt(multiplier, ceiling)
-  expect([alarm.cause._tag, alarm.message, others]).toEqual([code, expect.stringMatching(message), []])
-  expect(alarm.cure).toContain("`lignum terms change --ceiling '1 gwei'`")
-})
+])(
+  "a vote for %s under the ceiling %s raises %s, with its cost and the command",
+  (multiplier, ceiling, code, message) => {
+    const [alarm, ...others] = alarmsAt(multiplier, ceiling)
+    expect([alarm.cause._tag, alarm.message, others]).toEqual([code, expect.stringMatching(message), []])
+    expect(alarm.cure).toContain("`lignum terms change --ceiling '1 gwei'`")
+  }
+)
 
 it("the cure for a real rise keeps the vote from multiplying the new floor", () => {
-  expect(alarmsAt(4_000_000n, 4n * floor)[0].cure).toMatch(/If it has, raise the floor.*keep the ceiling at that floor until/)
+  expect(alarmsAt(4_000_000n, 4n * floor)[0].cure).toMatch(
+    /If it has, raise the floor.*keep the ceiling at that floor until/
+  )
 })
 
 it("the alarm needs no history", () => {

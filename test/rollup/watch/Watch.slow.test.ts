@@ -20,8 +20,10 @@ import { price } from "../counter.ts"
 import { playedRollup } from "./playedRollup.ts"
 
 const scope = Scope.makeUnsafe()
-const run = (effect) => Effect.runPromise(effect.pipe(Scope.provide(scope), Effect.provide([NodeServices.layer, Logger.layer([])])))
-const withAlarms = (effect) => run(Effect.flatMap(Layer.build(Layer.fresh(Alarms.layer)), (alarms) => Effect.provideContext(effect, alarms)))
+const run = (effect) =>
+  Effect.runPromise(effect.pipe(Scope.provide(scope), Effect.provide([NodeServices.layer, Logger.layer([])])))
+const withAlarms = (effect) =>
+  run(Effect.flatMap(Layer.build(Layer.fresh(Alarms.layer)), (alarms) => Effect.provideContext(effect, alarms)))
 
 let rollup, provider, watcher
 const watcherOf = (url) => withAlarms(makeWatcher({ program: "watch", join: rollup.join, url }))
@@ -53,7 +55,12 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   it("is well after its deployment, with unknown price and account", async () => {
     expect(await look()).toMatchObject({
       verdict: { level: "well" },
-      rollup: { settling: { phase: "idle", deadlines: null }, account: null, price: { paidWei: null }, fund: { perDayWei: null } }
+      rollup: {
+        settling: { phase: "idle", deadlines: null },
+        account: null,
+        price: { paidWei: null },
+        fund: { perDayWei: null }
+      }
     })
   })
 
@@ -113,9 +120,11 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   it("makes watch unready, but not a validator, whose routes are public and show no secret", async () => {
     const watch = await serve("watch", rollup.l1)
     const validator = await serve("validator", rollup.l1)
-    for (const each of [watch, validator]) await expect.poll(() => each.text("/status"), patiently).toContain("RevertNear")
+    for (const each of [watch, validator])
+      await expect.poll(() => each.text("/status"), patiently).toContain("RevertNear")
     expect(await watch.text("/readyz")).toContain("anyone can revert")
-    const statuses = (...request) => Promise.all([watch, validator].map(async ({ get }) => (await get(...request)).status))
+    const statuses = (...request) =>
+      Promise.all([watch, validator].map(async ({ get }) => (await get(...request)).status))
     expect(await statuses("/readyz")).toEqual([503, 200])
     expect(await statuses("/other")).toEqual([404, 404])
     expect(await statuses("/status", { origin: "https://site.example" })).toEqual([403, 200])
@@ -127,7 +136,13 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     expect(metrics).toMatch(/^lignum_rollup_wait_seconds 54\d{3}$/m)
     if (hasPromtool) expect(promtool(["check", "metrics"], metrics)).toBe("")
 
-    await run(validator.alarms.observe("test", { _tag: "L1Unavailable", reason: "https://me:secret@l1.example/v2/secret: refused" }, { after: 0 }))
+    await run(
+      validator.alarms.observe(
+        "test",
+        { _tag: "L1Unavailable", reason: "https://me:secret@l1.example/v2/secret: refused" },
+        { after: 0 }
+      )
+    )
     expect(await validator.text("/readyz")).toBe("https://…@l1.example/…: refused\n")
     expect(await validator.text("/status")).not.toContain("secret")
   })
@@ -146,9 +161,17 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
 
   it("is printed by the command, verdict first", async () => {
     expect((await command("--once")).stdout).toMatch(/^✗ a revert is possible in 9 h[^]*over the last 15 h[^]*75 %/)
-    const { alarms, rollup: { account } } = lastLine(await command("--once", "--json", "--account", `0x${"12".repeat(20)}`))
+    const { alarms, rollup: { account } } = lastLine(
+      await command("--once", "--json", "--account", `0x${"12".repeat(20)}`)
+    )
     expect(account.balanceWei).toBe("0")
-    expect(Object.keys(alarms.find(({ code }) => code === "PayerRunningOut"))).toEqual(["code", "severity", "message", "cure", "since"])
+    expect(Object.keys(alarms.find(({ code }) => code === "PayerRunningOut"))).toEqual([
+      "code",
+      "severity",
+      "message",
+      "cure",
+      "since"
+    ])
   })
 
   it.for([
@@ -181,15 +204,23 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   it("follows the paying account in join.json, and asks for no ether for a former one", async () => {
     const file = `${rollup.file}.rotated`
     const former = `0x${"12".repeat(20)}`
-    const name = (payer) => writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(rollup.file, "utf8")), payer }))
+    const name = (payer) =>
+      writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(rollup.file, "utf8")), payer }))
     name(former)
     const join = await run(readJoinFile(file))
     const running = await run(RunningJoin.follow(file, join, { unused: ["payer"] }))
     const rotated = await withAlarms(makeWatcher({ program: "watch", join, running, url: rollup.l1 }))
     const { alarms, rollup: { account } } = await look(rotated)
-    expect([account.address, account.isGuess, JSON.stringify(alarms).includes(former)]).toEqual([rollup.payer, true, false])
+    expect([account.address, account.isGuess, JSON.stringify(alarms).includes(former)]).toEqual([
+      rollup.payer,
+      true,
+      false
+    ])
     name(rollup.payer)
-    await expect.poll(async () => (await look(rotated)).rollup.account, patiently).toMatchObject({ address: rollup.payer, isGuess: false })
+    await expect.poll(async () => (await look(rotated)).rollup.account, patiently).toMatchObject({
+      address: rollup.payer,
+      isGuess: false
+    })
   })
 
   it("reports the validators' decisions", async () => {

@@ -17,7 +17,9 @@ const open = async (status, options = {}) => {
   const scope = Scope.makeUnsafe()
   const stop = () => Effect.runPromise(Scope.close(scope, Exit.void))
   const routes = watchRoutes({ program: "watch" }, Effect.sync(status), Effect.never)
-  const url = await Effect.runPromise(Scope.provide(listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 16 }), scope))
+  const url = await Effect.runPromise(
+    Scope.provide(listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 16 }), scope)
+  )
   const page = await browser.newPage(options)
   onTestFinished(() => page.close().then(stop))
   const complaints = complaintsOf(page)
@@ -71,8 +73,14 @@ it("says what is unknown, when L1 is gone, and when its program is", async () =>
 })
 
 it("links an alarm to its runbook, and shows all figures of a prover on a phone", async () => {
-  const { page } = await open(() => statusOf({ after: 20 * hour }), { viewport: { width: 320, height: 900 }, hasTouch: true })
-  const [runbook] = await Promise.all([page.waitForEvent("popup"), page.getByRole("link", { name: /checkpoints-do-not-settle/ }).tap()])
+  const { page } = await open(() => statusOf({ after: 20 * hour }), {
+    viewport: { width: 320, height: 900 },
+    hasTouch: true
+  })
+  const [runbook] = await Promise.all([
+    page.waitForEvent("popup"),
+    page.getByRole("link", { name: /checkpoints-do-not-settle/ }).tap()
+  ])
   expect(await runbook.locator(":target").innerText()).toBe("### Checkpoints do not settle")
   expect((await page.request.get(new URL("/docs/..%2F/README.md", page.url()).href)).status()).toBe(404)
   expect(await page.locator("tbody tr").first().locator("td:visible").count()).toBe(5)

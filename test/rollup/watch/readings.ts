@@ -14,7 +14,10 @@ export const eth = 10n ** 18n
 export const [alice, bob, payer] = ["11", "22", "99"].map((byte) => `0x${byte.repeat(20)}`)
 
 export const config = {
-  parameters: { ...defaultParameters, market: { ...noMarketRules, refundMaxBaseFee: 100n, refundUpdateGas: 1_000, updateBlocks: 4 } },
+  parameters: {
+    ...defaultParameters,
+    market: { ...noMarketRules, refundMaxBaseFee: 100n, refundUpdateGas: 1_000, updateBlocks: 4 }
+  },
   price: { floor: 10n ** 9n },
   blockTime: Duration.seconds(12),
   checkpointInterval: 4,
@@ -25,7 +28,11 @@ const at = (hours) => ({ timestamp: BigInt((start + hours * hour) / 1_000) })
 const checkpoint = (number, hours) => {
   const totals = { fees: BigInt(number) * eth / 8n, gas: BigInt(number) * 10n ** 7n }
   const sums = { totals, totalProverFees: totals.fees, totalProverGas: totals.gas }
-  return { _tag: "CheckpointRegistered", at: at(hours), checkpoint: { id: number, parent: number - 4, number, ...sums } }
+  return {
+    _tag: "CheckpointRegistered",
+    at: at(hours),
+    checkpoint: { id: number, parent: number - 4, number, ...sums }
+  }
 }
 
 /** In 12 hours, the fees are 1 ETH, and the fund pays 0.25 ETH for half of the blocks. */
@@ -34,7 +41,14 @@ export const events = [
   { _tag: "Reserved", at: at(-12), reserve: "settlement", lastBlock: 0, amount: 50n * eth },
   checkpoint(4, -6),
   { _tag: "StateUpdated", at: at(-5), from: { number: 0 }, to: { number: 4 }, submitter: alice },
-  ...[alice, alice, alice, bob].map((account, i) => ({ _tag: "Credited", at: at(-5), block: i + 1, account, kind: "leaf", amount: eth / 10n })),
+  ...[alice, alice, alice, bob].map((account, i) => ({
+    _tag: "Credited",
+    at: at(-5),
+    block: i + 1,
+    account,
+    kind: "leaf",
+    amount: eth / 10n
+  })),
   { _tag: "Credited", at: at(-5), block: 4, account: bob, kind: "bonus", amount: 1n },
   { _tag: "Released", at: at(-5), reserve: "settlement", amount: eth / 4n },
   checkpoint(8, 0)

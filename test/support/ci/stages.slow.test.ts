@@ -38,5 +38,7 @@ it("an optional file that is cut off is named, and fails nothing", async () => {
 
 it.each([3_000, 0])("a required file fails if it has only %i ms", async (milliseconds) => {
   const { first } = await run({ heavy: hangs, slow: hangs }, ["slow.test.ts"], milliseconds)
-  expect(first.flatMap(({ failures }) => failures)).toEqual(["slow.test.ts: it is required, and did not finish in time"])
+  expect(first.flatMap(({ failures }) => failures)).toEqual([
+    "slow.test.ts: it is required, and did not finish in time"
+  ])
 })

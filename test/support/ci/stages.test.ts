@@ -5,7 +5,11 @@ const [formats, release, upgrade] = ["promises/Formats.slow", "promises/Release.
   .map((name) => `test/e2e/${name}.test.ts`)
 const [slow, heavy, other, manual] = ["a/One.slow", "a/Two.heavy", "b/NotTwo.heavy", "c/Page.long"]
   .map((name) => `test/${name}.test.ts`)
-const files = { larger: [formats, release, upgrade, slow, heavy, other, manual], slow: [formats, slow], shard: [release, heavy] }
+const files = {
+  larger: [formats, release, upgrade, slow, heavy, other, manual],
+  slow: [formats, slow],
+  shard: [release, heavy]
+}
 
 it("the promises come first and are required, and no file runs twice", () => {
   expect(stagesOf({ ...files, rerun: [] })).toMatchObject([

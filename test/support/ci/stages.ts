@@ -19,7 +19,8 @@ export const shardOf = (commit: string): number => parseInt(commit.slice(0, 8), 
 export const rerunPaths = (trailers: string): ReadonlyArray<string> => (trailers.match(/[^\s,]+/g) ?? []).map(normalize)
 
 /** A trailer has a file's path, or the end of that path, with or without `.test.ts`. */
-export const namesFile = (path: string, file: string): boolean => [path, `${path}.test.ts`].some((end) => `/${file}`.endsWith(`/${end}`))
+export const namesFile = (path: string, file: string): boolean =>
+  [path, `${path}.test.ts`].some((end) => `/${file}`.endsWith(`/${end}`))
 
 /** Stored data opens, earlier releases work beside this version, and the manual's upgrade works. */
 const isPromise = (file: string): boolean => /^test\/e2e\/(promises\/|guides\/Upgrade\.)/.test(file)

@@ -1,6 +1,6 @@
 /**
- * Writes `exponential.json`: `node test/support/vectors/write.ts`. The numbers follow from the seed, so that writing them again changes
- * nothing unless the algorithm did.
+ * Writes `exponential.json`: `node test/support/vectors/write.ts`. The numbers follow from the seed, so that writing
+ * them again changes nothing unless the algorithm did.
  */
 import { writeFileSync } from "node:fs"
 import { integerExponential, priceAt, PriceRule } from "../../../src/domain/fees/ProverPrice.ts"

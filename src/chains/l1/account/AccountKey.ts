@@ -34,6 +34,8 @@ export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFil
   // Commands that only read L1 trust this field, and tell the operator to send ether to it.
   const address = privateKeyToAddress(Redacted.value(key))
   if (Option.exists(accountIn(Redacted.value(text)), (named) => named !== address))
-    return yield* unusable(`its field \`address\` does not match its key: set the field to ${address}, or restore the file from a copy`)
+    return yield* unusable(
+      `its field \`address\` does not match its key: set the field to ${address}, or restore the file from a copy`
+    )
   return key
 })

@@ -66,20 +66,33 @@ export const budgetInFile = Effect.fnUntraced(function*(daily: bigint, path: str
 const isIn = (slot: Slot) => ({ account, nonce }: Entry) => account === slot.account && nonce === slot.nonce
 
 /** What the account's other nonces count. L1 includes only one transaction with each. */
-export const spendingsBeside = (budget: GasBudget | undefined, slot: Slot): Effect.Effect<ReadonlyArray<Entry>, L1StepFailed> =>
+export const spendingsBeside = (
+  budget: GasBudget | undefined,
+  slot: Slot
+): Effect.Effect<ReadonlyArray<Entry>, L1StepFailed> =>
   budget === undefined
     ? Effect.succeed([])
-    : Effect.map(budget.read, (entries) => entries.filter((entry) => entry.account === slot.account && !isIn(slot)(entry)))
+    : Effect.map(
+      budget.read,
+      (entries) => entries.filter((entry) => entry.account === slot.account && !isIn(slot)(entry))
+    )
 
-const rewrite = Effect.fnUntraced(function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "cost" | "limit" | "worst">) {
-  const at = yield* Clock.currentTimeMillis
-  const entries = (yield* budget.read).filter((entry) => Math.abs(at - entry.at) < day)
-  const entry = { ...slot, ...count(entries.find(isIn(slot))?.worst ?? 0n), at }
-  yield* budget.write([...entries.filter((other) => !isIn(slot)(other)), entry])
-})
+const rewrite = Effect.fnUntraced(
+  function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "cost" | "limit" | "worst">) {
+    const at = yield* Clock.currentTimeMillis
+    const entries = (yield* budget.read).filter((entry) => Math.abs(at - entry.at) < day)
+    const entry = { ...slot, ...count(entries.find(isIn(slot))?.worst ?? 0n), at }
+    yield* budget.write([...entries.filter((other) => !isIn(slot)(other)), entry])
+  }
+)
 
 /** Counts a transaction at its worst cost, before it is sent. */
-export const countSigned = (budget: GasBudget, slot: Slot, cost: bigint, limit?: bigint): Effect.Effect<void, L1StepFailed> =>
+export const countSigned = (
+  budget: GasBudget,
+  slot: Slot,
+  cost: bigint,
+  limit?: bigint
+): Effect.Effect<void, L1StepFailed> =>
   rewrite(budget, slot, (before) => {
     const worst = cost > before ? cost : before
     return { worst, cost: worst, ...limit !== undefined && { limit } }

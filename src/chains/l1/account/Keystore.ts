@@ -44,7 +44,12 @@ const Pbkdf2 = Schema.Struct({
 /** Early releases of geth left out the zero bytes at the beginning of a key. */
 const Ciphertext = digits(/^([0-9a-f]{2}){16,32}$/i)
 
-const common = { cipher: Schema.Literal("aes-128-ctr"), cipherparams: Schema.Struct({ iv: Hex16 }), ciphertext: Ciphertext, mac: Hex32 }
+const common = {
+  cipher: Schema.Literal("aes-128-ctr"),
+  cipherparams: Schema.Struct({ iv: Hex16 }),
+  ciphertext: Ciphertext,
+  mac: Hex32
+}
 
 const Keystore = Schema.Struct({
   version: Schema.Literal(3),
@@ -56,7 +61,10 @@ const Keystore = Schema.Struct({
 
 /** Parses a keystore's text. ethers and MyEtherWallet write `Crypto` for `crypto`. */
 const parseKeystore = (text: string): Result.Result<unknown, string> =>
-  Result.map(parseJson(text), ({ json }) => Predicate.hasProperty(json, "Crypto") ? { crypto: json.Crypto, ...json } : json)
+  Result.map(
+    parseJson(text),
+    ({ json }) => Predicate.hasProperty(json, "Crypto") ? { crypto: json.Crypto, ...json } : json
+  )
 
 const fromHex = (text: string) => Buffer.from(text, "hex")
 
@@ -64,11 +72,18 @@ const stretchByScrypt = ({ n, p, r, salt }: typeof Scrypt.Type, password: string
   // OpenSSL refuses parameters that eth-account writes: it wants n < 2^(16 r).
   Math.log2(n) < 16 * r
     ? new Promise((resolve, reject) =>
-      scrypt(password, fromHex(salt), 32, { N: n, r, p, maxmem: 2 * maxMemory }, (error, key) => error === null ? resolve(key) : reject(error))
+      scrypt(
+        password,
+        fromHex(salt),
+        32,
+        { N: n, r, p, maxmem: 2 * maxMemory },
+        (error, key) => error === null ? resolve(key) : reject(error)
+      )
     )
     : scryptAsync(password, fromHex(salt), { N: n, r, p, dkLen: 32, maxmem: 2 * maxMemory })
 
-const macOf = (stretched: Uint8Array, ciphertext: Uint8Array): string => keccak256(Buffer.concat([stretched.subarray(16, 32), ciphertext])).slice(2)
+const macOf = (stretched: Uint8Array, ciphertext: Uint8Array): string =>
+  keccak256(Buffer.concat([stretched.subarray(16, 32), ciphertext])).slice(2)
 
 /** Whether a file's text is a keystore, and not a plain key. */
 export const isKeystore = (text: string): boolean => /^[{/]/.test(text) && text.includes("{")
@@ -88,50 +103,61 @@ const stretch = ({ crypto }: typeof Keystore.Type, password: string): Promise<Ui
     : promisify(pbkdf2)(password, fromHex(crypto.kdfparams.salt), crypto.kdfparams.c, 32, "sha256")
 
 /** Decrypts a private key with the first password that fits. Each takes a second or two, as is its purpose. */
-export const decryptKey = Effect.fnUntraced(function*(text: string, ...passwords: ReadonlyArray<Redacted.Redacted<string>>) {
-  const json = yield* Effect.mapError(Effect.fromResult(parseKeystore(text)), (reason) => new KeystoreLocked({ reason }))
-  // The schema's own message would show the file's content.
-  const keystore = yield* Effect.mapError(
-    Schema.decodeUnknownEffect(Keystore)(json),
-    ({ issue }) => {
-      const place = placeOf(faultsOf(issue)[0]?.path ?? [])
-      const field = place === "" ? "" : `: \`${place}\` is missing or wrong`
-      return new KeystoreLocked({ reason: `it is damaged, or no encrypted key of version 3, as geth and \`cast wallet\` write it${field}` })
+export const decryptKey = Effect.fnUntraced(
+  function*(text: string, ...passwords: ReadonlyArray<Redacted.Redacted<string>>) {
+    const json = yield* Effect.mapError(
+      Effect.fromResult(parseKeystore(text)),
+      (reason) => new KeystoreLocked({ reason })
+    )
+    // The schema's own message would show the file's content.
+    const keystore = yield* Effect.mapError(
+      Schema.decodeUnknownEffect(Keystore)(json),
+      ({ issue }) => {
+        const place = placeOf(faultsOf(issue)[0]?.path ?? [])
+        const field = place === "" ? "" : `: \`${place}\` is missing or wrong`
+        return new KeystoreLocked({
+          reason: `it is damaged, or no encrypted key of version 3, as geth and \`cast wallet\` write it${field}`
+        })
+      }
+    )
+    const { cipherparams, mac } = keystore.crypto
+    const ciphertext = fromHex(keystore.crypto.ciphertext)
+    for (const password of passwords) {
+      const stretched = yield* Effect.promise(() => stretch(keystore, Redacted.value(password)))
+      if (macOf(stretched, ciphertext) !== mac.toLowerCase()) continue
+      const decipher = createDecipheriv("aes-128-ctr", stretched.subarray(0, 16), fromHex(cipherparams.iv))
+      return Redacted.make(`0x${decipher.update(ciphertext, undefined, "hex").padStart(64, "0")}` as const)
     }
-  )
-  const { cipherparams, mac } = keystore.crypto
-  const ciphertext = fromHex(keystore.crypto.ciphertext)
-  for (const password of passwords) {
-    const stretched = yield* Effect.promise(() => stretch(keystore, Redacted.value(password)))
-    if (macOf(stretched, ciphertext) !== mac.toLowerCase()) continue
-    const decipher = createDecipheriv("aes-128-ctr", stretched.subarray(0, 16), fromHex(cipherparams.iv))
-    return Redacted.make(`0x${decipher.update(ciphertext, undefined, "hex").padStart(64, "0")}` as const)
+    return yield* new KeystoreLocked({ reason: "the password is wrong, or the file is damaged" })
   }
-  return yield* new KeystoreLocked({ reason: "the password is wrong, or the file is damaged" })
-})
+)
 
 /** The parameters with which geth protects keys. */
 const usual = { n: 2 ** 18, r: 8, p: 1, dklen: 32 } as const
 
 /** Encrypts a private key. Returns the text of its file. */
-export const encryptKey = Effect.fnUntraced(function*(key: Redacted.Redacted<`0x${string}`>, password: Redacted.Redacted<string>) {
-  const salt = randomBytes(32)
-  const iv = randomBytes(16)
-  const kdfparams = { ...usual, salt: salt.toString("hex") }
-  const stretched = yield* Effect.promise(() => stretchByScrypt(kdfparams, Redacted.value(password)))
-  const ciphertext = createCipheriv("aes-128-ctr", stretched.subarray(0, 16), iv).update(fromHex(Redacted.value(key).slice(2)))
-  return JSON.stringify({
-    // Wallets show the account without the password.
-    address: privateKeyToAddress(Redacted.value(key)).slice(2).toLowerCase(),
-    id: randomUUID(),
-    version: 3,
-    crypto: {
-      cipher: "aes-128-ctr",
-      cipherparams: { iv: iv.toString("hex") },
-      ciphertext: ciphertext.toString("hex"),
-      kdf: "scrypt",
-      kdfparams,
-      mac: macOf(stretched, ciphertext)
-    }
-  })
-})
+export const encryptKey = Effect.fnUntraced(
+  function*(key: Redacted.Redacted<`0x${string}`>, password: Redacted.Redacted<string>) {
+    const salt = randomBytes(32)
+    const iv = randomBytes(16)
+    const kdfparams = { ...usual, salt: salt.toString("hex") }
+    const stretched = yield* Effect.promise(() => stretchByScrypt(kdfparams, Redacted.value(password)))
+    const ciphertext = createCipheriv("aes-128-ctr", stretched.subarray(0, 16), iv).update(
+      fromHex(Redacted.value(key).slice(2))
+    )
+    return JSON.stringify({
+      // Wallets show the account without the password.
+      address: privateKeyToAddress(Redacted.value(key)).slice(2).toLowerCase(),
+      id: randomUUID(),
+      version: 3,
+      crypto: {
+        cipher: "aes-128-ctr",
+        cipherparams: { iv: iv.toString("hex") },
+        ciphertext: ciphertext.toString("hex"),
+        kdf: "scrypt",
+        kdfparams,
+        mac: macOf(stretched, ciphertext)
+      }
+    })
+  }
+)

@@ -50,7 +50,8 @@ export class L1Account extends Context.Service<L1Account, {
   readonly receipt: (hash: TransactionHash) => Step<Pick<Receipt, "cost" | "gasUsed" | "succeeded">>
   readonly withLock: (urgent: boolean) => <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }>()("lignum/L1Account") {
-  static readonly layer = (signer: LocalAccount): Layer.Layer<L1Account, never, L1Client> => Layer.effect(L1Account, L1Client.useSync((l1) => make(l1, signer)))
+  static readonly layer = (signer: LocalAccount): Layer.Layer<L1Account, never, L1Client> =>
+    Layer.effect(L1Account, L1Client.useSync((l1) => make(l1, signer)))
 }
 
 /** What L1 takes for gas at the moment. */
@@ -61,7 +62,8 @@ export const marketOf = async (client: PublicClient): Promise<GasMarket & { read
 
 const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccount): L1Account["Service"] => {
   const address = toAddress(signer.address)
-  const at = (block: number | "latest" | "pending") => typeof block === "number" ? { address, blockNumber: BigInt(block) } : { address, blockTag: block }
+  const at = (block: number | "latest" | "pending") =>
+    typeof block === "number" ? { address, blockNumber: BigInt(block) } : { address, blockTag: block }
   return {
     address,
     chainId,
@@ -74,7 +76,8 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     nonceAt: (block) => onL1Step("reading the account's nonce", () => reader.getTransactionCount(at(block))),
     balanceAt: (block) => onL1Step("reading the account's balance", () => reader.getBalance(at(block))),
     gasMarket: onL1Step("reading the price of gas", () => marketOf(reader)),
-    estimateGas: (transaction) => onL1Step("estimating gas", () => reader.estimateGas({ ...transaction, account: address, blockTag: "latest" })),
+    estimateGas: (transaction) =>
+      onL1Step("estimating gas", () => reader.estimateGas({ ...transaction, account: address, blockTag: "latest" })),
     fitsInto: (transaction, gas) => {
       return Effect.isSuccess(Effect.tryPromise(() => reader.call({ ...transaction, account: address, gas })))
     },

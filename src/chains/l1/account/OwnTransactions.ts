@@ -64,20 +64,24 @@ const wholeBlock = async (client: PublicClient, blockNumber: bigint): Promise<Bl
 }
 
 /**
- * Finds the transaction with which an account used a nonce. Returns undefined if L1's blocks show none that the account's key signed for
- * this chain.
+ * Finds the transaction with which an account used a nonce. Returns undefined if L1's blocks show none that the
+ * account's key signed for this chain.
  *
- * Searches backwards from the newest block, because only archive nodes have old state. Where the provider gives no older state or block, it
- * returns how far it got.
+ * Searches backwards from the newest block, because only archive nodes have old state. Where the provider gives no
+ * older state or block, it returns how far it got.
  */
 export const findUse = async (client: PublicClient, account: Address, nonce: number): Promise<NonceUse | undefined> => {
-  const isUsedIn = async (number: number) => (await client.getTransactionCount({ address: account, blockNumber: BigInt(number) })) > nonce
+  const isUsedIn = async (number: number) =>
+    (await client.getTransactionCount({ address: account, blockNumber: BigInt(number) })) > nonce
   let used = Number(await client.getBlockNumber({ cacheTime: 0 }))
   // The search would take a thousand requests.
   if (!Number.isSafeInteger(used)) throw new Error(`the provider says that L1's newest block is ${used}`)
   if (!(await isUsedIn(used))) return undefined
   const oldestKept = used - keptStates + 1
-  /** Besu answers 0 for a nonce in a pruned state. The search then ends at its oldest state, in a block without the transaction. */
+  /**
+   * Besu answers 0 for a nonce in a pruned state. The search then ends at its oldest state, in a block without the
+   * transaction.
+   */
   const ifPruned = async (): Promise<NonceUse | undefined> => {
     const before = { address: account, blockNumber: BigInt(Math.max(used - 1, 0)) }
     const isPruned = used <= oldestKept || await client.getCode(before).then(() => false, lacksHistory)
@@ -97,7 +101,8 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
   try {
     block = await search()
   } catch (error) {
-    // Only missing history means that the transaction cannot be known. After another failure, the caller waits and asks again.
+    // Only missing history means that the transaction cannot be known. After another failure, the caller waits and asks
+    // again.
     if (lacksHistory(error)) return { hash: undefined, block: used }
     if (error instanceof BlockNotFoundError) return ifPruned()
     throw error
@@ -107,5 +112,7 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
   if (found === undefined) return ifPruned()
   const raw = bytesOf(found)
   const { chainId } = parseTransaction(raw as TransactionSerialized)
-  return chainId === client.chain?.id && (await signerOf(raw)) === account ? { hash: TransactionHash.make(keccak256(raw)), block: used } : undefined
+  return chainId === client.chain?.id && (await signerOf(raw)) === account
+    ? { hash: TransactionHash.make(keccak256(raw)), block: used }
+    : undefined
 }

@@ -18,7 +18,8 @@ export interface Payer extends TxLimits {
 
 export const layerPayer = (
   payer: Omit<Payer, "chainId" | "url">
-): Layer.Layer<TxManager | L1Account, never, L1Client> => Layer.provideMerge(TxManager.layer(payer), L1Account.layer(payer.account))
+): Layer.Layer<TxManager | L1Account, never, L1Client> =>
+  Layer.provideMerge(TxManager.layer(payer), L1Account.layer(payer.account))
 
 /** `TxManager.send` with a payer's account and limits. */
 export const sendFrom = <E = never, R = never>(

@@ -12,7 +12,15 @@ import { l1Reader, readL1, withL1Client } from "../L1Client.ts"
 import { sendFrom } from "./Payer.ts"
 import { marketOf } from "./L1Account.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
-import { callsAtOnce, proverGetters, readAt, readEach, readOne, registryGetters, vaultGetters } from "../contracts/Getters.ts"
+import {
+  callsAtOnce,
+  proverGetters,
+  readAt,
+  readEach,
+  readOne,
+  registryGetters,
+  vaultGetters
+} from "../contracts/Getters.ts"
 
 /** What a prover has on L1, as of one L1 block. Amounts are in wei. */
 export interface ProverFunds {
@@ -89,7 +97,11 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
     return {
       account,
       balance: await client.getBalance({ address: payer, blockNumber }),
-      bond: { state, amount: state === "none" ? 0n : bond, unlocksAt: unlocksAt === 0n ? null : new Date(Number(unlocksAt) * 1_000) },
+      bond: {
+        state,
+        amount: state === "none" ? 0n : bond,
+        unlocksAt: unlocksAt === 0n ? null : new Date(Number(unlocksAt) * 1_000)
+      },
       claimable,
       owed: await readOwed(client, contracts.deployment, account, blockNumber),
       payee,
@@ -121,7 +133,8 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
   }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
   const claimsUpTo = (to: bigint) => newestLogs(claimsIn, { from: Number(first) + 1, to: Number(to) })
-  const isDrawn = async (at: bigint): Promise<boolean> => await readOne(client, at, creditOf(prover)) === 0n || hasAny(await claimsUpTo(at))
+  const isDrawn = async (at: bigint): Promise<boolean> =>
+    await readOne(client, at, creditOf(prover)) === 0n || hasAny(await claimsUpTo(at))
   const { block } = yield* sendFrom(payerOf(contracts), {
     step,
     nonces: mostOffers,
@@ -130,7 +143,9 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
   return yield* onL1Step(step, async () => {
     const claims = await claimsUpTo(block)
     if (claims.length === 0) return undefined
-    const receipts = await Promise.all(claims.map(({ transactionHash: hash }) => client.getTransactionReceipt({ hash })))
+    const receipts = await Promise.all(
+      claims.map(({ transactionHash: hash }) => client.getTransactionReceipt({ hash }))
+    )
     const own = receipts.filter(({ from }) => isAddressEqual(from, contracts.account.address))
     return {
       claimed: claims.reduce((sum, { args }) => sum + args.amount, 0n),

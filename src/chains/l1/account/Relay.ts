@@ -122,7 +122,9 @@ export class Relay {
       const since = before !== undefined && now - before.last < forgottenAfter ? before.since : now
       this.#failing = { since, last: now }
       if (now - since >= mayFailFor) return this.#sendPublicly(transaction, flight, reason)
-      const failure = { reason: `the relay ${this.#relay.name} ${reply._tag === "Refusal" ? "says" : "fails"}: ${reason}` }
+      const failure = {
+        reason: `the relay ${this.#relay.name} ${reply._tag === "Refusal" ? "says" : "fails"}: ${reason}`
+      }
       return reply._tag === "Refusal"
         ? Effect.fail(new TransactionRefused(failure))
         : Effect.fail(new L1Unavailable({ operation: "eth_sendRawTransaction", ...failure }))

@@ -34,17 +34,24 @@ export interface Signer {
 /** Opens the account that a configuration names. */
 export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, signer }: SignerConfig) {
   if (signer !== undefined && keyFile !== undefined)
-    return yield* new SignerUnclear({ reason: "both `l1.keyFile` and `l1.signer` name the account that sends transactions: remove one of them" })
+    return yield* new SignerUnclear({
+      reason: "both `l1.keyFile` and `l1.signer` name the account that sends transactions: remove one of them"
+    })
   if (signer !== undefined) return { account: remoteAccount(signer), key: undefined } satisfies Signer as Signer
   if (keyFile === undefined)
-    return yield* new SignerUnclear({ reason: "no account can send transactions: name the file of its key in `l1.keyFile`, or a remote signer in `l1.signer`" })
+    return yield* new SignerUnclear({
+      reason:
+        "no account can send transactions: name the file of its key in `l1.keyFile`, or a remote signer in `l1.signer`"
+    })
   const key = yield* readAccountKey({ keyFile, passwordFile })
   return { account: privateKeyToAccount(Secret.value(key)), key } satisfies Signer as Signer
 })
 
 /** The address of the account that a configuration names. Needs no password if the key's file has the address. */
 export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
-  const named = config.keyFile === undefined || config.signer !== undefined ? Option.none() : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
+  const named = config.keyFile === undefined || config.signer !== undefined
+    ? Option.none()
+    : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
   return Option.isSome(named) ? named.value : toAddress((yield* openSigner(config)).account.address)
 })
 

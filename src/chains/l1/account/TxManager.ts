@@ -229,7 +229,9 @@ class Manager {
       let rereads = 0
       let reverts = 0
       while (true) {
-        const reading = yield* offered.size === 0 ? this.#read(goal, undefined, true) : retry(this.#read(goal), rereading)
+        const reading = yield* offered.size === 0
+          ? this.#read(goal, undefined, true)
+          : retry(this.#read(goal), rereading)
         const { block, missing, nonce } = reading
         if (missing === undefined) return reading
         const { nonce: planned, step = goal.step, ...transaction } = missing

@@ -2,7 +2,14 @@
  * Reads what a prover's transactions have cost, and what they were for.
  */
 import { Effect } from "effect"
-import { getAbiItem, type Hash, type Hex, toEventSelector, type TransactionReceipt, TransactionReceiptNotFoundError } from "viem"
+import {
+  getAbiItem,
+  type Hash,
+  type Hex,
+  toEventSelector,
+  type TransactionReceipt,
+  TransactionReceiptNotFoundError
+} from "viem"
 import { type Address, toAddress, type TransactionHash } from "../../../domain/Hash.ts"
 import { stateUpdateAbi } from "../contracts/abi.ts"
 import { topicsOf } from "../logs/EventDecoder.ts"

@@ -118,7 +118,9 @@ const standardInput = (sources: Sources, files: ReadonlyArray<string>): string =
     settings: {
       ...compilerSettings,
       ...files.includes(sourceOf("StateUpdate")) ? { optimizer: stateUpdateOptimizer } : {},
-      outputSelection: Object.fromEntries(files.map((file) => [file, { [path.basename(file, ".sol")]: ["abi", "evm.bytecode.object"] }]))
+      outputSelection: Object.fromEntries(
+        files.map((file) => [file, { [path.basename(file, ".sol")]: ["abi", "evm.bytecode.object"] }])
+      )
     }
   })
 
@@ -130,7 +132,10 @@ const CompilerOutput = Schema.Struct({
       Schema.String,
       Schema.Record(
         Schema.String,
-        Schema.Struct({ abi: Schema.Array(Schema.Unknown), evm: Schema.Struct({ bytecode: Schema.Struct({ object: Schema.String }) }) })
+        Schema.Struct({
+          abi: Schema.Array(Schema.Unknown),
+          evm: Schema.Struct({ bytecode: Schema.Struct({ object: Schema.String }) })
+        })
       )
     )
   )
@@ -142,7 +147,10 @@ const Code = Schema.Struct({ object: Schema.String })
 const GeneratedOutput = Schema.fromJsonString(Schema.Struct({
   errors: CompilerOutput.fields.errors,
   contracts: Schema.optionalKey(
-    Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.Struct({ evm: Schema.Struct({ bytecode: Code, deployedBytecode: Code }) })))
+    Schema.Record(
+      Schema.String,
+      Schema.Record(Schema.String, Schema.Struct({ evm: Schema.Struct({ bytecode: Code, deployedBytecode: Code }) }))
+    )
   )
 }))
 
@@ -183,7 +191,9 @@ const ask = (compiler: Worker, input: string) =>
   Effect.tryPromise({
     try: async (signal) => {
       const answer = once(compiler, "message", { signal }) as Promise<[string]>
-      const end = once(compiler, "exit", { signal }).then(([code]) => Promise.reject(new Error(`the compiler ended with code ${code}`)))
+      const end = once(compiler, "exit", { signal }).then(([code]) =>
+        Promise.reject(new Error(`the compiler ended with code ${code}`))
+      )
       compiler.postMessage(input)
       return (await Promise.race([answer, end]))[0]
     },
@@ -191,8 +201,8 @@ const ask = (compiler: Worker, input: string) =>
   })
 
 /**
- * Gives solc a standard JSON input, and returns its output. Each input is compiled once, because the default folder keeps
- * the outputs without errors. A folder that is read-only costs only time.
+ * Gives solc a standard JSON input, and returns its output. Each input is compiled once, because the default folder
+ * keeps the outputs without errors. A folder that is read-only costs only time.
  */
 export const runCompiler = Effect.fnUntraced(function*(input: string): Effect.fn.Return<string, ContractsDoNotCompile> {
   const file = path.join(defaultBuildDirectory, `${hashOf(input)}.output.json`)
@@ -204,7 +214,9 @@ export const runCompiler = Effect.fnUntraced(function*(input: string): Effect.fn
 })
 
 const compileOne = Effect.fnUntraced(function*(sources: Sources, file: string) {
-  const output = yield* Schema.decodeUnknownEffect(Schema.fromJsonString(CompilerOutput))(yield* runCompiler(standardInput(sources, [file]))).pipe(
+  const output = yield* Schema.decodeUnknownEffect(Schema.fromJsonString(CompilerOutput))(
+    yield* runCompiler(standardInput(sources, [file]))
+  ).pipe(
     Effect.mapError((error) => failed(error.message))
   )
   const errors = (output.errors ?? []).filter(({ severity }) => severity === "error")
@@ -222,7 +234,9 @@ const mostCompilers = 4
 const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
   const each = Record.fromIterableWith(contractNames, (name) => [name, compileOne(sources, sourceOf(name))])
   const contracts = yield* Effect.all(each, { concurrency: Math.min(availableParallelism(), mostCompilers) })
-  return yield* Schema.decodeUnknownEffect(ContractBuild)({ hash, contracts }).pipe(Effect.mapError((error) => failed(error.message)))
+  return yield* Schema.decodeUnknownEffect(ContractBuild)({ hash, contracts }).pipe(
+    Effect.mapError((error) => failed(error.message))
+  )
 })
 
 /** A contract's creation code, and the compiler's standard JSON input that gives it. */
@@ -233,10 +247,14 @@ export interface ContractSource {
   readonly bytecode: HexBytes
 }
 
-/** Returns the function that names a rollup's files without this machine's folders, because the input gets published. */
+/**
+ * Returns the function that names a rollup's files without this machine's folders, because the input gets published.
+ */
 const publicNames = (sources: Sources): (name: string) => string => {
   const own = Object.keys(sources).filter((name) => path.isAbsolute(name))
-  const isImportedByPath = own.some((name) => Object.values(sources).some(({ content }) => content.includes(`"${name}"`)))
+  const isImportedByPath = own.some((name) =>
+    Object.values(sources).some(({ content }) => content.includes(`"${name}"`))
+  )
   if (own.length === 0 || isImportedByPath) return (name) => name
   let root = path.dirname(own[0]!)
   while (own.some((name) => path.relative(root, name).startsWith("../"))) root = path.dirname(root)
@@ -248,19 +266,21 @@ const publicNames = (sources: Sources): (name: string) => string => {
  *
  * @param instead other texts for some of the imported files, by the ends of their names
  */
-export const compileSource = Effect.fnUntraced(function*(given: string, instead: Readonly<Record<string, string>> = {}) {
-  const collected = yield* attempt(() => collectSources([given]))
-  const otherText = (name: string) => Object.entries(instead).find(([end]) => `/${name}`.endsWith(`/${end}`))?.[1]
-  const found = Record.map(collected, ({ content }, name) => ({ content: otherText(name) ?? content }))
-  const publicName = publicNames(found)
-  const file = publicName(given)
-  const sources = Record.mapKeys(found, publicName)
-  const input = standardInput(sources, [file])
-  const withPaths = ({ output }: ContractsDoNotCompile): ContractsDoNotCompile =>
-    failed(Object.keys(found).reduce((text, name) => text.replaceAll(publicName(name), () => name), output))
-  const { bytecode } = yield* Effect.mapError(compileOne(sources, file), withPaths)
-  return { file, name: path.basename(file, ".sol"), input, bytecode } satisfies ContractSource
-})
+export const compileSource = Effect.fnUntraced(
+  function*(given: string, instead: Readonly<Record<string, string>> = {}) {
+    const collected = yield* attempt(() => collectSources([given]))
+    const otherText = (name: string) => Object.entries(instead).find(([end]) => `/${name}`.endsWith(`/${end}`))?.[1]
+    const found = Record.map(collected, ({ content }, name) => ({ content: otherText(name) ?? content }))
+    const publicName = publicNames(found)
+    const file = publicName(given)
+    const sources = Record.mapKeys(found, publicName)
+    const input = standardInput(sources, [file])
+    const withPaths = ({ output }: ContractsDoNotCompile): ContractsDoNotCompile =>
+      failed(Object.keys(found).reduce((text, name) => text.replaceAll(publicName(name), () => name), output))
+    const { bytecode } = yield* Effect.mapError(compileOne(sources, file), withPaths)
+    return { file, name: path.basename(file, ".sol"), input, bytecode } satisfies ContractSource
+  }
+)
 
 /** The inputs from which {@link buildContracts} has made its result. */
 export const sourcesOfBuild = (build: ContractBuild): Effect.Effect<Array<ContractSource>, ContractsDoNotCompile> =>
@@ -298,9 +318,13 @@ export const compileGenerated = Effect.fn("compileGenerated")(function*(content:
     }
   })
   const answer = yield* runCompiler(input)
-  const output = yield* Effect.mapError(Schema.decodeUnknownEffect(GeneratedOutput)(answer), (error) => failed(error.message))
+  const output = yield* Effect.mapError(
+    Schema.decodeUnknownEffect(GeneratedOutput)(answer),
+    (error) => failed(error.message)
+  )
   const code = output.contracts?.generated?.[name]?.evm
-  if (code === undefined) return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
+  if (code === undefined)
+    return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
   const codes = { bytecode: `0x${code.bytecode.object}`, deployed: `0x${code.deployedBytecode.object}` } as const
   return { ...codes, file: "generated", name, input }
 })

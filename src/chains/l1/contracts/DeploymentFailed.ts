@@ -2,7 +2,15 @@
  * Failures of a deployment, with the contracts' own errors where there are any.
  */
 import { Effect, Result, Schema } from "effect"
-import { BaseError, ContractFunctionExecutionError, ContractFunctionZeroDataError, decodeErrorResult, type Hex, HttpRequestError, isHex } from "viem"
+import {
+  BaseError,
+  ContractFunctionExecutionError,
+  ContractFunctionZeroDataError,
+  decodeErrorResult,
+  type Hex,
+  HttpRequestError,
+  isHex
+} from "viem"
 import { toFunctionSelector } from "viem/utils"
 import { defaulting } from "../../../domain/Defaulting.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
@@ -11,7 +19,10 @@ import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementError
 import { answerIn, unansweredIn } from "../Providers.ts"
 import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 
-/** The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy again. */
+/**
+ * The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy
+ * again.
+ */
 export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("DeploymentFailed", {
   /** The step that failed. */
   step: Schema.String,
@@ -24,7 +35,10 @@ export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("De
   }
 }
 
-const errorsAbi = [...[...checkpointRegistryAbi, ...proverRegistryAbi, ...feeSignalAbi].filter((item) => item.type === "error"), ...settlementErrorsAbi]
+const errorsAbi = [
+  ...[...checkpointRegistryAbi, ...proverRegistryAbi, ...feeSignalAbi].filter((item) => item.type === "error"),
+  ...settlementErrorsAbi
+]
 
 const developmentOnly = toFunctionSelector("ST3_DevelopmentOnly(uint256)")
 
@@ -39,10 +53,12 @@ export const reasonOf = (error: unknown): string => {
   if (unanswered !== undefined) return unanswered.message
   // The body of an HTTP error may repeat the URL, with the provider's API key.
   const refused = error.walk((each) => each instanceof HttpRequestError)
-  if (refused instanceof HttpRequestError && refused.status !== undefined) return `the provider answers with HTTP status ${refused.status}`
+  if (refused instanceof HttpRequestError && refused.status !== undefined)
+    return `the provider answers with HTTP status ${refused.status}`
   const reverted = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
   const data = reverted === null ? "0x" : (reverted as unknown as { readonly data: Hex }).data
-  if (data.startsWith(developmentOnly)) return "the verifier is a mock, and its guard `DevelopmentOnly` refuses this chain"
+  if (data.startsWith(developmentOnly))
+    return "the verifier is a mock, and its guard `DevelopmentOnly` refuses this chain"
   return Result.getOrElse(
     Result.try(() => {
       const { args, errorName } = decodeErrorResult({ abi: errorsAbi, data })
@@ -51,7 +67,8 @@ export const reasonOf = (error: unknown): string => {
     () => {
       // The innermost error of the network, such as a refused connection.
       const outside = error.walk((each) => !(each instanceof BaseError))
-      return answerIn(error) ?? excerpt(outside instanceof Error ? innermostReason(outside) : error.details || error.shortMessage)
+      return answerIn(error) ??
+        excerpt(outside instanceof Error ? innermostReason(outside) : error.details || error.shortMessage)
     }
   )
 }

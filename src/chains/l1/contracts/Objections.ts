@@ -37,7 +37,9 @@ export interface Succession {
 /** So many ids are read in one request. Further ones are read only if the last one has a verifier. */
 const idsAtOnce = 32
 
-/** A successor's code can be anything. The first call always succeeds, and so tells its reverts from a failed request. */
+/**
+ * A successor's code can be anything. The first call always succeeds, and so tells its reverts from a failed request.
+ */
 export const readOrNull = async <A>(
   client: PublicClient,
   { block, registry }: Pick<Succession, "block" | "registry">,
@@ -49,7 +51,8 @@ export const readOrNull = async <A>(
   return values.slice(1) as Array<A | null>
 }
 
-export const keysGetter = (verifier: Address): Getter<Hex> => gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
+export const keysGetter = (verifier: Address): Getter<Hex> =>
+  gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
 
 /** The verifiers that are on in a state update, with their keys. */
 export const keysOn = async (
@@ -69,7 +72,10 @@ export const keysOn = async (
 }
 
 /** The verifiers that have the keys of one of these systems. One that does not tell its keys may be the same one. */
-export const sameKeys = (verifiers: ReadonlyArray<VerifierKeys>, systems: ReadonlyArray<SystemKeys>): ReadonlyArray<Revival> =>
+export const sameKeys = (
+  verifiers: ReadonlyArray<VerifierKeys>,
+  systems: ReadonlyArray<SystemKeys>
+): ReadonlyArray<Revival> =>
   verifiers.flatMap(({ id, keys }) => {
     const same = systems.find((each) => keys === null ? each.id === id : each.keys?.toLowerCase() === keys)
     return same === undefined ? [] : [{ system: same.system, id }]
@@ -90,7 +96,11 @@ export const readObjections = async (
   at: Succession,
   systems: ReadonlyArray<SystemKeys>
 ): Promise<Objections> => {
-  const present = await readEach(client, at.block, systems.map(({ id }) => stateUpdateGetters(at.active).verifierOf(id)))
+  const present = await readEach(
+    client,
+    at.block,
+    systems.map(({ id }) => stateUpdateGetters(at.active).verifierOf(id))
+  )
   const verifiers = await keysOn(client, at, at.successor)
   return {
     revivals: sameKeys(verifiers, systems.filter((_, i) => present[i] === zeroAddress)),

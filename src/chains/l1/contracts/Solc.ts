@@ -6,8 +6,8 @@ import { createRequire } from "node:module"
 const require = createRequire(import.meta.url)
 
 /**
- * Caches the entries of a table of functions. solc makes every call that may throw through JavaScript, and looks up its target each time.
- * Without the cache, these lookups take more than a quarter of a compilation.
+ * Caches the entries of a table of functions. solc makes every call that may throw through JavaScript, and looks up its
+ * target each time. Without the cache, these lookups take more than a quarter of a compilation.
  */
 const cacheEntries = (table: WebAssembly.Table): void => {
   const get = table.get.bind(table)

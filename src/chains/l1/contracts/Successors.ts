@@ -10,7 +10,15 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 import { hasView } from "./Revisions.ts"
-import { activeStateUpdate, predecessorsOf, readAt, readEach, readOne, registryGetters, stateUpdateGetters } from "./Getters.ts"
+import {
+  activeStateUpdate,
+  predecessorsOf,
+  readAt,
+  readEach,
+  readOne,
+  registryGetters,
+  stateUpdateGetters
+} from "./Getters.ts"
 
 export const windDownAbi = parseAbi([
   "constructor(address vault, address to, uint8 systems)",
@@ -18,7 +26,8 @@ export const windDownAbi = parseAbi([
   "function sweep()"
 ])
 
-export const isWindDown = (client: PublicClient, contract: Address): Promise<boolean> => hasView(client, contract, "woundDownTo")
+export const isWindDown = (client: PublicClient, contract: Address): Promise<boolean> =>
+  hasView(client, contract, "woundDownTo")
 
 export interface NamedSuccessor {
   readonly contract: Address
@@ -28,7 +37,10 @@ export interface NamedSuccessor {
   readonly isExpired: boolean
 }
 
-export const readSuccessor = async (client: PublicClient, deployment: Deployment): Promise<NamedSuccessor | undefined> => {
+export const readSuccessor = async (
+  client: PublicClient,
+  deployment: Deployment
+): Promise<NamedSuccessor | undefined> => {
   const { successionDelay, successor } = registryGetters(deployment)
   const { delay, named } = await readAt(client, "latest", { delay: successionDelay, named: successor })
   if (named === null) return undefined

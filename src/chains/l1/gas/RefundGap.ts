@@ -37,7 +37,11 @@ export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
 
 const builtIn: ReadonlyArray<StatedVerifier> = Object.values(builtInSystems).map((system) => ({ system }))
 
-const readReceipts = async (options: GapOptions, rules: MarketRules, revision: number): Promise<RefundFacts["receipts"]> => {
+const readReceipts = async (
+  options: GapOptions,
+  rules: MarketRules,
+  revision: number
+): Promise<RefundFacts["receipts"]> => {
   const { client, deployment } = options
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const updates = await readRecentUpdates(client, deployment.registry, deployment.block)
@@ -51,7 +55,11 @@ const readReceipts = async (options: GapOptions, rules: MarketRules, revision: n
   }))
 }
 
-const readVerifiers = async (options: GapOptions, rules: MarketRules, stateUpdate: Address): Promise<Array<Verifier>> => {
+const readVerifiers = async (
+  options: GapOptions,
+  rules: MarketRules,
+  stateUpdate: Address
+): Promise<Array<Verifier>> => {
   const { client, deployment: { proofSystems, registry }, stated = [] } = options
   const unknown: StatedVerifier = { system: { id: "own", merges: false, maxBlocks: rules.updateBlocks } }
   const on = await keysOn(client, { registry, block: await client.getBlockNumber() }, stateUpdate)
@@ -93,7 +101,8 @@ const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning 
   if (fork === facts.fork) return undefined
   const gap = facts.verifiers.map((verifier) => fullUpdate({ ...facts, fork }, verifier)).find(isShort)
   return gap && {
-    problem: `\`market.fork\` is ${fork}, but the active contracts refund only ${gap.refund.toLocaleString("en")} gas, ` +
+    problem:
+      `\`market.fork\` is ${fork}, but the active contracts refund only ${gap.refund.toLocaleString("en")} gas, ` +
       `and a full update will take ${gap.gas.toLocaleString("en")}`,
     cure: "If an upgrade for this fork is already decided, install it when it is due, because a new decision " +
       "restarts the timelock. " +
@@ -101,21 +110,29 @@ const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning 
   }
 }
 
-/** Unlike the alarm, a check also reports receipts that no simulation confirms, such as those of updates with many provers. */
-export const refundWarning = Effect.fnUntraced(function*(options: GapOptions, simulation?: GasSimulation): Effect.fn.Return<Warning, Unchecked> {
-  const facts = yield* Effect.mapError(readRefundFacts(options), ({ reason }) => {
-    return new Unchecked({ reason: `L1 did not tell the refund: ${reason}` })
-  })
-  if (facts === undefined) return yield* new Unchecked({ reason: "the contracts in office refund no gas" })
-  const known = facts.verifiers.filter(isKnown)
-  for (const verifier of known) {
-    const gap = fullUpdate(facts, verifier, simulation && (yield* simulation(facts, verifier)))
-    const prices = gap.evidence === "trial" ? "on this L1" : `under Ethereum's ${facts.fork} rules`
-    if (isShort(gap)) return warningOf(`${prices}, a full update with ${verifier.system.id} takes up to`, gap)
+/**
+ * Unlike the alarm, a check also reports receipts that no simulation confirms, such as those of updates with many
+ * provers.
+ */
+export const refundWarning = Effect.fnUntraced(
+  function*(options: GapOptions, simulation?: GasSimulation): Effect.fn.Return<Warning, Unchecked> {
+    const facts = yield* Effect.mapError(readRefundFacts(options), ({ reason }) => {
+      return new Unchecked({ reason: `L1 did not tell the refund: ${reason}` })
+    })
+    if (facts === undefined) return yield* new Unchecked({ reason: "the contracts in office refund no gas" })
+    const known = facts.verifiers.filter(isKnown)
+    for (const verifier of known) {
+      const gap = fullUpdate(facts, verifier, simulation && (yield* simulation(facts, verifier)))
+      const prices = gap.evidence === "trial" ? "on this L1" : `under Ethereum's ${facts.fork} rules`
+      if (isShort(gap)) return warningOf(`${prices}, a full update with ${verifier.system.id} takes up to`, gap)
+    }
+    if (areReceiptsShort(facts))
+      return warningOf("including any wasted gas, the newest update took", facts.receipts.at(-1)!)
+    const planned = plannedWarning(facts, options.plannedFork)
+    if (planned !== undefined) return planned
+    if (known.length > 0 || facts.receipts.length >= samplesWanted) return undefined
+    return yield* new Unchecked({
+      reason: `the gas of the rollup's own verifier shows only after ${samplesWanted} recent updates`
+    })
   }
-  if (areReceiptsShort(facts)) return warningOf("including any wasted gas, the newest update took", facts.receipts.at(-1)!)
-  const planned = plannedWarning(facts, options.plannedFork)
-  if (planned !== undefined) return planned
-  if (known.length > 0 || facts.receipts.length >= samplesWanted) return undefined
-  return yield* new Unchecked({ reason: `the gas of the rollup's own verifier shows only after ${samplesWanted} recent updates` })
-})
+)

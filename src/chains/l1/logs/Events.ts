@@ -49,8 +49,8 @@ export class RevertAnnounced extends Schema.TaggedClass<RevertAnnounced>()("Reve
 }) {}
 
 /**
- * The oldest unproven checkpoint exceeded its deadline. All checkpoints after `head` are reverted, and consensus continues from the tip
- * (CP-4).
+ * The oldest unproven checkpoint exceeded its deadline. All checkpoints after `head` are reverted, and consensus
+ * continues from the tip (CP-4).
  */
 export class CheckpointsReverted extends Schema.TaggedClass<CheckpointsReverted>()("CheckpointsReverted", {
   at: L1Position,
@@ -94,7 +94,9 @@ export class SuccessorInstalled extends Schema.TaggedClass<SuccessorInstalled>()
 }) {}
 
 /** The validators switched off a verifier of the state update in office, for good (ST-11). */
-export class VerifierSwitchedOff extends Schema.TaggedClass<VerifierSwitchedOff>()("VerifierSwitchedOff", { at: L1Position, system: Schema.Int }) {}
+export class VerifierSwitchedOff
+  extends Schema.TaggedClass<VerifierSwitchedOff>()("VerifierSwitchedOff", { at: L1Position, system: Schema.Int })
+{}
 
 /** A successor left a false tip for the block of a checkpoint (ST-11). */
 export class Resumed extends Schema.TaggedClass<Resumed>()("Resumed", { at: L1Position, to: BlockRef }) {}
@@ -160,7 +162,9 @@ export class ProverLeft extends Schema.TaggedClass<ProverLeft>()("ProverLeft", {
 }) {}
 
 /** A prover that had left got its bond back (ST-6). */
-export class BondReturned extends Schema.TaggedClass<BondReturned>()("BondReturned", { at: L1Position, prover: Address, amount: Wei }) {}
+export class BondReturned
+  extends Schema.TaggedClass<BondReturned>()("BondReturned", { at: L1Position, prover: Address, amount: Wei })
+{}
 
 /** A block's pot was smaller than its fees because the vault held too little. */
 export class PotShort extends Schema.TaggedClass<PotShort>()("PotShort", {
@@ -171,7 +175,12 @@ export class PotShort extends Schema.TaggedClass<PotShort>()("PotShort", {
 }) {}
 
 /** A deposit paid a part of the prover fees that the vault owed for a block (RW-9). */
-export class DebtPaid extends Schema.TaggedClass<DebtPaid>()("DebtPaid", { at: L1Position, block: BlockNumber, prover: Address, amount: Wei }) {}
+export class DebtPaid extends Schema.TaggedClass<DebtPaid>()("DebtPaid", {
+  at: L1Position,
+  block: BlockNumber,
+  prover: Address,
+  amount: Wei
+}) {}
 
 /** Redundancy shares expired and moved to the protocol reserve (RW-4). */
 export class Lapsed extends Schema.TaggedClass<Lapsed>()("Lapsed", { at: L1Position, amount: Wei }) {}
@@ -212,7 +221,9 @@ export class RedundancyProven extends Schema.TaggedClass<RedundancyProven>()("Re
 }) {}
 
 /** An account claimed its credit (RW-5). */
-export class Claimed extends Schema.TaggedClass<Claimed>()("Claimed", { at: L1Position, account: Address, amount: Wei }) {}
+export class Claimed
+  extends Schema.TaggedClass<Claimed>()("Claimed", { at: L1Position, account: Address, amount: Wei })
+{}
 
 /** A prover flagged that the price of proving is too low (FM-3). */
 export class Flagged extends Schema.TaggedClass<Flagged>()("Flagged", {

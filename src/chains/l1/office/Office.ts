@@ -1,5 +1,6 @@
 /**
- * Finds the state update in office. The validators can replace it (ST-10), and the node follows without a new configuration.
+ * Finds the state update in office. The validators can replace it (ST-10), and the node follows without a new
+ * configuration.
  */
 import { Duration, Effect } from "effect"
 import type { PublicClient } from "viem"
@@ -16,7 +17,8 @@ import { LogsUnusable } from "../viem/Clients.ts"
 const lifetime = Duration.toMillis("10 minutes")
 
 /**
- * @param client compares the answers of all providers: one that lies must not choose the contract that this node pays for
+ * @param client compares the answers of all providers: one that lies must not choose the contract that this node pays
+ *   for
  * @param first the state update that the rollup was deployed with
  */
 export const makeOffice = <E>(
@@ -41,7 +43,8 @@ export const makeOffice = <E>(
       throw error
     })
     if (known.has(found) || found === zeroAddress) return found
-    for (const each of [found, ...await predecessorsOf(client, { registry, stateUpdate: first }, found)]) known.add(each)
+    for (const each of [found, ...await predecessorsOf(client, { registry, stateUpdate: first }, found)])
+      known.add(each)
     return found
   })
 
@@ -94,11 +97,13 @@ export const makeOffice = <E>(
       askedAt = Number.NEGATIVE_INFINITY
     },
     /**
-     * Asks again if events tell of a succession. Returns whether there are new state updates, whose events were not asked for. Fails while the
-     * providers do not know a successor yet.
+     * Asks again if events tell of a succession. Returns whether there are new state updates, whose events were not
+     * asked for. Fails while the providers do not know a successor yet.
      */
     learn: Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
-      const named = events.flatMap((event) => event._tag === "SuccessorInstalled" ? [event.predecessor, event.successor] : [])
+      const named = events.flatMap((event) =>
+        event._tag === "SuccessorInstalled" ? [event.predecessor, event.successor] : []
+      )
       if (named.length === 0) return false
       const before = known.size
       askedAt = Number.NEGATIVE_INFINITY

@@ -30,8 +30,11 @@ export const askParameters = (
     : deployedParameters(configured)
 
 /** The same, as far as L1 answers. */
-export const parametersInOffice = (l1: Port, office: Office, configured: ProtocolParameters): Effect.Effect<ProtocolParameters> =>
-  Effect.orElseSucceed(askParameters(l1, office, configured), () => configured)
+export const parametersInOffice = (
+  l1: Port,
+  office: Office,
+  configured: ProtocolParameters
+): Effect.Effect<ProtocolParameters> => Effect.orElseSucceed(askParameters(l1, office, configured), () => configured)
 
 /** No file says which revision a state update has. `which` is its address, or the number of its predecessors. */
 export const askRevision = ({ revision }: Port, which: Address | number): Effect.Effect<number, L1Unavailable> => {

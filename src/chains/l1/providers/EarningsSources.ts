@@ -39,7 +39,11 @@ const sumOf = (logs: typeof CreditLogs.Type): bigint => {
   return counted.reduce((sum, { data }) => sum + BigInt(`0x${data.slice(66)}`), 0n)
 }
 
-const decoded = <A>(operation: string, isValid: (value: unknown) => value is A, reply: Reply): Effect.Effect<A, L1Unavailable> => {
+const decoded = <A>(
+  operation: string,
+  isValid: (value: unknown) => value is A,
+  reply: Reply
+): Effect.Effect<A, L1Unavailable> => {
   if (reply._tag === "Result" && isValid(reply.value)) return Effect.succeed(reply.value)
   const reason = reply._tag === "Failure" ? reply.reason : "its answer is empty or invalid"
   return Effect.fail(new L1Unavailable({ operation, reason }))
@@ -81,7 +85,10 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
 /** Whether a list has the two providers that must confirm earnings. */
 export const confirmsEarnings = (urls: ProviderUrls): boolean => hostsOf(urls).size > 1
 
-export const makeEarningsSources = (urls: ProviderUrls, options: EarningsOptions): Effect.Effect<ReadonlyArray<EarningsSource>> =>
+export const makeEarningsSources = (
+  urls: ProviderUrls,
+  options: EarningsOptions
+): Effect.Effect<ReadonlyArray<EarningsSource>> =>
   ProviderOf.useSync((providerOf) =>
     [...hostsOf(urls)].map((host) => {
       const provider = providerOf(urlsOf(urls).find((url) => new URL(url).host === host)!)

@@ -177,7 +177,8 @@ const noSuchMethod = anyOf(
 const methodCodes = [-32_601, -32_004, -32_604]
 
 /** Whether a provider refuses a method with any parameters. */
-export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean => methodCodes.includes(code) || noSuchMethod.test(reason)
+export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean =>
+  methodCodes.includes(code) || noSuchMethod.test(reason)
 
 /** Whether a client has looked at the bytes of a transaction, and the error is its verdict. */
 export const judgesBytes = (error: ProviderError): boolean => {

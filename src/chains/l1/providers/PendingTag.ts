@@ -53,5 +53,6 @@ export const withPendingFallback = (send: Send): Send => {
     return pending
   })
 
-  return (request) => readsState(request) && paramsOf(request).includes("pending") ? sendPending(request) : send(request)
+  return (request) =>
+    readsState(request) && paramsOf(request).includes("pending") ? sendPending(request) : send(request)
 }

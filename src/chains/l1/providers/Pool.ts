@@ -6,7 +6,17 @@ import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
-import { type Answer, failure, type FailureCause, isEmpty, isPassing, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
+import {
+  type Answer,
+  failure,
+  type FailureCause,
+  isEmpty,
+  isPassing,
+  paramsOf,
+  type Reply,
+  type RpcPlace,
+  type RpcBlock
+} from "./Replies.ts"
 import { Survey } from "./ProviderSurvey.ts"
 
 /** A provider and its reply. */
@@ -15,7 +25,8 @@ export interface UpstreamReply<R extends Reply = Reply> {
   readonly reply: R
 }
 
-export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> => response.reply._tag !== "Failure"
+export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> =>
+  response.reply._tag !== "Failure"
 
 /** Whether no other provider can have a better answer. */
 const isFinal = ({ reply }: UpstreamReply<Answer>): boolean => !isEmpty(reply) && reply.isSubstitute !== true
@@ -71,7 +82,10 @@ export class Pool {
     })
 
   /** Asks these providers at once, and leaves their health as it is. */
-  readonly askEach = (upstreams: ReadonlyArray<Upstream>, request: RpcRequest): Effect.Effect<ReadonlyArray<UpstreamReply>> =>
+  readonly askEach = (
+    upstreams: ReadonlyArray<Upstream>,
+    request: RpcRequest
+  ): Effect.Effect<ReadonlyArray<UpstreamReply>> =>
     Effect.forEach(
       upstreams,
       (upstream) => Effect.map(upstream.send(request), (reply) => ({ upstream, reply })),
@@ -145,7 +159,11 @@ export class Pool {
     const first = () => this.upstreams.find(({ isUp }) => isUp)
     const asked = new Map(this.upstreams.map((upstream) => [upstream, upstream.checks]))
     yield* this.survey.refresh(first())
-    for (let upstream = first(); upstream !== undefined && upstream.checks === asked.get(upstream); upstream = first()) {
+    for (
+      let upstream = first();
+      upstream !== undefined && upstream.checks === asked.get(upstream);
+      upstream = first()
+    ) {
       yield* this.survey.check([upstream])
     }
     if (first() === undefined) yield* this.survey.lastResort(began)

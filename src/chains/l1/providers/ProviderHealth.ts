@@ -62,7 +62,10 @@ export class Health {
     return now < (this.#faults.get(kind)?.retryAt ?? now)
   }
 
-  /** For how long the provider has failed in one of these kinds of request, or in any. A fault ends with its last back-off. */
+  /**
+   * For how long the provider has failed in one of these kinds of request, or in any. A fault ends with its last
+   * back-off.
+   */
   failingFor(now: number, kinds?: ReadonlyArray<string>): number {
     const faults = this.#unusual(now).filter((fault) => kinds?.some((kind) => this.#faults.get(kind) === fault) ?? true)
     return Math.max(0, ...faults.map(({ retryAt, since }) => Math.min(now, retryAt) - since))

@@ -43,7 +43,9 @@ export class Survey {
   /** Asks these providers for their newest blocks, and judges them. */
   readonly check = (upstreams: ReadonlyArray<Upstream>): Effect.Effect<void> =>
     Effect.gen({ self: this }, function*() {
-      const oneIsUp = Latch.makeUnsafe(this.#upstreams.some((upstream) => upstream.isUp && !upstreams.includes(upstream)))
+      const oneIsUp = Latch.makeUnsafe(
+        this.#upstreams.some((upstream) => upstream.isUp && !upstreams.includes(upstream))
+      )
       const patience = Effect.andThen(oneIsUp.await, Effect.sleep(shortWait))
       const read = (upstream: Upstream) => {
         return Effect.tap(upstream.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
@@ -51,7 +53,8 @@ export class Survey {
       const failures = yield* Effect.forEach(upstreams, read, { concurrency: "unbounded" })
       const now = yield* uptime
       const others = this.#upstreams.filter(({ otherChain }) => otherChain === undefined)
-      for (const [i, upstream] of upstreams.entries()) yield* upstream.recordCheck(failures[i] ?? lagOf(upstream, others, now))
+      for (const [i, upstream] of upstreams.entries())
+        yield* upstream.recordCheck(failures[i] ?? lagOf(upstream, others, now))
       yield* Effect.forEach(upstreams, ({ repeatFailed }) => repeatFailed, { concurrency: "unbounded", discard: true })
     })
 

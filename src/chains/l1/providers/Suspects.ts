@@ -2,8 +2,8 @@
  * Finds the provider whose logs the contracts' state refutes, and rests it.
  *
  * The first refutation convicts nobody, because the logs came from several providers, and an omission may have passed.
- * It begins a probation: each request is then answered by one provider alone. If that reading is refuted too, its provider
- * rests, and the next one is tried.
+ * It begins a probation: each request is then answered by one provider alone. If that reading is refuted too, its
+ * provider rests, and the next one is tried.
  *
  * Example: of the providers A and B, A invents a revert. The view reads again, from A alone, and is refuted again. So A
  * rests, and the view reads from B. If B is refuted as well, the two take turns, because one of them must be asked.

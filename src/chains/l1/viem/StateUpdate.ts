@@ -35,7 +35,12 @@ export const takesProofs = (
 
 const turnAt = (client: PublicClient, address: Address, blockTag: BlockTag): Effect.Effect<Turn, L1Unavailable> =>
   ask("StateUpdate.turn", async () => {
-    const [inFallback, index, holder, endsAt] = await client.readContract({ abi, address, functionName: "turn", blockTag })
+    const [inFallback, index, holder, endsAt] = await client.readContract({
+      abi,
+      address,
+      functionName: "turn",
+      blockTag
+    })
     return {
       inFallback,
       index: Count.make(Number(index)),

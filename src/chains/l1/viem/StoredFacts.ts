@@ -113,12 +113,16 @@ export const makeFacts = (options: FactsOptions): Required<Pick<L1["Service"], "
   const reader = new FactsReader(options)
   return {
     factsAt: ({ number }, question) =>
-      ask(`the contracts' state at block ${number}`, () =>
-        reader.read(crossChecked, BigInt(number), question).catch((error: unknown) => {
-          // The view goes on while a second provider is missing. Payments and final reverts wait for it.
-          if (!(unansweredIn(error) instanceof SecondProviderMissing)) throw error
-          return reader.read(client, BigInt(number), question)
-        })),
-    generationAt: (block) => ask("CheckpointRegistry.generation", () => Getters.readOne(crossChecked, block, generation))
+      ask(
+        `the contracts' state at block ${number}`,
+        () =>
+          reader.read(crossChecked, BigInt(number), question).catch((error: unknown) => {
+            // The view goes on while a second provider is missing. Payments and final reverts wait for it.
+            if (!(unansweredIn(error) instanceof SecondProviderMissing)) throw error
+            return reader.read(client, BigInt(number), question)
+          })
+      ),
+    generationAt: (block) =>
+      ask("CheckpointRegistry.generation", () => Getters.readOne(crossChecked, block, generation))
   }
 }

@@ -51,7 +51,8 @@ export const makeVault = (
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
   const { creditOf, payeeOf, reputationOf } = vaultGetters(options)
   return {
-    creditOf: (account) => ask("RewardVault.creditOf", async () => Wei.make(await readOne(crossChecked, "latest", creditOf(account)))),
+    creditOf: (account) =>
+      ask("RewardVault.creditOf", async () => Wei.make(await readOne(crossChecked, "latest", creditOf(account)))),
     owedAt: (block) => ask("RewardVault.debtOf", () => readOwed(client, options, options.account, BigInt(block))),
     payee: ask("RewardVault.payoutOf", () => readOne(client, "latest", payeeOf(options.account))),
     reputationOf: (account) => ask("RewardVault.reputationOf", () => readOne(client, "latest", reputationOf(account))),

@@ -12,7 +12,14 @@
  * falsely reports a verifier as disabled, or hides such a report while the program runs.
  */
 import type { BlockNumber } from "../../../domain/Amount.ts"
-import { type Books, compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
+import {
+  type Books,
+  compareBalances,
+  compareEther,
+  type Difference,
+  explainDifference,
+  type VaultBalances
+} from "../../../domain/contracts/Audit.ts"
 import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import { decayedMultiplier } from "../../../domain/fees/FeeSignal.ts"
 import { signalOne } from "../../../domain/Block.ts"
@@ -79,7 +86,8 @@ export const isClean = ({ balances, contradictions, uncertified }: Findings): bo
 
 /** The gravest finding, as a sentence. */
 export const explain = ({ balances, contradictions, uncertified }: Findings): string =>
-  contradictions[0] ?? balances.map(explainDifference)[0] ?? `the certificate of checkpoint ${uncertified[0]} is invalid`
+  contradictions[0] ?? balances.map(explainDifference)[0] ??
+    `the certificate of checkpoint ${uncertified[0]} is invalid`
 
 type Row = readonly [subject: string, stored: unknown, logged: unknown]
 
@@ -115,13 +123,17 @@ const successorText = (successor: RollupState["successor"]): string => {
 }
 
 const lineText = (bookings: ReadonlyArray<Booking>, length: number): string => {
-  const first = bookings.slice(0, comparedBookings).map(({ deputy, lastBlock, leader }) => `${leader} and ${deputy} to ${lastBlock}`)
+  const first = bookings.slice(0, comparedBookings).map(({ deputy, lastBlock, leader }) =>
+    `${leader} and ${deputy} to ${lastBlock}`
+  )
   return length === 0 ? "empty" : `${length} long (${first.join(", ")})`
 }
 
 /** Without a verifier, bookings have no effect. A wind-down even names those of its predecessor. */
 const lineRows = ({ bookings = [] }: RollupState, { line, switchedOn }: Facts): ReadonlyArray<Row> =>
-  switchedOn.length === 0 ? [] : [["the line of bookings", lineText(line.page, line.length), lineText(bookings, bookings.length)]]
+  switchedOn.length === 0
+    ? []
+    : [["the line of bookings", lineText(line.page, line.length), lineText(bookings, bookings.length)]]
 
 const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   const { behind, beyond, counts, provers, tip } = state

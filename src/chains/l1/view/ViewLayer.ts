@@ -33,4 +33,5 @@ export const layerL1 = (
 export const layerView = (
   contracts: RollupContracts,
   account?: LocalAccount
-): Layer.Layer<RollupView | L1 | L1Client> => RollupView.layer.pipe(Layer.provideMerge(layerL1(contracts, account)), Layer.provide(givenOrOwnAlarms))
+): Layer.Layer<RollupView | L1 | L1Client> =>
+  RollupView.layer.pipe(Layer.provideMerge(layerL1(contracts, account)), Layer.provide(givenOrOwnAlarms))

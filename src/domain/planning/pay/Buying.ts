@@ -85,7 +85,9 @@ const compared = 3
 const lower = (one: bigint, other: bigint): bigint => one < other ? one : other
 const higher = (one: bigint, other: bigint): bigint => one > other ? one : other
 
-/** The least that a proof should cost. A service charges a fixed part, so a smaller block is no cheaper for each gas. */
+/**
+ * The least that a proof should cost. A service charges a fixed part, so a smaller block is no cheaper for each gas.
+ */
 export const leastCost = ({ asked }: Prices, { block, gas, kind }: Product): bigint => {
   const recent = asked.filter((price) => price.kind === kind && price.age < forgottenAfter)
   const own = kind === "block" ? recent.find((price) => price.block === block) : undefined
@@ -93,7 +95,8 @@ export const leastCost = ({ asked }: Prices, { block, gas, kind }: Product): big
   return own?.cost ?? (guesses.length === 0 ? 0n : guesses.reduce(lower))
 }
 
-const scaledUp = (price: AskedPrice, gas: bigint): bigint => gas > price.gas && price.gas > 0n ? price.cost * gas / price.gas : price.cost
+const scaledUp = (price: AskedPrice, gas: bigint): bigint =>
+  gas > price.gas && price.gas > 0n ? price.cost * gas / price.gas : price.cost
 
 /** What the newest proof of a kind has cost, or more for a larger block. Undefined if there was none. */
 export const usualCost = ({ asked }: Prices, kind: string, gas = 0n): bigint | undefined => {
@@ -103,15 +106,24 @@ export const usualCost = ({ asked }: Prices, kind: string, gas = 0n): bigint | u
 
 /** What the command has last asked for this very block. */
 export const quoteOf = ({ asked }: Prices, { block, gas, kind }: Product): bigint | undefined =>
-  kind === "block" ? asked.find((price) => price.kind === kind && price.block === block && price.gas === gas)?.cost : undefined
+  kind === "block"
+    ? asked.find((price) => price.kind === kind && price.block === block && price.gas === gas)?.cost
+    : undefined
 
-/** What to set aside for a proof: the day's median price, unless prices have just risen. Undefined if there was none. */
+/**
+ * What to set aside for a proof: the day's median price, unless prices have just risen. Undefined if there was none.
+ */
 export const likelyCosts = (prices: Prices): (product: Product) => bigint | undefined => {
   const rate = ({ cost, gas }: AskedPrice): number => Number(cost) / Number(gas + 1n)
-  const byKind = Map.groupBy(prices.asked.filter(({ age }) => age < day).sort((a, b) => rate(a) - rate(b)), ({ kind }) => kind)
+  const byKind = Map.groupBy(
+    prices.asked.filter(({ age }) => age < day).sort((a, b) => rate(a) - rate(b)),
+    ({ kind }) => kind
+  )
   return (product) => {
     const known = byKind.get(product.kind)
-    return known && (quoteOf(prices, product) ?? higher(scaledUp(known[(known.length - 1) >> 1]!, product.gas), leastCost(prices, product)))
+    return known &&
+      (quoteOf(prices, product) ??
+        higher(scaledUp(known[(known.length - 1) >> 1]!, product.gas), leastCost(prices, product)))
   }
 }
 
@@ -130,7 +142,8 @@ export const budgetLacks = (prices: Prices): { readonly cost: bigint; readonly l
 }
 
 /** The last block of the newest proof for L1 that a command has asked to buy. */
-export const lastOrdered = ({ asked }: Prices): number | undefined => asked.find(({ kind }) => kind === "submission")?.block
+export const lastOrdered = ({ asked }: Prices): number | undefined =>
+  asked.find(({ kind }) => kind === "submission")?.block
 
 /** The least that it should cost to turn some proofs into one for L1. */
 export const leastAssembly = (prices: Prices, pieces: number): bigint => {

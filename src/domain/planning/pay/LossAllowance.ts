@@ -13,7 +13,8 @@ import { ether } from "../../Ether.ts"
 export const LossAllowance = Schema.Struct({ left: Schema.BigIntFromString, daily: Schema.BigIntFromString })
 export type LossAllowance = typeof LossAllowance.Type
 
-export const explainAllowance = ({ daily, left }: LossAllowance): string => `${ether(left)} of ${ether(daily)} is left for proofs at a loss`
+export const explainAllowance = ({ daily, left }: LossAllowance): string =>
+  `${ether(left)} of ${ether(daily)} is left for proofs at a loss`
 
 /** What has not refilled yet, at a time in milliseconds. */
 export const Drawn = Schema.Struct({ amount: Schema.BigIntFromString, at: Schema.Finite })
@@ -45,4 +46,5 @@ export const usualAllowance = (
   price: { readonly floor: bigint; readonly target: bigint },
   blockTime: number,
   reservationPrice: bigint
-): bigint => (reservationPrice || price.floor) * price.target * BigInt(Math.ceil(4 * 3_600_000 / Math.max(blockTime, 1)))
+): bigint =>
+  (reservationPrice || price.floor) * price.target * BigInt(Math.ceil(4 * 3_600_000 / Math.max(blockTime, 1)))

@@ -148,7 +148,10 @@ const dayAt = (options: OutlookOptions, fees: ReadonlyArray<bigint>): Day => {
 
   // The holder of a turn earns only for the blocks of others, and uses the turn only if that pays (RW-4).
   const { window, workers } = options.turn ?? { window: Infinity, workers: 1 }
-  const speed = { hosts: [{ workers, pace: proofTime * workers }], assembly: proofTime * workers * (work - 1) * update.blocks }
+  const speed = {
+    hosts: [{ workers, pace: proofTime * workers }],
+    assembly: proofTime * workers * (work - 1) * update.blocks
+  }
   const ofOthers = otherProvers === 0 ? 0 : hasLedRuns ? 1 : 1 - blocks * blockTime / day
   const foreign = Math.min(ofOthers, blocksThatFit(speed, window) / update.blocks)
   const turnCost = update.gasCost / BigInt(update.blocks) + times(costPerProof, work - 1 + foreign)
@@ -170,7 +173,8 @@ const dayAt = (options: OutlookOptions, fees: ReadonlyArray<bigint>): Day => {
   return { blocks: Math.round(blocks), earnings, gas, proving, profit, offersLowTip: paid < update.gasCost }
 }
 
-export const earnedIn = ({ earnings }: Pick<Day, "earnings">): bigint => Object.values(earnings).reduce((sum, each) => sum + each)
+export const earnedIn = ({ earnings }: Pick<Day, "earnings">): bigint =>
+  Object.values(earnings).reduce((sum, each) => sum + each)
 
 /** The lowest price that has a property which all higher ones have, too. */
 const lowestPrice = (holds: (price: bigint) => boolean): bigint => {

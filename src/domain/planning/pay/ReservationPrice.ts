@@ -1,5 +1,6 @@
 /**
- * Decides whether proving a block pays at the operator's reservation price (OC-3). Pure: the tree planner acts on the result.
+ * Decides whether proving a block pays at the operator's reservation price (OC-3). Pure: the tree planner acts on the
+ * result.
  */
 import { type BlockNumber, cappedWei, type ProverGas, type ProverPrice, Wei } from "../../Amount.ts"
 import { topUpDue } from "../../contracts/MarketRules.ts"
@@ -45,7 +46,9 @@ export interface PassedOver {
 /** What proving a block would lose. */
 export const lossOf = (block: PassedOver | undefined): bigint => block === undefined ? 0n : block.asked - block.pays
 
-/** The part of a block's bonus that the reserve has. The blocks before it are paid first, and their bonus is no smaller. */
+/**
+ * The part of a block's bonus that the reserve has. The blocks before it are paid first, and their bonus is no smaller.
+ */
 const coveredBonus = (number: BlockNumber, bonus: bigint, { reserve }: WorkPolicy): bigint => {
   if (reserve === undefined) return bonus
   const left = reserve.amount - bonus * BigInt(Math.max(number - reserve.tip - 1, 0))
@@ -79,7 +82,8 @@ export const leafPay = (block: PricedBlock, age: bigint | undefined, policy: Wor
 }
 
 /** What a block would add to the pay for merges. */
-export const mergePay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => splitOf(block, age, policy).merge
+export const mergePay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei =>
+  splitOf(block, age, policy).merge
 
 /** Returns the block with its pay and its price if the pay is too low, and undefined otherwise. */
 export const passesOver = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PassedOver | undefined => {

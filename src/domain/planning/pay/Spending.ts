@@ -85,13 +85,18 @@ export class Spending {
   whyNotBuy(atom: Atom): Reason | undefined {
     const { blocksPerUpdate, earnings, gap, maxHeaders, maxLeaves, prices, tip, workers } = this.#facts
     // A merge does not name its prover, so its distance counts.
-    const waitingAfter = (number: number): number => atom.kind === "merge" ? atom.from - number : this.#totalTo(atom.from).own - this.#totalTo(number).own
+    const waitingAfter = (number: number): number =>
+      atom.kind === "merge" ? atom.from - number : this.#totalTo(atom.from).own - this.#totalTo(number).own
     // A strategy may begin with the newest block. Only the next round of blocks is needed to free the later proofs.
     const isFarBlock = atom.kind === "block" && atom.to >= gap + workers
     const stranded = isFarBlock ? this.#stranded ??= this.#facts.ownAfter(gap) : waitingAfter(gap - 1)
     if (stranded >= blocksPerUpdate + workers) return { _tag: "BeyondStop", block: gap }
     if (waitingAfter(tip) >= 2 * maxLeaves + workers) return { _tag: "BeyondStop", block: tip + 1 }
-    const why = whyNotBuy(this.#funds, leastCost(prices, this.#productOf(atom.kind, atom.to)), this.allowanceFor(atom).worth)
+    const why = whyNotBuy(
+      this.#funds,
+      leastCost(prices, this.#productOf(atom.kind, atom.to)),
+      this.allowanceFor(atom).worth
+    )
     // Work at the tip needs no earlier proof. It also finds out when prices have fallen.
     if (why !== undefined || atom.from === tip) return why && { _tag: "NotBought", why }
     const { cost } = this.#totalTo(Math.max(atom.to, (earnings.checkpointOf(atom.to)?.number ?? 0) - maxHeaders))
@@ -133,11 +138,15 @@ export class Spending {
     return losses.affords(to, quote - earnings.worthOf(atom)) ? cover : new Map()
   }
 
-  /** This node's pay for each block of a step, net of the remaining costs. Provers share an open block's profit, and not its loss. */
+  /**
+   * This node's pay for each block of a step, net of the remaining costs. Provers share an open block's profit, and not
+   * its loss.
+   */
   #gainsOf(step: Step): ReadonlyArray<readonly [number, bigint]> {
     const { earnings, provers } = this.#facts
     const cost = this.#costOf(step)
-    if (step.state !== "open") return [[step.to, -cost], ...step.own.map((own) => [own, earnings.unpledgedPay(own)] as const)]
+    if (step.state !== "open")
+      return [[step.to, -cost], ...step.own.map((own) => [own, earnings.unpledgedPay(own)] as const)]
     const gain = earnings.unpledgedPay(step.to) - cost
     return [[step.to, gain > 0n ? gain / BigInt(provers) : gain]]
   }
@@ -155,7 +164,10 @@ export class Spending {
     return totals[Math.max(number - tip, 0)]!
   }
 
-  /** A step's block, and the merge or the proof for L1 that it adds. Running work counts, because it may not be paid for yet. */
+  /**
+   * A step's block, and the merge or the proof for L1 that it adds. Running work counts, because it may not be paid for
+   * yet.
+   */
   #costOf({ from, state, to }: Step): bigint {
     const { blocksPerUpdate, earnings, hasProven, merges, tip } = this.#facts
     const priceOf = (kind: string): bigint | undefined => this.#likely(this.#productOf(kind, to))

@@ -27,7 +27,9 @@ export interface Claim {
   readonly since: number
   /** When it expires, unless the peer repeats it. */
   readonly expiresAt: number
-  /** When its proof should come. That may have passed, if it is too early to tell a hard block from a stalled prover. */
+  /**
+   * When its proof should come. That may have passed, if it is too early to tell a hard block from a stalled prover.
+   */
   readonly endsAt: number
   readonly overdueAt: number
   /** The rank of the prover that should help, from 0 on. Undefined until the claim is overdue. */
@@ -66,7 +68,8 @@ export class Claims {
     this.#claimed.set(key, claimed)
     claimed.peers.add(peer)
     claimed.since = Math.min(claimed.since, since)
-    if (claimed.holder && now - claimed.since >= after.stalled * this.#due(range, claimed.holder)) claimed.isProbed = true
+    if (claimed.holder && now - claimed.since >= after.stalled * this.#due(range, claimed.holder))
+      claimed.isProbed = true
   }
 
   /** The believed claims on an atom, oldest first. */
@@ -91,9 +94,9 @@ export class Claims {
   }
 
   /**
-   * The time until a running claim should end, negative if it is late. A stranger may be any number of times slower. So it is
-   * not counted on once this node would have finished a usual block. Otherwise the first update after a restart would wait
-   * for the slowest prover.
+   * The time until a running claim should end, negative if it is late. A stranger may be any number of times slower. So
+   * it is not counted on once this node would have finished a usual block. Otherwise the first update after a restart
+   * would wait for the slowest prover.
    */
   restOf(peer: Peer, { range, since }: Announced, now: number): number {
     const elapsed = now - (peer.beganAt(range) ?? since)
@@ -122,7 +125,9 @@ export class Claims {
   /** A peer's credit, less the delays of the claims with which it keeps others off. */
   creditOf(peer: Peer, now: number): number {
     return peer.credit.leftAfter(Array.from(peer.claims.values(), ({ range, since, withdrawnAt = now }) => {
-      return this.#holds(peer, range) ? (withdrawnAt - since - this.#longestFor(range, peer)) / this.#unitOf(peer, range) : 0
+      return this.#holds(peer, range)
+        ? (withdrawnAt - since - this.#longestFor(range, peer)) / this.#unitOf(peer, range)
+        : 0
     }))
   }
 
@@ -130,7 +135,10 @@ export class Claims {
     return this.#claimed.get(atomKey(range))?.peers ?? []
   }
 
-  /** Ends a claim on a block that a rival has proven, which began at `rivalSince`. To be overtaken in time costs nothing. */
+  /**
+   * Ends a claim on a block that a rival has proven, which began at `rivalSince`. To be overtaken in time costs
+   * nothing.
+   */
   beaten(peer: Peer, range: Range, rivalSince: number, now: number): void {
     const { since, withdrawnAt = now } = peer.claims.get(atomKey(range))!
     const wasOvertaken = rivalSince > since + this.#rules.grace
@@ -141,7 +149,10 @@ export class Claims {
     this.lose(peer, range, now)
   }
 
-  /** Ends a claim that came to nothing. Only the grace period is free, or a peer could delay others by feigning a slow line. */
+  /**
+   * Ends a claim that came to nothing. Only the grace period is free, or a peer could delay others by feigning a slow
+   * line.
+   */
   lose(peer: Peer, range: Range, now: number): void {
     const { since, withdrawnAt = now } = peer.claims.get(atomKey(range))!
     const until = Math.min(withdrawnAt + peer.deliveryTime - this.#rules.grace, now)
@@ -170,16 +181,24 @@ export class Claims {
     return this.#paces.paceOf(prover, "shown") * this.#paces.largestSizeOf(this.#taskOf(range))
   }
 
-  /** The time of one unit of credit. A manifest's times count only until enough proofs are timed, because they may be a CPU's. */
+  /**
+   * The time of one unit of credit. A manifest's times count only until enough proofs are timed, because they may be a
+   * CPU's.
+   */
   #unitOf({ prover }: Peer, range: Range, paces = 1): number {
     const { firstGuess } = this.#rules
-    const least = this.#paces.knows(this.#taskOf(range)) ? Math.min(firstGuess, defaultHintRules.firstGuess) : firstGuess
+    const least = this.#paces.knows(this.#taskOf(range))
+      ? Math.min(firstGuess, defaultHintRules.firstGuess)
+      : firstGuess
     return Math.max(paces * this.#paces.paceOf(prover, "shown"), least)
   }
 
   /** The time until a claim is overdue. A large block gets more, as far as the peer's credit goes. */
   #due(range: Range, peer: Peer): number {
     const allowed = Math.max(peer.credit.balance * this.#unitOf(peer, range), this.#rules.firstGuess)
-    return Math.max(this.#unitOf(peer, range, after.overdue), Math.min(after.overdue * this.#longestFor(range, peer), allowed))
+    return Math.max(
+      this.#unitOf(peer, range, after.overdue),
+      Math.min(after.overdue * this.#longestFor(range, peer), allowed)
+    )
   }
 }

@@ -7,8 +7,8 @@
  * the wait. Among the provers that are *in time*, a hash decides (`Rendezvous.ts`).
  *
  * Example: a rig needs 16 s for a block, and each of a farm's eight workers 128 s. Ten blocks wait. The rig gets the
- * first seven, of which it finishes the last after 112 s. It would finish the eighth after 128 s, and so would the farm.
- * The ninth and the tenth go to the farm. Had the farm begun the first block, the rig would overtake it.
+ * first seven, of which it finishes the last after 112 s. It would finish the eighth after 128 s, and so would the
+ * farm. The ninth and the tenth go to the farm. Had the farm begun the first block, the rig would overtake it.
  */
 import type { Atom } from "../Atom.ts"
 import type { Member, Rendezvous } from "./Rendezvous.ts"
@@ -71,7 +71,9 @@ export class Forecast {
     this.#grace = grace
   }
 
-  /** Gives the next task to a prover, and books its worker. Undefined if the task stays with those that have begun it. */
+  /**
+   * Gives the next task to a prover, and books its worker. Undefined if the task stays with those that have begun it.
+   */
   deal(job: Job): Bid | undefined {
     const { atom, rest = Infinity, slack = 0 } = job
     const needed = atom.kind === "block" ? this.#earlier : 0

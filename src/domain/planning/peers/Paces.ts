@@ -1,8 +1,9 @@
 /**
  * Estimates how long a task takes each prover (OC-3). Times are in milliseconds.
  *
- * No prover states its speed, so a false one takes real proofs. A node times its own proofs, and a peer's from the first hint
- * that names the task until the proof arrives. All nodes see the same proofs, so they come to about the same figures.
+ * No prover states its speed, so a false one takes real proofs. A node times its own proofs, and a peer's from the
+ * first hint that names the task until the proof arrives. All nodes see the same proofs, so they come to about the same
+ * figures.
  *
  * Bare times would not compare, because one prover may have had the full blocks, and another the empty ones. So a time
  * is the prover's *pace*, which is its time for a usual block, times the task's *size*. How much the size grows with
@@ -43,7 +44,8 @@ const evidenceKept = 0.95
 /** A peer's transit counts for so long. */
 const transitKept = 3_600_000
 
-const middle = (values: ReadonlyArray<number>): number | undefined => values.toSorted((a, b) => a - b)[(values.length - 1) >> 1]
+const middle = (values: ReadonlyArray<number>): number | undefined =>
+  values.toSorted((a, b) => a - b)[(values.length - 1) >> 1]
 
 export class Paces {
   readonly #samples = new Map<Address, ReadonlyArray<Sample>>()
@@ -96,7 +98,10 @@ export class Paces {
     const samples = this.#samples.get(prover) ?? []
     const paceOf = (some: ReadonlyArray<Sample>) => middle(some.map(({ duration, gas }) => duration / this.sizeOf(gas)))
     const likely = paceOf(samples)
-    const pace = { likely, shown: samples.every(({ isProof }) => isProof) ? likely : paceOf(samples.filter(({ isProof }) => isProof)) }
+    const pace = {
+      likely,
+      shown: samples.every(({ isProof }) => isProof) ? likely : paceOf(samples.filter(({ isProof }) => isProof))
+    }
     this.#paces.set(prover, pace)
     return pace
   }

@@ -83,7 +83,8 @@ export class Peer {
   }
 
   missed(dueAt: number): void {
-    if (this.availability._tag === "Idle" && this.availability.since <= dueAt) this.availability = { _tag: "Unresponsive" }
+    if (this.availability._tag === "Idle" && this.availability.since <= dueAt)
+      this.availability = { _tag: "Unresponsive" }
   }
 
   delivered(range: Range, transit: number): void {

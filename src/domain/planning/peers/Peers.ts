@@ -1,8 +1,9 @@
 /**
- * The provers that share the work (OC-3). It passes their hints and proofs on to `Peer.ts`, `Claims.ts`, `Credit.ts` and `Paces.ts`.
+ * The provers that share the work (OC-3). It passes their hints and proofs on to `Peer.ts`, `Claims.ts`, `Credit.ts`
+ * and `Paces.ts`.
  *
- * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or about
- * how long a proof takes, counts for nothing, because liars would vouch for each other.
+ * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or
+ * about how long a proof takes, counts for nothing, because liars would vouch for each other.
  *
  * A node that starts in a backlog would repeat its peers' work. So if the manifest states over 30 seconds for a proof,
  * the node first listens for up to 15 seconds, until it has heard all registered provers.
@@ -36,7 +37,9 @@ export class Peers {
   #me: Member
   /** Whether this node has delivered a proof. */
   #delivered = false
-  /** The workers that count of a prover without a proof: its share of the backlog, so that a liar leaves no one idle. */
+  /**
+   * The workers that count of a prover without a proof: its share of the backlog, so that a liar leaves no one idle.
+   */
   #newcomers = 1
   /** When time alone next changes who takes part. */
   #nextChange = -Infinity
@@ -80,7 +83,8 @@ export class Peers {
     const named = new Map(hint.atoms.slice(0, peer.believed(this.#newcomers)).map((range) => [atomKey(range), range]))
     for (const [key, claim] of peer.claims) claim.withdrawnAt = named.has(key) ? undefined : claim.withdrawnAt ?? now
     for (const [key, range] of named) {
-      if (!peer.claims.has(key) && this.#atoms.isOpen(range)) this.claims.add(peer, range, Math.min(hint.issuedAt, now), now)
+      if (!peer.claims.has(key) && this.#atoms.isOpen(range))
+        this.claims.add(peer, range, Math.min(hint.issuedAt, now), now)
     }
     this.#foresee(peer, now)
   }
@@ -101,7 +105,8 @@ export class Peers {
       this.#nextChange = now
     }
     const isOvertaken = began !== undefined && since > began + this.#rules.grace
-    if (isOvertaken && now - began > this.claims.expected(range)) this.paces.overtaken(this.#me.prover, task, now - began)
+    if (isOvertaken && now - began > this.claims.expected(range))
+      this.paces.overtaken(this.#me.prover, task, now - began)
     this.#changed = true
     if (peer !== undefined) this.#reward(peer, range, now)
     if (prover !== this.#me.prover) return
@@ -129,8 +134,10 @@ export class Peers {
    */
   merged(range: Range, now: number, began: number | undefined): void {
     const [claim] = this.claims.on(range, now)
-    if (began !== undefined && began <= (claim?.since ?? began)) this.paces.proved(this.#me.prover, "merge", now - began)
-    if (began === undefined && claim !== undefined && claim.turn === undefined) this.paces.proved(claim.prover, "merge", now - claim.since)
+    if (began !== undefined && began <= (claim?.since ?? began))
+      this.paces.proved(this.#me.prover, "merge", now - began)
+    if (began === undefined && claim !== undefined && claim.turn === undefined)
+      this.paces.proved(claim.prover, "merge", now - claim.since)
     for (const peer of this.claims.claimants(range)) this.claims.release(peer, range)
   }
 
@@ -167,14 +174,18 @@ export class Peers {
   /** What the peers work on. */
   get work(): ReadonlyArray<Range & { readonly prover: Address }> {
     return Array.from(this.#peers.values()).flatMap(({ claims, prover }) =>
-      Array.from(claims.values()).flatMap(({ range: { from, to }, withdrawnAt }) => withdrawnAt === undefined ? [{ prover, from, to }] : [])
+      Array.from(claims.values()).flatMap(({ range: { from, to }, withdrawnAt }) =>
+        withdrawnAt === undefined ? [{ prover, from, to }] : []
+      )
     )
   }
 
   /** Whether a peer that is about as fast as this node has an idle worker. */
   get hasIdleEqual(): boolean {
     const slowest = nearEqual * this.paces.paceOf(this.#me.prover)
-    return this.#members.some(({ prover }) => this.#peers.get(prover)?.availability._tag === "Idle" && this.paces.paceOf(prover) <= slowest)
+    return this.#members.some(({ prover }) =>
+      this.#peers.get(prover)?.availability._tag === "Idle" && this.paces.paceOf(prover) <= slowest
+    )
   }
 
   /** Whether a peer's word may stop this node's work. If only this node has proven anything, it may not. */
@@ -182,27 +193,43 @@ export class Peers {
     return !this.#delivered || this.#peers.get(prover)?.credit.trust._tag === "Proven"
   }
 
-  /** When a member's workers are free. A late proof is expected to need as long again. Undefined if it gets no tasks. */
+  /**
+   * When a member's workers are free. A late proof is expected to need as long again. Undefined if it gets no tasks.
+   */
   workersOf({ capacity, prover }: Member, now: number): Workers | undefined {
     const peer = this.#peers.get(prover)!
     if (peer.availability._tag === "Unresponsive") return undefined
     const running = [...peer.claims.values()].filter(({ withdrawnAt }) => withdrawnAt === undefined)
     const waits = running.map((claim) => Math.abs(this.claims.restOf(peer, claim, now)))
     while (waits.length < capacity) waits.push(0)
-    return { prover, capacity, pace: this.paces.paceOf(prover), isTimed: this.paces.has(prover), waits: waits.sort((a, b) => a - b) }
+    return {
+      prover,
+      capacity,
+      pace: this.paces.paceOf(prover),
+      isTimed: this.paces.has(prover),
+      waits: waits.sort((a, b) => a - b)
+    }
   }
 
-  /** The provers that take part, this node first and as its peers see it. The array stays the same one until a member changes. */
+  /**
+   * The provers that take part, this node first and as its peers see it. The array stays the same one until a member
+   * changes.
+   */
   members(now: number): ReadonlyArray<Member> {
     if (!this.#changed) return this.#members
     this.#changed = false
-    const members = [{ prover: this.#me.prover, capacity: Math.min(this.#me.capacity, this.#delivered ? Infinity : this.#newcomers) }]
+    const members = [{
+      prover: this.#me.prover,
+      capacity: Math.min(this.#me.capacity, this.#delivered ? Infinity : this.#newcomers)
+    }]
     for (const peer of this.#peers.values()) {
       const capacity = peer.believed(this.#newcomers)
       if (peer.expiresAt > now && capacity > 0) members.push({ prover: peer.prover, capacity })
     }
     const isSame = members.length === this.#members.length &&
-      members.every(({ capacity, prover }, i) => prover === this.#members[i]!.prover && capacity === this.#members[i]!.capacity)
+      members.every(({ capacity, prover }, i) =>
+        prover === this.#members[i]!.prover && capacity === this.#members[i]!.capacity
+      )
     if (!isSame) this.#members = members
     return this.#members
   }

@@ -1,10 +1,12 @@
 /**
- * Assigns atoms to provers by rendezvous hashing (OC-3). All nodes that know the same provers get the same result, without communication.
+ * Assigns atoms to provers by rendezvous hashing (OC-3). All nodes that know the same provers get the same result,
+ * without communication.
  *
- * Every prover has a score for every atom, from a hash that is weighted by its capacity. Choosing only the highest score would give some
- * provers twice as many atoms as others. So atoms are assigned in rounds with as many atoms as all provers run at once. Each atom in turn
- * goes to the best score among the provers that still have capacity in the round. So shares match capacities exactly, and neighbouring
- * atoms go to different provers. The holder of an atom depends only on its number and the provers, not on what is already done.
+ * Every prover has a score for every atom, from a hash that is weighted by its capacity. Choosing only the highest
+ * score would give some provers twice as many atoms as others. So atoms are assigned in rounds with as many atoms as
+ * all provers run at once. Each atom in turn goes to the best score among the provers that still have capacity in the
+ * round. So shares match capacities exactly, and neighbouring atoms go to different provers. The holder of an atom
+ * depends only on its number and the provers, not on what is already done.
  */
 import type { Address } from "../../Hash.ts"
 import type { Atom } from "../Atom.ts"
@@ -32,8 +34,8 @@ const hash = (prover: Address): number => {
 }
 
 /**
- * The position of an atom. Atoms of each level are assigned in separate rounds, so that no prover gets atoms that depend on each other. A
- * block has level 0. A merge's level tells how many blocks it covers.
+ * The position of an atom. Atoms of each level are assigned in separate rounds, so that no prover gets atoms that
+ * depend on each other. A block has level 0. A merge's level tells how many blocks it covers.
  */
 interface Place {
   readonly level: number
@@ -52,8 +54,12 @@ const placeOf = (atom: Atom): Place => {
 const draw = (proverHash: number, { index, level }: Place): number =>
   (mixed(mixed(mixed(proverHash ^ Math.imul(level, 0x9e3779b9)) ^ index) ^ Math.floor(index / 2 ** 32)) + 0.5) / 2 ** 32
 
-/** Weighted rendezvous hashing: with the scores -w / ln(u), the probability of the best score is proportional to the weight w. */
-const weigh = (proverHash: number, capacity: number, place: Place): number => -capacity / Math.log(draw(proverHash, place))
+/**
+ * Weighted rendezvous hashing: with the scores -w / ln(u), the probability of the best score is proportional to the
+ * weight w.
+ */
+const weigh = (proverHash: number, capacity: number, place: Place): number =>
+  -capacity / Math.log(draw(proverHash, place))
 
 export class Rendezvous {
   readonly members: ReadonlyArray<Member>
@@ -92,7 +98,9 @@ export class Rendezvous {
     const holding = candidates.find((candidate) => memberOf(candidate).prover === holder)
     if (holding !== undefined) return holding
     const place = placeOf(atom)
-    const scores = candidates.map(memberOf).map(({ capacity, prover }) => weigh(this.#hashes.get(prover)!, capacity, place))
+    const scores = candidates.map(memberOf).map(({ capacity, prover }) =>
+      weigh(this.#hashes.get(prover)!, capacity, place)
+    )
     return candidates[scores.indexOf(Math.max(...scores))]!
   }
 
@@ -118,7 +126,10 @@ export class Rendezvous {
 
 const roundsKept = 1_024
 
-/** How many of some provers have priority over one of them for an atom that its holder does not take. The holder itself does not count. */
+/**
+ * How many of some provers have priority over one of them for an atom that its holder does not take. The holder itself
+ * does not count.
+ */
 export const comeBefore = (prover: Address, atom: Atom, among: ReadonlyArray<Member>, holder: Address): number => {
   const place = placeOf(atom)
   const score = (member: Member) => weigh(hash(member.prover), member.capacity, place)
@@ -140,8 +151,9 @@ export interface Work {
 }
 
 /**
- * Whether the first of two provers that work on the same atom continues. The one that started clearly earlier continues; within the grace
- * period, a hash decides. Both provers get the same result, and of any number of provers exactly one continues.
+ * Whether the first of two provers that work on the same atom continues. The one that started clearly earlier
+ * continues; within the grace period, a hash decides. Both provers get the same result, and of any number of provers
+ * exactly one continues.
  */
 export const goesOn = (atom: Atom, first: Work, second: Work, grace: number): boolean => {
   const rank = ({ prover, since }: Work) => since - grace * draw(hash(prover), placeOf(atom))

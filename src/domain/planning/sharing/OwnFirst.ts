@@ -30,7 +30,9 @@ export function* ownFirst<P extends Piece>(
   const { claims, now } = situation
   const isOwn = (atom: Atom): boolean => own.has(atom, now) && (claims(atom).length === 0 || own.insistsOn(atom, now))
   const merges = Iterable.filter(situation.atoms(), (atom) => atom.kind === "merge" && isOwn(atom))
-  const open = [...merges, ...Iterable.take(Iterable.filter(work.blocks(), isOwn), mostListed)].sort((a, b) => a.to - b.to)
+  const open = [...merges, ...Iterable.take(Iterable.filter(work.blocks(), isOwn), mostListed)].sort((a, b) =>
+    a.to - b.to
+  )
   const listed = new Set(open.map(atomKey))
   const decided = (atom: Atom<P>): Decision<P> => {
     const obstacle = situation.obstacle(atom)

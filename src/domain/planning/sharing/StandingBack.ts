@@ -85,7 +85,9 @@ const nextRetest = ({ retest, wasShared }: StandingBack, update: PaidUpdate, now
   if (now < retest.at && update.isShared && !wasShared) return { ...retest, at: retest.pausedAt + pauses.first }
   if (now < retest.at) return retest
   const replaced = retest.replaced + update.proofs
-  return replaced < retestProofs ? { ...retest, replaced } : retestAfter(Math.min(2 * retest.pause, pauses.longest), now)
+  return replaced < retestProofs
+    ? { ...retest, replaced }
+    : retestAfter(Math.min(2 * retest.pause, pauses.longest), now)
 }
 
 const whileStandingBack = (before: StandingBack, update: PaidUpdate, now: number): Participation =>
@@ -97,14 +99,17 @@ const whileStandingBack = (before: StandingBack, update: PaidUpdate, now: number
   }
 
 export const afterUpdate = (participation: Participation, update: PaidUpdate, now: number): Participation =>
-  participation._tag === "Proving" ? whileProving(participation, update, now) : whileStandingBack(participation, update, now)
+  participation._tag === "Proving"
+    ? whileProving(participation, update, now)
+    : whileStandingBack(participation, update, now)
 
 /**
  * The longest time for which a node leaves a block to others: two thirds of `targetLag`, or half of `idleFallback` if
  * that is less. So it ends before blocks are late or turns begin.
  */
-export const longestWaitOf = ({ idleFallback, targetLag }: Pick<ProtocolParameters, "idleFallback" | "targetLag">): number =>
-  Math.floor(1_000 * Math.min(2 * targetLag / 3, idleFallback / 2))
+export const longestWaitOf = (
+  { idleFallback, targetLag }: Pick<ProtocolParameters, "idleFallback" | "targetLag">
+): number => Math.floor(1_000 * Math.min(2 * targetLag / 3, idleFallback / 2))
 
 /**
  * The time at which the node proves again, unless an update comes first. Undefined if it proves now.

@@ -35,13 +35,16 @@ export class ShareCount {
 /**
  * The pace of a prover that is clearly faster than this node. It is 0 until the node has shown any pace itself.
  *
- * @param keepsUp whether it has proven an even part of the waiting blocks. Without that, new buyers would all wait for each other.
+ * @param keepsUp whether it has proven an even part of the waiting blocks. Without that, new buyers would all wait for
+ *   each other.
  */
 export const fasterPace = (share: WorkShare | undefined, keepsUp: boolean): number | undefined =>
   share?.slow?.fastest ?? ((share === undefined ? keepsUp : share.proved > 0) ? undefined : 0)
 
 export const explainShare = ({ blocks, proved }: WorkShare, unit: Unit): string =>
-  `expect about ${Math.round(100 * proved / blocks)} % of the ${unit.many}: this node proved ${proved} of the last ${blocks}`
+  `expect about ${
+    Math.round(100 * proved / blocks)
+  } % of the ${unit.many}: this node proved ${proved} of the last ${blocks}`
 
 /** The pace of a node that is always overtaken is only a guess. */
 export const explainSlowness = ({ fastest, pace }: NonNullable<WorkShare["slow"]>, unit: Unit): string =>

@@ -1,7 +1,14 @@
 /**
  * Which provers of a network stand back. The node's own rule decides.
  */
-import { afterUpdate, longestWaitOf, type PaidUpdate, proving, type Participation, standsBackUntil } from "../../../domain/planning/sharing/StandingBack.ts"
+import {
+  afterUpdate,
+  longestWaitOf,
+  type PaidUpdate,
+  proving,
+  type Participation,
+  standsBackUntil
+} from "../../../domain/planning/sharing/StandingBack.ts"
 import type { Market } from "../Market.ts"
 import type { Prover } from "./PureProver.ts"
 

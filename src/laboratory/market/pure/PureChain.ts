@@ -17,7 +17,14 @@ import { depositDue } from "../../../domain/fees/FundDeposit.ts"
 import { usualMarket } from "../../../domain/fees/Liveness.ts"
 import { depositRules } from "../../../domain/fees/RefundSizing.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
-import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
+import {
+  type Address,
+  type BlockHash,
+  type CheckpointId,
+  StateRoot,
+  toHex32,
+  zeroAddress
+} from "../../../domain/Hash.ts"
 import { type Miss, missesAfter } from "../../../domain/settling/Booking.ts"
 import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
 import type { Books } from "../Books.ts"

@@ -125,7 +125,8 @@ export class Prover {
 
   /** Cancels a low offer that a rival's update has made useless. */
   cancelLowOffer(): void {
-    if (this.#lowOfferAt !== undefined) this.#books.post(this.address, "gas", this.#chain.second, this.#chain.costOf(emptyGas))
+    if (this.#lowOfferAt !== undefined)
+      this.#books.post(this.address, "gas", this.#chain.second, this.#chain.costOf(emptyGas))
     this.#lowOfferAt = undefined
   }
 

@@ -30,7 +30,13 @@ export const Hex = ({ kind, value }: { readonly kind: "address" | "prover" | "tx
   // The button stays, so that the keyboard keeps its place.
   const short = kind === "prover" ? proverName(value) : shortAddress(value)
   return (
-    <button type="button" class={isOpen.value ? "hex whole" : "hex"} title={value} aria-expanded={isOpen.value} onClick={open}>
+    <button
+      type="button"
+      class={isOpen.value ? "hex whole" : "hex"}
+      title={value}
+      aria-expanded={isOpen.value}
+      onClick={open}
+    >
       {isOpen.value ? value : short}
     </button>
   )

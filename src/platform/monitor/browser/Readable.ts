@@ -2,7 +2,12 @@
  * Numbers, times and names as people read them.
  */
 
-const time = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" })
+const time = new Intl.DateTimeFormat(undefined, {
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hourCycle: "h23"
+})
 const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" })
 
 /** The time of day, with the date if that is not today's. */
@@ -15,7 +20,8 @@ export const clockTime = (at: number): string => {
 export const countdown = (milliseconds: number): string => {
   const seconds = Math.ceil(milliseconds / 1_000)
   const parts = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60, seconds % 60]
-  return (parts[0] === 0 ? parts.slice(1) : parts).map((part, i) => i === 0 ? `${part}` : `${part}`.padStart(2, "0")).join(":")
+  return (parts[0] === 0 ? parts.slice(1) : parts).map((part, i) => i === 0 ? `${part}` : `${part}`.padStart(2, "0"))
+    .join(":")
 }
 
 const large = new Intl.NumberFormat(undefined, { notation: "compact", maximumSignificantDigits: 3 })
@@ -25,7 +31,8 @@ const grouped = new Intl.NumberFormat(undefined)
 export const short = (amount: string | number): string => large.format(Number(amount))
 
 /** A number with all of its digits, in groups. */
-export const whole = (amount: string | number): string => grouped.format(typeof amount === "string" ? BigInt(amount) : amount)
+export const whole = (amount: string | number): string =>
+  grouped.format(typeof amount === "string" ? BigInt(amount) : amount)
 
 /** An address in short. */
 export const shortAddress = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`

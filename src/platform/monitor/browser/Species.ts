@@ -1,5 +1,6 @@
 /**
- * Each prover is a species of tree, with a shape and a colour of its own. No two of the first 42 provers have both in common.
+ * Each prover is a species of tree, with a shape and a colour of its own. No two of the first 42 provers have both in
+ * common.
  */
 import { devnetIndex } from "../../../domain/DevnetNames.ts"
 
@@ -24,8 +25,9 @@ export interface Species {
 const known = new Map<string, Species>()
 
 /**
- * The species of a prover. It stays the same while the page is open. Species go by arrival, because a hash of the address
- * would often give two of a few provers one colour. A devnet's provers have the last ones, so that all its pages agree.
+ * The species of a prover. It stays the same while the page is open. Species go by arrival, because a hash of the
+ * address would often give two of a few provers one colour. A devnet's provers have the last ones, so that all its
+ * pages agree.
  */
 export const speciesOf = (prover: string): Species => {
   const found = known.get(prover)

@@ -1,6 +1,7 @@
 /**
- * A ceremony: several people make the keys for real money together. The file goes from one to the next; each checks everything before it
- * and adds a secret that only this person could know. Proofs can be forged only if all of them kept their secrets and put them together.
+ * A ceremony: several people make the keys for real money together. The file goes from one to the next; each checks
+ * everything before it and adds a secret that only this person could know. Proofs can be forged only if all of them
+ * kept their secrets and put them together.
  */
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
@@ -58,7 +59,9 @@ const newFolder = (scratch: string, name: string) =>
 
 /** Writes the next ceremony file in one piece, with the keys in `folder`. */
 const save = Effect.fnUntraced(function*(
-  record: Omit<CeremonyRecord, "circuits"> & { readonly circuits: { readonly [Name in CircuitName]: Omit<CeremonyRecord["circuits"][Name], "provingKey"> } },
+  record: Omit<CeremonyRecord, "circuits"> & {
+    readonly circuits: { readonly [Name in CircuitName]: Omit<CeremonyRecord["circuits"][Name], "provingKey"> }
+  },
   { folder, output }: { readonly folder: string; readonly output: string }
 ) {
   return yield* fileStep(`writing ${output}`, async () => {
@@ -69,7 +72,10 @@ const save = Effect.fnUntraced(function*(
     const { ancestry, block } = record.circuits
     const complete: CeremonyRecord = {
       ...record,
-      circuits: { block: { ...block, provingKey: await provingKey("block") }, ancestry: { ...ancestry, provingKey: await provingKey("ancestry") } }
+      circuits: {
+        block: { ...block, provingKey: await provingKey("block") },
+        ancestry: { ...ancestry, provingKey: await provingKey("ancestry") }
+      }
     }
     const packed = path.join(folder, "packed")
     await packCeremony(packed, complete, folder)
@@ -96,7 +102,10 @@ export const start = Effect.fn("Ceremony.start")(
   function*(
     { beacon, contributors, onProgress, otherPowersOfTau, output, parameters, ptau }: StartOptions
   ): Effect.fn.Return<CeremonyRecord, CeremonyError | PlanUnusable, Scope.Scope> {
-    const ceremony = yield* decodePlan({ contributors: contributors.map((name) => ({ name })), beacon: { source: beacon } }).pipe(
+    const ceremony = yield* decodePlan({
+      contributors: contributors.map((name) => ({ name })),
+      beacon: { source: beacon }
+    }).pipe(
       Effect.mapError(({ message }) => new PlanUnusable({ reason: message.replace(/\s*\n\s*/g, " ") }))
     )
     const progress = countSteps(6, onProgress)
@@ -105,11 +114,18 @@ export const start = Effect.fn("Ceremony.start")(
     const compiled = yield* compileBoth(parameters, progress)
     progress.begin("checking the powers of tau")
     const powersOfTau = yield* identifyPowersOfTau(ptau, Math.max(powerOf(compiled.block), powerOf(compiled.ancestry)))
-    if (powersOfTau.published === undefined && !otherPowersOfTau) return yield* new PowersOfTauUnpublished({ path: ptau, power: powersOfTau.power })
+    if (powersOfTau.published === undefined && !otherPowersOfTau)
+      return yield* new PowersOfTauUnpublished({ path: ptau, power: powersOfTau.power })
     for (const name of circuitNames) {
       const step = `${name}: initial key`
       progress.begin(step)
-      yield* makeInitialKey({ step, r1cs: compiled[name].r1cs, ptau, to: keyIn(folder, name), onMessage: progress.tell })
+      yield* makeInitialKey({
+        step,
+        r1cs: compiled[name].r1cs,
+        ptau,
+        to: keyIn(folder, name),
+        onMessage: progress.tell
+      })
     }
     progress.begin(`writing ${output}`)
     return yield* save(
@@ -118,7 +134,11 @@ export const start = Effect.fn("Ceremony.start")(
         powersOfTau,
         ceremony,
         circuits: {
-          block: { parameters: withoutFolder(parameters).block, r1csSha256: compiled.block.r1csSha256, contributions: [] },
+          block: {
+            parameters: withoutFolder(parameters).block,
+            r1csSha256: compiled.block.r1csSha256,
+            contributions: []
+          },
           ancestry: { parameters: parameters.ancestry, r1csSha256: compiled.ancestry.r1csSha256, contributions: [] }
         }
       },
@@ -130,12 +150,17 @@ export const start = Effect.fn("Ceremony.start")(
 )
 
 /** Refuses a ceremony file, or finished keys, without the contribution of this hash. */
-export const expectContribution = (path: string, contributors: Ceremony["contributors"], contribution: string): Effect.Effect<void, CeremonyFileRefused> =>
+export const expectContribution = (
+  path: string,
+  contributors: Ceremony["contributors"],
+  contribution: string
+): Effect.Effect<void, CeremonyFileRefused> =>
   contributors.some(({ hash }) => hash === contribution) ? Effect.void : Effect.fail(
     new CeremonyFileRefused({
       path,
       reason: `it does not contain the contribution ${contribution}`,
-      remedy: "A later contributor left it out or changed the plan. Tell the others, and go on from the file that the contribution made."
+      remedy:
+        "A later contributor left it out or changed the plan. Tell the others, and go on from the file that the contribution made."
     })
   )
 
@@ -155,16 +180,24 @@ export const check = Effect.fn("Ceremony.check")(
 )
 
 /** Reads the record alone and refuses the file at once if the step is not due. */
-const expectTurn = Effect.fnUntraced(function*(file: string, objection: (record: CeremonyRecord) => readonly [reason: string, remedy: string] | undefined) {
-  const objected = objection(yield* unpackCeremony(file))
-  if (objected !== undefined) return yield* new CeremonyFileRefused({ path: file, reason: objected[0], remedy: objected[1] })
-})
+const expectTurn = Effect.fnUntraced(
+  function*(
+    file: string,
+    objection: (record: CeremonyRecord) => readonly [reason: string, remedy: string] | undefined
+  ) {
+    const objected = objection(yield* unpackCeremony(file))
+    if (objected !== undefined)
+      return yield* new CeremonyFileRefused({ path: file, reason: objected[0], remedy: objected[1] })
+  }
+)
 
 /** Checks the file, applies a step to the keys of both circuits and writes the next file. */
 const advance = Effect.fnUntraced(function*(
   { circuit, file, onProgress, output, ptau }: NextFileOptions,
   name: string,
-  step: (files: { readonly step: string; readonly from: string; readonly to: string }) => Effect.Effect<string, KeySetupFailed>,
+  step: (
+    files: { readonly step: string; readonly from: string; readonly to: string }
+  ) => Effect.Effect<string, KeySetupFailed>,
   proceed: (record: CeremonyRecord) => CeremonyRecord
 ) {
   const progress = countSteps(examination + 3, onProgress)
@@ -175,13 +208,19 @@ const advance = Effect.fnUntraced(function*(
   const extended = Effect.fnUntraced(function*(circuit: CircuitName) {
     const title = `${circuit}: ${name}`
     progress.begin(title)
-    const contribution: Contribution = { name, hash: yield* step({ step: title, from: keyIn(before, circuit), to: keyIn(after, circuit) }) }
+    const contribution: Contribution = {
+      name,
+      hash: yield* step({ step: title, from: keyIn(before, circuit), to: keyIn(after, circuit) })
+    }
     return { contributions: [...record.circuits[circuit].contributions, contribution] }
   })
   const { ancestry, block } = record.circuits
   const next = proceed({
     ...record,
-    circuits: { block: { ...block, ...yield* extended("block") }, ancestry: { ...ancestry, ...yield* extended("ancestry") } }
+    circuits: {
+      block: { ...block, ...yield* extended("block") },
+      ancestry: { ...ancestry, ...yield* extended("ancestry") }
+    }
   })
   progress.begin(`writing ${output}`)
   return yield* save(next, { folder: after, output })
@@ -205,10 +244,19 @@ export const contribute = Effect.fn("Ceremony.contribute")(
       const own = ceremony.contributors.find((each) => each.name === name)
       if (next === name) return undefined
       if (own === undefined)
-        return [`${name} is not among its contributors`, `Give one of these names: ${ceremony.contributors.map((each) => each.name).join(", ")}.`]
+        return [
+          `${name} is not among its contributors`,
+          `Give one of these names: ${ceremony.contributors.map((each) => each.name).join(", ")}.`
+        ]
       if (own.hash !== undefined)
-        return [`${name} has already contributed to it`, next === undefined ? "All have contributed: draw the beacon." : `Send it to ${next}.`]
-      return [`${next} comes before ${name} and has not contributed to it`, `Ask ${next} for the file that ${next}'s contribution made.`]
+        return [
+          `${name} has already contributed to it`,
+          next === undefined ? "All have contributed: draw the beacon." : `Send it to ${next}.`
+        ]
+      return [
+        `${next} comes before ${name} and has not contributed to it`,
+        `Ask ${next} for the file that ${next}'s contribution made.`
+      ]
     })
     return yield* advance(options, name, (files) => contributeTo({ ...files, name, entropy }), (record) => {
       const index = record.ceremony.contributors.findIndex((each) => each.name === name)
@@ -216,7 +264,11 @@ export const contribute = Effect.fn("Ceremony.contribute")(
         ...record,
         ceremony: {
           ...record.ceremony,
-          contributors: record.ceremony.contributors.with(index, { name, ...entry, ...statement === undefined ? {} : { statement } })
+          contributors: record.ceremony.contributors.with(index, {
+            name,
+            ...entry,
+            ...statement === undefined ? {} : { statement }
+          })
         }
       })
       return signed({ hash: contributionHash(signed({}), index) })
@@ -233,8 +285,14 @@ export const drawBeacon = Effect.fn("Ceremony.drawBeacon")(
   ): Effect.fn.Return<CeremonyRecord, CeremonyError, Scope.Scope> {
     yield* expectTurn(options.file, ({ ceremony }) => {
       const next = nextContributor(ceremony)
-      if (next !== undefined) return [`${next} has not contributed to it`, `Send it to ${next} first, or use the file that ${next}'s contribution made.`]
-      return ceremony.beacon.value === undefined ? undefined : ["it has its beacon already", "Finish it with `lignum keys finish`."]
+      if (next !== undefined)
+        return [
+          `${next} has not contributed to it`,
+          `Send it to ${next} first, or use the file that ${next}'s contribution made.`
+        ]
+      return ceremony.beacon.value === undefined
+        ? undefined
+        : ["it has its beacon already", "Finish it with `lignum keys finish`."]
     })
     return yield* advance(
       options,
@@ -257,7 +315,9 @@ export interface FinishOptions extends FileOptions {
 const readAttestation = (file: string): Effect.Effect<string, CeremonyFileRefused> =>
   readSmallFile(file).pipe(
     Effect.map(legacyHookDecode),
-    Effect.mapError((reason) => new CeremonyFileRefused({ path: file, reason, remedy: "Pass the text that its author signed." })),
+    Effect.mapError((reason) =>
+      new CeremonyFileRefused({ path: file, reason, remedy: "Pass the text that its author signed." })
+    ),
     Effect.provide(NodeFileSystem.layer)
   )
 
@@ -288,7 +348,9 @@ export const finish = Effect.fn("Ceremony.finish")(
     yield* expectTurn(
       file,
       ({ ceremony }) =>
-        ceremony.beacon.value === undefined ? ["it has no beacon yet", "When all have contributed, add it with `lignum keys beacon`."] : undefined
+        ceremony.beacon.value === undefined
+          ? ["it has no beacon yet", "When all have contributed, add it with `lignum keys beacon`."]
+          : undefined
     )
     const scratch = yield* scratchBeside(directory)
     // A wrong attestation is better told of before the long check.
@@ -299,14 +361,23 @@ export const finish = Effect.fn("Ceremony.finish")(
     const names = ceremony.contributors.map(({ name }) => name)
     return yield* writeKeyFolder({
       block: { compiled: compiled.block, provingKey: keyIn(scratch, "block"), contributions: block.contributions },
-      ancestry: { compiled: compiled.ancestry, provingKey: keyIn(scratch, "ancestry"), contributions: ancestry.contributions },
+      ancestry: {
+        compiled: compiled.ancestry,
+        provingKey: keyIn(scratch, "ancestry"),
+        contributions: ancestry.contributions
+      },
       directory,
       scratch,
       parameters: parametersOf(record),
       origin: {
         developmentOnly: false,
-        why: `${names.length} people contributed, and proofs cannot be forged if one of them forgot the secret: ${names.join(", ")}.` +
-          (powersOfTau.published === undefined ? " The powers of tau are not of the public ceremony: their maker must be trusted, too." : ""),
+        why:
+          `${names.length} people contributed, and proofs cannot be forged if one of them forgot the secret: ${
+            names.join(", ")
+          }.` +
+          (powersOfTau.published === undefined
+            ? " The powers of tau are not of the public ceremony: their maker must be trusted, too."
+            : ""),
         powersOfTau,
         ceremony
       },

@@ -1,6 +1,6 @@
 /**
- * The file that travels from one contributor to the next: a tar archive with `ceremony.json` and the proving key of each circuit so far.
- * `tar xf` unpacks it, so anyone can also check it with snarkjs alone.
+ * The file that travels from one contributor to the next: a tar archive with `ceremony.json` and the proving key of
+ * each circuit so far. `tar xf` unpacks it, so anyone can also check it with snarkjs alone.
  */
 import { Effect, Schema } from "effect"
 import { createHash } from "node:crypto"
@@ -61,7 +61,9 @@ export const packCeremony = async (file: string, record: CeremonyRecord, keys: s
   await pipeline(contents, createWriteStream(file, { flags: "wx" }))
 }
 
-/** Reads the header at `at`, which must be the one that lignum writes for this name. Answers the size of the contents. */
+/**
+ * Reads the header at `at`, which must be the one that lignum writes for this name. Answers the size of the contents.
+ */
 const readHeader = async (handle: fs.FileHandle, at: number, name: string): Promise<number> => {
   const header = Buffer.alloc(blockBytes)
   const { bytesRead } = await handle.read(header, 0, blockBytes, at)
@@ -102,8 +104,13 @@ const unpack = async (file: string, folder: string | undefined): Promise<Ceremon
           yield chunk
         }
       }
-      await pipeline(createReadStream(file, { start: at, end: at + bytes - 1 }), hashed, createWriteStream(path.join(folder, keyName(name))))
-      if (bytes !== provingKey.bytes || hash.digest("hex") !== provingKey.sha256) throw new Error(`its ${keyName(name)} is damaged`)
+      await pipeline(
+        createReadStream(file, { start: at, end: at + bytes - 1 }),
+        hashed,
+        createWriteStream(path.join(folder, keyName(name)))
+      )
+      if (bytes !== provingKey.bytes || hash.digest("hex") !== provingKey.sha256)
+        throw new Error(`its ${keyName(name)} is damaged`)
       at += padded(bytes)
     }
     return record

@@ -1,5 +1,6 @@
 /**
- * What is written down of a ceremony. The file that travels and the manifest of the finished keys say it in the same words.
+ * What is written down of a ceremony. The file that travels and the manifest of the finished keys say it in the same
+ * words.
  */
 import { Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
@@ -22,7 +23,10 @@ export const CeremonyRecord = Schema.Struct({
   version: Schema.Literal(1),
   powersOfTau: PowersOfTau,
   ceremony: Ceremony,
-  circuits: Schema.Struct({ block: circuit(KeyParameters.fields.block), ancestry: circuit(KeyParameters.fields.ancestry) })
+  circuits: Schema.Struct({
+    block: circuit(KeyParameters.fields.block),
+    ancestry: circuit(KeyParameters.fields.ancestry)
+  })
 })
 export type CeremonyRecord = typeof CeremonyRecord.Type
 
@@ -39,8 +43,8 @@ export interface Proceedings {
 const encodeParameters = Schema.encodeSync(Schema.toCodecJson(KeyParameters))
 
 /**
- * The hash that a contributor keeps. It covers the contribution to each circuit, and with it all contributions before, and the whole plan.
- * So a changed beacon, circuit or list of names does not match it.
+ * The hash that a contributor keeps. It covers the contribution to each circuit, and with it all contributions before,
+ * and the whole plan. So a changed beacon, circuit or list of names does not match it.
  */
 export const contributionHash = ({ ceremony, circuits, powersOfTau }: Proceedings, index: number): string => {
   const { ancestry, block } = circuits
@@ -56,7 +60,8 @@ export const contributionHash = ({ ceremony, circuits, powersOfTau }: Proceeding
 }
 
 /** Whose turn it is. Undefined if all have contributed. */
-export const nextContributor = ({ contributors }: Ceremony): string | undefined => contributors.find(({ hash }) => hash === undefined)?.name
+export const nextContributor = ({ contributors }: Ceremony): string | undefined =>
+  contributors.find(({ hash }) => hash === undefined)?.name
 
 /** The beacon's contribution that comes from a value. */
 export const beaconFrom = (value: string): Beacon => ({ hash: value, iterationsExponent: 10 })
@@ -67,8 +72,11 @@ export const proceedingsFault = (proceedings: Proceedings): string | undefined =
   const done = contributors.filter(({ hash }) => hash !== undefined)
   const names = [...done.map(({ name }) => name), ...beacon.value === undefined ? [] : [beaconName]]
   if (done.some((each, index) => each !== contributors[index])) return "a contributor was left out"
-  if (beacon.value !== undefined && done.length < contributors.length) return "the beacon was drawn before all had contributed"
-  if (circuitNames.some((circuit) => !isDeepStrictEqual(circuits[circuit].contributions.map(({ name }) => name), names))) {
+  if (beacon.value !== undefined && done.length < contributors.length)
+    return "the beacon was drawn before all had contributed"
+  if (
+    circuitNames.some((circuit) => !isDeepStrictEqual(circuits[circuit].contributions.map(({ name }) => name), names))
+  ) {
     return `it does not list the contributions of ${names.join(", ") || "no one"} for both circuits`
   }
   const changed = done.find(({ hash }, index) => hash !== contributionHash(proceedings, index))
@@ -84,7 +92,9 @@ export const contributionsFault = (
   const { value } = ceremony.beacon
   const { contributions } = circuits[circuit]
   // Only the last contribution may come from a public value, because such a contribution has no secret.
-  const due = contributions.map((each, index) => value === undefined || index < contributions.length - 1 ? each : { ...each, beacon: beaconFrom(value) })
+  const due = contributions.map((each, index) =>
+    value === undefined || index < contributions.length - 1 ? each : { ...each, beacon: beaconFrom(value) }
+  )
   const index = due.findIndex((each, index) => !isDeepStrictEqual(each, found[index]))
   if (index >= 0) return `the ${circuit} key does not contain the contribution "${due[index]!.name}" that it lists`
   return found.length > due.length ? `the ${circuit} key contains more contributions than it lists` : undefined

@@ -1,7 +1,9 @@
 /**
- * Checks a file of a ceremony before anyone goes on with it: its record, the circuits, the powers of tau, and every contribution.
+ * Checks a file of a ceremony before anyone goes on with it: its record, the circuits, the powers of tau, and every
+ * contribution.
  *
- * A contributor must do this for safety, too. A key with points off the curve would reveal the secret that is applied to it.
+ * A contributor must do this for safety, too. A key with points off the curve would reveal the secret that is applied
+ * to it.
  */
 import { Effect, type Scope } from "effect"
 import path from "node:path"
@@ -46,13 +48,20 @@ interface ExamineOptions {
 /** Checks everything that a ceremony file says. Unpacks its proving keys into `folder`. */
 export const examine = Effect.fnUntraced(function*(
   { circuit, file, folder, progress, ptau }: ExamineOptions
-): Effect.fn.Return<{ readonly record: CeremonyRecord; readonly compiled: Both<CompiledCircuit> }, CeremonyError, Scope.Scope> {
+): Effect.fn.Return<
+  { readonly record: CeremonyRecord; readonly compiled: Both<CompiledCircuit> },
+  CeremonyError,
+  Scope.Scope
+> {
   progress.begin(`reading ${file}`)
   const record = yield* unpackCeremony(file, folder)
   const { ceremony, circuits, powersOfTau } = record
-  const latest = ceremony.contributors.findLast(({ hash }) => hash !== undefined)?.name ?? "the person who started the ceremony"
-  const refuse = (reason: string, remedy = `Do not go on with it. Ask ${latest} for the file again, and tell the others.`) =>
-    Effect.fail(new CeremonyFileRefused({ path: file, reason, remedy }))
+  const latest = ceremony.contributors.findLast(({ hash }) => hash !== undefined)?.name ??
+    "the person who started the ceremony"
+  const refuse = (
+    reason: string,
+    remedy = `Do not go on with it. Ask ${latest} for the file again, and tell the others.`
+  ) => Effect.fail(new CeremonyFileRefused({ path: file, reason, remedy }))
   const fault = proceedingsFault(record)
   if (fault !== undefined) return yield* refuse(fault)
 
@@ -60,7 +69,11 @@ export const examine = Effect.fnUntraced(function*(
   const found = yield* identifyPowersOfTau(ptau, powersOfTau.power)
   if (found.sha256 !== powersOfTau.sha256) {
     const due = `${powersOfTau.published ?? "a file"} with the SHA-256 ${powersOfTau.sha256}`
-    return yield* new CeremonyFileRefused({ path: ptau, reason: `the ceremony was started with other powers of tau, ${due}`, remedy: "Pass that file." })
+    return yield* new CeremonyFileRefused({
+      path: ptau,
+      reason: `the ceremony was started with other powers of tau, ${due}`,
+      remedy: "Pass that file."
+    })
   }
   if (powersOfTau.published !== undefined && found.published === undefined)
     return yield* refuse("it says that its powers of tau are of the public ceremony, and they are not")
@@ -69,7 +82,9 @@ export const examine = Effect.fnUntraced(function*(
   for (const name of circuitNames) {
     if (compiled[name].r1csSha256 !== circuits[name].r1csSha256) {
       return yield* refuse(
-        `its ${name} circuit is not the one of ${name === "block" && circuit !== undefined ? circuit : "this checkout"}`,
+        `its ${name} circuit is not the one of ${
+          name === "block" && circuit !== undefined ? circuit : "this checkout"
+        }`,
         "Check out the revision that the ceremony was started with, and run `npm ci`. If that does not help, the keys are for another circuit: do not contribute, and tell the others."
       )
     }
@@ -83,7 +98,11 @@ export const examine = Effect.fnUntraced(function*(
       ptau,
       provingKey: keyIn(folder, name),
       onMessage: progress.tell
-    }).pipe(Effect.catch(({ reason }) => refuse(`its ${name} key was not made by the contributions that it lists (${reason})`)))
+    }).pipe(
+      Effect.catch(({ reason }) =>
+        refuse(`its ${name} key was not made by the contributions that it lists (${reason})`)
+      )
+    )
     const fault = contributionsFault(record, name, contributions)
     if (fault !== undefined) return yield* refuse(fault)
   }

@@ -87,7 +87,9 @@ export class Dialer {
   /** Sets the bootstrap peers. A former one becomes a peer like any other. */
   stayWith(addresses: ReadonlyArray<Multiaddr>): void {
     const { outbound } = this.#options
-    const peers = addresses.map((address) => this.#bootstrap.find((it) => it.address.equals(address)) ?? bootstrapPeerAt(address))
+    const peers = addresses.map((address) =>
+      this.#bootstrap.find((it) => it.address.equals(address)) ?? bootstrapPeerAt(address)
+    )
     const distinct = new Map(peers.map((it) => [it.peer ?? `${it.address}`, it]))
     this.#ownAddresses = addresses.filter((address) => bootstrapPeerAt(address).peer === this.#ports.self)
     distinct.delete(this.#ports.self)

@@ -5,8 +5,8 @@
  * stranger's word cannot count, or anyone could make an operator delete a key. So only two proofs count, which both
  * need the key:
  *
- * - A stamp. Each process signs its random id and the time, and leaves that with a peer. The peer returns the stamp that
- *   this peer id has left before. If another process signed it after this one had started, a twin runs.
+ * - A stamp. Each process signs its random id and the time, and leaves that with a peer. The peer returns the stamp
+ *   that this peer id has left before. If another process signed it after this one had started, a twin runs.
  * - A handshake. The node dials an address and meets its own peer id, although no connection to this node was in its
  *   handshake. Otherwise, the address may lead back here.
  */
@@ -26,7 +26,8 @@ export const stampProtocol = "/lignum/stamp/1"
 /** A stamp has the id of a process, the time in milliseconds since 1970, and the signature of both. */
 const layout = { time: 16, signature: 24, length: 88 }
 
-const signedPart = (stamp: Buffer): Buffer => Buffer.concat([Buffer.from(stampProtocol), stamp.subarray(0, layout.signature)])
+const signedPart = (stamp: Buffer): Buffer =>
+  Buffer.concat([Buffer.from(stampProtocol), stamp.subarray(0, layout.signature)])
 
 /** How far a twin's clock may be ahead, in milliseconds. A later stamp is from before this clock was set back. */
 const maxSkew = 60_000
@@ -75,7 +76,8 @@ export class Twins {
   async dial(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
     const arrivals = this.#arrivals
     // A proxy can open its connection to this node before the dial.
-    const hasHandshake = this.#open > this.#ports.connections().filter(({ direction }) => direction === "inbound").length
+    const hasHandshake =
+      this.#open > this.#ports.connections().filter(({ direction }) => direction === "inbound").length
     try {
       return await this.#ports.dial(address, signal)
     } catch (error) {
@@ -101,11 +103,18 @@ export class Twins {
       this.#newestStamp = yield* Clock.currentTimeMillis
       while (true) {
         yield* Effect.sleep(Duration.times(Duration.fromInputUnsafe(this.#options.redial), 8))
-        const looks = [...this.#witnesses().map((it) => this.#swapStamps(it)), ...this.#ports.ownAddresses().map((it) => this.#visit(it))]
+        const looks = [
+          ...this.#witnesses().map((it) => this.#swapStamps(it)),
+          ...this.#ports.ownAddresses().map((it) => this.#visit(it))
+        ]
         yield* Effect.all(looks, { concurrency: "unbounded", discard: true })
         if (!this.#hasMetTwin) continue
         this.#hasMetTwin = false
-        yield* observeIfWatched("the search for twins", { _tag: "PeerKeyShared", peerId: this.#ports.self }, { isSample: true })
+        yield* observeIfWatched(
+          "the search for twins",
+          { _tag: "PeerKeyShared", peerId: this.#ports.self },
+          { isSample: true }
+        )
       }
     })
   }
@@ -131,7 +140,11 @@ export class Twins {
       if (other.length !== layout.length || other.subarray(0, layout.time).equals(this.#process)) return
       const time = other.readDoubleBE(layout.time)
       if (!(time > this.#newestStamp && time <= now + maxSkew)) return
-      if (!(yield* Effect.tryPromise(async () => key.publicKey.verify(signedPart(other), other.subarray(layout.signature))))) return
+      if (
+        !(yield* Effect.tryPromise(async () =>
+          key.publicKey.verify(signedPart(other), other.subarray(layout.signature))
+        ))
+      ) return
       this.#newestStamp = time
       this.#hasMetTwin = true
     }).pipe(Effect.ignore)
@@ -153,4 +166,6 @@ export class Twins {
 
 /** Whether a dial has failed because the other end has proven this node's peer id. */
 const hasOwnId = (error: unknown): boolean =>
-  error instanceof AggregateError ? error.errors.some(hasOwnId) : error instanceof Error && error.message === "Can not dial self"
+  error instanceof AggregateError
+    ? error.errors.some(hasOwnId)
+    : error instanceof Error && error.message === "Can not dial self"

@@ -1,6 +1,7 @@
 /**
- * `/lignum/fetch/1`: fetches missed proofs, one stream per page. The client sends its request and closes its side. The answer consists of
- * proof messages, each preceded by its length in four bytes. Both sides have a size limit and must keep up a minimum rate.
+ * `/lignum/fetch/1`: fetches missed proofs, one stream per page. The client sends its request and closes its side. The
+ * answer consists of proof messages, each preceded by its length in four bytes. Both sides have a size limit and must
+ * keep up a minimum rate.
  */
 import type { Stream } from "@libp2p/interface"
 import { Duration, Effect, Result } from "effect"
@@ -28,7 +29,12 @@ export const failedStream = (cause: unknown): AnswerFailed => {
 }
 
 /** Reads until the other side has closed. */
-const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: FetchTimes, onBytes: (bytes: number) => void) =>
+const readToEnd = (
+  stream: Stream,
+  most: number,
+  { bytesPerSecond, grace }: FetchTimes,
+  onBytes: (bytes: number) => void
+) =>
   Effect.gen(function*() {
     let arrived = 0
     // Counted on arrival, because a lot of data may arrive before the reader runs.
@@ -45,7 +51,10 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
       const due = begun + graceMillis + (bytes / bytesPerSecond) * 1_000
       const chunk = yield* Effect.tryPromise({
         try: () => chunks.next(),
-        catch: (cause) => arrived > most ? new AnswerFailed({ reason: `received more than ${most} bytes`, fault: "oversize" }) : failedStream(cause)
+        catch: (cause) =>
+          arrived > most
+            ? new AnswerFailed({ reason: `received more than ${most} bytes`, fault: "oversize" })
+            : failedStream(cause)
       }).pipe(
         Effect.timeoutOrElse({
           duration: Duration.millis(Math.max(due - (yield* uptime), 0)),
@@ -71,7 +80,12 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
  *
  * @param late the failure if the reader is too slow
  */
-export const writeAll = (stream: Stream, bytes: Uint8Array, { bytesPerSecond, grace }: FetchTimes, late: ConstructorParameters<typeof AnswerFailed>[0]) =>
+export const writeAll = (
+  stream: Stream,
+  bytes: Uint8Array,
+  { bytesPerSecond, grace }: FetchTimes,
+  late: ConstructorParameters<typeof AnswerFailed>[0]
+) =>
   Effect.tryPromise({
     try: async (signal) => {
       if (bytes.length > 0 && !stream.send(bytes)) await stream.onDrain({ signal })
@@ -96,7 +110,8 @@ export const unframed = (bytes: Buffer): Result.Result<ReadonlyArray<Uint8Array>
   const messages: Array<Uint8Array> = []
   for (let at = 0; at < bytes.length;) {
     const end = at + frameHeader <= bytes.length ? at + frameHeader + bytes.readUInt32BE(at) : Infinity
-    if (end > bytes.length) return Result.fail(new AnswerFailed({ reason: "it ends within a message", fault: "malformed" }))
+    if (end > bytes.length)
+      return Result.fail(new AnswerFailed({ reason: "it ends within a message", fault: "malformed" }))
     messages.push(bytes.subarray(at + frameHeader, end))
     at = end
   }
@@ -128,9 +143,16 @@ export const exchange = (
 ): Effect.Effect<Buffer, AnswerFailed> =>
   Effect.acquireUseRelease(
     Effect.tryPromise({ try: open, catch: failedStream }).pipe(
-      Effect.timeoutOrElse({ duration: times.grace, orElse: () => Effect.fail(new AnswerFailed({ reason: "it did not open a stream in time" })) })
+      Effect.timeoutOrElse({
+        duration: times.grace,
+        orElse: () => Effect.fail(new AnswerFailed({ reason: "it did not open a stream in time" }))
+      })
     ),
-    (stream) => Effect.andThen(writeAll(stream, request, times, { reason: "it did not read the request in time" }), readToEnd(stream, most, times, onBytes)),
+    (stream) =>
+      Effect.andThen(
+        writeAll(stream, request, times, { reason: "it did not read the request in time" }),
+        readToEnd(stream, most, times, onBytes)
+      ),
     released
   )
 
@@ -141,7 +163,10 @@ export const ask = (
   times: FetchTimes,
   onBytes: (bytes: number) => void
 ): Effect.Effect<ReadonlyArray<Uint8Array>, AnswerFailed> =>
-  Effect.flatMap(exchange(open, requestCodec.encode(request), maxAnswerBytes, times, onBytes), (bytes) => Effect.fromResult(unframed(bytes)))
+  Effect.flatMap(
+    exchange(open, requestCodec.encode(request), maxAnswerBytes, times, onBytes),
+    (bytes) => Effect.fromResult(unframed(bytes))
+  )
 
 /** Reads and decodes the request that a client has sent. */
 export const readRequest = <A>(

@@ -1,6 +1,6 @@
 /**
- * Scans a stream of frames, each preceded by its length as an unsigned varint, without buffering. It checks the announced lengths and
- * whether a frame is incomplete.
+ * Scans a stream of frames, each preceded by its length as an unsigned varint, without buffering. It checks the
+ * announced lengths and whether a frame is incomplete.
  */
 
 /** A frame announces more than the allowed length. */
@@ -26,8 +26,8 @@ export class FrameScanner {
   }
 
   /**
-   * Scans the next bytes. Throws `FrameTooLong` as soon as a frame announces too much. Returns the number of frames that these bytes
-   * complete.
+   * Scans the next bytes. Throws `FrameTooLong` as soon as a frame announces too much. Returns the number of frames
+   * that these bytes complete.
    */
   push(bytes: Uint8Array): number {
     let ended = 0
@@ -36,7 +36,8 @@ export class FrameScanner {
         const byte = bytes[at++]!
         this.#length += (byte & 0x7f) * 2 ** this.#shift
         this.#shift += 7
-        if (this.#length > this.#longest || this.#shift > 35) throw new FrameTooLong(`a frame of at least ${this.#length} bytes`)
+        if (this.#length > this.#longest || this.#shift > 35)
+          throw new FrameTooLong(`a frame of at least ${this.#length} bytes`)
         if ((byte & 0x80) !== 0) continue
         this.#left = this.#length
         this.#length = 0

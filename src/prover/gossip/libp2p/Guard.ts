@@ -1,6 +1,7 @@
 /**
- * Watches the streams below gossipsub. It counts what peers send, including duplicates. It disconnects a peer that sends too much, an
- * oversized frame, or an incomplete frame. gossipsub itself would wait, or close the stream silently.
+ * Watches the streams below gossipsub. It counts what peers send, including duplicates. It disconnects a peer that
+ * sends too much, an oversized frame, or an incomplete frame. gossipsub itself would wait, or close the stream
+ * silently.
  */
 import type { GossipSubComponents } from "@libp2p/gossipsub"
 import type { Stream, StreamMessageEvent } from "@libp2p/interface"

@@ -1,8 +1,8 @@
 /**
  * Makes libp2p's handshake with a peer, to find out whether a node could connect to it.
  *
- * An open port shows too little: it may be another program's, or a proxy's without a node behind it. The handshake uses a
- * new identity, so that the peer does not take it for the running node. It ends before a multiplexer is chosen, so it
+ * An open port shows too little: it may be another program's, or a proxy's without a node behind it. The handshake uses
+ * a new identity, so that the peer does not take it for the running node. It ends before a multiplexer is chosen, so it
  * takes none of the peer's places for connections.
  */
 import { tcp } from "@libp2p/tcp"
@@ -17,7 +17,8 @@ export type Greeting = "peer" | "closed" | "noHandshake" | "stranger"
 /** noise would otherwise agree on a multiplexer within its handshake. */
 const noiseAlone: typeof joinedNoise = (components) => {
   const encrypter = joinedNoise(components)
-  const value: typeof encrypter.secureOutbound = (plain, options) => encrypter.secureOutbound(plain, { ...options, skipStreamMuxerNegotiation: true })
+  const value: typeof encrypter.secureOutbound = (plain, options) =>
+    encrypter.secureOutbound(plain, { ...options, skipStreamMuxerNegotiation: true })
   return Object.create(encrypter, { secureOutbound: { value } })
 }
 

@@ -1,5 +1,6 @@
 /**
- * The node's identity on the network: an Ed25519 key in its data folder, so that peers recognise the node after a restart.
+ * The node's identity on the network: an Ed25519 key in its data folder, so that peers recognise the node after a
+ * restart.
  */
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@libp2p/crypto/keys"
 import type { PrivateKey } from "@libp2p/interface"
@@ -22,7 +23,8 @@ export class IdentityUnusable extends Schema.TaggedError<IdentityUnusable>()("Id
   }
 }
 
-const codeOf = (cause: unknown): string | undefined => typeof cause === "object" && cause !== null && "code" in cause ? String(cause.code) : undefined
+const codeOf = (cause: unknown): string | undefined =>
+  typeof cause === "object" && cause !== null && "code" in cause ? String(cause.code) : undefined
 
 /** A new key that is not stored. */
 export const ephemeralIdentity: Effect.Effect<PrivateKey> = Effect.promise(() => generateKeyPair("Ed25519"))
@@ -32,8 +34,8 @@ export const identityBytes = (key: PrivateKey): Uint8Array => privateKeyToProtob
 export const identityFrom = (bytes: Uint8Array): PrivateKey => privateKeyFromProtobuf(bytes)
 
 /**
- * Reads the key from a file that only its owner may read, and creates the file if necessary. Two processes that create it at once get the
- * same key.
+ * Reads the key from a file that only its owner may read, and creates the file if necessary. Two processes that create
+ * it at once get the same key.
  */
 export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUnusable> =>
   Effect.tryPromise({
@@ -58,14 +60,19 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
       return await read(file)
     },
     catch: (cause) => {
-      return new IdentityUnusable({ file, reason: systemFault(cause)?.reason ?? (cause instanceof Error ? cause.message : String(cause)) })
+      return new IdentityUnusable({
+        file,
+        reason: systemFault(cause)?.reason ?? (cause instanceof Error ? cause.message : String(cause))
+      })
     }
   })
 
 const read = async (file: string): Promise<PrivateKey> => {
   const bytes = await readFile(file)
   if (isExposed(file, (await stat(file)).mode)) {
-    throw new Error("other users may read it; run chmod 600 on it if you still trust the key, or delete it to get a new peer id")
+    throw new Error(
+      "other users may read it; run chmod 600 on it if you still trust the key, or delete it to get a new peer id"
+    )
   }
   try {
     return privateKeyFromProtobuf(bytes)

@@ -1,8 +1,9 @@
 /**
  * Admits incoming connections.
  *
- * A connection costs its opener nothing until the handshake is complete, and identities are free. So early connections must not block later
- * ones: during the handshake the oldest connection gives way, and afterwards some places always remain available to newcomers.
+ * A connection costs its opener nothing until the handshake is complete, and identities are free. So early connections
+ * must not block later ones: during the handshake the oldest connection gives way, and afterwards some places always
+ * remain available to newcomers.
  */
 import type { Connection, ConnectionGater, MultiaddrConnection } from "@libp2p/interface"
 import type { Multiaddr } from "@multiformats/multiaddr"
@@ -30,21 +31,32 @@ export interface Guest {
 }
 
 /**
- * Chooses the connection to close when all places are taken and a new peer arrives. It is the oldest one that is past its probation and not
- * among the best, who are the preferred peers and then those with merits. Returns undefined if the new one must be refused instead.
+ * Chooses the connection to close when all places are taken and a new peer arrives. It is the oldest one that is past
+ * its probation and not among the best, who are the preferred peers and then those with merits. Returns undefined if
+ * the new one must be refused instead.
  *
  * @param isForPreferred whether the new peer is a preferred one. It need not wait for the end of a probation.
  */
-export const whoLeaves = <G extends Guest>(guests: ReadonlyArray<G>, places: number, now: number, isForPreferred = false): G | undefined => {
+export const whoLeaves = <G extends Guest>(
+  guests: ReadonlyArray<G>,
+  places: number,
+  now: number,
+  isForPreferred = false
+): G | undefined => {
   const ranked = guests
     .filter(({ hasMerits, isPreferred }) => hasMerits || isPreferred)
-    .sort((left, right) => Number(right.isPreferred ?? false) - Number(left.isPreferred ?? false) || right.score - left.score)
+    .sort((left, right) =>
+      Number(right.isPreferred ?? false) - Number(left.isPreferred ?? false) || right.score - left.score
+    )
   const best = new Set(ranked.slice(0, Math.floor(keptPart * places)))
   const mayLeave = (guest: G) => !best.has(guest) && (isForPreferred || Math.abs(now - guest.since) > probation)
   return guests.filter(mayLeave).sort((left, right) => left.since - right.since)[0]
 }
 
-/** The network of an address. For IPv6 it is the first half of the address, because one host may use all addresses below it. */
+/**
+ * The network of an address. For IPv6 it is the first half of the address, because one host may use all addresses below
+ * it.
+ */
 export const networkOf = (address: Multiaddr): string => {
   const host = address.getComponents().find(({ name }) => name === "ip4" || name === "ip6")
   if (host?.name !== "ip6" || host.value === undefined) return host?.value ?? ""
@@ -65,7 +77,10 @@ export const makeAdmission = (
   places: number,
   { scores }: Reception,
   isPreferred: (peer: PeerId) => boolean
-): Pick<ConnectionGater, "denyInboundConnection" | "denyInboundEncryptedConnection" | "denyInboundUpgradedConnection"> => {
+): Pick<
+  ConnectionGater,
+  "denyInboundConnection" | "denyInboundEncryptedConnection" | "denyInboundUpgradedConnection"
+> => {
   const idOf = (peer: { readonly toString: () => string }) => PeerId.make(peer.toString())
   /** Connections in their handshake, oldest first, with their networks. */
   const pending = new Map<MultiaddrConnection, string>()
@@ -78,7 +93,13 @@ export const makeAdmission = (
   const guests = () =>
     connections().filter(({ direction, status }) => direction === "inbound" && status === "open").map((connection) => {
       const peer = idOf(connection.remotePeer)
-      return { connection, since: connection.timeline.open, score: scores.scoreOf(peer), hasMerits: scores.hasMerits(peer), isPreferred: isPreferred(peer) }
+      return {
+        connection,
+        since: connection.timeline.open,
+        score: scores.scoreOf(peer),
+        hasMerits: scores.hasMerits(peer),
+        isPreferred: isPreferred(peer)
+      }
     })
 
   return {
@@ -96,7 +117,8 @@ export const makeAdmission = (
       }
       return false
     },
-    denyInboundEncryptedConnection: (peer) => scores.refuses(idOf(peer)) || connections().filter(({ remotePeer }) => remotePeer.equals(peer)).length >= 2,
+    denyInboundEncryptedConnection: (peer) =>
+      scores.refuses(idOf(peer)) || connections().filter(({ remotePeer }) => remotePeer.equals(peer)).length >= 2,
     // Only a connection with a complete handshake may replace another one.
     denyInboundUpgradedConnection: (peer, connection) => {
       pending.delete(connection)

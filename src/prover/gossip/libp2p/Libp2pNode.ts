@@ -29,7 +29,10 @@ export const topicOf = ({ chainId, stateUpdate }: HintDomain): string => `/lignu
 
 export const idOf = (peer: { readonly toString: () => string }): PeerId => PeerId.make(peer.toString())
 
-/** gossipsub's score of a peer starts from this node's score. Small negative scores count as zero, so that the peer stays in the mesh. */
+/**
+ * gossipsub's score of a peer starts from this node's score. Small negative scores count as zero, so that the peer
+ * stays in the mesh.
+ */
 const meshScore = (score: number) => (score > -20 && score < 0 ? 0 : score)
 
 const mostConnections = ({ inbound, outbound }: Libp2pGossipOptions): number => inbound + 2 * outbound
@@ -80,7 +83,8 @@ const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
     scoreParams: {
       appSpecificScore: (peer) => meshScore(reception.scores.scoreOf(idOf(peer))),
       appSpecificWeight: 1,
-      // Several operators may share an IP address. Peer scores and connection limits handle an attacker with many identities.
+      // Several operators may share an IP address. Peer scores and connection limits handle an attacker with many
+      // identities.
       IPColocationFactorWeight: 0,
       behaviourPenaltyWeight: -1,
       behaviourPenaltyThreshold: 6,

@@ -18,7 +18,9 @@ export interface Libp2pGossipOptions {
   readonly listen: ReadonlyArray<string>
   /** Multiaddresses at which others reach this node. Default: those on which it listens. */
   readonly announce?: ReadonlyArray<string> | undefined
-  /** Multiaddresses of peers to stay connected to. Without any, an attacker with many identities can surround the node. */
+  /**
+   * Multiaddresses of peers to stay connected to. Without any, an attacker with many identities can surround the node.
+   */
   readonly bootstrap: ReadonlyArray<string>
   /** Lists that replace `bootstrap` while the node runs. */
   readonly laterBootstrap?: Stream.Stream<ReadonlyArray<string>> | undefined

@@ -13,7 +13,10 @@ const WeiSum = Schema.BigIntFromString
 /** The audit as of one L1 block. */
 export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
   l1Block: Schema.Int,
-  /** Whether L1's balances were compared with the events when that was last due. If not, `differences` does not cover them. */
+  /**
+   * Whether L1's balances were compared with the events when that was last due. If not, `differences` does not cover
+   * them.
+   */
   compared: Schema.Boolean,
   /** Why they were not compared, or `null` if they were. */
   notCompared: Schema.NullOr(Schema.String),
@@ -37,7 +40,10 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
     /** That credit as earnings and as refunds of gas. Absent if the rollup has no settlement fund (RW-11). */
     earned: Schema.optionalKey(WeiSum),
     refunded: Schema.optionalKey(WeiSum),
-    /** The L1 block from whose state this node started without the events before it. Then `credited` and `claimed` are lower bounds. */
+    /**
+     * The L1 block from whose state this node started without the events before it. Then `credited` and `claimed` are
+     * lower bounds.
+     */
     snapshotAt: Schema.optionalKey(Schema.Int),
     /** Credit that has not been claimed yet. */
     claimable: WeiSum,

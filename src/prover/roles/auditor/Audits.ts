@@ -36,41 +36,62 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
 
   const differencesIn = makeDeedCheck(l1, parameters)
 
-  /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
-  const auditDeeds = Effect.fnUntraced(function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
-    const { block, own: { deeds } } = seen
-    let isL1Silent = false
-    let checkedBlocks = 0
-    const all: Array<Difference> = []
-    for (const deed of deeds) {
-      const credits = expected.get(deed.at.transaction)
-      if (credits === undefined) continue
-      const audited = isL1Silent ? Option.none() : yield* Effect.option(differencesIn(seen, deed, credits))
-      if (Option.isNone(audited)) {
-        // Without the rules, no alarm begins and none ends.
-        isL1Silent = true
-        all.push(...lastFound.filter((each) => each._tag === "Reward" && each.transaction === deed.at.transaction))
-        continue
+  /**
+   * Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can
+   * no longer drop.
+   */
+  const auditDeeds = Effect.fnUntraced(
+    function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+      const { block, own: { deeds } } = seen
+      let isL1Silent = false
+      let checkedBlocks = 0
+      const all: Array<Difference> = []
+      for (const deed of deeds) {
+        const credits = expected.get(deed.at.transaction)
+        if (credits === undefined) continue
+        const audited = isL1Silent ? Option.none() : yield* Effect.option(differencesIn(seen, deed, credits))
+        if (Option.isNone(audited)) {
+          // Without the rules, no alarm begins and none ends.
+          isL1Silent = true
+          all.push(...lastFound.filter((each) => each._tag === "Reward" && each.transaction === deed.at.transaction))
+          continue
+        }
+        const differences = audited.value
+        checkedBlocks += paidBlocks(deed, credits).size
+        all.push(...differences)
+        if (differences.length === 0 && (yield* isFinal(deed.at.block, block.number))) {
+          const earned = deed.credits.reduce(
+            (sum, { account, amount }) => account === l1.account ? sum + amount : sum,
+            0n
+          )
+          const isNew = yield* store.putAudited(deed.at.transaction, {
+            earned: Wei.make(earned),
+            includedAt: 1_000 * Number(deed.at.timestamp)
+          })
+          if (isNew)
+            yield* logEvent("RewardFinal", "reward is final", {
+              earned: exactEther(earned),
+              transaction: deed.at.transaction
+            })
+        }
       }
-      const differences = audited.value
-      checkedBlocks += paidBlocks(deed, credits).size
-      all.push(...differences)
-      if (differences.length === 0 && (yield* isFinal(deed.at.block, block.number))) {
-        const earned = deed.credits.reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
-        const isNew = yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
-        if (isNew) yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
-      }
+      lastFound = all
+      return { checkedBlocks, differences: all }
     }
-    lastFound = all
-    return { checkedBlocks, differences: all }
-  })
+  )
 
   /** Credit that the pending transaction should bring this node, unless L1 has already executed it. */
-  const expectedOf = Effect.fnUntraced(function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
-    const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
-    if (pending === undefined || pending.variants.some(({ hash }) => deeds.some(({ at }) => at.transaction === hash))) return 0n
-    return (expected.get(pending.id) ?? []).reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
-  })
+  const expectedOf = Effect.fnUntraced(
+    function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+      const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
+      if (pending === undefined || pending.variants.some(({ hash }) => deeds.some(({ at }) => at.transaction === hash)))
+        return 0n
+      return (expected.get(pending.id) ?? []).reduce(
+        (sum, { account, amount }) => account === l1.account ? sum + amount : sum,
+        0n
+      )
+    }
+  )
 
   /** What the other loops have found. They may be faster than the first audit. */
   let found: Findings = { claiming: { _tag: "ReadingL1" } }
@@ -87,7 +108,10 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
       const earned = own.credited - (credited ?? own.credited)
       credited = own.credited
       return earned > 0n
-        ? logEvent("RewardCredited", "reward is credited", { earned: exactEther(earned), claimable: exactEther(own.credited - own.claimed) })
+        ? logEvent("RewardCredited", "reward is credited", {
+          earned: exactEther(earned),
+          claimable: exactEther(own.credited - own.claimed)
+        })
         : Effect.void
     })
 
@@ -101,7 +125,12 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
     const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short } = seen
     const snapshotAt = exactSince(seen)
     const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
-    const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
+    const totals = {
+      credited,
+      claimable: credited - claimed,
+      claimed,
+      ...(snapshotAt === undefined ? {} : { snapshotAt })
+    }
     const audited = {
       l1Block: seen.block.number,
       compared: seen.notCompared === null,

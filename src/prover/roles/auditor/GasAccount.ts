@@ -9,7 +9,8 @@ import type { Condition } from "../../../domain/Condition.ts"
 import type { GasAccount } from "../../../domain/settling/Claiming.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
-const updatesBy = (cause: Condition): number => cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
+const updatesBy = (cause: Condition): number =>
+  cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
 
 export interface GasAccountReader {
   /** Has an element whenever the account's alarms change. Run it once. */
@@ -26,7 +27,8 @@ export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms
   let last: { readonly asOf: string; readonly account: GasAccount | undefined } | undefined
 
   /** Providers count requests. So an answer serves until the credit changes, unless the account is low. */
-  const asOf = ({ block, own }: Rollup): string => updatesLeft < Infinity ? block.hash : `${own.credited} ${own.claimed}`
+  const asOf = ({ block, own }: Rollup): string =>
+    updatesLeft < Infinity ? block.hash : `${own.credited} ${own.claimed}`
 
   const ask = Effect.fnUntraced(function*({ own }: Rollup) {
     const balance = yield* l1.balance

@@ -15,15 +15,26 @@ interface OpenUpdate {
 }
 
 /**
- * Splits the updates of a view. Returns those that are still open, oldest first, and the last block of the newest closed one.
+ * Splits the updates of a view. Returns those that are still open, oldest first, and the last block of the newest
+ * closed one.
  *
  * @param open the updates that were open as of the previous view, because a view lists only the newest updates
  */
-export const closeUpdates = (open: ReadonlyArray<OpenUpdate>, { block, updates }: Pick<Rollup, "block" | "updates">, redundancyWindow: number) => {
-  const listed = updates.map(({ event: { at, to } }): OpenUpdate => ({ to: to.number, block: at.block, timestamp: at.timestamp }))
+export const closeUpdates = (
+  open: ReadonlyArray<OpenUpdate>,
+  { block, updates }: Pick<Rollup, "block" | "updates">,
+  redundancyWindow: number
+) => {
+  const listed = updates.map(({ event: { at, to } }): OpenUpdate => ({
+    to: to.number,
+    block: at.block,
+    timestamp: at.timestamp
+  }))
   const all = [...open.filter(({ to }) => to < (listed[0]?.to ?? 0)), ...listed]
-  // A redundant proof may be included in the last second of the window, and L1 may still drop the block that contains it (RW-4).
-  const isOver = (update: OpenUpdate) => update.block <= block.number - replaceable && update.timestamp + BigInt(redundancyWindow) < block.timestamp
+  // A redundant proof may be included in the last second of the window, and L1 may still drop the block that contains
+  // it (RW-4).
+  const isOver = (update: OpenUpdate) =>
+    update.block <= block.number - replaceable && update.timestamp + BigInt(redundancyWindow) < block.timestamp
   const firstOpen = all.findIndex((update) => !isOver(update))
   const over = firstOpen < 0 ? all.length : firstOpen
   return { open: all.slice(over), settled: all[over - 1]?.to }

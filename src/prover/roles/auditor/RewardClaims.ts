@@ -38,9 +38,14 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
   /** Whether the operator has asked for a claim that is not sent yet. */
   let isAsked = false
   const gasAccount = yield* makeGasAccountReader
-  /** An early claim is urgent only for a low account. Otherwise it waits for a new credit, so that a start costs no requests. */
+  /**
+   * An early claim is urgent only for a low account. Otherwise it waits for a new credit, so that a start costs no
+   * requests.
+   */
   let creditedAtStart: bigint | undefined
-  /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
+  /**
+   * Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim.
+   */
   const claim = Effect.fnUntraced(function*(seen: Rollup): Effect.fn.Return<Claiming, Failure, Fence> {
     const { block, own } = seen
     const claimable = own.credited - own.claimed

@@ -18,7 +18,9 @@ export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service
     Stream.changesWith((a, b) => a.books.debts === b.books.debts),
     Stream.dropWhile(({ books }) => books.debts === 0n),
     Stream.buffer({ capacity: 1, strategy: "sliding" }),
-    Stream.mapEffect(() => retryForever(read, { what: "read the vault's debts", pause: "1 minute", alarm: () => undefined }))
+    Stream.mapEffect(() =>
+      retryForever(read, { what: "read the vault's debts", pause: "1 minute", alarm: () => undefined })
+    )
   )
 }
 

@@ -1,5 +1,6 @@
 /**
- * Compares this machine's clock with L1's blocks and with other provers' signed times, and raises an alarm when it is wrong.
+ * Compares this machine's clock with L1's blocks and with other provers' signed times, and raises an alarm when it is
+ * wrong.
  */
 import { Clock, Effect, Stream } from "effect"
 import { clockError } from "../../../domain/ClockError.ts"
@@ -9,7 +10,10 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 import type { L1Block } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 
-/** Number of recent L1 blocks to compare with. The one that arrived with the least delay counts, because a single block may be late. */
+/**
+ * Number of recent L1 blocks to compare with. The one that arrived with the least delay counts, because a single block
+ * may be late.
+ */
 const blocksCompared = 5
 /** Fewer blocks say nothing: a node that catches up with L1 reads old ones first. */
 const fewestBlocks = 3

@@ -15,5 +15,10 @@ export interface ExchangePace {
 }
 
 export const ExchangePace = Context.Reference<ExchangePace>("lignum/ExchangePace", {
-  defaultValue: () => ({ fetchEvery: "1 minute", fetchPause: "2 seconds", hintEvery: "10 seconds", hintLifetime: "30 seconds" })
+  defaultValue: () => ({
+    fetchEvery: "1 minute",
+    fetchPause: "2 seconds",
+    hintEvery: "10 seconds",
+    hintLifetime: "30 seconds"
+  })
 })

@@ -1,6 +1,6 @@
 /**
- * Validates the hints that peers send about their work (OC-3). Only hints signed by a registered prover count. Such a prover has a bond, so
- * false identities cost money. The planner decides how far to trust a valid hint.
+ * Validates the hints that peers send about their work (OC-3). Only hints signed by a registered prover count. Such a
+ * prover has a bond, so false identities cost money. The planner decides how far to trust a valid hint.
  */
 import { Clock, Effect } from "effect"
 import type { Address } from "../../../domain/Hash.ts"
@@ -20,14 +20,15 @@ export const hintPause = 2_000
 const hintsInRow = 3
 
 /**
- * Rate limit for the hints of one prover, as a bucket. Each hint moves `usedUntil`, the time until which the prover's allowance is used up.
- * It may be ahead of the present by at most the burst.
+ * Rate limit for the hints of one prover, as a bucket. Each hint moves `usedUntil`, the time until which the prover's
+ * allowance is used up. It may be ahead of the present by at most the burst.
  */
 export const hintPace = {
   /** The earliest time at which the next hint is allowed. */
   next: (usedUntil: number): number => usedUntil - (hintsInRow - 1) * hintPause,
   /** The new `usedUntil` after a hint. The limit matters to a sender whose clock has been set back. */
-  after: (usedUntil: number, issuedAt: number): number => Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
+  after: (usedUntil: number, issuedAt: number): number =>
+    Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
 }
 
 interface Heard {
@@ -62,8 +63,8 @@ export const makeHintJudge = (
     if (issuedAt <= last.issuedAt || issuedAt < hintPace.next(last.usedUntil)) return "ignore"
     if (!isSigned(hint)) return "reject"
     yield* hearTime(prover, issuedAt)
-    // One hint does not show whose clock is wrong. The peer that forwarded it is not at fault in either case. A hint from the future must not
-    // silence the prover until then.
+    // One hint does not show whose clock is wrong. The peer that forwarded it is not at fault in either case. A hint
+    // from the future must not silence the prover until then.
     if (Math.abs(now - issuedAt) > maxSkew) return "ignore"
     heard.set(prover, { issuedAt, usedUntil: hintPace.after(last.usedUntil, issuedAt) })
     const since = Math.min(Math.max(issuedAt, now - maxDelay), now)

@@ -15,10 +15,13 @@ import { TreePlanner } from "../planner/TreePlanner.ts"
 import { ExchangePace } from "./ExchangePace.ts"
 
 /**
- * The atoms beyond the tip that this node works on, and how many it could. Peers divide the work by that number, and take the node for idle
- * while it names fewer atoms. So it is the planner's own, without the slot that a host keeps for updates.
+ * The atoms beyond the tip that this node works on, and how many it could. Peers divide the work by that number, and
+ * take the node for idle while it names fewer atoms. So it is the planner's own, without the slot that a host keeps for
+ * updates.
  */
-const hintedWork = ({ capacity = 1, running, tip }: PlannerView): { readonly atoms: ReadonlyArray<HintedAtom>; readonly capacity: number } => {
+const hintedWork = (
+  { capacity = 1, running, tip }: PlannerView
+): { readonly atoms: ReadonlyArray<HintedAtom>; readonly capacity: number } => {
   const atoms = running.flatMap(({ from, to }) => to > tip.number ? [{ from, to }] : []).slice(0, maxCapacity)
   return { atoms, capacity: Math.min(Math.max(capacity, atoms.length, 1), maxCapacity) }
 }

@@ -8,7 +8,10 @@ import type { PriceRule } from "../../../domain/fees/ProverPrice.ts"
 import { type SettlementGas, type SignalCourse } from "../../../domain/fees/Quote.ts"
 import { type FlagOptions } from "./Flagger.ts"
 
-/** The parts of the rollup's price rule that a quote needs, and the operator's flagging policy. The price rule is consensus. */
+/**
+ * The parts of the rollup's price rule that a quote needs, and the operator's flagging policy. The price rule is
+ * consensus.
+ */
 export interface FeeOptions {
   readonly rule: PriceRule
   /** Prover gas of a full block. */

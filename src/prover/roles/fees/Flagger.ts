@@ -1,12 +1,19 @@
 /**
- * Flags on L1 that the price of proving is too low, according to the operator's policy (FM-3). It flags once per epoch of the signal and
- * never twice (ND-3).
+ * Flags on L1 that the price of proving is too low, according to the operator's policy (FM-3). It flags once per epoch
+ * of the signal and never twice (ND-3).
  *
  * Known limit: a node that gives up the pending transaction of a flag sends no other flag in that voting period.
  */
 import { Effect, Option, Result } from "effect"
 import type { Header } from "../../../domain/Block.ts"
-import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, petitionIn, wantsFlag } from "../../../domain/fees/FlagPolicy.ts"
+import {
+  type Flagging,
+  type FlagPolicy,
+  lateFlagIn,
+  type LowMargin,
+  petitionIn,
+  wantsFlag
+} from "../../../domain/fees/FlagPolicy.ts"
 import { idleSince } from "../../../domain/settling/Settling.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
@@ -24,12 +31,12 @@ export interface FlagOptions extends FlagPolicy {
 }
 
 /**
- * Makes the step that the fee controller repeats. It offers a flag to the outbox if the policy and the signal both demand one, and returns
- * the state of flagging.
+ * Makes the step that the fee controller repeats. It offers a flag to the outbox if the policy and the signal both
+ * demand one, and returns the state of flagging.
  *
- * The signal's address and epoch identify a flag. So despite crashes and parallel copies of the role, this node has at most one pending
- * flag per epoch, and sends none after one was counted. If L1 drops a flag in a reorganisation, the same transaction is sent again while
- * its epoch lasts.
+ * The signal's address and epoch identify a flag. So despite crashes and parallel copies of the role, this node has at
+ * most one pending flag per epoch, and sends none after one was counted. If L1 drops a flag in a reorganisation, the
+ * same transaction is sent again while its epoch lasts.
  *
  * @param signalIdle the idle time from which L1 counts flags, in seconds (FM-7)
  */
@@ -82,12 +89,13 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     const subject = `the price vote of period ${epoch.success}`
     yield* outbox.offer({ ...terms, call: { kind: "flag" }, key, subject })
     yield* Effect.logInfo(
-      `voting for a higher price in period ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
-        shortAmount(options.minMargin)
-      }`
+      `voting for a higher price in period ${epoch.success}: the price leaves a margin of ${
+        shortAmount(wanted.success.margin)
+      } per prover gas, below ${shortAmount(options.minMargin)}`
     )
     return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
   })
 
-  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms | Fence> => orObstacle(look(low, newest))
+  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms | Fence> =>
+    orObstacle(look(low, newest))
 })

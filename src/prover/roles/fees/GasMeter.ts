@@ -7,14 +7,18 @@ import { measuredGas, noSamples } from "../../../domain/fees/MeasuredGas.ts"
 import type { SettlementGas } from "../../../domain/fees/Quote.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 
-/** How long a measurement is used, in milliseconds. The time doubles, because a new rollup soon has its first samples. */
+/**
+ * How long a measurement is used, in milliseconds. The time doubles, because a new rollup soon has its first samples.
+ */
 const firstAge = 5_000
 const longestAge = 10 * 60_000
 
 /** How long a quote waits for a measurement. A slower one serves the next quote. */
 const quoteWaits = "1 second"
 
-/** Returns an effect with the newest figures. Until L1 shows an update or a checkpoint, they are the configured ones. */
+/**
+ * Returns an effect with the newest figures. Until L1 shows an update or a checkpoint, they are the configured ones.
+ */
 export const makeGasMeter = Effect.fnUntraced(function*(configured: SettlementGas) {
   const l1 = yield* L1
   const scope = yield* Effect.scope

@@ -23,14 +23,19 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
   /** A successor may refund other gas (ST-10). */
   const marketInOffice = Effect.suspend(() => {
     const configured = options.settlement?.market
-    return prices.isUpgraded() && configured && deployedRules ? Effect.orElseSucceed(deployedRules, () => configured) : Effect.succeed(configured)
+    return prices.isUpgraded() && configured && deployedRules
+      ? Effect.orElseSucceed(deployedRules, () => configured)
+      : Effect.succeed(configured)
   })
   return Effect.fn("FeeController.quote")(function*(asked: QuoteRequest) {
     const { execution, settlement, signal } = options
     const l1GasPrice = settlement === undefined ? Option.none<bigint>() : yield* settlement.l1GasPrice
     const gas = settlementGas && (yield* settlementGas)
-    const { block, price, signalMultiplier } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(prices.changes), Effect.fromOption))
-    const highestSignal = asked.highestSignal ?? (signal === undefined ? undefined : highestSignalWithin(signalMultiplier, asked.blocks, signal))
+    const { block, price, signalMultiplier } = yield* Effect.orDie(
+      Effect.flatMap(Stream.runHead(prices.changes), Effect.fromOption)
+    )
+    const highestSignal = asked.highestSignal ??
+      (signal === undefined ? undefined : highestSignalWithin(signalMultiplier, asked.blocks, signal))
     return quote(
       { number: block, proverPrice: price, signalMultiplier },
       asked.proverGas,
@@ -42,8 +47,12 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
         ...(highestSignal === undefined ? {} : { highestSignal })
       },
       {
-        ...(execution === undefined ? {} : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
-        ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* marketInOffice } })
+        ...(execution === undefined
+          ? {}
+          : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
+        ...(gas === undefined || Option.isNone(l1GasPrice)
+          ? {}
+          : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* marketInOffice } })
       }
     )
   })

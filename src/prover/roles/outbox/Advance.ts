@@ -66,7 +66,10 @@ const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts)
       const { hash } = outgoing.newest
       yield* sender.alarms.observe(`outbox ${hash}`, { _tag: "StoredTransactionForeign", hash, reason })
       yield* sender.store.settleOutgoing(outgoing.id, "abandoned")
-      yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded: false, paid: 0n, transaction: hash } })
+      yield* publish(sender, {
+        pending: undefined,
+        lastEnded: { outgoing, succeeded: false, paid: 0n, transaction: hash }
+      })
       return undefined
     })
   ))

@@ -6,7 +6,14 @@ import { Clock, Effect, Fiber, Option, type Scope } from "effect"
 import type { L1, L1Unavailable, EarningsSource } from "../../../chains/l1/L1.ts"
 import type { Unconfirmed } from "../../../domain/outbox/OutboxActivity.ts"
 import type { Cost } from "../../../domain/outbox/Budget.ts"
-import { agreedEarning, agreedFinalized, isConfirmationDue, nextRange, type Periods, withPeriod } from "../../../domain/outbox/Confirmation.ts"
+import {
+  agreedEarning,
+  agreedFinalized,
+  isConfirmationDue,
+  nextRange,
+  type Periods,
+  withPeriod
+} from "../../../domain/outbox/Confirmation.ts"
 import type { Budgets, Earnings } from "../../../domain/outbox/NetBudget.ts"
 
 /** How long a transaction waits for the providers. They are asked on after that. */

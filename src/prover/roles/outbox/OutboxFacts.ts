@@ -29,7 +29,14 @@ export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.f
   const now = yield* Clock.currentTimeMillis
   const at = yield* uptime
   const read = yield* Effect.all(
-    { balance, market: gasMarket, nextNonce, pendingNonce, spendings: readSpendings(sender, now), retriedAt: lastRetry(sender.store) },
+    {
+      balance,
+      market: gasMarket,
+      nextNonce,
+      pendingNonce,
+      spendings: readSpendings(sender, now),
+      retriedAt: lastRetry(sender.store)
+    },
     { concurrency: "unbounded" }
   )
   const lessons = yield* readLessons(sender)

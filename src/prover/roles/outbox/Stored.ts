@@ -20,7 +20,8 @@ type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable, Fence>
 const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {
   const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
   const receipt = hash === undefined ? undefined : Option.getOrUndefined(yield* l1.receipt(hash))
-  return receipt && { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost, paid: receipt.cost } as const
+  return receipt &&
+    { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost, paid: receipt.cost } as const
 })
 
 /** Abandons an unreadable transaction once its nonce is used, or L1 has shown nothing of it for a day. */
@@ -43,7 +44,8 @@ const readable = <A>(sender: Sender, read: Effect.Effect<A, TransactionUnreadabl
   Effect.catch(read, (unreadable) => Effect.andThen(abandonUnreadable(sender, unreadable), readable(sender, read)))
 
 /** The pending transaction. */
-export const storedPending = (sender: Sender): Stored<Outgoing | undefined> => Effect.map(readable(sender, sender.store.inFlight), Option.getOrUndefined)
+export const storedPending = (sender: Sender): Stored<Outgoing | undefined> =>
+  Effect.map(readable(sender, sender.store.inFlight), Option.getOrUndefined)
 
 /** The first confirmed transaction that a reorganisation has removed. */
 export const storedRemoved = (sender: Sender, nextNonce: number): Stored<Outgoing | undefined> =>

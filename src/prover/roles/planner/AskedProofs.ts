@@ -1,6 +1,6 @@
 /**
- * Tracks the proofs that a planner has requested. They keep running when the planner stops: the next planner, here or on another host,
- * adopts or cancels proofs of blocks. It requests the same merges again, and finds them as they are.
+ * Tracks the proofs that a planner has requested. They keep running when the planner stops: the next planner, here or
+ * on another host, adopts or cancels proofs of blocks. It requests the same merges again, and finds them as they are.
  */
 import { Effect, FiberMap, type Scope } from "effect"
 import { BlockRef } from "../../../domain/Block.ts"
@@ -15,7 +15,10 @@ import type { ProofFailure } from "../pool/ProofFailure.ts"
 import type { ProverPool } from "../pool/ProverPool.ts"
 
 /** The reason that a cancelled job gives. */
-const uselessBy: Record<Stopped, string> = { superseded: "its proof is no longer needed", yielded: "another prover works on it" }
+const uselessBy: Record<Stopped, string> = {
+  superseded: "its proof is no longer needed",
+  yielded: "another prover works on it"
+}
 
 /** Whether a request has failed only because the planner has cancelled a job that it shared. */
 export const wasDropped = (failure: ProofFailure): boolean =>
@@ -47,16 +50,20 @@ export class AskedProofs {
     this.#startedAt = startedAt
   }
 
-  static readonly make = Effect.fnUntraced(function*(pool: ProverPool["Service"]): Effect.fn.Return<AskedProofs, never, Scope.Scope> {
-    return new AskedProofs(pool, yield* FiberMap.make<AtomKey, void, never>(), yield* uptime)
-  })
+  static readonly make = Effect.fnUntraced(
+    function*(pool: ProverPool["Service"]): Effect.fn.Return<AskedProofs, never, Scope.Scope> {
+      return new AskedProofs(pool, yield* FiberMap.make<AtomKey, void, never>(), yield* uptime)
+    }
+  )
 
   /** @param proving runs until the proof exists or has been given up */
-  readonly ask = Effect.fnUntraced(function*(this: AskedProofs, atom: Atom, work: PlannedWork, proving: Effect.Effect<void>) {
-    const key = atomKey(atom)
-    this.#asked.set(key, work)
-    yield* FiberMap.run(this.#waiting, key, Effect.ensuring(proving, Effect.sync(() => this.#asked.delete(key))))
-  })
+  readonly ask = Effect.fnUntraced(
+    function*(this: AskedProofs, atom: Atom, work: PlannedWork, proving: Effect.Effect<void>) {
+      const key = atomKey(atom)
+      this.#asked.set(key, work)
+      yield* FiberMap.run(this.#waiting, key, Effect.ensuring(proving, Effect.sync(() => this.#asked.delete(key))))
+    }
+  )
 
   /** Cancels requested work. */
   readonly drop = Effect.fnUntraced(function*(this: AskedProofs, atom: Range, why: Stopped) {
@@ -88,7 +95,9 @@ export class AskedProofs {
     this.#leftOver = this.#leftOver.filter(({ hash }) => hash !== block.hash)
   }
 
-  /** Cancels earlier requests for blocks that a checkpoint contradicts. `takeOver` would wait for these blocks for ever. */
+  /**
+   * Cancels earlier requests for blocks that a checkpoint contradicts. `takeOver` would wait for these blocks for ever.
+   */
   cancelRefuted(isRefuted: (block: BlockRef) => boolean): Effect.Effect<void> {
     const blocks = this.#leftOver.filter(isRefuted)
     for (const block of blocks) this.leave(block)

@@ -28,7 +28,8 @@ export class PaidStrangers {
     const reputable = new Set<Address>()
     const ask = (prover: Address): Effect.Effect<unknown, unknown> =>
       Effect.map(this.#l1.reputationOf(prover), (account) => account.updates > 0n && reputable.add(prover))
-    if (asked.size > 0) yield* Effect.ignore(Effect.timeout(Effect.forEach(asked, ask, { concurrency: 4 }), "5 seconds"))
+    if (asked.size > 0)
+      yield* Effect.ignore(Effect.timeout(Effect.forEach(asked, ask, { concurrency: 4 }), "5 seconds"))
     return updates.map((update) => ({
       ...update,
       withoutReputation: update.provers.filter((prover) => !reputable.has(prover))

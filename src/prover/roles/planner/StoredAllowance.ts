@@ -5,7 +5,13 @@
 import { Effect, Option, Schema } from "effect"
 import type { LedgerPlan } from "../../../domain/planning/LedgerPlan.ts"
 import type { LedgerPlanner } from "../../../domain/planning/LedgerPlanner.ts"
-import { allowanceAt, draw, Drawn, type LossAllowance, nothingDrawn } from "../../../domain/planning/pay/LossAllowance.ts"
+import {
+  allowanceAt,
+  draw,
+  Drawn,
+  type LossAllowance,
+  nothingDrawn
+} from "../../../domain/planning/pay/LossAllowance.ts"
 import { Charge } from "../../../domain/planning/pay/Losses.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { inJson } from "../../store/Rows.ts"
@@ -33,7 +39,10 @@ export const openAllowance = Effect.fnUntraced(function*(
 ): Effect.fn.Return<StoredAllowance, never, Alarms | Store> {
   const alarms = yield* Alarms
   const store = yield* Store
-  const { amount, at, charges = [] }: typeof Note.Type = Option.getOrElse(decode(yield* store.note(name)), () => nothingDrawn)
+  const { amount, at, charges = [] }: typeof Note.Type = Option.getOrElse(
+    decode(yield* store.note(name)),
+    () => nothingDrawn
+  )
   // The clock of the last process may have been ahead.
   let drawn = { amount, at: Math.min(at, now()) }
   const read = (daily: bigint): LossAllowance => allowanceAt(drawn, daily, now())

@@ -13,8 +13,8 @@
  *   restart, to a reorganisation of L1 and to a deleted proof: it starts over, and adopts the jobs that are running.
  *
  * Example. The tip is block 4, and this node has two workers, which prove blocks 5 and 6. A peer's proof of block 6
- * arrives. The planner verifies and stores it, cancels its own job, and starts block 7. When block 5 is proven, the view
- * offers blocks 5 and 6 to the settler. L1 settles them, and the planner forgets both.
+ * arrives. The planner verifies and stores it, cancels its own job, and starts block 7. When block 5 is proven, the
+ * view offers blocks 5 and 6 to the settler. L1 settles them, and the planner forgets both.
  *
  * `domain/planning/LedgerPlanner.ts` decides. `ChainFeed.ts` feeds it blocks and checkpoints, and `Planning.ts` starts
  * and stops the work. This file has what other roles call.
@@ -44,8 +44,8 @@ import { worth } from "../pool/ProverPool.ts"
 import { ProofFailure } from "../pool/ProofFailure.ts"
 
 /**
- * The proof is for blocks that this ledger does not have. They are still to come, were replaced (CP-4), or belong to another chain. The
- * proof was not verified. Offer it again when the ledger has grown.
+ * The proof is for blocks that this ledger does not have. They are still to come, were replaced (CP-4), or belong to
+ * another chain. The proof was not verified. Offer it again when the ledger has grown.
  */
 export class BlocksUnknown extends Schema.TaggedError<BlocksUnknown>()("BlocksUnknown", {
   /** The proof covers the blocks after `from`, up to `to`. */
@@ -55,7 +55,9 @@ export class BlocksUnknown extends Schema.TaggedError<BlocksUnknown>()("BlocksUn
   head: BlockNumber
 }) {
   override get message() {
-    return `the proof of blocks ${this.from + 1} to ${this.to} is for other blocks than this ledger's, which end at ${this.head}`
+    return `the proof of blocks ${
+      this.from + 1
+    } to ${this.to} is for other blocks than this ledger's, which end at ${this.head}`
   }
 }
 
@@ -91,31 +93,42 @@ const keptProof = ({ id, statement: { from, leaves, to }, system }: Proof): Kept
 
 export const TreePlannerRpcs = RpcGroup.make(
   /**
-   * Offers a proof from any source. It is verified before it is stored (OC-1), and accepted at any time (OC-5). Returns `false` if the
-   * proof was known or is behind the tip.
+   * Offers a proof from any source. It is verified before it is stored (OC-1), and accepted at any time (OC-5). Returns
+   * `false` if the proof was known or is behind the tip.
    *
    * The verification has a time limit of its own. It includes loading the proof, which can take minutes on a slow line.
    */
-  Rpc.make("offer", { payload: { proof: Proof }, success: Schema.Boolean, error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored]) })
+  Rpc.make("offer", {
+    payload: { proof: Proof },
+    success: Schema.Boolean,
+    error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored])
+  })
     .annotate(Deadline, Duration.infinity),
   /** Whether `offer` would look at a proof of these blocks. Ask before fetching a large one. */
   Rpc.make("wants", { payload: { statement: Statement }, success: Schema.Boolean, error: BlocksUnknown }),
   /**
-   * Passes on a prover's hint about its work, which is only advice (OC-3). The caller has checked the signature and that the prover is
-   * registered.
+   * Passes on a prover's hint about its work, which is only advice (OC-3). The caller has checked the signature and
+   * that the prover is registered.
    */
   Rpc.make("hint", { payload: { hint: Hint } }),
   /**
-   * Makes this node's own proof of a settled block, for a redundancy turn (RW-4), with any of its proof systems. Interrupting the call stops
-   * waiting, but not the work.
+   * Makes this node's own proof of a settled block, for a redundancy turn (RW-4), with any of its proof systems.
+   * Interrupting the call stops waiting, but not the work.
    */
-  Rpc.make("proveAgain", { payload: { block: ProvableBlock, system: ProofSystemId, worth }, success: Proof, error: ProofFailure }).annotate(
+  Rpc.make("proveAgain", {
+    payload: { block: ProvableBlock, system: ProofSystemId, worth },
+    success: Proof,
+    error: ProofFailure
+  }).annotate(
     Deadline,
     Duration.infinity
   ),
   /** Every newly stored proof from now on, and whether this node made it. */
   Rpc.make("kept", { success: Schema.Struct({ proof: Proof, own: Schema.Boolean }), stream: true }),
-  /** The stored proofs that end beyond a block, then every new one. Some may be of blocks that the ledger has replaced (CP-4). */
+  /**
+   * The stored proofs that end beyond a block, then every new one. Some may be of blocks that the ledger has replaced
+   * (CP-4).
+   */
   Rpc.make("forest", { payload: { beyond: BlockNumber }, success: Schema.Array(KeptProof), stream: true }),
   /** The current view, then every change. */
   Rpc.make("changes", { success: PlannerView, stream: true })
@@ -124,7 +137,8 @@ export const TreePlannerRpcs = RpcGroup.make(
 const wants = Effect.fnUntraced(function*({ parts: { planner } }: Planning, statement: Statement) {
   const { from, to } = statement
   if (to.number <= planner.tip.number) return false
-  return planner.knows(statement) || (yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number }))
+  return planner.knows(statement) ||
+    (yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number }))
 })
 
 /** The stored proofs beyond a block, then every new one. */
@@ -138,7 +152,8 @@ const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], 
     )
   }))
 
-const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> => Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
+const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> =>
+  Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
 
 /** Only while this host alone proves. Among several, any host may get the next job. */
 const prefetchWitnesses = Effect.fnUntraced(function*({ parts: { pool, view } }: Planning, prefetcher: Prefetcher) {
@@ -175,9 +190,15 @@ const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   return yield* planning.run(() => feed.priceNews)
 })
 
-export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof TreePlannerRpcs>>()("lignum/TreePlanner") {
+export class TreePlanner
+  extends Context.Service<TreePlanner, RoleShape<typeof TreePlannerRpcs>>()("lignum/TreePlanner")
+{
   /** Client of the role through the transport, in this or another process. */
-  static readonly layerRemote: Layer.Layer<TreePlanner, never, RoleTransport> = connectRole("tree-planner", TreePlannerRpcs, TreePlanner)
+  static readonly layerRemote: Layer.Layer<TreePlanner, never, RoleTransport> = connectRole(
+    "tree-planner",
+    TreePlannerRpcs,
+    TreePlanner
+  )
 
   static readonly layer = Layer.effect(
     TreePlanner,

@@ -27,10 +27,23 @@ export type RunningProof = typeof RunningProof.Type
 export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
   /** Number of concurrent proofs on all hosts that accept jobs. */
   capacity: Schema.Int,
-  hosts: Schema.Array(Schema.Struct({ name: Schema.String, slots: Schema.Int, forUpdates: Schema.optionalKey(Schema.Int), draining: Schema.Boolean })),
+  hosts: Schema.Array(
+    Schema.Struct({
+      name: Schema.String,
+      slots: Schema.Int,
+      forUpdates: Schema.optionalKey(Schema.Int),
+      draining: Schema.Boolean
+    })
+  ),
   /** The hosts that need much longer for a block than the fastest. Absent if there is none. */
   slower: Schema.optionalKey(Schema.Array(
-    Schema.Struct({ name: Schema.String, workers: Schema.Int, busy: Schema.Int, pace: Schema.Finite, slowness: Schema.Finite })
+    Schema.Struct({
+      name: Schema.String,
+      workers: Schema.Int,
+      busy: Schema.Int,
+      pace: Schema.Finite,
+      slowness: Schema.Finite
+    })
   )),
   /** For each host and proof system. */
   speeds: Schema.Array(HostSpeed),
@@ -44,27 +57,51 @@ export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
 }) {}
 
 const whyIdle = ({ hosts }: JobsView): Idle =>
-  hosts.length === 0 ? { _tag: "NoHost" } : hosts.every(({ draining }) => draining) ? { _tag: "HostsStopping" } : { _tag: "NothingWaits" }
+  hosts.length === 0
+    ? { _tag: "NoHost" }
+    : hosts.every(({ draining }) => draining)
+    ? { _tag: "HostsStopping" }
+    : { _tag: "NothingWaits" }
 
 /** The proofs that the hosts work on. */
 export const runningProofs = ({ hosts }: JobsView): ReadonlyArray<RunningProof> =>
   hosts.flatMap(({ name, running }) =>
     running.flatMap(({ fraction, job, since, stage }) =>
-      Option.toArray(Option.map(aboutOf(job), ({ block, kind }) => ({ kind, block: block.number, host: name, stage, fraction, since })))
+      Option.toArray(
+        Option.map(aboutOf(job), ({ block, kind }) => ({
+          kind,
+          block: block.number,
+          host: name,
+          stage,
+          fraction,
+          since
+        }))
+      )
     )
   )
 
-/** @param system the one in use. Hosts without its keys add no capacity, unless that would hide the jobs that no host can do. */
+/**
+ * @param system the one in use. Hosts without its keys add no capacity, unless that would hide the jobs that no host
+ *   can do.
+ */
 export const statusOf = (view: JobsView, system: string): PoolStatus => {
   const { counts, hosts } = view
   const working = workingHosts(hosts)
   const able = working.filter(({ can }) => can.proofSystems.includes(system))
-  const capacity = (able.length > 0 ? able : working).reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
+  const capacity = (able.length > 0 ? able : working).reduce(
+    (sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)),
+    0
+  )
   const slower = slowHosts(hosts, system)
   return new PoolStatus({
     capacity,
     ...slower.length > 0 && { slower },
-    hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({ name, slots, ...(forUpdates > 0 && { forUpdates }), draining })),
+    hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({
+      name,
+      slots,
+      ...(forUpdates > 0 && { forUpdates }),
+      draining
+    })),
     speeds: hostSpeeds(working),
     running: runningProofs(view),
     waiting: counts.ready,

@@ -13,14 +13,18 @@ export class BlockReplaced extends Schema.TaggedError<BlockReplaced>()("BlockRep
   }
 }
 
-/** A job failed too often, or the prover refused its input (ND-4). Ask again now and then, while the proof is needed. */
+/**
+ * A job failed too often, or the prover refused its input (ND-4). Ask again now and then, while the proof is needed.
+ */
 export class Quarantined extends Schema.TaggedError<Quarantined>()("Quarantined", {
   job: Schema.String,
   attempts: Schema.Int,
   reason: Schema.String
 }) {
   override get message() {
-    return `the job is quarantined after ${countOf(this.attempts, "attempt")}: ${this.reason}; see \`lignum jobs show ${this.job}\``
+    return `the job is quarantined after ${
+      countOf(this.attempts, "attempt")
+    }: ${this.reason}; see \`lignum jobs show ${this.job}\``
   }
 }
 

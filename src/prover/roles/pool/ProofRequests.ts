@@ -56,7 +56,8 @@ export class ProofRequests {
     const { one } = yield* ledgerUnit
     const headers = yield* Effect.mapError(
       findAny(ledger, (server) => headersUpTo(server, end.number, checkpoint), Option.isSome),
-      ({ message }) => new ProvingFailed({ subject: `the ancestry of ${one} ${end.number}`, reason: message, retry: true })
+      ({ message }) =>
+        new ProvingFailed({ subject: `the ancestry of ${one} ${end.number}`, reason: message, retry: true })
     )
     const job = ProofJobs.ancestryJobId(end, checkpoint)
     const [first, ...rest] = Option.getOrElse(headers, (): ReadonlyArray<Header> => [])
@@ -72,7 +73,9 @@ export class ProofRequests {
 
   readonly merge = Effect.fnUntraced(function*(this: ProofRequests, parts: ProofJobs.Neighbours) {
     let [merged, ...rest] = parts
-    const subject = `the merge of ${(yield* ledgerUnit).many} ${merged.statement.from.number + 1} to ${parts.at(-1)!.statement.to.number}`
+    const subject = `the merge of ${(yield* ledgerUnit).many} ${merged.statement.from.number + 1} to ${
+      parts.at(-1)!.statement.to.number
+    }`
     const system = yield* this.#systemOf(merged.system, subject)
     const refused = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     if (rest.some((part) => part.system !== system.id)) return yield* refused("the proofs are of several proof systems")
@@ -95,14 +98,19 @@ export class ProofRequests {
     const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
     const system = yield* this.#systemOf(proof.system, subject)
     const doubt = () => review.doubt(system, [proof], ancestry)
-    yield* Effect.andThen(system.verify(proof), ancestry === undefined ? Effect.void : system.verifyAncestry(ancestry)).pipe(
-      Effect.tapError(doubt),
-      Effect.mapError(({ message }: ProofInvalid) => new ProvingFailed({ subject, reason: message, retry: false }))
-    )
+    yield* Effect.andThen(system.verify(proof), ancestry === undefined ? Effect.void : system.verifyAncestry(ancestry))
+      .pipe(
+        Effect.tapError(doubt),
+        Effect.mapError(({ message }: ProofInvalid) => new ProvingFailed({ subject, reason: message, retry: false }))
+      )
     if (!system.updateWork) return yield* Effect.tapError(system.proveForL1(submission, noProgress), doubt)
     const output = yield* requests.outputOf(
       ProofJobs.submissionJobId(submission),
-      (hasFailed) => Effect.andThen(hasFailed ? expectValid(subject, doubt()) : Effect.void, ProofJobs.submissionJob(system, submission))
+      (hasFailed) =>
+        Effect.andThen(
+          hasFailed ? expectValid(subject, doubt()) : Effect.void,
+          ProofJobs.submissionJob(system, submission)
+        )
     )
     return yield* Effect.orDie(ProofJobs.submissionBytes.decode(output))
   })
@@ -110,7 +118,8 @@ export class ProofRequests {
   /**
    * Makes one proof of neighbours in one step.
    *
-   * @param appended all parts but the first, if they are blocks that the new proof proves again; empty if it merges two proofs
+   * @param appended all parts but the first, if they are blocks that the new proof proves again; empty if it merges two
+   *   proofs
    */
   readonly #mergeOnce = Effect.fnUntraced(function*(
     this: ProofRequests,
@@ -123,11 +132,14 @@ export class ProofRequests {
     const doubt = () => review.doubt(system, parts)
     if (!system.mergeWork) return yield* Effect.tapError(system.merge(parts[0], parts[1]!, account, noProgress), doubt)
     const job = ProofJobs.mergeJobId(ProofJobs.mergeRef(parts))
-    const output = yield* requests.outputOf(job, (hasFailed) =>
-      (hasFailed ? expectValid(subject, doubt()) : Effect.void).pipe(
-        Effect.andThen(Effect.forEach(appended, ({ statement }) => this.#witnessOf(statement.to, job, hasFailed))),
-        Effect.flatMap((witnesses) => ProofJobs.mergeJob(system, parts, witnesses, account))
-      ))
+    const output = yield* requests.outputOf(
+      job,
+      (hasFailed) =>
+        (hasFailed ? expectValid(subject, doubt()) : Effect.void).pipe(
+          Effect.andThen(Effect.forEach(appended, ({ statement }) => this.#witnessOf(statement.to, job, hasFailed))),
+          Effect.flatMap((witnesses) => ProofJobs.mergeJob(system, parts, witnesses, account))
+        )
+    )
     return yield* this.#keep(output)
   })
 
@@ -135,11 +147,16 @@ export class ProofRequests {
     return Effect.tap(Effect.orDie(ProofJobs.proofBytes.decode(output)), this.#parts.store.putProof)
   }
 
-  /** Asks the ledger for a block's witness until it answers. If the ledger has replaced the block (CP-4), cancels the job and fails. */
-  readonly #witnessOf = Effect.fnUntraced(function*(this: ProofRequests, block: BlockRef, job: JobId, hasFailed: boolean) {
-    const witness = yield* this.#parts.readWitness(block.number, block.hash, hasFailed)
-    return witness.header.hash === block.hash ? witness : yield* this.#replaced(block, job)
-  })
+  /**
+   * Asks the ledger for a block's witness until it answers. If the ledger has replaced the block (CP-4), cancels the
+   * job and fails.
+   */
+  readonly #witnessOf = Effect.fnUntraced(
+    function*(this: ProofRequests, block: BlockRef, job: JobId, hasFailed: boolean) {
+      const witness = yield* this.#parts.readWitness(block.number, block.hash, hasFailed)
+      return witness.header.hash === block.hash ? witness : yield* this.#replaced(block, job)
+    }
+  )
 
   #replaced(block: BlockRef, job: JobId): Effect.Effect<never, BlockReplaced> {
     const failure = new BlockReplaced({ block })
@@ -157,5 +174,7 @@ export class ProofRequests {
 const expectValid = (subject: string, isInvalid: Effect.Effect<boolean>): Effect.Effect<void, ProvingFailed> =>
   Effect.flatMap(isInvalid, (invalid) =>
     invalid
-      ? Effect.fail(new ProvingFailed({ subject, reason: "one of its parts is not valid, and is made again", retry: false }))
+      ? Effect.fail(
+        new ProvingFailed({ subject, reason: "one of its parts is not valid, and is made again", retry: false })
+      )
       : Effect.void)

@@ -145,11 +145,13 @@ export class ProofReview {
     return true
   })
 
-  readonly #dropAncestryIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: AncestryProof) {
-    const objection = yield* objectionTo("an ancestry proof", system.verifyAncestry(proof))
-    if (objection === undefined) return false
-    const count = yield* this.#parts.store.dropAncestry(proof.end, proof.checkpointBlock)
-    if (count > 0) yield* Effect.logWarning(`a stored ancestry proof is not valid, and is deleted: ${objection}`)
-    return true
-  })
+  readonly #dropAncestryIfInvalid = Effect.fnUntraced(
+    function*(this: ProofReview, system: System, proof: AncestryProof) {
+      const objection = yield* objectionTo("an ancestry proof", system.verifyAncestry(proof))
+      if (objection === undefined) return false
+      const count = yield* this.#parts.store.dropAncestry(proof.end, proof.checkpointBlock)
+      if (count > 0) yield* Effect.logWarning(`a stored ancestry proof is not valid, and is deleted: ${objection}`)
+      return true
+    }
+  )
 }

@@ -2,7 +2,8 @@
  * Decides what is made again when L1 refuses a proof.
  *
  * L1's answer comes through a provider. A provider that lies, or that allows too little gas, gives the same answer as a
- * wrong proof. So a refusal deletes no proof of a block, merge or ancestry: it only starts a review by the node's own verifier.
+ * wrong proof. So a refusal deletes no proof of a block, merge or ancestry: it only starts a review by the node's own
+ * verifier.
  *
  * The proof for L1 is the exception, because for most proof systems only L1 can verify it. It is made again once the
  * refusals have lasted as long as it took to make. Then a provider's fault at most doubles the delay. The wait also

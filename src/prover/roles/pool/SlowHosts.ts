@@ -6,7 +6,10 @@ import type { HostView } from "../../jobs/Jobs.ts"
 import { classOf, fastestFor, isMuchLonger } from "../../jobs/JobTimes.ts"
 
 /** A host is not slow if it is among the fastest for one size of blocks, or the only one that takes that size. */
-export const slowHosts = (hosts: ReadonlyArray<HostView>, proofSystem: string): ReadonlyArray<SlowHost & { readonly name: string }> => {
+export const slowHosts = (
+  hosts: ReadonlyArray<HostView>,
+  proofSystem: string
+): ReadonlyArray<SlowHost & { readonly name: string }> => {
   const proving = hosts.filter(({ can, draining }) => !draining && can.proofSystems.includes(proofSystem))
   return proving.flatMap(({ can, name, running }) => {
     const others = proving.flatMap((other) => other.name === name ? [] : [other.can])

@@ -19,7 +19,8 @@ export const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undef
   return cause._tag === "ProverFailing" ? hosts ?? [cause.host] : []
 }
 
-export const hasWorkers = ({ hosts }: JobsView): boolean => hosts.some(({ can, draining }) => !draining && freeWorkers(can, []) > 0)
+export const hasWorkers = ({ hosts }: JobsView): boolean =>
+  hosts.some(({ can, draining }) => !draining && freeWorkers(can, []) > 0)
 
 /** A host with 0 workers relies on its peers on purpose, so it needs no alarm while they work. */
 export const lackOfWorkers = (view: JobsView, { elsewhere, head, provenTo }: PlannerView): Condition | undefined => {
@@ -36,7 +37,8 @@ export const watchWorker = Effect.fnUntraced(function*(
   const { name: host } = yield* ProvingHost
   const seenIn = ({ failures, lastFailure: failure }: WorkerStatus): Stream.Stream<Condition | undefined> => {
     if (failures < failuresToAlarm) return Stream.succeed(undefined)
-    const count = ({ hosts }: JobsView, on: ReadonlyArray<Alarm>): number => standIns(host, hosts, on.flatMap(failingIn))
+    const count = ({ hosts }: JobsView, on: ReadonlyArray<Alarm>): number =>
+      standIns(host, hosts, on.flatMap(failingIn))
     const others = Stream.changes(Stream.zipLatestWith(jobs.changes, alarms.changes, count))
     return Stream.map(others, (others) => ({ _tag: "ProverFailing", failures, failure, host, others }))
   }

@@ -86,7 +86,14 @@ export class FactReader {
     const keepsUp = leaves.filter(({ prover }) => prover === account).length * members.length >= leaves.length
     return {
       now,
-      absent: this.#presence.absent({ now, hinting, updates, registered: provers, tip: tip.number, hasGossip: this.#hasGossip }),
+      absent: this.#presence.absent({
+        now,
+        hinting,
+        updates,
+        registered: provers,
+        tip: tip.number,
+        hasGossip: this.#hasGossip
+      }),
       timeOfDay: yield* Clock.currentTimeMillis,
       rollup: { ...chain, provers: new Set(provers), turn: this.#known.turn, verifierOn },
       heaviest,

@@ -1,6 +1,6 @@
 /**
- * Tells the operator when the validators name a successor of the state update (ST-10), and when the state update in office does not take this
- * node's proofs (ST-11).
+ * Tells the operator when the validators name a successor of the state update (ST-10), and when the state update in
+ * office does not take this node's proofs (ST-11).
  */
 import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
@@ -66,7 +66,8 @@ export const idOnL1 = (
   l1: L1["Service"],
   { id: name, verifyingKeys }: ProofSystem["Service"],
   successor?: Address
-): Effect.Effect<number | undefined, L1Unavailable> => findSystemId(systemIdOf(l1, name), (id) => l1.takesProofs(id, verifyingKeys, successor))
+): Effect.Effect<number | undefined, L1Unavailable> =>
+  findSystemId(systemIdOf(l1, name), (id) => l1.takesProofs(id, verifyingKeys, successor))
 
 /** Raises the alarms. */
 export const watchOffice = Effect.fnUntraced(function*(parameters: Timelock) {
@@ -82,7 +83,10 @@ export const watchOffice = Effect.fnUntraced(function*(parameters: Timelock) {
   const look = Effect.fnUntraced(function*({ predecessors, successor, switchedOff }: Office) {
     // A successor numbers its verifiers anew, and may have had other keys under this number.
     const isSwitchedOff = predecessors === 0 && switchedOff.includes(systemIdOf(l1, id))
-    yield* alarms.observe("office", (yield* isAnyTaken()) ? undefined : { _tag: "ProofsNotTaken", system: id, ...isSwitchedOff && { isSwitchedOff } })
+    yield* alarms.observe(
+      "office",
+      (yield* isAnyTaken()) ? undefined : { _tag: "ProofsNotTaken", system: id, ...isSwitchedOff && { isSwitchedOff } }
+    )
     if (successor === null) return yield* alarms.observe("successor", undefined)
     const { contract, dueAt } = successor
     const takesProofs = yield* isAnyTaken(contract)

@@ -81,32 +81,36 @@ const provingCost = Effect.gen(function*() {
 })
 
 /** What is left of a prize when the node has bought a turn's proofs (OC-8). */
-const afterPurchases = Effect.fnUntraced(function*({ leaves }: Transition, { prove, worth: prize }: TurnPlan, { mergeWork }: ProofSystem["Service"]) {
-  const purchases = yield* Purchases
-  if (purchases === undefined) return prize
-  const prices = yield* purchases.prices
-  const gases = prove.map((i) => leaves[i]!.proverGas)
-  const cost = redundantCost(prices, gases, mergeWork ? leaves.length - 1 : 0) ?? prize
-  return cost < prize && cost <= besideAssembly(prices).left ? prize - cost : 0n
-})
+const afterPurchases = Effect.fnUntraced(
+  function*({ leaves }: Transition, { prove, worth: prize }: TurnPlan, { mergeWork }: ProofSystem["Service"]) {
+    const purchases = yield* Purchases
+    if (purchases === undefined) return prize
+    const prices = yield* purchases.prices
+    const gases = prove.map((i) => leaves[i]!.proverGas)
+    const cost = redundantCost(prices, gases, mergeWork ? leaves.length - 1 : 0) ?? prize
+    return cost < prize && cost <= besideAssembly(prices).left ? prize - cost : 0n
+  }
+)
 
 /**
- * Ends when the time for blocks is up, or when the turn no longer pays, because the node is slower or busier than planned.
- * Running proofs count as a further round, and the price of gas stays that of the start.
+ * Ends when the time for blocks is up, or when the turn no longer pays, because the node is slower or busier than
+ * planned. Running proofs count as a further round, and the price of gas stays that of the start.
  */
-const untilHopeless = Effect.fnUntraced(function*(proofs: TurnProofs, window: number, cost: bigint, pays: (worth: bigint) => boolean) {
-  const start = yield* uptime
-  while (true) {
-    const elapsed = (yield* uptime) - start
-    const speed = yield* proofs.speed(window)
-    const left = timeForBlocks(speed, window) - elapsed
-    const running = speed.hosts.reduce((sum, { workers }) => sum + workers, 0)
-    const plan = planTurn(proofs.blocksAt(cost), blocksThatFit(speed, window - elapsed) + running)
-    // Hosts that restart resume their jobs.
-    if (left <= 0 || (running > 0 && !pays(plan?.worth ?? 0n))) return
-    yield* Effect.sleep(Duration.min(reviewEvery, Duration.millis(left)))
+const untilHopeless = Effect.fnUntraced(
+  function*(proofs: TurnProofs, window: number, cost: bigint, pays: (worth: bigint) => boolean) {
+    const start = yield* uptime
+    while (true) {
+      const elapsed = (yield* uptime) - start
+      const speed = yield* proofs.speed(window)
+      const left = timeForBlocks(speed, window) - elapsed
+      const running = speed.hosts.reduce((sum, { workers }) => sum + workers, 0)
+      const plan = planTurn(proofs.blocksAt(cost), blocksThatFit(speed, window - elapsed) + running)
+      // Hosts that restart resume their jobs.
+      if (left <= 0 || (running > 0 && !pays(plan?.worth ?? 0n))) return
+      yield* Effect.sleep(Duration.min(reviewEvery, Duration.millis(left)))
+    }
   }
-})
+)
 
 /** Fails while another transaction is pending. An offer would fail, too, but only after L1 has estimated its gas. */
 const expectFreeOutbox = Effect.fnUntraced(function*(subject: string) {
@@ -198,13 +202,15 @@ export class RedundancyTurns {
         return { proofs, plan: planTurn(blocks, isComplete ? 0 : blocksThatFit(yield* proofs.speed(window), window)) }
       })
     )
-    const { plan = { prove: [], worth: 0n }, proofs } = choices.find((each) => each.plan !== undefined) ?? choices.at(-1)!
+    const { plan = { prove: [], worth: 0n }, proofs } = choices.find((each) => each.plan !== undefined) ??
+      choices.at(-1)!
 
     // 3. Make them, if they earn their gas and their work.
     const { system } = proofs
     const outbox = yield* Outbox
     const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
-    const gas = weighed?.gas ?? expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
+    const gas = weighed?.gas ??
+      expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     const weight = { kind: "redundant", subject, gas } as const
     const begin = (worth: bigint): Effect.Effect<void, OutboxBusy | L1Unavailable> =>
       Effect.andThen(outbox.weigh({ ...weight, worth }), () => {
@@ -242,7 +248,10 @@ export class RedundancyTurns {
     const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)], worth: turn.prize!.most })
     const provers = proof.statement.leaves.map(({ prover }) => prover)
     const about = { transition, system: systemIdOf(l1, system.id), provers, mergers: system.mergersOf(proof) }
-    const call = { kind: "redundant", redundant: { ...about, proof: yield* pool.proveForL1({ proof, worth: turn.prize!.most }) } } as const
+    const call = {
+      kind: "redundant",
+      redundant: { ...about, proof: yield* pool.proveForL1({ proof, worth: turn.prize!.most }) }
+    } as const
     const gas = yield* Effect.tapErrorTag(
       l1.dryRun(call),
       "CallRefused",

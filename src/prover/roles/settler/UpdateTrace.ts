@@ -1,5 +1,6 @@
 /**
- * Traces this node's updates from the outbox to the claim of their rewards. A restart forgets the blocks of a pending update.
+ * Traces this node's updates from the outbox to the claim of their rewards. A restart forgets the blocks of a pending
+ * update.
  */
 import { Clock, Effect } from "effect"
 import type { BlockHash, TransactionHash } from "../../../domain/Hash.ts"
@@ -17,7 +18,11 @@ const mostUnpaid = 1_000
 
 export const makeUpdateTrace = () => {
   /** The last update, how many stages it has passed, and when it passed the last one. */
-  let update: { readonly blocks: ReadonlyArray<BlockHash>; readonly passed: number; readonly since: number } = { blocks: [], passed: 0, since: 0 }
+  let update: { readonly blocks: ReadonlyArray<BlockHash>; readonly passed: number; readonly since: number } = {
+    blocks: [],
+    passed: 0,
+    since: 0
+  }
   let unpaid: ReadonlyArray<BlockHash> = []
 
   const pass = Effect.fnUntraced(function*(upTo: (typeof stages)[number], transaction: TransactionHash) {
@@ -36,7 +41,9 @@ export const makeUpdateTrace = () => {
         update = { blocks, passed: 0, since }
       }),
     waits: (outgoing: Outgoing, { _tag }: OutboxActivity) =>
-      outgoing.kind === "update" ? pass(_tag === "Confirming" ? "included" : "sent", outgoing.newest.hash) : Effect.void,
+      outgoing.kind === "update"
+        ? pass(_tag === "Confirming" ? "included" : "sent", outgoing.newest.hash)
+        : Effect.void,
     ended: Effect.fnUntraced(function*({ outgoing, succeeded, transaction }: Ended) {
       if (!succeeded) return
       if (outgoing.kind === "update") {

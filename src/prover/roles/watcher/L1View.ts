@@ -58,15 +58,15 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   /** Whether the tip is the block of a checkpoint. Otherwise the tip may be false (ST-11). */
   isTipCertified: Schema.optionalKey(Schema.Boolean),
   /**
-   * The oldest live checkpoints beyond the tip with valid certificates, oldest first, and when L1 registered each, in seconds since 1970
-   * (RW-6).
+   * The oldest live checkpoints beyond the tip with valid certificates, oldest first, and when L1 registered each, in
+   * seconds since 1970 (RW-6).
    */
   checkpoints: Schema.Array(Schema.Struct({ checkpoint: Checkpoint, registeredAt: Schema.BigIntFromString })),
   /** The number of all live checkpoints beyond the tip. */
   waiting: Schema.Int,
   /**
-   * Number of checkpoints, state updates and reverts since deployment. Reverted checkpoints count; genesis does not. The first two are
-   * lower bounds if the node started from the contracts' state.
+   * Number of checkpoints, state updates and reverts since deployment. Reverted checkpoints count; genesis does not.
+   * The first two are lower bounds if the node started from the contracts' state.
    */
   registered: Schema.Int,
   updates: Schema.Int,
@@ -76,8 +76,8 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   /** The registry's generation: its own count of reverts (CP-4). */
   generation: Schema.Int,
   /**
-   * Registered checkpoints whose certificates this node has found invalid since it started. Above 0, the registry or this node has a
-   * defect.
+   * Registered checkpoints whose certificates this node has found invalid since it started. Above 0, the registry or
+   * this node has a defect.
    */
   disbelieved: Schema.Int,
   /** What the protocol reserve has for bonuses and bounties, in wei (RW-6). */
@@ -98,7 +98,9 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
 
-export const viewOf = ({ behind, beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }: Rollup): L1View =>
+export const viewOf = (
+  { behind, beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }: Rollup
+): L1View =>
   new L1View({
     l1Block: block.number,
     tip,

@@ -28,7 +28,8 @@ type Take = Effect.Effect<Session, SqlError.SqlError, Scope.Scope>
 export type Requirement = (session: Session) => Effect.Effect<Diagnosis | undefined, SqlError.SqlError>
 
 /** The driver's types hide the socket. */
-export const socketOf = (session: Session): Duplex => (session as Session & { session: { socket: Duplex } }).session.socket
+export const socketOf = (session: Session): Duplex =>
+  (session as Session & { session: { socket: Duplex } }).session.socket
 
 /**
  * A host that stops or disconnects within a transaction must not block others for long. Statements are
@@ -108,19 +109,21 @@ export class Admission {
     Effect.tapError((error) => Effect.map(uptime, (at) => this.#lastFailure = { error, at }))
   )
 
-  readonly #check = Effect.fnUntraced(function*(this: Admission, session: Session): Effect.fn.Return<void, SqlError.SqlError> {
-    const inspection = yield* inspect(session, this.#client)
-    let unmet = inspection.unmet
-    for (const requirement of this.#requirements) unmet ??= yield* requirement(session)
-    if (unmet !== undefined) {
-      if (inspection.isPooled) yield* Effect.ignore(session.query(endBackend, [], false))
-      return yield* this.#refuse(unmet)
+  readonly #check = Effect.fnUntraced(
+    function*(this: Admission, session: Session): Effect.fn.Return<void, SqlError.SqlError> {
+      const inspection = yield* inspect(session, this.#client)
+      let unmet = inspection.unmet
+      for (const requirement of this.#requirements) unmet ??= yield* requirement(session)
+      if (unmet !== undefined) {
+        if (inspection.isPooled) yield* Effect.ignore(session.query(endBackend, [], false))
+        return yield* this.#refuse(unmet)
+      }
+      if (this.#admitted.size > 0 && inspection.server !== this.#server) return yield* this.#refuse(moved)
+      this.#server = inspection.server
+      yield* session.query(applySettings, [], false)
+      if (this.#connected.has(session)) this.#admitted.add(session)
     }
-    if (this.#admitted.size > 0 && inspection.server !== this.#server) return yield* this.#refuse(moved)
-    this.#server = inspection.server
-    yield* session.query(applySettings, [], false)
-    if (this.#connected.has(session)) this.#admitted.add(session)
-  })
+  )
 
   #follow(session: Session): void {
     const socket = socketOf(session)

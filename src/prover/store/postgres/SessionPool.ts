@@ -99,7 +99,10 @@ const connectionOf = (
   }
 }
 
-const forTransaction = (sessions: Sessions, session: Session): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
+const forTransaction = (
+  sessions: Sessions,
+  session: Session
+): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
   Effect.map(session.pin, (pinned) => uploadingInPieces(connectionOf(sessions, pinned, socketOf(session))))
 
 /** Postgres answers the COMMIT of an aborted transaction with ROLLBACK, and with no error. */

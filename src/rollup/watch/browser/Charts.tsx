@@ -59,7 +59,9 @@ export const Waits = ({ history: { step, waits }, planned }: WaitsProps): VNode 
   )
 }
 
-/** The time from the start of the wait to a revert. It keeps its room while nothing waits, so that the page stays still. */
+/**
+ * The time from the start of the wait to a revert. It keeps its room while nothing waits, so that the page stays still.
+ */
 export const IdleClock = ({ bookedRuns, l1: { time }, settling: { deadlines } }: Summary): VNode => {
   const { deadlineAt = time, idleSince = time, revertAt = time, turnsAt = time } = deadlines ?? {}
   const stages = [
@@ -70,7 +72,11 @@ export const IdleClock = ({ bookedRuns, l1: { time }, settling: { deadlines } }:
   return (
     <figure class="clock">
       <figcaption>
-        <b>{deadlines === null ? "No deadline is running." : `L1 has waited ${spanText(time - idleSince)} for the next update.`}</b>{" "}
+        <b>
+          {deadlines === null
+            ? "No deadline is running."
+            : `L1 has waited ${spanText(time - idleSince)} for the next update.`}
+        </b>{" "}
         <span class="note">This clock runs only while a checkpoint waits, and each update restarts it.</span>
       </figcaption>
       <ol>

@@ -23,7 +23,9 @@ export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
   <div class="panels figures">
     {figures.map(({ address, alarm, name, note, value, warning }) => (
       <Panel key={`${name} ${address}`} title={sentence(name)}>
-        <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm || code === warning))}`}>{sentence(value)}</p>
+        <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm || code === warning))}`}>
+          {sentence(value)}
+        </p>
         {note.split("; ").map((part) => (
           <p key={part} class="note">
             <Prose text={sentence(part)} />
@@ -50,7 +52,9 @@ export const Provers = (summary: Summary): VNode => (
     {summary.provers.length > 0 && (
       <table>
         <thead>
-          <tr>{["prover", ...proverColumns(summary)].map((name) => <th key={name} scope="col">{sentence(name)}</th>)}</tr>
+          <tr>
+            {["prover", ...proverColumns(summary)].map((name) => <th key={name} scope="col">{sentence(name)}</th>)}
+          </tr>
         </thead>
         <tbody>
           {summary.provers.map((prover) => (
@@ -59,7 +63,9 @@ export const Provers = (summary: Summary): VNode => (
                 <Crown prover={prover.address} /> <Hex kind="prover" value={prover.address} />
                 {prover.isRegistered === false && <p class="note">not registered</p>}
               </th>
-              {proverCells(summary, prover).map((cell, column) => <td key={column} data-name={sentence(proverColumns(summary)[column]!)}>{cell}</td>)}
+              {proverCells(summary, prover).map((cell, column) => (
+                <td key={column} data-name={sentence(proverColumns(summary)[column]!)}>{cell}</td>
+              ))}
             </tr>
           ))}
         </tbody>

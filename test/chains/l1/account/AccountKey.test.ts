@@ -20,7 +20,10 @@ const write = (name: string, text: string) => {
 const passwordFile = write("password", `${password}\n`)
 
 const read = (text: string, passwordFile?: string) =>
-  readAccountKey({ keyFile: write("l1.key", text), passwordFile }).pipe(Effect.map(Redacted.value), Effect.provide(NodeServices.layer))
+  readAccountKey({ keyFile: write("l1.key", text), passwordFile }).pipe(
+    Effect.map(Redacted.value),
+    Effect.provide(NodeServices.layer)
+  )
 const refused = (...args: Parameters<typeof read>) => Effect.map(Effect.flip(read(...args)), ({ message }) => message)
 
 describe("the key of an L1 account", () => {
@@ -32,19 +35,32 @@ describe("the key of an L1 account", () => {
 
   it.effect("asks in the terminal for a password that no file has", () =>
     Effect.gen(function*() {
-      const asked = Effect.provideService(read(textOf(examples.pbkdf2)), AskPassword, () => Effect.succeed(Option.some(Redacted.make(password))))
+      const asked = Effect.provideService(
+        read(textOf(examples.pbkdf2)),
+        AskPassword,
+        () => Effect.succeed(Option.some(Redacted.make(password)))
+      )
       assert.strictEqual(yield* asked, key)
     }))
 
   it.effect("says what is wrong, and shows nothing of the file", () =>
     Effect.gen(function*() {
       const text = textOf(examples.pbkdf2)
-      assert.match(yield* refused(text), /l1\.key: it is encrypted: name the file with its password in `l1.passwordFile`/)
-      assert.match(yield* refused(text, write("wrong", "other")), /the password is wrong, or the file is damaged; the password is that of .*wrong/)
+      assert.match(
+        yield* refused(text),
+        /l1\.key: it is encrypted: name the file with its password in `l1.passwordFile`/
+      )
+      assert.match(
+        yield* refused(text, write("wrong", "other")),
+        /the password is wrong, or the file is damaged; the password is that of .*wrong/
+      )
       const damaged = `{"key": "${key}"}`
       assert.match(yield* refused(damaged, passwordFile), /it is damaged, or no encrypted key of version 3/)
       assert.notInclude(yield* refused(damaged, passwordFile), key.slice(2, 10))
-      assert.match(yield* refused(text, join(folder, "none")), /^cannot use the file with the password: it does not exist/)
+      assert.match(
+        yield* refused(text, join(folder, "none")),
+        /^cannot use the file with the password: it does not exist/
+      )
       const open = write("open", password)
       chmodSync(open, 0o640)
       assert.match(yield* refused(text, open), /open: other users may read or write it \(mode 640\)\. Run `chmod 600/)

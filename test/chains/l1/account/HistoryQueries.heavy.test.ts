@@ -33,7 +33,12 @@ const counter: SequencerOptions<bigint, bigint, never, never> = {
     Effect.succeed(
       increments === undefined
         ? undefined
-        : { state: before + increments, proverGas: increments, data: { counter: String(before), increments: String(increments) }, used: 1 }
+        : {
+          state: before + increments,
+          proverGas: increments,
+          data: { counter: String(before), increments: String(increments) },
+          used: 1
+        }
     ),
   validators: [...validators, ...successors],
   listen: { host: "127.0.0.1", port: 0 }
@@ -70,48 +75,66 @@ const useProvider = ({ config }: Rollup, url: string) => {
 
 for (const answer of prunedAnswers) {
   describe(`behind a provider that answers for old logs with ${answer}`, () => {
-    live("CP-3, CP-4: a sequencer goes on after a hand-over, follows a revert that it missed, and pays nothing twice", (rollup) =>
-      Effect.gen(function*() {
-        yield* sequence(rollup, [3n, 4n], 7n)
-        yield* rollup.handOver(successors)
-        useProvider(rollup, (yield* prune(rollup, answer)).url)
-        rmSync(join(dirname(rollup.config), "l1-view.json"), { force: true })
-        yield* sequence(rollup, [1n, 2n], 10n)
-        assert.strictEqual(yield* rollup.paid, 10n * price)
+    live(
+      "CP-3, CP-4: a sequencer goes on after a hand-over, follows a revert that it missed, and pays nothing twice",
+      (rollup) =>
+        Effect.gen(function*() {
+          yield* sequence(rollup, [3n, 4n], 7n)
+          yield* rollup.handOver(successors)
+          useProvider(rollup, (yield* prune(rollup, answer)).url)
+          rmSync(join(dirname(rollup.config), "l1-view.json"), { force: true })
+          yield* sequence(rollup, [1n, 2n], 10n)
+          assert.strictEqual(yield* rollup.paid, 10n * price)
 
-        yield* rollup.revert
-        useProvider(rollup, (yield* prune(rollup, answer)).url)
-        yield* sequence(rollup, [], 10n, (yield* rollup.registered).length)
-        assert.strictEqual(yield* rollup.paid, 10n * price)
-      }))
+          yield* rollup.revert
+          useProvider(rollup, (yield* prune(rollup, answer)).url)
+          yield* sequence(rollup, [], 10n, (yield* rollup.registered).length)
+          assert.strictEqual(yield* rollup.paid, 10n * price)
+        })
+    )
 
-    live("commands say which logs are missing, and answer for those that are there", (rollup) =>
-      Effect.gen(function*() {
-        const { chain, config, deployment, l1 } = rollup
-        const at = (name: string) => join(dirname(config), name)
-        const run = (...args: ReadonlyArray<string>) => Effect.promise(() => lignumHere([...args, "--config", at("prover.json")]))
-        const days = (count: number) => Effect.promise(() => chain.increaseTime({ seconds: count * 86_400 }).then(() => chain.mine({ blocks: 1 })))
-        yield* sequence(rollup, [3n, 4n], 7n)
-        yield* days(5)
-        const { url } = yield* prune(rollup, answer)
-        yield* sequence(rollup, [1n, 2n], 10n)
-        yield* days(2.5)
-        yield* run("init", "--join", at("join.json"), "--key-file", at("l1.key"), "--l1", url)
+    live(
+      "commands say which logs are missing, and answer for those that are there",
+      (rollup) =>
+        Effect.gen(function*() {
+          const { chain, config, deployment, l1 } = rollup
+          const at = (name: string) => join(dirname(config), name)
+          const run = (...args: ReadonlyArray<string>) =>
+            Effect.promise(() => lignumHere([...args, "--config", at("prover.json")]))
+          const days = (count: number) =>
+            Effect.promise(() => chain.increaseTime({ seconds: count * 86_400 }).then(() => chain.mine({ blocks: 1 })))
+          yield* sequence(rollup, [3n, 4n], 7n)
+          yield* days(5)
+          const { url } = yield* prune(rollup, answer)
+          yield* sequence(rollup, [1n, 2n], 10n)
+          yield* days(2.5)
+          yield* run("init", "--join", at("join.json"), "--key-file", at("l1.key"), "--l1", url)
 
-        const month = yield* run("rewards")
-        assert.deepStrictEqual([month.code, month.stdout], [2, ""])
-        assert.match(month.stderr, answer === "an error" ? /lacks old logs: it has those from block \d+ on .* --from [\d-]{10}$/m : /lacks old logs/)
-        const recent = yield* run("rewards", "--days", "1")
-        assert.match(recent.stdout, /credited nothing from /, recent.stderr)
-        assert.match((yield* run("rewards", "--l1-url", l1)).stdout, /credited nothing from /)
-        assert.match((yield* run("doctor")).stdout, /✓ the logs on L1: the L1 provider lacks old logs/)
-        assert.match((yield* run("doctor", "--l1-url", l1)).stdout, /✓ the logs on L1$/m)
+          const month = yield* run("rewards")
+          assert.deepStrictEqual([month.code, month.stdout], [2, ""])
+          assert.match(
+            month.stderr,
+            answer === "an error"
+              ? /lacks old logs: it has those from block \d+ on .* --from [\d-]{10}$/m
+              : /lacks old logs/
+          )
+          const recent = yield* run("rewards", "--days", "1")
+          assert.match(recent.stdout, /credited nothing from /, recent.stderr)
+          assert.match((yield* run("rewards", "--l1-url", l1)).stdout, /credited nothing from /)
+          assert.match((yield* run("doctor")).stdout, /✓ the logs on L1: the L1 provider lacks old logs/)
+          assert.match((yield* run("doctor", "--l1-url", l1)).stdout, /✓ the logs on L1$/m)
 
-        // A stand-in for an update: the tip's number is written into the contract's storage.
-        assert.isUndefined(yield* findUpdate({ deployment, url }, 1, 0n))
-        yield* Effect.promise(() => chain.setStorageAt({ address: deployment.stateUpdate, index: 1, value: pad(toHex(2)) }))
-        assert.match((yield* Effect.flip(findUpdate({ deployment, url }, 1, 0n))).message, /^cannot read how block 1 was settled: .* lacks old logs/)
-      }))
+          // A stand-in for an update: the tip's number is written into the contract's storage.
+          assert.isUndefined(yield* findUpdate({ deployment, url }, 1, 0n))
+          yield* Effect.promise(() =>
+            chain.setStorageAt({ address: deployment.stateUpdate, index: 1, value: pad(toHex(2)) })
+          )
+          assert.match(
+            (yield* Effect.flip(findUpdate({ deployment, url }, 1, 0n))).message,
+            /^cannot read how block 1 was settled: .* lacks old logs/
+          )
+        })
+    )
   })
 }
 
@@ -125,7 +148,9 @@ describe("the first start on a rollup that is a year old", () => {
       const provider = yield* startPrunedProvider(rollup.l1, "an error", 0)
       // Mining a year would take too long, so the addresses file dates the deployment back.
       const deployment = new Deployment({ ...rollup.deployment, block: -365 * 7_200 })
-      const view = yield* Layer.build(Layer.provide(layerView({ deployment, url: provider.url }, l1Account(7).account), RemoteLedger.layer(ledger)))
+      const view = yield* Layer.build(
+        Layer.provide(layerView({ deployment, url: provider.url }, l1Account(7).account), RemoteLedger.layer(ledger))
+      )
       const { checkpoints } = yield* Context.get(view, RollupView).present
       const requests = [...provider.asked.values()].reduce((sum, count) => sum + count, 0)
       assert.deepStrictEqual(checkpoints.map(({ checkpoint }) => checkpoint.number), [2, 4])

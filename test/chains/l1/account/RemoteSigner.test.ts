@@ -23,7 +23,8 @@ import { account, type Asked, chainId, honest, key, type Method, serveSigner, tr
 
 const stranger = privateKeyToAccount(toHex(8n, { size: 32 }))
 
-const signer = async (methods: Readonly<Record<string, Method>> = {}, from = account) => remoteAccount({ url: (await serveSigner(methods)).url, account: from })
+const signer = async (methods: Readonly<Record<string, Method>> = {}, from = account) =>
+  remoteAccount({ url: (await serveSigner(methods)).url, account: from })
 
 const transaction = {
   type: "eip1559",
@@ -36,7 +37,10 @@ const transaction = {
   maxPriorityFeePerGas: 0n
 } as const
 
-const voucher = voucherData({ chainId: BigInt(chainId), stateUpdate: account }, `0x${"12".repeat(32)}` as Parameters<typeof voucherData>[1])
+const voucher = voucherData(
+  { chainId: BigInt(chainId), stateUpdate: account },
+  `0x${"12".repeat(32)}` as Parameters<typeof voucherData>[1]
+)
 
 const refusal = async (signing: Promise<unknown>) => {
   try {
@@ -53,8 +57,14 @@ describe("a remote signer", () => {
     const raw = await remote.signTransaction(transaction)
     assert.strictEqual(raw, await key.signTransaction(transaction))
     assert.strictEqual(await recoverTransactionAddress({ serializedTransaction: raw as `0x02${string}` }), key.address)
-    assert.strictEqual(await recoverMessageAddress({ message: "hello", signature: await remote.signMessage({ message: "hello" }) }), key.address)
-    assert.strictEqual(await recoverTypedDataAddress({ ...voucher, signature: await remote.signTypedData(voucher) }), key.address)
+    assert.strictEqual(
+      await recoverMessageAddress({ message: "hello", signature: await remote.signMessage({ message: "hello" }) }),
+      key.address
+    )
+    assert.strictEqual(
+      await recoverTypedDataAddress({ ...voucher, signature: await remote.signTypedData(voucher) }),
+      key.address
+    )
   })
 
   it.live("may be anvil, which implements eth_signTransaction and eth_sign independently of these tests", () =>
@@ -65,7 +75,10 @@ describe("a remote signer", () => {
       yield* Effect.promise(async () => {
         await expectAccountAt({ url, account: toAddress(unlocked.address) })
         assert.strictEqual(await remote.signTransaction(transaction), await unlocked.signTransaction(transaction))
-        assert.strictEqual(await remote.signMessage({ message: "hello" }), await unlocked.signMessage({ message: "hello" }))
+        assert.strictEqual(
+          await remote.signMessage({ message: "hello" }),
+          await unlocked.signMessage({ message: "hello" })
+        )
       })
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
@@ -80,14 +93,26 @@ describe("a remote signer", () => {
       maxPriorityFeePerGas: { maxPriorityFeePerGas: 1n }
     }
     for (const [name, change] of Object.entries(changes)) {
-      const remote = await signer({ eth_signTransaction: (asked) => key.signTransaction({ ...transactionIn(asked), ...change } as TransactionSerializable) })
-      assert.match(await refusal(remote.signTransaction(transaction)), new RegExp(`it signed another transaction, with another ${name}$`))
+      const remote = await signer({
+        eth_signTransaction: (asked) =>
+          key.signTransaction({ ...transactionIn(asked), ...change } as TransactionSerializable)
+      })
+      assert.match(
+        await refusal(remote.signTransaction(transaction)),
+        new RegExp(`it signed another transaction, with another ${name}$`)
+      )
     }
   })
 
   it("is refused with the reason if its answer is of no use", async () => {
-    const elsewhere = await signer({ eth_signTransaction: (asked) => key.signTransaction({ ...transactionIn(asked), chainId: 1 } as TransactionSerializable) })
-    assert.match(await refusal(elsewhere.signTransaction(transaction)), /it signed for chain 1, and this is chain 31337/)
+    const elsewhere = await signer({
+      eth_signTransaction: (asked) =>
+        key.signTransaction({ ...transactionIn(asked), chainId: 1 } as TransactionSerializable)
+    })
+    assert.match(
+      await refusal(elsewhere.signTransaction(transaction)),
+      /it signed for chain 1, and this is chain 31337/
+    )
     const foreign = await signer({
       eth_signTransaction: (asked) => stranger.signTransaction(transactionIn(asked)),
       eth_signTypedData: () => stranger.signTypedData(voucher)
@@ -101,7 +126,10 @@ describe("a remote signer", () => {
     }
     const unsigned = await signer({ eth_signTransaction: async () => serializeTransaction(transaction) })
     assert.match(await refusal(unsigned.signTransaction(transaction)), /gives no signature/)
-    assert.match(await refusal((await signer({}, toAddress(stranger.address))).signTransaction(transaction)), /Signing from is not an unlocked account/)
+    assert.match(
+      await refusal((await signer({}, toAddress(stranger.address))).signTransaction(transaction)),
+      /Signing from is not an unlocked account/
+    )
     assert.match(
       await refusal(remoteAccount({ url: "http://127.0.0.1:1", account }).signTransaction(transaction)),
       /the remote signer gives no signature: it cannot be reached/
@@ -114,7 +142,13 @@ describe("a remote signer", () => {
     const raw = await remote.signTransaction({ ...transaction, nonce: 5, value: 3n })
     const { nonce, value } = parseTransaction(raw)
     assert.deepStrictEqual([nonce, value], [5, 3n])
-    assert.deepInclude(asked, { from: account, nonce: "0x5", value: "0x3", gas: toHex(100_000), maxPriorityFeePerGas: "0x0" })
+    assert.deepInclude(asked, {
+      from: account,
+      nonce: "0x5",
+      value: "0x3",
+      gas: toHex(100_000),
+      maxPriorityFeePerGas: "0x0"
+    })
     assert.strictEqual(fromHex((asked as Asked).maxFeePerGas, "bigint"), transaction.maxFeePerGas)
   })
 })

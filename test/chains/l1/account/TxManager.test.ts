@@ -23,7 +23,10 @@ const open = Effect.fnUntraced(function*(limits = {}, options = {}) {
       missing: (block) => Effect.map(paidAt(block), (paid) => paid === 0n || isHidden() ? payment : undefined),
       ...more
     })
-  const confirmations = Effect.map(model.chain.blocks, (all) => all.length - all.findIndex((one) => one.transactions[0]))
+  const confirmations = Effect.map(
+    model.chain.blocks,
+    (all) => all.length - all.findIndex((one) => one.transactions[0])
+  )
   return { ...model, manager, pay, confirmations, paid: Effect.flatMap(model.account.blockNumber, paidAt) }
 })
 
@@ -123,7 +126,10 @@ test("an unknown transaction that the limits cannot replace is not said to offer
   const logger = Logger.layer([Logger.make(({ message }) => log.push(message))])
   const paying = yield* Effect.forkChild(Effect.provide(pay(), logger))
   yield* pass("5 minutes")
-  assert.match(yield* manager.waitsFor, /an earlier transaction.* 100 gwei per gas with a priority fee of 5 gwei do not replace it/)
+  assert.match(
+    yield* manager.waitsFor,
+    /an earlier transaction.* 100 gwei per gas with a priority fee of 5 gwei do not replace it/
+  )
   assert.notMatch(log.join(), /offers at least|provider/)
   yield* chain.forget
   yield* Effect.timeout(Fiber.join(paying), "90 seconds")
@@ -190,7 +196,8 @@ const openCapped = Effect.fnUntraced(function*(percent, refusal) {
     fees.push(bid.gas * bid.fees.maxFeePerGas)
     return sign(transaction, bid)
   }
-  model.account.send = (signed) => fees.at(-1) > cap() ? new TransactionRefused({ reason: refusal(cap()) }) : send(signed)
+  model.account.send = (signed) =>
+    fees.at(-1) > cap() ? new TransactionRefused({ reason: refusal(cap()) }) : send(signed)
   return { ...model, fees }
 })
 

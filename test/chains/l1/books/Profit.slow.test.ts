@@ -1,5 +1,8 @@
 // @module-tag realtime
-/** A real node on real contracts, and a command that uses its key. The verifier is a STAND-IN, and the test plays the rival. */
+/**
+ * A real node on real contracts, and a command that uses its key. The verifier is a STAND-IN, and the test plays the
+ * rival.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
@@ -26,10 +29,18 @@ it.live("a node's profit has the gas of `lignum claim`, and is that of the state
     writeFileSync(file, JSON.stringify(stated))
     const key = Redacted.value(l1Accounts.proverKey)
     writeFileSync(at("prover.key"), key, { mode: 0o600 })
-    const config = { join: file, data: at("data"), l1: { url, keyFile: at("prover.key"), pollInterval: "200 millis", confirmations: 1 } }
+    const config = {
+      join: file,
+      data: at("data"),
+      l1: { url, keyFile: at("prover.key"), pollInterval: "200 millis", confirmations: 1 }
+    }
     writeFileSync(at("prover.json"), JSON.stringify(config))
-    const run = (command) => Effect.promise(async () => lastLine(await lignumHere([command, "--config", at("prover.json"), "--json"])))
-    const node = yield* start({ ...config, proving: { keys: [] }, api: { port: 0 } }, systemOf(hashAndProver, { id: "groth16" }))
+    const run = (command) =>
+      Effect.promise(async () => lastLine(await lignumHere([command, "--config", at("prover.json"), "--json"])))
+    const node = yield* start(
+      { ...config, proving: { keys: [] }, api: { port: 0 } },
+      systemOf(hashAndProver, { id: "groth16" })
+    )
     const profit = Effect.map(node.get(RewardAuditor).state, ({ profit }) => profit)
     yield* until("the node counts", profit)
 
@@ -39,6 +50,10 @@ it.live("a node's profit has the gas of `lignum claim`, and is that of the state
     const counted = yield* profit
     assert.deepStrictEqual([`${counted.gas.commands}`, counted.uncounted], [gasCost, 0])
     const books = yield* run("statement")
-    assert.deepInclude(books, { reconciles: true, credited: `${counted.credited}`, profit: `${counted.credited - totalGas(counted)}` })
+    assert.deepInclude(books, {
+      reconciles: true,
+      credited: `${counted.credited}`,
+      profit: `${counted.credited - totalGas(counted)}`
+    })
     assert.notStrictEqual(books.credited, "0")
   }).pipe(Effect.scoped, Effect.provide([NodeServices.layer, quietly])), 120_000)

@@ -18,20 +18,39 @@ const day = 86_400
 const dateOf = (seconds) => new Date(1_000 * seconds).toISOString().slice(0, 10)
 const sum = (amounts) => amounts.reduce((total, amount) => total + BigInt(amount), 0n)
 const cellsOf = ({ stdout }) => {
-  const [columns, ...rows] = stdout.trimEnd().split("\n").map((line) => line.match(/("[^"]*"|[^,]*)(,|$)/g).map((cell) => cell.replace(/,$/, "")))
+  const [columns, ...rows] = stdout.trimEnd().split("\n").map((line) =>
+    line.match(/("[^"]*"|[^,]*)(,|$)/g).map((cell) => cell.replace(/,$/, ""))
+  )
   return rows.map((row) => Object.fromEntries(columns.map((name, index) => [name, row[index]])))
 }
 
 const story = async (rollup, provider) => {
-  const { chain, checkpoint, file, join: { provers, rollup: { parameters } }, l1, payer, register, send, settle, vault } = rollup
+  const {
+    chain,
+    checkpoint,
+    file,
+    join: { provers, rollup: { parameters } },
+    l1,
+    payer,
+    register,
+    send,
+    settle,
+    vault
+  } = rollup
   const prover = privateKeyToAddress(Redacted.value(l1Accounts.proverKey)).toLowerCase()
   const rival = rollup.provers[5]
   const wallet = createWalletClient({ chain: anvil, transport: http(l1) })
   const transact = async (transaction) =>
-    chain.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ gas: 5_000_000n, ...transaction }), pollingInterval: 10 })
+    chain.waitForTransactionReceipt({
+      hash: await wallet.sendTransaction({ gas: 5_000_000n, ...transaction }),
+      pollingInterval: 10
+    })
   const at = (name) => join(dirname(file), name)
   writeFileSync(at("prover.key"), Redacted.value(l1Accounts.proverKey), { mode: 0o600 })
-  writeFileSync(at("prover.json"), JSON.stringify({ join: file, data: at("data"), l1: { url: l1, keyFile: at("prover.key"), confirmations: 1 } }))
+  writeFileSync(
+    at("prover.json"),
+    JSON.stringify({ join: file, data: at("data"), l1: { url: l1, keyFile: at("prover.key"), confirmations: 1 } })
+  )
   const run = (command, ...flags) => lignumHere([command, "--config", at("prover.json"), ...flags])
   const midnight = (Math.floor(Number((await chain.getBlock()).timestamp) / day) + 1) * day
   const skipTo = async (seconds) => {
@@ -58,7 +77,10 @@ const story = async (rollup, provider) => {
   const { input: data, to } = await lastSent()
   assert.strictEqual((await transact({ account: prover, to, data })).status, "success", "a lost race")
   const again = encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" })
-  assert.strictEqual((await transact({ account: prover, to: provers, data: again, value: parameters.bond })).status, "reverted")
+  assert.strictEqual(
+    (await transact({ account: prover, to: provers, data: again, value: parameters.bond })).status,
+    "reverted"
+  )
   await transact({ account: prover, to: rival, value: parseEther("1") })
   await transact({ account: payer, to: prover, value: 5n })
   await chain.mine({ blocks: 20, interval: 0 })
@@ -82,10 +104,21 @@ const story = async (rollup, provider) => {
   assert.deepInclude(books.closing, { ...closing, bond: `${parameters.bond}` })
   assert.notStrictEqual(books.closing.owed, "0")
   for (const place of ["account", "vault", "bond", "owed"]) {
-    assert.strictEqual(sum([books.opening[place], ...books.entries.map(({ change }) => change[place])]), BigInt(books.closing[place]))
+    assert.strictEqual(
+      sum([books.opening[place], ...books.entries.map(({ change }) => change[place])]),
+      BigInt(books.closing[place])
+    )
   }
   const kindsOf = (wanted) => books.entries.filter(({ type }) => type === wanted).map(({ kind }) => kind)
-  assert.deepStrictEqual(kindsOf("gas"), ["registration", "update", "lost race", "reverted", "transfer", "update", "claim"])
+  assert.deepStrictEqual(kindsOf("gas"), [
+    "registration",
+    "update",
+    "lost race",
+    "reverted",
+    "transfer",
+    "update",
+    "claim"
+  ])
   assert.deepStrictEqual(kindsOf("transfer"), ["sent", "received"])
   assert.deepStrictEqual(kindsOf("debt").slice(0, 3), ["recorded", "paid", "paid"])
   assert.deepStrictEqual([kindsOf("bond"), kindsOf("payout")], [["locked"], ["to the account"]])
@@ -100,19 +133,36 @@ const story = async (rollup, provider) => {
   assert.deepInclude(lastLine(await run("statement", "--json")), { reconciles: true, isFinished: false })
 
   assert.strictEqual(lastLine(await run("rewards", ...period, "--json")).total, books.credited)
-  assert.strictEqual(`${sum(cellsOf(await run("rewards", ...period, "--csv", "--by", "day")).map(({ amount }) => amount))}`, books.credited)
-  const lineOf = async (days) => (await run("rewards", "--days", days)).stdout.split("\n").find((line) => line.startsWith(dateOf(midnight)))
-  assert.strictEqual((await lineOf("1")).replace(/ +/g, " "), (await lineOf("3")).replace(/ +/g, " "), "a finished day has one total")
+  assert.strictEqual(
+    `${sum(cellsOf(await run("rewards", ...period, "--csv", "--by", "day")).map(({ amount }) => amount))}`,
+    books.credited
+  )
+  const lineOf = async (days) =>
+    (await run("rewards", "--days", days)).stdout.split("\n").find((line) => line.startsWith(dateOf(midnight)))
+  assert.strictEqual(
+    (await lineOf("1")).replace(/ +/g, " "),
+    (await lineOf("3")).replace(/ +/g, " "),
+    "a finished day has one total"
+  )
   assert.match(await lineOf("1"), / 2$/, "a late payment is no update")
 
   const oldest = Number(await chain.getBlockNumber({ cacheTime: 0 })) - 63
   for (const method of ["eth_call", "eth_getBalance", "eth_getCode", "eth_getTransactionCount"]) {
-    provider.lie(method, ([, block], ask) => Number(block) < oldest ? Promise.reject(new RpcRefusal("missing trie node")) : ask())
+    provider.lie(
+      method,
+      ([, block], ask) => Number(block) < oldest ? Promise.reject(new RpcRefusal("missing trie node")) : ask()
+    )
   }
   const partial = lastLine(await run("statement", ...period, "--json", "--l1", provider.url))
   assert.deepInclude(partial, { reconciles: false, credited: books.credited })
-  assert.deepStrictEqual([partial.opening.vault, partial.opening.account, partial.closing.vault], [opening.vault, null, closing.vault])
-  assert.match(partial.missing.join("\n"), /^transfers, and the gas of reverts, lost races[^]*the opening balance of account/)
+  assert.deepStrictEqual(
+    [partial.opening.vault, partial.opening.account, partial.closing.vault],
+    [opening.vault, null, closing.vault]
+  )
+  assert.match(
+    partial.missing.join("\n"),
+    /^transfers, and the gas of reverts, lost races[^]*the opening balance of account/
+  )
 
   const hidden = books.entries.find(({ type }) => type === "credit").l1Block
   const withoutBlock = async (_, ask) => (await ask()).filter(({ blockNumber }) => Number(blockNumber) !== hidden)
@@ -120,15 +170,25 @@ const story = async (rollup, provider) => {
   const refused = await run("rewards", ...period, "--csv", "--l1", provider.url)
   assert.deepStrictEqual([refused.code, refused.stdout], [2, ""])
   assert.match(refused.stderr, /leaves out or invents logs: its credits from L1 block \d+ to \d+ leave \d+ wei/)
-  assert.strictEqual(lastLine(await run("rewards", ...period, "--json", "--l1", `${provider.url},${l1}`)).total, books.credited)
+  assert.strictEqual(
+    lastLine(await run("rewards", ...period, "--json", "--l1", `${provider.url},${l1}`)).total,
+    books.credited
+  )
 
   assert.match((await run("statement", "--from", "2027-02-30")).stderr, /a date such as/)
-  assert.match((await run("statement", "--from", dateOf(midnight + day), "--to", dateOf(midnight))).stderr, /is after --to/)
+  assert.match(
+    (await run("statement", "--from", dateOf(midnight + day), "--to", dateOf(midnight))).stderr,
+    /is after --to/
+  )
 }
 
-it.live("the statement reconciles to the wei through a revert, a lost race, a debt and plain transfers, or names what it lacks", () =>
-  Effect.gen(function*() {
-    const rollup = yield* playedRollup
-    const provider = yield* startHostileProvider(rollup.l1)
-    yield* Effect.promise(() => story(rollup, provider))
-  }).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])])), 180_000)
+it.live(
+  "the statement reconciles to the wei through a revert, a lost race, a debt and plain transfers, or names what it lacks",
+  () =>
+    Effect.gen(function*() {
+      const rollup = yield* playedRollup
+      const provider = yield* startHostileProvider(rollup.l1)
+      yield* Effect.promise(() => story(rollup, provider))
+    }).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])])),
+  180_000
+)

@@ -19,7 +19,10 @@ const gasCost = 32n
 /** The account leads a run once in so many blocks, and never claims. So no claim proves its credits on the way. */
 const chainOf = ({ block: deployedAt, registry, vault }, { days, every }) => {
   const head = deployedAt + 7_200 * days - 10
-  const credits = Array.from({ length: creditsOfRun }, (_, i) => logOf("Credited", vault, { number: i, account, kind: i % 3, amount }))
+  const credits = Array.from(
+    { length: creditsOfRun },
+    (_, i) => logOf("Credited", vault, { number: i, account, kind: i % 3, amount })
+  )
   const runsUpTo = (number) => Math.floor(Math.max(number - deployedAt, 0) / every)
   const isRun = (number) => runsUpTo(number) > runsUpTo(number - 1)
   return {
@@ -42,10 +45,16 @@ const serve = async (chain, options, states) => {
   const answers = answersOf(chain, options)
   const answer = ({ id, method, params = [] }) => {
     const isPruned = /call|Balance|Count/.test(method) && Number(params[1]) <= chain.head - states
-    return { jsonrpc: "2.0", id, ...isPruned ? { error: { code: -32_000, message: "missing trie node" } } : { result: answers[method](...params) } }
+    return {
+      jsonrpc: "2.0",
+      id,
+      ...isPruned ? { error: { code: -32_000, message: "missing trie node" } } : { result: answers[method](...params) }
+    }
   }
   const server = createServer(async (request, response) => {
-    response.setHeader("content-type", "application/json").end(JSON.stringify(answer(JSON.parse(Buffer.concat(await request.toArray())))))
+    response.setHeader("content-type", "application/json").end(
+      JSON.stringify(answer(JSON.parse(Buffer.concat(await request.toArray()))))
+    )
   })
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => void server.close().closeAllConnections())
@@ -74,7 +83,9 @@ export const testEveryForm = (period) => {
       const chain = chainOf(deployment, period)
       const url = await serve(chain, deployment, states)
       const flags = ["--config", "prover.json", "--account", account, "--days", `${period.days}`, "--l1", url]
-      const child = spawn(process.execPath, ["--max-old-space-size=256", bundledMain(), ...form.split(" "), ...flags], { cwd: folder })
+      const child = spawn(process.execPath, ["--max-old-space-size=256", bundledMain(), ...form.split(" "), ...flags], {
+        cwd: folder
+      })
       onTestFinished(() => void child.kill())
       const said = { lines: 0, end: "", errors: "" }
       child.stderr.on("data", (chunk) => said.errors += chunk)

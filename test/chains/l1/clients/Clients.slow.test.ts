@@ -12,25 +12,31 @@ import { withWholeRollup } from "./WholeRollup.ts"
 
 for (const [name, profile] of Object.entries({ ...clients, ...plans })) {
   it(`a validator, a poster and a node settle a batch behind ${name}`, () =>
-    withWholeRollup(name, profile, function*({ alarms, awaitEvent, deployment, events, head, makeProver, providerFor, ...rollup }) {
-      const { account: { address: account }, register, start } = yield* makeProver(0)
-      const { url, use } = providerFor("commands")
-      assert.isUndefined(yield* use(requestsCheck(url, { deployment, account, updateGas: 1_000_000n }).look))
+    withWholeRollup(
+      name,
+      profile,
+      function*({ alarms, awaitEvent, deployment, events, head, makeProver, providerFor, ...rollup }) {
+        const { account: { address: account }, register, start } = yield* makeProver(0)
+        const { url, use } = providerFor("commands")
+        assert.isUndefined(yield* use(requestsCheck(url, { deployment, account, updateGas: 1_000_000n }).look))
 
-      yield* register
-      const stops = [yield* rollup.startValidator(), yield* rollup.startPoster(), yield* start()]
-      const { at } = yield* awaitEvent("StateUpdated")
-      yield* Effect.sleep("90 seconds")
-      yield* Effect.all(stops)
-      assert.deepStrictEqual([...alarms], [])
+        yield* register
+        const stops = [yield* rollup.startValidator(), yield* rollup.startPoster(), yield* start()]
+        const { at } = yield* awaitEvent("StateUpdated")
+        yield* Effect.sleep("90 seconds")
+        yield* Effect.all(stops)
+        assert.deepStrictEqual([...alarms], [])
 
-      // What confirms a node's earnings, and what `lignum rewards` and `lignum balance` read.
-      const credits = events.filter(({ _tag }) => _tag === "Credited")
-      const [{ earned }] = yield* use(makeEarningsSources(url, { ...deployment, account }))
-      const { amount } = yield* earned({ from: at.block - 31, to: at.block })
-      assert.deepStrictEqual([amount > 0n, amount], [true, credits.reduce((sum, credit) => sum + credit.amount, 0n)])
-      assert.isNotEmpty(yield* use(readCredits({ deployment, url }, account, 120)))
-      const { reader } = yield* use(commandClient({ url, deployment }))
-      assert.isNotEmpty((yield* Effect.promise(() => readRecentGas(reader, deployment.registry, head().number - 40))).updates)
-    }))
+        // What confirms a node's earnings, and what `lignum rewards` and `lignum balance` read.
+        const credits = events.filter(({ _tag }) => _tag === "Credited")
+        const [{ earned }] = yield* use(makeEarningsSources(url, { ...deployment, account }))
+        const { amount } = yield* earned({ from: at.block - 31, to: at.block })
+        assert.deepStrictEqual([amount > 0n, amount], [true, credits.reduce((sum, credit) => sum + credit.amount, 0n)])
+        assert.isNotEmpty(yield* use(readCredits({ deployment, url }, account, 120)))
+        const { reader } = yield* use(commandClient({ url, deployment }))
+        assert.isNotEmpty(
+          (yield* Effect.promise(() => readRecentGas(reader, deployment.registry, head().number - 40))).updates
+        )
+      }
+    ))
 }

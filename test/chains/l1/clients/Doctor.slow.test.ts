@@ -13,7 +13,13 @@ const refusing = (...requests) => ({ refuses: Object.fromEntries(requests.map((r
 /** All that a node can do without. */
 const withoutHints = {
   states: { kept: 64, older: { any: { code: -32_042, reason: "not on this plan" } } },
-  ...refusing("eth_call pending", "eth_estimateGas pending", "eth_getTransactionCount pending", "eth_getBlockReceipts", "eth_maxPriorityFeePerGas"),
+  ...refusing(
+    "eth_call pending",
+    "eth_estimateGas pending",
+    "eth_getTransactionCount pending",
+    "eth_getBlockReceipts",
+    "eth_maxPriorityFeePerGas"
+  ),
   range: { most: 1, wider: unclear }
 }
 
@@ -37,7 +43,10 @@ const unfit = [
   [refusing("eth_maxPriorityFeePerGas", "eth_gasPrice"), /eth_maxPriorityFeePerGas/],
   [{ refuses: { eth_sendRawTransaction: { status: 403, reason: "HTTP status 403: read only" } } }, /read only/],
   [{ refuses: { eth_sendRawTransaction: { code: -32_002, reason: "Transaction pool not enabled." } } }, /not enabled/],
-  [{ refuses: { eth_getTransactionReceipt: { code: -32_000, reason: "transaction indexing is in progress" } } }, /indexing/],
+  [
+    { refuses: { eth_getTransactionReceipt: { code: -32_000, reason: "transaction indexing is in progress" } } },
+    /indexing/
+  ],
   [{ states: { kept: 0, older: { any: unclear } } }, /at a numbered block/],
   [{ states: { kept: 32, older: { any: unclear } } }, /eth_call with the state of the last 64 blocks/],
   [{ logs: { kept: 100, older: unclear } }, /eth_getLogs for the last 24 hours/],
@@ -45,26 +54,30 @@ const unfit = [
 ]
 
 it("it names each request that no provider serves, tries all that a node sends, and passes a provider without hints", () =>
-  withWholeRollup("doctor", withoutHints, function*({ asked, awaitEvent, deployment, makeProver, providerFor, sent, ...rollup }) {
-    const { account: { address: account }, register, start } = yield* makeProver(0)
-    const examine = (...profiles) => {
-      const all = profiles.map((profile, i) => providerFor(`provider-${i}`, profile))
-      const { look } = requestsCheck(all.map(({ url }) => url), { deployment, account, updateGas: 1_000_000n })
-      return Effect.provideService(look, ProviderOf, (url) => all.find((each) => each.url === url).provider)
-    }
-    for (const [profile, says] of unfit) {
-      const found = yield* examine(profile)
-      assert.strictEqual(found?._tag, "L1Unavailable", String(says))
-      assert.match(found.reason, says)
-    }
-    const complementary = yield* examine(refusing("eth_getLogs"), refusing("eth_estimateGas"))
-    assert.include(complementary, { _tag: "ProviderFailing", provider: "provider-0" })
-    assert.isUndefined(yield* examine(withoutHints))
-    assert.deepStrictEqual([...new Set(sent)], ["0x"], "it has sent no transaction")
+  withWholeRollup(
+    "doctor",
+    withoutHints,
+    function*({ asked, awaitEvent, deployment, makeProver, providerFor, sent, ...rollup }) {
+      const { account: { address: account }, register, start } = yield* makeProver(0)
+      const examine = (...profiles) => {
+        const all = profiles.map((profile, i) => providerFor(`provider-${i}`, profile))
+        const { look } = requestsCheck(all.map(({ url }) => url), { deployment, account, updateGas: 1_000_000n })
+        return Effect.provideService(look, ProviderOf, (url) => all.find((each) => each.url === url).provider)
+      }
+      for (const [profile, says] of unfit) {
+        const found = yield* examine(profile)
+        assert.strictEqual(found?._tag, "L1Unavailable", String(says))
+        assert.match(found.reason, says)
+      }
+      const complementary = yield* examine(refusing("eth_getLogs"), refusing("eth_estimateGas"))
+      assert.include(complementary, { _tag: "ProviderFailing", provider: "provider-0" })
+      assert.isUndefined(yield* examine(withoutHints))
+      assert.deepStrictEqual([...new Set(sent)], ["0x"], "it has sent no transaction")
 
-    const tried = new Set(asked)
-    asked.clear()
-    yield* Effect.all([register, rollup.startValidator(), rollup.startPoster(), start()])
-    yield* awaitEvent("StateUpdated")
-    assert.includeMembers([...tried], [...asked])
-  }))
+      const tried = new Set(asked)
+      asked.clear()
+      yield* Effect.all([register, rollup.startValidator(), rollup.startPoster(), start()])
+      yield* awaitEvent("StateUpdated")
+      assert.includeMembers([...tried], [...asked])
+    }
+  ))

@@ -34,11 +34,14 @@ const parameters = new ProtocolParameters({
   }
 })
 
-function* life({ alarms, awaitEvent, call, deployment, makeProver, providerFor, sent, skipDay, startPoster, startValidator }) {
+function* life(
+  { alarms, awaitEvent, call, deployment, makeProver, providerFor, sent, skipDay, startPoster, startValidator }
+) {
   const first = yield* makeProver(0)
   const second = yield* makeProver(1)
   const { address } = first.account
-  const updates = () => [...new Set(sent)].map((raw) => parseTransaction(raw)).filter(({ data = "" }) => data.length > 1_000)
+  const updates = () =>
+    [...new Set(sent)].map((raw) => parseTransaction(raw)).filter(({ data = "" }) => data.length > 1_000)
   /** Waits for the next update, and prices it out of L1's blocks. */
   const holdUpdate = Effect.gen(function*() {
     for (const before = updates().length; updates().length === before;) yield* Effect.sleep(100)
@@ -68,13 +71,24 @@ function* life({ alarms, awaitEvent, call, deployment, makeProver, providerFor, 
   const { maxFeePerGas, nonce } = yield* holdUpdate
   const { at } = yield* awaitEvent("StateUpdated")
   const included = yield* call("eth_getTransactionByHash", at.transaction)
-  assert.deepStrictEqual([Number(included.nonce), BigInt(included.maxFeePerGas) > maxFeePerGas], [nonce, true], "the node has replaced its update")
+  assert.deepStrictEqual(
+    [Number(included.nonce), BigInt(included.maxFeePerGas) > maxFeePerGas],
+    [nonce, true],
+    "the node has replaced its update"
+  )
 
   // While all programs are down, a wallet replaces the node's update. No state of that block is left after a day.
   const stranded = yield* holdUpdate
   yield* Effect.all([stop, stopRollup])
   const fees = { maxFeePerGas: 10n * stranded.maxFeePerGas, maxPriorityFeePerGas: 10n * stranded.maxPriorityFeePerGas }
-  const empty = { type: "eip1559", chainId: deployment.chainId, to: address, gas: 21_000n, nonce: stranded.nonce, ...fees }
+  const empty = {
+    type: "eip1559",
+    chainId: deployment.chainId,
+    to: address,
+    gas: 21_000n,
+    nonce: stranded.nonce,
+    ...fees
+  }
   yield* call("eth_sendRawTransaction", yield* Effect.promise(() => first.account.signTransaction(empty)))
   yield* skipDay
   yield* Effect.all([startValidator(), startPoster(), first.start()])

@@ -32,7 +32,13 @@ import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../../../src/proofs/ProofSystem.ts"
 import { ProvingHost } from "../../../../src/prover/jobs/ProvingWorker.ts"
 import { embeddedStore } from "../../../../src/prover/node/EmbeddedStore.ts"
-import { FlaggingConfig, L1Config, ProvingConfig, SettlingConfig, WorkConfig } from "../../../../src/prover/node/NodeConfig.ts"
+import {
+  FlaggingConfig,
+  L1Config,
+  ProvingConfig,
+  SettlingConfig,
+  WorkConfig
+} from "../../../../src/prover/node/NodeConfig.ts"
 import { l1Port } from "../../../../src/prover/node/Ports.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
 import { roleSettings } from "../../../../src/prover/node/RoleSettings.ts"
@@ -56,7 +62,10 @@ const blockTime = Duration.minutes(1)
 const blockGas = 32_000n
 const signalDelay = Duration.minutes(20)
 
-/** L1's blocks between the deployment and the programs' start. Clients that keep few states have pruned the first by then. */
+/**
+ * L1's blocks between the deployment and the programs' start. Clients that keep few states have pruned the first by
+ * then.
+ */
 const ageFor = ({ states }: Profile): number => Math.max(states?.kept <= 512 ? states.kept : 0, 128) + 8
 
 /** An L2 whose blocks are final at once. It makes none while it is halted. */
@@ -84,7 +93,9 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
   const pace = { blockTime: 60n, targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(10n ** 12n, blockGas, pace, false), demand: false })
   const deploying = freshWorld("clients", genesisBatch(chain.blocks[0], price.floor).header, 1, undefined, parameters)
-  const world = yield* Effect.orDie(outside(deploying.pipe(Scope.provide(realScope), Effect.provide([NodeServices.layer, Logger.layer([])]))))
+  const world = yield* Effect.orDie(
+    outside(deploying.pipe(Scope.provide(realScope), Effect.provide([NodeServices.layer, Logger.layer([])])))
+  )
   const { deployment } = world
   const { request } = httpProvider(world.url)
   const anvil = (body) => outside(request(body))
@@ -96,7 +107,10 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
   let newest = 0
   /** Makes so many blocks that end now, and then one in each slot. */
   const mineAfter = Effect.fnUntraced(function*(blocks: number) {
-    yield* call("evm_setNextBlockTimestamp", Math.floor(((yield* Clock.currentTimeMillis) - (blocks + 2) * slot) / 1_000))
+    yield* call(
+      "evm_setNextBlockTimestamp",
+      Math.floor(((yield* Clock.currentTimeMillis) - (blocks + 2) * slot) / 1_000)
+    )
     yield* call("evm_mine")
     yield* call("anvil_mine", toHex(blocks), toHex(12))
     arrivals = new Map()
@@ -145,10 +159,14 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
       const scope = yield* Scope.fork(yield* Effect.scope)
       yield* Effect.gen(function*() {
         const own = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
-        const note = (active) => Effect.sync(() => active.forEach(({ cause, message }) => alarms.add(`${name}: ${cause._tag}: ${message}`)))
+        const note = (active) =>
+          Effect.sync(() => active.forEach(({ cause, message }) => alarms.add(`${name}: ${cause._tag}: ${message}`)))
         yield* Effect.forkScoped(Stream.runForEach(own.changes, note))
         const ledger = yield* RemoteLedger.make(join.validators[0].url)
-        yield* Effect.provideContext(launch(url, memory, ...options), Context.add(Context.make(Alarms, own), LedgerSource, ledger))
+        yield* Effect.provideContext(
+          launch(url, memory, ...options),
+          Context.add(Context.make(Alarms, own), LedgerSource, ledger)
+        )
       }).pipe(
         use,
         Effect.provideService(HttpClient.HttpClient, network.clientOf(name)),
@@ -160,12 +178,17 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
   }
   const buildWith = (layer, memory) => Effect.provideService(Layer.build(Layer.fresh(layer)), RollupMemory, memory)
 
-  const database = Effect.suspend(() => Effect.map(Layer.build(layerSqlite(":memory:")), Context.get(SqlClient.SqlClient)))
+  const database = Effect.suspend(() =>
+    Effect.map(Layer.build(layerSqlite(":memory:")), Context.get(SqlClient.SqlClient))
+  )
   const files = { batches: yield* database, signing: { key, record: yield* database } }
   const startValidator = program(
     "validator",
     Effect.fnUntraced(function*(url, memory) {
-      const validator = Effect.map(l1Reader, (client) => Validator.layer({ ...files, join, source: chain.node, signal: signalPort(client, join) }))
+      const validator = Effect.map(
+        l1Reader,
+        (client) => Validator.layer({ ...files, join, source: chain.node, signal: signalPort(client, join) })
+      )
       const services = yield* buildWith(Layer.provide(Layer.unwrap(validator), layerL1({ deployment, url })), memory)
       yield* network.listen("validator", Context.get(services, Validator).routes)
     })
@@ -175,7 +198,14 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
     "post",
     Effect.fnUntraced(function*(url, memory, posting = {}) {
       const account = l1Accounts.sequencer
-      const settings = { ...posting, ...join.rollup, deployment, url, account, validators: Effect.succeed(join.validators) }
+      const settings = {
+        ...posting,
+        ...join.rollup,
+        deployment,
+        url,
+        account,
+        validators: Effect.succeed(join.validators)
+      }
       const view = yield* buildWith(layerView(settings, account), memory)
       yield* Effect.forkScoped(Effect.provideContext(postFrom(layerGatherer(settings), settings), view))
     })
@@ -198,8 +228,15 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
           settling: SettlingConfig.make({ ...join.settling, ...settling }),
           flagging: provingCost && FlaggingConfig.make({ provingCost, flagAfter: Duration.zero })
         }
-        const settings = roleSettings(decisions, { reservationPrice: 0n, provingCost: provingCost ?? 0n }, Effect.succeedNone)
-        const ports = Layer.provideMerge(Layer.merge(l1Port({ url }, deployment, account), connectRoles), MemoryTransport.layer)
+        const settings = roleSettings(
+          decisions,
+          { reservationPrice: 0n, provingCost: provingCost ?? 0n },
+          Effect.succeedNone
+        )
+        const ports = Layer.provideMerge(
+          Layer.merge(l1Port({ url }, deployment, account), connectRoles),
+          MemoryTransport.layer
+        )
         yield* startRoles().pipe(
           Effect.provide(Purchases.layerNone),
           Effect.provideContext(Context.mergeAll(yield* Layer.build(Layer.fresh(ports)), store, settings)),
@@ -240,7 +277,21 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
     chain.isHalted = false
   })
 
-  return { deployment, alarms, sent, asked, events, call, head, providerFor, startValidator, startPoster, makeProver, awaitEvent, skipDay }
+  return {
+    deployment,
+    alarms,
+    sent,
+    asked,
+    events,
+    call,
+    head,
+    providerFor,
+    startValidator,
+    startPoster,
+    makeProver,
+    awaitEvent,
+    skipDay
+  }
 })
 
 /** `LIGNUM_TEST_LOG=1` prints the programs' logs. */
@@ -249,6 +300,10 @@ const logs = Logger.layer(process.env.LIGNUM_TEST_LOG ? [Logger.consoleLogFmt] :
 export const withWholeRollup = (seed: string, profile: Profile, story, parameters = defaultParameters) => {
   // The first batch belongs to a new epoch of the price signal, so the validator must read L1's finalized state.
   const start = Math.ceil((Date.now() + 2 * hour) / hour) * hour + Duration.toMillis(signalDelay) - minute / 2
-  const program = (outside, realScope) => Effect.flatMap(makeRollup(seed, profile, parameters, outside, realScope), (rollup) => Effect.gen(() => story(rollup)))
+  const program = (outside, realScope) =>
+    Effect.flatMap(
+      makeRollup(seed, profile, parameters, outside, realScope),
+      (rollup) => Effect.gen(() => story(rollup))
+    )
   return inVirtualTime({ seed, start, logs }, program)
 }

@@ -15,7 +15,8 @@ export const withRate = ({ above, burst, perSecond, prices }: Profile["rate"]) =
   let emptyAt = -Infinity
   return (request) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) => {
-      const paidUntil = Math.max(emptyAt, now - 1_000 * burst / perSecond) + 1_000 * (prices[request.method] ?? prices.any) / perSecond
+      const paidUntil = Math.max(emptyAt, now - 1_000 * burst / perSecond) +
+        1_000 * (prices[request.method] ?? prices.any) / perSecond
       if (paidUntil > now) return answerWith(above)
       emptyAt = paidUntil
       return sound(request)
@@ -43,7 +44,10 @@ const blockGas = 30_000_000
 const execution = ({ gasCap = Infinity, showsMempool }: Profile, request) => {
   const [call, block, ...rest] = paramsOf(request)
   const capped = gasCap < blockGas ? { ...call, gas: toHex(gasCap) } : call
-  return { method: request.method, params: [capped, block === "pending" && !showsMempool ? "latest" : block ?? "latest", ...rest] }
+  return {
+    method: request.method,
+    params: [capped, block === "pending" && !showsMempool ? "latest" : block ?? "latest", ...rest]
+  }
 }
 
 const anvilsWords = { known: /already imported/, used: /nonce too low/, outbid: /replacement transaction underpriced/ }
@@ -59,7 +63,8 @@ export const behind = (profile: Profile, sound: Ask, head: Head): Ask => {
       const { number, since } = head()
       const own = ownAnswer(profile, request, now - since < profile.lag ? number - 1 : number)
       if (own !== undefined) return answerWith(own)
-      if (request.method === "eth_call" || request.method === "eth_estimateGas") return sound(execution(profile, request))
+      if (request.method === "eth_call" || request.method === "eth_estimateGas")
+        return sound(execution(profile, request))
       const { more, most = Infinity } = request.method === "eth_getLogs" && profile.results || {}
       const answer = Effect.mapError(sound(request), inWordsOf(profile))
       return Effect.flatMap(answer, (found) => found?.length > most ? answerWith(more) : Effect.succeed(found))

@@ -2,7 +2,8 @@
  * How L1's clients and the free plans of providers differ from anvil. `behind.ts` makes a stand-in of a profile.
  *
  * A profile is only what the cited source or manual says. No such client runs here. Where a client has several modes,
- * the profile is of the one that keeps least. A limit that a profile does not name is anvil's: the states of 256 blocks.
+ * the profile is of the one that keeps least. A limit that a profile does not name is anvil's: the states of 256
+ * blocks.
  *
  * Behind each profile as their only provider, a validator, `post` and a node settle a batch on the real contracts, with
  * mock proofs. A further profile combines the lowest limits of the five clients. Behind it, provers also book runs,
@@ -30,7 +31,12 @@ export interface Profile {
   /** Its words for a transaction that it has, for a used nonce, and for a replacement that pays too little. */
   readonly mempool?: { readonly known: object; readonly used: object; readonly outbid: object }
   /** A bucket that holds `burst` and refills at `perSecond`. A request costs its price, or that for `any`. */
-  readonly rate?: { readonly perSecond: number; readonly burst: number; readonly prices: object; readonly above: object }
+  readonly rate?: {
+    readonly perSecond: number
+    readonly burst: number
+    readonly prices: object
+    readonly above: object
+  }
   /** For so many milliseconds, it shows a new block's header, but not yet its logs and state. */
   readonly lag?: number
 }
@@ -109,7 +115,10 @@ const nethermind: Profile = {
     newer: { any: error(-32_000, "100 could not be found") }
   },
   // EthRpcModule.cs, and the first default of `Receipt.MaxBlockDepth` (nethermind#12149). Later releases allow 10,000.
-  range: { most: 1_000, wider: error(-32_602, "Block range 2000 exceeds the maximum of 1000 blocks per logs request.") },
+  range: {
+    most: 1_000,
+    wider: error(-32_602, "Block range 2000 exceeds the maximum of 1000 blocks per logs request.")
+  },
   newerLogs: error(-32_000, "100 could not be found"),
   // IJsonRpcConfig.cs
   gasCap: 100_000_000,
@@ -150,7 +159,14 @@ const alchemy: Profile = {
   rate: {
     perSecond: 500,
     burst: 5_000,
-    prices: { any: 20, eth_call: 26, eth_chainId: 0, eth_getBlockReceipts: 500, eth_getLogs: 60, eth_sendRawTransaction: 250 },
+    prices: {
+      any: 20,
+      eth_call: 26,
+      eth_chainId: 0,
+      eth_getBlockReceipts: 500,
+      eth_getLogs: 60,
+      eth_sendRawTransaction: 250
+    },
     above: error(429, "Your app has exceeded its compute units per second capacity", 429)
   }
 }
@@ -173,17 +189,29 @@ const upgrade = "https://dashboard.quicknode.com/billing/plan"
 const quickNode: Profile = {
   range: {
     most: 5,
-    wider: error(-32_615, `eth_getLogs is limited to a 5 range, upgrade from discover plan at ${upgrade} to increase the limit`, 413)
+    wider: error(
+      -32_615,
+      `eth_getLogs is limited to a 5 range, upgrade from discover plan at ${upgrade} to increase the limit`,
+      413
+    )
   },
   rate: {
     perSecond: 15,
     burst: 15,
     prices: { any: 1 },
-    above: error(-32_007, `15/second request limit reached - reduce calls per second or upgrade your account at ${upgrade}`, 429)
+    above: error(
+      -32_007,
+      `15/second request limit reached - reduce calls per second or upgrade your account at ${upgrade}`,
+      429
+    )
   }
 }
 
-export const plans = { "Alchemy's free plan": alchemy, "Infura's free plan": infura, "QuickNode's free plan": quickNode }
+export const plans = {
+  "Alchemy's free plan": alchemy,
+  "Infura's free plan": infura,
+  "QuickNode's free plan": quickNode
+}
 
 /** The lowest limits of the five clients, with the answers that say least. A load balancer adds the lag. */
 export const strictest: Profile = {

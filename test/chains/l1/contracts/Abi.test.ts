@@ -32,7 +32,9 @@ interface Item {
 }
 
 const parameter = ({ components, indexed, name, type }: Parameter): string =>
-  `${type}${components === undefined ? "" : `{${components.map(parameter).join("; ")}}`}${indexed === true ? " indexed" : ""} ${name ?? ""}`.trim()
+  `${type}${components === undefined ? "" : `{${components.map(parameter).join("; ")}}`}${
+    indexed === true ? " indexed" : ""
+  } ${name ?? ""}`.trim()
 
 /** One line per item: all that callers depend on, in any order. */
 const lines = (abi: Abi | ReadonlyArray<unknown>): ReadonlyArray<string> =>
@@ -51,13 +53,17 @@ const abis = {
 } satisfies Record<ContractName, Abi>
 
 /** Members of an enum, as the contract's own source lists them. */
-const members = (source: string, name: string) => new RegExp(`enum ${name} \\{([^}]*)\\}`).exec(source)![1]!.split(",").map((each) => each.trim().toLowerCase())
+const members = (source: string, name: string) =>
+  new RegExp(`enum ${name} \\{([^}]*)\\}`).exec(source)![1]!.split(",").map((each) => each.trim().toLowerCase())
 
 describe("ABIs", () => {
   it.live("are written from the compiler's output", () =>
     Effect.flatMap(
       buildContracts(),
-      ({ contracts }) => Effect.promise(() => expect(abiModule(contracts)).toMatchFileSnapshot("../../../../src/chains/l1/contracts/abi.ts"))
+      ({ contracts }) =>
+        Effect.promise(() =>
+          expect(abiModule(contracts)).toMatchFileSnapshot("../../../../src/chains/l1/contracts/abi.ts")
+        )
     ))
 
   for (const name of Object.keys(abis) as Array<ContractName>) {

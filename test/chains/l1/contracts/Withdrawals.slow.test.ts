@@ -65,8 +65,16 @@ it.live("ST-9: a withdrawal is paid once, against the state root of a proven blo
     const genesis = witness.parent
     const world = yield* freshWorld(seed, genesis, config.validators)
     const { bytecode } = compile("contracts/src/examples/Withdrawals.sol").Withdrawals!
-    const { client, wallet, ...bridge } = yield* deployOn(world.url, { abi, bytecode, args: [world.deployment.registry, BigInt(config.depth)] })
-    yield* Effect.promise(async () => client.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ to: bridge.address, value: parseEther("10") }) }))
+    const { client, wallet, ...bridge } = yield* deployOn(world.url, {
+      abi,
+      bytecode,
+      args: [world.deployment.registry, BigInt(config.depth)]
+    })
+    yield* Effect.promise(async () =>
+      client.waitForTransactionReceipt({
+        hash: await wallet.sendTransaction({ to: bridge.address, value: parseEther("10") })
+      })
+    )
 
     const siblings = tree.witness(account).siblings
     const withdrawal = { header: block.header, account: BigInt(account), owner: receiver, balance: amount, siblings }
@@ -75,7 +83,12 @@ it.live("ST-9: a withdrawal is paid once, against the state root of a proven blo
         const { account, balance, header, owner, siblings } = { ...withdrawal, ...changes }
         const args = [{ ...header, number: BigInt(header.number) }, account, owner, balance, siblings] as const
         try {
-          const { request } = await client.simulateContract({ ...bridge, functionName: "withdraw", args, account: l1Accounts.sequencer })
+          const { request } = await client.simulateContract({
+            ...bridge,
+            functionName: "withdraw",
+            args,
+            account: l1Accounts.sequencer
+          })
           const { gasUsed } = await client.waitForTransactionReceipt({ hash: await wallet.writeContract(request) })
           return gasUsed
         } catch (error) {
@@ -93,9 +106,16 @@ it.live("ST-9: a withdrawal is paid once, against the state root of a proven blo
 
     assert.strictEqual(yield* withdraw({ balance: amount + 1n }), "NotInState")
     assert.strictEqual(yield* withdraw({ owner: toAddress(l1Accounts.sequencer.address) }), "NotInState")
-    assert.strictEqual(yield* withdraw({ header: { ...block.header, stateRoot: genesis.stateRoot } as never }), "ST9_NotProven")
+    assert.strictEqual(
+      yield* withdraw({ header: { ...block.header, stateRoot: genesis.stateRoot } as never }),
+      "ST9_NotProven"
+    )
     assert.strictEqual(yield* withdraw({ siblings: siblings.slice(1) }), "WrongDepth")
-    assert.strictEqual(yield* withdraw({ account: BigInt(account) + 4n ** BigInt(config.depth) }), "NoSuchLeaf", "no second name for the same account")
+    assert.strictEqual(
+      yield* withdraw({ account: BigInt(account) + 4n ** BigInt(config.depth) }),
+      "NoSuchLeaf",
+      "no second name for the same account"
+    )
     const gas = yield* withdraw({})
     assert.isBelow(Number(gas), 300_000)
     assert.strictEqual(yield* Effect.promise(() => client.getBalance({ address: receiver })), amount)

@@ -1,16 +1,20 @@
 /** Writes `abi.ts` from the compiler's output, in the form that viem's `parseAbi` reads. */
 
 /** A struct goes by its Solidity name, without that of its contract. */
-const typeOf = ({ components, internalType, type }) => components === undefined ? type : internalType.replace(/^struct (\w+\.)?/, "")
+const typeOf = ({ components, internalType, type }) =>
+  components === undefined ? type : internalType.replace(/^struct (\w+\.)?/, "")
 
-const declare = (parameter) => [typeOf(parameter), parameter.indexed && "indexed", parameter.name].filter(Boolean).join(" ")
+const declare = (parameter) =>
+  [typeOf(parameter), parameter.indexed && "indexed", parameter.name].filter(Boolean).join(" ")
 
 const list = (parameters) => `(${parameters.map(declare).join(", ")})`
 
 const structsOf = (parameter) =>
   parameter.components === undefined ? [] : [
     ...parameter.components.flatMap(structsOf),
-    `struct ${typeOf(parameter).replace(/\[.*/, "")} { ${parameter.components.map((field) => `${declare(field)};`).join(" ")} }`
+    `struct ${typeOf(parameter).replace(/\[.*/, "")} { ${
+      parameter.components.map((field) => `${declare(field)};`).join(" ")
+    } }`
   ]
 
 const signatureOf = ({ inputs = [], name, outputs = [], stateMutability, type }) =>

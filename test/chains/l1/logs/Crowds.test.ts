@@ -41,7 +41,13 @@ const providerOf = (sources) => (url) => {
   return { name: host, request }
 }
 
-const office = { known: [], last: () => zeroAddress, checkForReading: () => Effect.void, learn: () => Effect.succeed(false), forget() {} }
+const office = {
+  known: [],
+  last: () => zeroAddress,
+  checkForReading: () => Effect.void,
+  learn: () => Effect.succeed(false),
+  forget() {}
+}
 
 const portBehind = Effect.fnUntraced(function*(...sources) {
   const connecting = lastingClient(sources.map((_, i) => `http://p${i}`), { chainId: 1, registry: contract })
@@ -86,7 +92,9 @@ describe("a block with too many of the logs that a view needs", () => {
 
   it.effect("keeps its reverts, votes, upgrades and updates, and its neighbours stay whole", () =>
     Effect.gen(function*() {
-      const l1 = yield* portBehind(generatedLogs([copies(1, "Claimed", 99), ...debts, ...once, copies(1, "Claimed", 101)]))
+      const l1 = yield* portBehind(
+        generatedLogs([copies(1, "Claimed", 99), ...debts, ...once, copies(1, "Claimed", 101)])
+      )
       const source = { ...l1, events: (from, to) => l1.events(from, to, foldedKinds) }
       assert.deepStrictEqual(tagsOf(yield* finished(readEvents(source, 1, head))), ["Claimed", ...skipped, "Claimed"])
     }))
@@ -203,15 +211,21 @@ it.effect("a view reads a skipped block again when it is final, and drops the st
       deployedAt: 1,
       latest: Effect.sync(() => blockAt(newest)),
       block: (number) => Effect.succeed(Option.some(blockAt(number))),
-      events: (from, to) => Effect.succeed(from <= 10 && to >= 10 ? [eventAt(newest > 10 ? "Credited" : "LogsSkipped", 10)] : [])
+      events: (from, to) =>
+        Effect.succeed(from <= 10 && to >= 10 ? [eventAt(newest > 10 ? "Credited" : "LogsSkipped", 10)] : [])
     }
     const following = followL1({
       initial: [],
       step: (tags, { _tag }) => [...tags, _tag],
-      complete: (tags, { number }) => Effect.succeed(tags.at(-1) === "LogsSkipped" ? [eventAt("StateRead", number)] : []),
+      complete: (tags, { number }) =>
+        Effect.succeed(tags.at(-1) === "LogsSkipped" ? [eventAt("StateRead", number)] : []),
       publish: (tags) => Effect.sync(() => state = tags)
     })
-    yield* following.pipe(Effect.provideService(L1, l1), Effect.provideService(L1PollInterval, "1 second"), Effect.forkChild)
+    yield* following.pipe(
+      Effect.provideService(L1, l1),
+      Effect.provideService(L1PollInterval, "1 second"),
+      Effect.forkChild
+    )
     yield* TestClock.adjust("2 seconds")
     assert.deepStrictEqual(state, ["LogsSkipped", "StateRead"])
     newest = 140

@@ -47,12 +47,15 @@ const faultsOf = (chain, { below, pick }) => {
     "omits a block's last log": () => changing(2, (logs) => logs.slice(0, -1)),
     "omits answers": () => ({ shows: (logs, _, request) => isEmptied(request) ? [] : logs }),
     "invents credits": () => changing(41, (logs) => [...logs, creditLog(2)]),
-    "invents claims": () => changing(97, (logs, { credit }) => [...logs, logOf("Claimed", contracts.vault, { account, amount: credit })]),
-    "invents settlements": () => changing(53, (logs, { tip }) => [...logs, updateLog(contracts.stateUpdate, tip, tip + 4)]),
+    "invents claims": () =>
+      changing(97, (logs, { credit }) => [...logs, logOf("Claimed", contracts.vault, { account, amount: credit })]),
+    "invents settlements": () =>
+      changing(53, (logs, { tip }) => [...logs, updateLog(contracts.stateUpdate, tip, tip + 4)]),
     "changes amounts": () => changing(2, (logs, { earned }) => earned ? logs.with(-1, creditLog(earned + 1)) : logs),
     "caps ranges": () => ({ width: pick([50, 500]) }),
     "caps results": () => ({
-      refusal: (from, to) => chain.blocks.slice(from, to + 1).some(({ earned }) => earned > 6) ? "more than 10000 results" : undefined
+      refusal: (from, to) =>
+        chain.blocks.slice(from, to + 1).some(({ earned }) => earned > 6) ? "more than 10000 results" : undefined
     }),
     "limits its rate": () => ({ refusal: () => below(4) === 0 ? "rate limit exceeded" : undefined }),
     "prunes": () => ({ logs: 200 + below(400), isSilent: below(2) === 0 }),
@@ -118,7 +121,9 @@ for (const seed of seeds) {
       const credits = pages.flatMap(({ events }) => events).filter(({ _tag }) => _tag !== "Claimed")
       assert.deepStrictEqual(
         credits.map(({ amount, at }) => [at.block, Number(amount)]),
-        chain.blocks.slice(period.from, period.to + 1).filter(({ earned }) => earned).map(({ earned, number }) => [number, earned])
+        chain.blocks.slice(period.from, period.to + 1).filter(({ earned }) => earned).map((
+          { earned, number }
+        ) => [number, earned])
       )
 
       const { number, settled } = pick(chain.blocks.filter((block) => block.settled))
@@ -126,7 +131,11 @@ for (const seed of seeds) {
       assert.deepStrictEqual([found.update.at.block, found.update.to.number], [number, settled])
 
       const block = chain.head - 80
-      const former = yield* formerTip(yield* commandClient(rollup), { registry: contracts.registry, stateUpdate: undefined, block })
+      const former = yield* formerTip(yield* commandClient(rollup), {
+        registry: contracts.registry,
+        stateUpdate: undefined,
+        block
+      })
       assert.strictEqual(former.tip.number, chain.blocks[block].tip)
     }, `${seed}`))
 }

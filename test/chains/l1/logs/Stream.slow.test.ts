@@ -1,4 +1,6 @@
-/** The stream of settlements behind one provider with a fault. L1 is a STAND-IN, and all above JSON-RPC is the product. */
+/**
+ * The stream of settlements behind one provider with a fault. L1 is a STAND-IN, and all above JSON-RPC is the product.
+ */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { behind, creditLog, finalIn, PlayedChain } from "./playedHistory.ts"
@@ -15,14 +17,17 @@ const away = (name, story, pause = 106) =>
       chain.grow(80)
       const { cursor } = yield* listen(first.cursor, "20 seconds")
       const since = chain.head - 79
-      const assertAll = ({ error, events }) => assert.deepStrictEqual([error, finalIn(events)], [undefined, chain.truthFrom(since)])
+      const assertAll = ({ error, events }) =>
+        assert.deepStrictEqual([error, finalIn(events)], [undefined, chain.truthFrom(since)])
       yield* story({ assertAll, chain, cursor, faults, listen })
     })
   })
 
 const asOldCursor = (cursor) => JSON.stringify({ ...JSON.parse(cursor), before: undefined })
 
-for (const [whose, cursorOf] of Object.entries({ "": (cursor) => cursor, ", from a cursor without a tally": asOldCursor })) {
+for (
+  const [whose, cursorOf] of Object.entries({ "": (cursor) => cursor, ", from a cursor without a tally": asOldCursor })
+) {
   away(`one empty answer loses nothing${whose}`, function*({ assertAll, chain, cursor, faults, listen }) {
     chain.run(70)
     let emptied
@@ -34,30 +39,37 @@ for (const [whose, cursorOf] of Object.entries({ "": (cursor) => cursor, ", from
     assert.isDefined(emptied)
   })
 
-  away(`a lasting gap raises an alarm, and the stream resumes by itself${whose}`, function*({ assertAll, chain, cursor, faults, listen }) {
-    const [hidden] = chain.run(70)
-    faults.shows = (logs, number) => number === hidden ? [] : logs
-    const heard = yield* listen(
-      cursorOf(cursor),
-      "1 minute",
-      Effect.fnUntraced(function*(heard) {
-        yield* Effect.sleep("3 minutes")
-        assert.deepStrictEqual(heard.events, [])
-        assert.match(heard.alarms.join(), /cannot read the settlements.*end at block 12, but L1 had settled block 16/)
-        faults.shows = undefined
-      })
-    )
-    assertAll(heard)
-    assert.deepStrictEqual(heard.alarms, [])
-  })
+  away(
+    `a lasting gap raises an alarm, and the stream resumes by itself${whose}`,
+    function*({ assertAll, chain, cursor, faults, listen }) {
+      const [hidden] = chain.run(70)
+      faults.shows = (logs, number) => number === hidden ? [] : logs
+      const heard = yield* listen(
+        cursorOf(cursor),
+        "1 minute",
+        Effect.fnUntraced(function*(heard) {
+          yield* Effect.sleep("3 minutes")
+          assert.deepStrictEqual(heard.events, [])
+          assert.match(heard.alarms.join(), /cannot read the settlements.*end at block 12, but L1 had settled block 16/)
+          faults.shows = undefined
+        })
+      )
+      assertAll(heard)
+      assert.deepStrictEqual(heard.alarms, [])
+    }
+  )
 
   for (const width of [10, 2_000]) {
-    away(`a quiet rollup's logs are not gone while they exist, in ranges of ${width}${whose}`, function*({ assertAll, chain, cursor, faults, listen }) {
-      chain.run(1, 300)
-      chain.grow(100)
-      Object.assign(faults, { width, logs: chain.head - JSON.parse(cursor).from })
-      assertAll(yield* listen(cursorOf(cursor)))
-    }, 2_500)
+    away(
+      `a quiet rollup's logs are not gone while they exist, in ranges of ${width}${whose}`,
+      function*({ assertAll, chain, cursor, faults, listen }) {
+        chain.run(1, 300)
+        chain.grow(100)
+        Object.assign(faults, { width, logs: chain.head - JSON.parse(cursor).from })
+        assertAll(yield* listen(cursorOf(cursor)))
+      },
+      2_500
+    )
   }
 }
 
@@ -66,10 +78,18 @@ away("a credit without a settlement is not lost either", function*({ assertAll, 
   chain.claim()
   chain.run(12)
   faults.shows = (logs, number) => number === hidden ? [] : logs
-  assertAll(yield* listen(cursor, "1 minute", () => Effect.andThen(Effect.sleep("30 seconds"), Effect.sync(() => faults.shows = undefined))))
+  assertAll(
+    yield* listen(
+      cursor,
+      "1 minute",
+      () => Effect.andThen(Effect.sleep("30 seconds"), Effect.sync(() => faults.shows = undefined))
+    )
+  )
 })
 
-for (const [name, log] of Object.entries({ credit: creditLog(1), settlement: updateLog(contracts.stateUpdate, 12, 16) })) {
+for (
+  const [name, log] of Object.entries({ credit: creditLog(1), settlement: updateLog(contracts.stateUpdate, 12, 16) })
+) {
   away(`an invented ${name} is never told`, function*({ assertAll, chain, cursor, faults, listen }) {
     const invented = chain.head - 3
     faults.shows = (logs, number) => number === invented ? [log] : logs
@@ -83,7 +103,14 @@ for (const [name, log] of Object.entries({ credit: creditLog(1), settlement: upd
 
 away("an invented credit in an older cursor is withdrawn", function*({ assertAll, chain, cursor, listen }) {
   const l1Block = chain.head - 3
-  const invented = { _tag: "Credit", l1Block, l1BlockHash: chain.hashAt(l1Block), earned: "1", refunded: "0", isComplete: true }
+  const invented = {
+    _tag: "Credit",
+    l1Block,
+    l1BlockHash: chain.hashAt(l1Block),
+    earned: "1",
+    refunded: "0",
+    isComplete: true
+  }
   chain.run(3)
   const heard = yield* listen(JSON.stringify({ ...JSON.parse(asOldCursor(cursor)), open: [invented] }))
   assertAll(heard)
@@ -96,27 +123,45 @@ away("credits that nothing proves are labelled, until a claim", function*({ chai
   chain.claim()
   chain.run(2)
   const { events } = yield* listen(asOldCursor(cursor))
-  assert.deepStrictEqual(events.filter(({ _tag, status }) => _tag === "Credit" && status === "new").map(({ isProven }) => isProven), [false, true, true])
+  assert.deepStrictEqual(
+    events.filter(({ _tag, status }) => _tag === "Credit" && status === "new").map(({ isProven }) => isProven),
+    [false, true, true]
+  )
 })
 
-away("ST-11: a settlement need not continue the last one after a resumption", function*({ assertAll, chain, cursor, listen }) {
-  chain.add([logOf("Resumed", contracts.stateUpdate, { toNumber: 40, toHash: hashOf(40) })], { tip: 40 })
-  chain.run(3)
-  assertAll(yield* listen(cursor))
-})
+away(
+  "ST-11: a settlement need not continue the last one after a resumption",
+  function*({ assertAll, chain, cursor, listen }) {
+    chain.add([logOf("Resumed", contracts.stateUpdate, { toNumber: 40, toHash: hashOf(40) })], { tip: 40 })
+    chain.run(3)
+    assertAll(yield* listen(cursor))
+  }
+)
 
-away("a provider that shows no logs at all has not pruned them", function*({ assertAll, chain, cursor, faults, listen }) {
-  chain.run(3)
-  Object.assign(faults, { isSilent: true, logs: -1 })
-  assertAll(yield* listen(cursor, "2 minutes", () => Effect.andThen(Effect.sleep("5 minutes"), Effect.sync(() => faults.logs = Infinity))))
-})
+away(
+  "a provider that shows no logs at all has not pruned them",
+  function*({ assertAll, chain, cursor, faults, listen }) {
+    chain.run(3)
+    Object.assign(faults, { isSilent: true, logs: -1 })
+    assertAll(
+      yield* listen(
+        cursor,
+        "2 minutes",
+        () => Effect.andThen(Effect.sleep("5 minutes"), Effect.sync(() => faults.logs = Infinity))
+      )
+    )
+  }
+)
 
 for (const isSilent of [false, true]) {
-  away(`logs that are pruned ${isSilent ? "silently" : "with an error"} end the stream`, function*({ chain, cursor, faults, listen }) {
-    chain.run(10)
-    Object.assign(faults, { isSilent, logs: 500 })
-    assert.deepInclude(yield* listen(cursor), { error: "HistoryGone", events: [] })
-  })
+  away(
+    `logs that are pruned ${isSilent ? "silently" : "with an error"} end the stream`,
+    function*({ chain, cursor, faults, listen }) {
+      chain.run(10)
+      Object.assign(faults, { isSilent, logs: 500 })
+      assert.deepInclude(yield* listen(cursor), { error: "HistoryGone", events: [] })
+    }
+  )
 }
 
 for (const [when, updates] of Object.entries({ "before the first update": 0, "between two updates": 2 })) {

@@ -1,4 +1,7 @@
-/** A rollup's history on the STAND-IN for L1, providers with faults in front of it, and the product's readers behind them. */
+/**
+ * A rollup's history on the STAND-IN for L1, providers with faults in front of it, and the product's readers behind
+ * them.
+ */
 import { Context, Effect, Layer, Logger, Stream } from "effect"
 import { inVirtualTime } from "../../../../bench/requests/VirtualRollup.ts"
 import { L1 } from "../../../../src/chains/l1/L1.ts"
@@ -13,7 +16,8 @@ import { account, answersOf, contracts, genesisLog, logOf, rival, updateLog, wor
 
 export const deployment = { ...contracts, chainId: 1, block: 5, proofSystems: {} }
 
-export const creditLog = (amount, to = account) => logOf("Credited", contracts.vault, { number: 1, account: to, amount })
+export const creditLog = (amount, to = account) =>
+  logOf("Credited", contracts.vault, { number: 1, account: to, amount })
 
 export class PlayedChain {
   blocks = []
@@ -46,7 +50,11 @@ export class PlayedChain {
   /** Settles four blocks, and credits the account and a rival. */
   settle(earned = 7) {
     const { credit, tip } = this.blocks.at(-1)
-    const logs = [updateLog(contracts.stateUpdate, tip, tip + 4), creditLog(3, rival), ...earned > 0 ? [creditLog(earned)] : []]
+    const logs = [
+      updateLog(contracts.stateUpdate, tip, tip + 4),
+      creditLog(3, rival),
+      ...earned > 0 ? [creditLog(earned)] : []
+    ]
     return this.add(logs, { tip: tip + 4, credit: credit + earned, settled: tip + 4, earned })
   }
 
@@ -75,7 +83,9 @@ export class PlayedChain {
 
 export const finalIn = (events) =>
   events.filter(({ status }) => status === "final")
-    .map(({ earned, l1Block, lastBlock }) => `${l1Block}: ${earned === undefined ? `settled ${lastBlock}` : `earned ${earned}`}`)
+    .map(({ earned, l1Block, lastBlock }) =>
+      `${l1Block}: ${earned === undefined ? `settled ${lastBlock}` : `earned ${earned}`}`
+    )
 
 const refuse = (reason, code = -32_000) => Effect.fail(new ProviderError({ reason, code }))
 
@@ -89,7 +99,15 @@ const refuse = (reason, code = -32_000) => Effect.fail(new ProviderError({ reaso
  */
 export const providerOf = (chain, faults = {}) => (request) =>
   Effect.suspend(() => {
-    const { isSilent, lag = () => 0, logs = Infinity, refusal, shows = (own) => own, states = Infinity, width = Infinity } = faults
+    const {
+      isSilent,
+      lag = () => 0,
+      logs = Infinity,
+      refusal,
+      shows = (own) => own,
+      states = Infinity,
+      width = Infinity
+    } = faults
     const head = chain.head - lag()
     const answers = answersOf(Object.create(chain, { head: { value: head } }))
     const { method, params = [] } = request
@@ -119,13 +137,19 @@ export const behind = (chain, faults, story, seed = "history") =>
 
     /** Starts a reader, and returns what it has heard after some time. */
     const listen = Effect.fnUntraced(function*(cursor, time = "5 minutes", meanwhile = () => Effect.void) {
-      const services = yield* Layer.build(Layer.provideMerge(layerL1(rollup, keylessAccount(account)), Layer.fresh(Alarms.layer)))
+      const services = yield* Layer.build(
+        Layer.provideMerge(layerL1(rollup, keylessAccount(account)), Layer.fresh(Alarms.layer))
+      )
       const heard = { events: [], alarms: [], error: undefined }
       const noting = (all) => Effect.sync(() => heard.alarms = all.map(({ message }) => message))
       yield* Effect.forkScoped(Stream.runForEach(Context.get(services, Alarms).changes, noting))
-      yield* Stream.unwrap(Effect.map(makeHistory(Context.get(services, L1), heads), (read) => eventsAfter(read, cursor))).pipe(
+      yield* Stream.unwrap(
+        Effect.map(makeHistory(Context.get(services, L1), heads), (read) => eventsAfter(read, cursor))
+      ).pipe(
         Stream.runForEach((event) => Effect.sync(() => heard.events.push(event))),
-        Effect.catchCause((cause) => Effect.sync(() => heard.error ??= cause.reasons.find(({ _tag }) => _tag !== "Interrupt"))),
+        Effect.catchCause((cause) =>
+          Effect.sync(() => heard.error ??= cause.reasons.find(({ _tag }) => _tag !== "Interrupt"))
+        ),
         Effect.provideContext(services),
         Effect.forkScoped
       )
@@ -135,5 +159,9 @@ export const behind = (chain, faults, story, seed = "history") =>
       return { ...heard, error, cursor: heard.events.at(-1)?.cursor ?? cursor }
     }, Effect.scoped)
 
-    return Effect.provideService(Effect.gen(() => story({ listen, rollup })), ProviderOf, (url) => providers[url.at(-1)])
+    return Effect.provideService(
+      Effect.gen(() => story({ listen, rollup })),
+      ProviderOf,
+      (url) => providers[url.at(-1)]
+    )
   })

@@ -21,13 +21,22 @@ export const contracts = {
   stateUpdate: addressOf("a5")
 }
 
-const events = new Map(Object.values(Abi).flat().filter(({ type }) => type === "event").map((event) => [event.name, event]))
+const events = new Map(
+  Object.values(Abi).flat().filter(({ type }) => type === "event").map((event) => [event.name, event])
+)
 const selectors = new Map([...events].map(([name, event]) => [name, toEventSelector(event)]))
 
 /** A log without its place. Values that are not given are zeros. */
 export const logOf = (name, address, values) => {
-  const wordsOf = (isIndexed) => events.get(name).inputs.filter(({ indexed = false }) => indexed === isIndexed).map((input) => word(values[input.name] ?? 0))
-  return { address, topics: [selectors.get(name), ...wordsOf(true)], data: `0x${wordsOf(false).map((each) => each.slice(2)).join("")}` }
+  const wordsOf = (isIndexed) =>
+    events.get(name).inputs.filter(({ indexed = false }) => indexed === isIndexed).map((input) =>
+      word(values[input.name] ?? 0)
+    )
+  return {
+    address,
+    topics: [selectors.get(name), ...wordsOf(true)],
+    data: `0x${wordsOf(false).map((each) => each.slice(2)).join("")}`
+  }
 }
 
 /** The hash of one of the rollup's blocks. */
@@ -44,9 +53,15 @@ export const updateLog = (stateUpdate, from, to) => {
 }
 
 const matches = ({ address, topics = [] }, log) =>
-  [address].flat().includes(log.address) && topics.every((wanted, i) => wanted === null || [wanted].flat().includes(log.topics[i]))
+  [address].flat().includes(log.address) &&
+  topics.every((wanted, i) => wanted === null || [wanted].flat().includes(log.topics[i]))
 
-const [creditOf, tip, stateUpdate, aggregate3] = ["creditOf(address)", "tip()", "stateUpdate()", "aggregate3((address,bool,bytes)[])"]
+const [creditOf, tip, stateUpdate, aggregate3] = [
+  "creditOf(address)",
+  "tip()",
+  "stateUpdate()",
+  "aggregate3((address,bool,bytes)[])"
+]
   .map((signature) => toFunctionSelector(signature))
 
 /**
@@ -55,7 +70,8 @@ const [creditOf, tip, stateUpdate, aggregate3] = ["creditOf(address)", "tip()", 
  * @param chain has `head`, `hashAt`, `timeOf`, `logsOf` (a block's logs, which are of one transaction) and `stateAt`
  */
 export const answersOf = (chain, { chainId = 1, stateUpdate: inOffice = contracts.stateUpdate } = {}) => {
-  const numberOf = (tag) => tag === "latest" ? chain.head : tag === "finalized" ? Math.max(chain.head - 80, 0) : Number(tag)
+  const numberOf = (tag) =>
+    tag === "latest" ? chain.head : tag === "finalized" ? Math.max(chain.head - 80, 0) : Number(tag)
   const transactionOf = (number) => `0x${number.toString(16).padStart(16, "0")}${chain.hashAt(number).slice(-48)}`
   const placeOf = (number) => ({
     blockNumber: hex(number),
@@ -97,7 +113,14 @@ export const answersOf = (chain, { chainId = 1, stateUpdate: inOffice = contract
       const number = Number(hash.slice(0, 18))
       if (number > chain.head || transactionOf(number) !== hash || chain.logsOf(number).length === 0) return null
       const gas = { gasUsed: "0x10", effectiveGasPrice: "0x2", cumulativeGasUsed: "0x10" }
-      return { ...placeOf(number), ...gas, from: account, to: inOffice, status: "0x1", logs: placed(number, chain.logsOf(number)) }
+      return {
+        ...placeOf(number),
+        ...gas,
+        from: account,
+        to: inOffice,
+        status: "0x1",
+        logs: placed(number, chain.logsOf(number))
+      }
     },
     /** @param logsOf stands in for the chain's logs */
     eth_getLogs: (filter, logsOf = chain.logsOf) => {

@@ -12,7 +12,10 @@ import { behind } from "../clients/behind.ts"
 import { clients, plans } from "../clients/profiles.ts"
 
 const head = 200_000
-const logs = (from, to) => ({ method: "eth_getLogs", params: [{ fromBlock: toHex(head + from), toBlock: toHex(head + to) }] })
+const logs = (from, to) => ({
+  method: "eth_getLogs",
+  params: [{ fromBlock: toHex(head + from), toBlock: toHex(head + to) }]
+})
 const call = (block) => ({ method: "eth_call", params: [{ to: zeroAddress }, toHex(head + block)] })
 
 /** Each block has one credit of one wei. */
@@ -24,7 +27,12 @@ const sound = (request) => {
       eth_blockNumber: toHex(head),
       eth_call: toHex32(1n),
       eth_getBlockByNumber: { number: toHex(from), hash: toHex32(1n), timestamp: "0x1" },
-      eth_getLogs: [{ ...place, address: zeroAddress, topics: [], data: toHex32(0n) + toHex32(BigInt(to - from + 1)).slice(2) }]
+      eth_getLogs: [{
+        ...place,
+        address: zeroAddress,
+        topics: [],
+        data: toHex32(0n) + toHex32(BigInt(to - from + 1)).slice(2)
+      }]
     }[request.method]
   )
 }
@@ -80,7 +88,11 @@ for (const error of unclear) {
         ["fault", { refuses: { eth_getBlockReceipts: error } }, { method: "eth_getBlockReceipts", params: ["0x1"] }]
       ]
       for (const [cause, profile, request, lacks] of cases) {
-        assert.strictEqual(yield* causeOf(providerWith(profile, lacks), request), cause, JSON.stringify([profile, request]))
+        assert.strictEqual(
+          yield* causeOf(providerWith(profile, lacks), request),
+          cause,
+          JSON.stringify([profile, request])
+        )
       }
     }))
 
@@ -98,6 +110,7 @@ it.effect("a revert in an old state is an answer, and a provider that is down ge
     const revert = { code: 3, reason: "execution reverted", data: "0x" }
     assert.isUndefined(yield* causeOf(providerWith({ states: { kept: 1, older: { any: revert } } }), call(-2_000)))
     let requests = 0
-    const down = (request) => requests++ === 0 ? sound(request) : Effect.fail(new ProviderError({ reason: "HTTP status 502", status: 502 }))
+    const down = (request) =>
+      requests++ === 0 ? sound(request) : Effect.fail(new ProviderError({ reason: "HTTP status 502", status: 502 }))
     assert.deepStrictEqual([yield* causeOf({ name: "a", request: down }, logs(-31, 0)), requests], ["fault", 2])
   }))

@@ -105,7 +105,11 @@ for (const [kind, wanted, requests, reasons] of kinds) {
   it(`${kind}: ${wanted}`, () => {
     for (const request of requests) {
       for (const reason of reasons) {
-        const reply = replyToError(request, new ProviderError({ reason, code: kind.startsWith("any") ? -32_603 : -32_000 }), head)
+        const reply = replyToError(
+          request,
+          new ProviderError({ reason, code: kind.startsWith("any") ? -32_603 : -32_000 }),
+          head
+        )
         assert.strictEqual(reply._tag === "Refusal" ? "refusal" : reply.cause, wanted, `${request.method}: ${reason}`)
       }
     }
@@ -127,5 +131,6 @@ it("each client's refusal of a transaction is L1's word", () => {
 it("a price that is too low for the mempool is told from one that is too low for a replacement", () => {
   assert.isTrue(["transaction underpriced", "underpriced", "fee too low"].every(aboutMempool.test))
   assert.isFalse(["replacement transaction underpriced", "replacement fee too low"].some(aboutMempool.test))
-  for (const { mempool } of Object.values(clients)) assert.isTrue(outbid.test(mempool.outbid.reason), mempool.outbid.reason)
+  for (const { mempool } of Object.values(clients))
+    assert.isTrue(outbid.test(mempool.outbid.reason), mempool.outbid.reason)
 })

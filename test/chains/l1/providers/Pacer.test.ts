@@ -76,19 +76,22 @@ virtual("requests do not wait without a limit, nor long after one", () =>
     assert.strictEqual(yield* secondsOf(burst), 0.05)
   }))
 
-virtual("a provider that refuses everything holds up requests once, and one with a spent plan never", () =>
-  Effect.gen(function*() {
-    for (const [reason, most] of [["HTTP status 429", 12], ["the daily rate limit is reached", 0]]) {
-      const { ask, asked } = scene(sound)
-      yield* ask("eth_getBalance")
-      asked[0] = refusing(reason)
-      const burst = Effect.forEach(methods, (method) => Effect.flip(ask(method)), { concurrency: "unbounded" })
-      assert.isAtMost(yield* secondsOf(burst), most)
-      assert.strictEqual(yield* secondsOf(burst), 0)
-      asked[0] = withCredits(sound)
-      yield* Effect.forEach(methods, ask)
-    }
-  }))
+virtual(
+  "a provider that refuses everything holds up requests once, and one with a spent plan never",
+  () =>
+    Effect.gen(function*() {
+      for (const [reason, most] of [["HTTP status 429", 12], ["the daily rate limit is reached", 0]]) {
+        const { ask, asked } = scene(sound)
+        yield* ask("eth_getBalance")
+        asked[0] = refusing(reason)
+        const burst = Effect.forEach(methods, (method) => Effect.flip(ask(method)), { concurrency: "unbounded" })
+        assert.isAtMost(yield* secondsOf(burst), most)
+        assert.strictEqual(yield* secondsOf(burst), 0)
+        asked[0] = withCredits(sound)
+        yield* Effect.forEach(methods, ask)
+      }
+    })
+)
 
 virtual("a request that costs more than the limit fails, and others pass meanwhile", () =>
   Effect.gen(function*() {

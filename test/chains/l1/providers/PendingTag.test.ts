@@ -50,19 +50,24 @@ it.effect("the fallback hides no revert, in either block", () =>
     }
   }))
 
-for (const [name, refusal] of Object.entries({ ...refusals, "a fault": error("HTTP status 502", undefined, { status: 502 }) })) {
+for (const [name, refusal] of Object.entries({
+  ...refusals,
+  "a fault": error("HTTP status 502", undefined, { status: 502 })
+})) {
   it.effect(`a provider that refuses the pending block with ${name} hides no other provider's answer`, () =>
     Effect.gen(function*() {
       const block = { number: "0x64", hash: word, timestamp: "0x0" }
       const atLatest = { ...results, eth_chainId: "0x1", eth_getBlockByNumber: block }
       const provider = (pending) => ({
         name: "a",
-        request: ({ method, params = [] }) => params.includes("pending") ? pending(method) : Effect.succeed(atLatest[method])
+        request: ({ method, params = [] }) =>
+          params.includes("pending") ? pending(method) : Effect.succeed(atLatest[method])
       })
       const sound = provider((method) => method === "eth_estimateGas" ? revert : Effect.succeed("0x8"))
       const answersOf = Effect.fnUntraced(function*(second) {
         const { any } = new Pool([provider(() => refusal), second], { chainId: 1 })
-        const ask = (method) => Effect.catch(any({ method, params: [{}, "pending"] }), ({ data }) => Effect.succeed(data))
+        const ask = (method) =>
+          Effect.catch(any({ method, params: [{}, "pending"] }), ({ data }) => Effect.succeed(data))
         const methods = ["eth_getTransactionCount", "eth_estimateGas"]
         // The second round is during the first provider's back-off.
         const asked = yield* Effect.forkChild(Effect.forEach([...methods, ...methods], ask))

@@ -26,7 +26,8 @@ const provider = Effect.fnUntraced(function*(l1: string) {
     for await (const chunk of request) chunks.push(chunk as Buffer)
     const body = Buffer.concat(chunks).toString()
     const { id, method } = JSON.parse(body) as { readonly id: number; readonly method: string }
-    const answer = await (await fetch(l1, { method: "POST", body, headers: { "content-type": "application/json" } })).json() as { readonly result: unknown }
+    const answer = await (await fetch(l1, { method: "POST", body, headers: { "content-type": "application/json" } }))
+      .json() as { readonly result: unknown }
     const tooMany = method === "eth_getLogs" && (answer.result as ReadonlyArray<unknown>).length > mostLogs
     const error = { code: -32_005, message: `query returned more than ${mostLogs} results` }
     response.setHeader("content-type", "application/json")
@@ -47,7 +48,10 @@ const scene = Effect.gen(function*() {
   const { seen, url } = yield* provider(world.url)
   const { block, ...contracts } = world.deployment
   const options = { ...contracts, url, chainId: l1ChainId, signer: operatorAccount(0).account, deployedAt: block }
-  const l1 = Context.get(yield* Layer.build(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), L1)
+  const l1 = Context.get(
+    yield* Layer.build(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))),
+    L1
+  )
   return { world, seen, l1 }
 })
 
@@ -80,7 +84,11 @@ describe("L1 through a provider", () => {
       assert.deepStrictEqual(events.map(({ _tag, at }) => [_tag, at.block]), [["LogsSkipped", number]])
       assert.lengthOf(yield* world.l1.events(number, number), many)
       assert.isEmpty(yield* l1.events(number - 1, number, ["Credited", "StateUpdated"]))
-      assert.strictEqual((yield* Effect.flip(l1.events(number - 1, number)))._tag, "L1Unavailable", "a range has to be narrower")
+      assert.strictEqual(
+        (yield* Effect.flip(l1.events(number - 1, number)))._tag,
+        "L1Unavailable",
+        "a range has to be narrower"
+      )
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it.live("makes as many requests as the bench of growth counts", () =>

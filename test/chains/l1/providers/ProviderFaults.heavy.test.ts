@@ -21,7 +21,10 @@ const play = Effect.fnUntraced(function*(rollup: VirtualRollup, fault: Fault, fa
   const where = `at ${faulty.map((i) => i + 1).join(" and ")}`
   const asked = [rollup.anvil, rollup.anvil, rollup.anvil]
   const alarms = yield* rollup.startNode(asked.map((_, i) => (request) => asked[i]!(request)))
-  const raised = Effect.map(Stream.runHead(alarms.changes), (all) => Option.getOrThrow(all).filter(({ cause }) => cause._tag !== "NotRegistered"))
+  const raised = Effect.map(
+    Stream.runHead(alarms.changes),
+    (all) => Option.getOrThrow(all).filter(({ cause }) => cause._tag !== "NotRegistered")
+  )
   const settles = (block: number) => Effect.map(rollup.tip, (tip) => tip >= block)
   // The node has seen L1 go on steadily, and its last update is confirmed.
   yield* Effect.sleep((faulty.length === 3 ? 6 : 3) * slot)
@@ -30,10 +33,20 @@ const play = Effect.fnUntraced(function*(rollup: VirtualRollup, fault: Fault, fa
   for (const i of faulty) asked[i] = fault.of(rollup.anvil, Math.max(...rollup.arrivals.keys()))
   const block = yield* rollup.postCheckpoint
   if (faulty.length < 3) {
-    assert.isTrue(yield* holdsBy(began + (faulty.length === 1 ? 10 * slot : 4 * minute), settles(block)), `it settles, ${where}`)
-    const named = Effect.map(raised, (all) => all.flatMap(({ cause }) => cause._tag === "ProviderFailing" ? [cause] : []))
+    assert.isTrue(
+      yield* holdsBy(began + (faulty.length === 1 ? 10 * slot : 4 * minute), settles(block)),
+      `it settles, ${where}`
+    )
+    const named = Effect.map(
+      raised,
+      (all) => all.flatMap(({ cause }) => cause._tag === "ProviderFailing" ? [cause] : [])
+    )
     yield* holdsBy(began + 4 * minute, Effect.map(named, ({ length }) => length >= faulty.length))
-    assert.sameMembers((yield* named).map(({ provider }) => provider), faulty.map((i) => `provider-${i + 1}`), `alarms name them, ${where}`)
+    assert.sameMembers(
+      (yield* named).map(({ provider }) => provider),
+      faulty.map((i) => `provider-${i + 1}`),
+      `alarms name them, ${where}`
+    )
     for (const { reason } of yield* named) assert.match(reason, fault.says, where)
     return
   }
@@ -56,8 +69,11 @@ for (const [name, fault] of Object.entries(faults).filter(([name]) => !alike.tes
     `a provider ${name}`,
     { timeout: 300_000 },
     () =>
-      withVirtualRollup({ seed: name, blockTime: Duration.seconds(30), checkpointInterval: 1, blocksPerUpdate: 1 }, (rollup) => {
-        return Effect.forEach(positions, (faulty) => play(rollup, fault, faulty), { discard: true })
-      })
+      withVirtualRollup(
+        { seed: name, blockTime: Duration.seconds(30), checkpointInterval: 1, blocksPerUpdate: 1 },
+        (rollup) => {
+          return Effect.forEach(positions, (faulty) => play(rollup, fault, faulty), { discard: true })
+        }
+      )
   )
 }

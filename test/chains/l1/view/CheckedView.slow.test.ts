@@ -26,7 +26,16 @@ import { tooMany } from "../crowds.ts"
 const unread = ["Funded", "Reserved", "Released", "Lapsed"]
 
 /** No state of the contracts shows these, and none leads to a transaction that L1 is not asked about first. */
-const unconfirmed = ["UpdatedInTurn", "BondReturned", "TurnMissed", "RedundancyOpened", "RedundancyProven", "Flagged", "PetitionCarried", "TopUpsLimited"]
+const unconfirmed = [
+  "UpdatedInTurn",
+  "BondReturned",
+  "TurnMissed",
+  "RedundancyOpened",
+  "RedundancyProven",
+  "Flagged",
+  "PetitionCarried",
+  "TopUpsLimited"
+]
 
 /** If only these are false, the vault itself could be at fault. */
 const ofBalances = ["Credited", "Claimed"]
@@ -67,32 +76,47 @@ const startView = Effect.fnUntraced(function*(providers, file = {}, refusalOf = 
     name: `provider-${place}`,
     request: (request) =>
       Effect.suspend(() => {
-        const faults = Array.isArray(each) ? each.map((fault) => ({ at: 0, lasts: Infinity, providers: [place], ...fault })) : []
+        const faults = Array.isArray(each)
+          ? each.map((fault) => ({ at: 0, lasts: Infinity, providers: [place], ...fault }))
+          : []
         logRequests[place] += Number(request.method === "eth_getLogs")
         if (refusalOf(request) !== undefined) return Effect.fail(refusalOf(request))
         const answer = new FaultyProvider(journal, chain, faults, place).request(request)
         return Array.isArray(each) ? answer : Effect.map(answer, (value) => each(value, request))
       })
   })
-  const connection = connect(providers.map(providerAt), { chainId: Number(chain.chainId), contract: modelContracts.registry })
+  const connection = connect(providers.map(providerAt), {
+    chainId: Number(chain.chainId),
+    contract: modelContracts.registry
+  })
   const model = yield* Effect.provideService(Layer.build(ModelL1.layer(account)), ModelChain, viewOf(chain))
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
-  const l1 = mapRequests(connectedL1(Context.get(model, L1), connection), (_, request) => Effect.provideService(request, Alarms, alarms))
+  const l1 = mapRequests(
+    connectedL1(Context.get(model, L1), connection),
+    (_, request) => Effect.provideService(request, Alarms, alarms)
+  )
   const heard = []
   const outside = Context.make(L1, l1).pipe(
     Context.add(Alarms, alarms),
     Context.add(RollupMemory, memoryOf(file)),
     Context.add(EventListener, (event) => void heard.push(event))
   )
-  const view = Context.get(yield* Effect.provideContext(Layer.build(Layer.fresh(RollupView.layer)), outside), RollupView)
+  const view = Context.get(
+    yield* Effect.provideContext(Layer.build(Layer.fresh(RollupView.layer)), outside),
+    RollupView
+  )
   const published = []
   yield* Effect.forkScoped(Stream.runForEach(view.changes, (rollup) => Effect.sync(() => published.push(rollup))))
-  const named = Effect.map(Stream.runHead(alarms.changes), (all) => Option.getOrThrow(all).map(({ cause }) => cause.provider ?? cause._tag))
+  const named = Effect.map(
+    Stream.runHead(alarms.changes),
+    (all) => Option.getOrThrow(all).map(({ cause }) => cause.provider ?? cause._tag)
+  )
 
   /** Each published change, and each event that was heard, is true. Returns how many blocks the last view is behind. */
   const assertTrue = Effect.map(chain.blocks, (blocks) => {
     const states = []
-    for (const { events } of blocks) states.push(events.reduce((state, event) => afterEvent(state, event, account), states.at(-1) ?? beforeDeployment))
+    for (const { events } of blocks)
+      states.push(events.reduce((state, event) => afterEvent(state, event, account), states.at(-1) ?? beforeDeployment))
     // Each comparison makes these two anew, with the vault's balances.
     const folded = Object.keys(Struct.omit(beforeDeployment, ["books", "own"]))
     const changed = published.filter((each, i) => folded.some((key) => each[key] !== published[i - 1]?.[key]))
@@ -124,19 +148,28 @@ describe("a provider that invents", () => {
   for (const event of eventKinds.filter((kind) => ![...unconfirmed, ...unread].includes(kind))) {
     test(`${event} is named and rested, unless it is the only one`, function*() {
       const faults = []
-      const [first, last, only] = yield* Effect.forEach([[faults, []], [[], [], faults], [faults]], (each) => startView(each))
+      const [first, last, only] = yield* Effect.forEach(
+        [[faults, []], [[], [], faults], [faults]],
+        (each) => startView(each)
+      )
       yield* mine(2)
       faults.push({ how: "inventsLogs", event })
       yield* mine(16)
       assert.deepStrictEqual([yield* first.assertTrue, yield* first.named], [0, ["provider-0"]])
       assert.deepStrictEqual([yield* last.assertTrue, last.published.at(-1).corrections], [0, 0])
-      assert.sameMembers(yield* only.named, ofBalances.includes(event) ? ["provider-0"] : ["L1Unreadable", "provider-0"])
+      assert.sameMembers(
+        yield* only.named,
+        ofBalances.includes(event) ? ["provider-0"] : ["L1Unreadable", "provider-0"]
+      )
 
       const [asked] = first.logRequests
       faults.length = 0
       yield* mine(12)
       assert.strictEqual(first.logRequests[0], asked)
-      assert.deepStrictEqual([yield* only.assertTrue, yield* only.named, only.published.at(-1).differences], [0, [], []])
+      assert.deepStrictEqual(
+        [yield* only.assertTrue, yield* only.named, only.published.at(-1).differences],
+        [0, [], []]
+      )
     })
   }
 
@@ -164,13 +197,19 @@ describe("a provider that invents", () => {
 
 const changing = (change) => (value, { method }) => method === "eth_getLogs" ? value.map(change) : value
 const changingEvent = (tag, change) =>
-  changing((log) => log.event._tag === tag && log.event.at.block > 1 ? { ...log, event: { ...log.event, ...change(log.event) } } : log)
+  changing((log) =>
+    log.event._tag === tag && log.event.at.block > 1 ? { ...log, event: { ...log.event, ...change(log.event) } } : log
+  )
 
 describe("the first of two providers is rested if it changes", () => {
   const changes = {
-    "a certificate": changingEvent("CheckpointRegistered", ({ certificate }) => ({ certificate: { ...certificate, signers: 1n } })),
+    "a certificate": changingEvent("CheckpointRegistered", ({ certificate }) => ({
+      certificate: { ...certificate, signers: 1n }
+    })),
     "a prover's address": changingEvent("ProverRegistered", () => ({ prover: stranger })),
-    "the hash of a log's block": changingEvent("CheckpointRegistered", ({ at }) => ({ at: { ...at, blockHash: at.transaction } }))
+    "the hash of a log's block": changingEvent("CheckpointRegistered", ({ at }) => ({
+      at: { ...at, blockHash: at.transaction }
+    }))
   }
   for (const [what, change] of Object.entries(changes)) {
     test(what, function*() {
@@ -200,14 +239,19 @@ describe("the only provider is found out within 32 blocks if it hides", () => {
       const faults = []
       const { named } = yield* startView([faults])
       yield* mine(2)
-      faults.push(...["VerifierSwitchedOff", "ProverLeft", "ProverRegistered"].map((event) => ({ how: "hidesLogs", event })))
+      faults.push(
+        ...["VerifierSwitchedOff", "ProverLeft", "ProverRegistered"].map((event) => ({ how: "hidesLogs", event }))
+      )
       yield* Effect.andThen((yield* ModelChain).amend(change), mine(36))
       assert.include(yield* named, "provider-0")
     })
   }
 })
 
-const losing = (field) => (state) => ({ state: { ...state, vault: { ...state.vault, [field]: state.vault[field] - 1n } }, effects: [] })
+const losing = (field) => (state) => ({
+  state: { ...state, vault: { ...state.vault, [field]: state.vault[field] - 1n } },
+  effects: []
+})
 
 test("if the vault itself has lost a wei, the view goes on with that difference, however many providers it has", function*() {
   const { assertTrue, published } = yield* startView(Array.from({ length: 12 }, () => []))
@@ -249,7 +293,10 @@ describe("a block whose logs no provider returns", () => {
     return Array.from({ length: count }, (_, i) => number + 1 + i)
   })
   const registering = (state) => ({
-    state: { ...state, provers: { ...state.provers, order: [...state.provers.order, { prover: stranger, since: 0n }] } },
+    state: {
+      ...state,
+      provers: { ...state.provers, order: [...state.provers.order, { prover: stranger, since: 0n }] }
+    },
     effects: [{ _tag: "ProverRegistered", prover: stranger, position: 1 }]
   })
   const busy = Effect.gen(function*() {
@@ -376,10 +423,16 @@ describe("CP-4: a revert is not final", () => {
     const stated = [0, 0, 0]
     const providers = stated.map((_, place) => {
       const honest = new FaultyProvider({ now: 0 }, chain, [], place)
-      return { name: honest.name, request: (asked) => honest.request(asked.params?.[0] === "finalized" ? finalizedAt(stated[place]) : asked) }
+      return {
+        name: honest.name,
+        request: (asked) => honest.request(asked.params?.[0] === "finalized" ? finalizedAt(stated[place]) : asked)
+      }
     })
     const { all } = connect(providers, { chainId: Number(chain.chainId) })
-    const finalized = Effect.map(all({ method: "eth_getBlockByNumber", params: ["finalized", false] }), ({ number }) => Number(number))
+    const finalized = Effect.map(
+      all({ method: "eth_getBlockByNumber", params: ["finalized", false] }),
+      ({ number }) => Number(number)
+    )
     const { l1, view } = yield* startView([[]])
     yield* Effect.andThen((yield* Knobs).revert, mine(3))
     const rollup = yield* view.present
@@ -394,7 +447,10 @@ describe("CP-4: a revert is not final", () => {
     const { l1, view } = yield* startView([[]])
     yield* Effect.andThen((yield* Knobs).revert, mine(3))
     const { reverts: [revert], ...rollup } = yield* view.present
-    const moved = { ...rollup, reverts: [{ ...revert, event: { ...revert.event, at: { ...revert.event.at, block: 2 } } }] }
+    const moved = {
+      ...rollup,
+      reverts: [{ ...revert, event: { ...revert.event, at: { ...revert.event.at, block: 2 } } }]
+    }
     const final = (block) => finalGeneration({ finalized: Effect.succeed(block), generationAt: l1.generationAt }, moved)
     assert.deepStrictEqual([yield* final(revert.event.at.block - 1), yield* final(revert.event.at.block)], [0, 1])
   })

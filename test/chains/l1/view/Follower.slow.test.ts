@@ -1,6 +1,7 @@
 // @module-tag realtime
 /**
- * The follower on a real chain that takes blocks back: it goes on from the fork, and what it says is what the chain says.
+ * The follower on a real chain that takes blocks back: it goes on from the fork, and what it says is what the chain
+ * says.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -21,7 +22,10 @@ const behind = (parent: Checkpoint, number: number) => checkpointOf(parent, bloc
 const scene = Effect.fnUntraced(function*(remember?: number) {
   const world = yield* freshWorld("follower", genesis, 1)
   const ranges = yield* Ref.make<ReadonlyArray<number>>([])
-  const published = yield* Ref.make<{ readonly numbers: ReadonlyArray<number>; readonly block: string }>({ numbers: [], block: "" })
+  const published = yield* Ref.make<{ readonly numbers: ReadonlyArray<number>; readonly block: string }>({
+    numbers: [],
+    block: ""
+  })
   const folded: Array<number> = []
   const watched = L1.of({
     ...world.l1,
@@ -53,7 +57,10 @@ const newestRaw = ({ url }: World) =>
   Effect.promise(async () => {
     const client = createPublicClient({ transport: http(url), cacheTime: 0 })
     const { transactions } = await client.getBlock()
-    return client.request({ method: "eth_getRawTransactionByHash" as never, params: [transactions[0]] as never }) as Promise<`0x${string}`>
+    return client.request({
+      method: "eth_getRawTransactionByHash" as never,
+      params: [transactions[0]] as never
+    }) as Promise<`0x${string}`>
   })
 
 describe("a follower of a chain that takes blocks back", () => {

@@ -5,7 +5,11 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { devnetParameters } from "../../../../src/proofs/circom/CircuitParameters.ts"
 import { recordName, tarHeader, unpackCeremony } from "../../../../src/proofs/keys/ceremony/CeremonyFile.ts"
-import { CeremonyRecord, nextContributor, proceedingsFault } from "../../../../src/proofs/keys/ceremony/CeremonyRecord.ts"
+import {
+  CeremonyRecord,
+  nextContributor,
+  proceedingsFault
+} from "../../../../src/proofs/keys/ceremony/CeremonyRecord.ts"
 import type { Decoder } from "../Decoder.ts"
 import { print } from "../Json.ts"
 
@@ -16,8 +20,14 @@ const circuit = { r1csSha256: hash, contributions: [contribution], provingKey: {
 const record = Schema.encodeSync(Schema.toCodecJson(CeremonyRecord))({
   version: 1,
   powersOfTau: { power: 16, sha256: hash, published: "powersOfTau28_hez_final_16.ptau" },
-  ceremony: { contributors: [{ name: "Ada", hash, statement: "on a new machine" }, { name: "Ben" }], beacon: { source: "Ethereum block 24000000" } },
-  circuits: { block: { parameters: devnetParameters.block, ...circuit }, ancestry: { parameters: devnetParameters.ancestry, ...circuit } }
+  ceremony: {
+    contributors: [{ name: "Ada", hash, statement: "on a new machine" }, { name: "Ben" }],
+    beacon: { source: "Ethereum block 24000000" }
+  },
+  circuits: {
+    block: { parameters: devnetParameters.block, ...circuit },
+    ancestry: { parameters: devnetParameters.ancestry, ...circuit }
+  }
 })
 
 export const ceremonyFile: Decoder = {

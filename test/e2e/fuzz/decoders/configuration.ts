@@ -1,5 +1,6 @@
 /**
- * What operators write, or copy from elsewhere. A mistake in it must be named at the start, and must not break a role later.
+ * What operators write, or copy from elsewhere. A mistake in it must be named at the start, and must not break a role
+ * later.
  */
 import { Effect, FileSystem, Layer, Option, Schema } from "effect"
 import { privateKeyToAccount } from "viem/accounts"
@@ -39,7 +40,13 @@ const configuration = {
     blockGas: "22000",
     blockTime: "6 seconds",
     checkpointInterval: 2,
-    settlementGas: { update: "340000", block: "57000", checkpoint: "196000", blocksPerUpdate: 3, blocksPerCheckpoint: 2 }
+    settlementGas: {
+      update: "340000",
+      block: "57000",
+      checkpoint: "196000",
+      blocksPerUpdate: 3,
+      blocksPerCheckpoint: 2
+    }
   },
   l1: {
     url: "http://127.0.0.1:8545",
@@ -95,7 +102,10 @@ const deployment = new Deployment({
 
 /** A disk on which every file has these bytes. */
 const diskOf = (bytes: Uint8Array) =>
-  FileSystem.layerNoop({ stat: () => Effect.succeed({ type: "File", size: BigInt(bytes.length) } as never), readFile: () => Effect.succeed(bytes) })
+  FileSystem.layerNoop({
+    stat: () => Effect.succeed({ type: "File", size: BigInt(bytes.length) } as never),
+    readFile: () => Effect.succeed(bytes)
+  })
 
 /** What a quote is asked for. */
 const question = { proverGas: ProverGas.make(16_000n), blocks: 10 }
@@ -115,7 +125,11 @@ export const nodeConfig: Decoder = {
 
     const start = Effect.fnUntraced(function*(config: NodeConfig) {
       yield* Layer.build(Layer.provide(l1Port(config.l1, deployment, signer), Alarms.layer))
-      const options = roleSettings(config, costsOf(config), yield* makeL1GasPrice(yield* commandClient({ url: config.l1.url, chainId: 31_337 })))
+      const options = roleSettings(
+        config,
+        costsOf(config),
+        yield* makeL1GasPrice(yield* commandClient({ url: config.l1.url, chainId: 31_337 }))
+      )
       const { settlement, ...fees } = yield* Effect.provideContext(FeeOptions, options)
       return yield* Effect.gen(function*() {
         const { failure } = yield* RoleFibers
@@ -124,7 +138,10 @@ export const nodeConfig: Decoder = {
       }).pipe(
         Effect.provide(roles),
         // L1's gas price comes from a server that is not in this time.
-        Effect.provideService(FeeOptions, { ...fees, settlement: { gas: settlement!.gas, l1GasPrice: Effect.succeed(Option.some(10n ** 9n)) } }),
+        Effect.provideService(FeeOptions, {
+          ...fees,
+          settlement: { gas: settlement!.gas, l1GasPrice: Effect.succeed(Option.some(10n ** 9n)) }
+        }),
         Effect.provideContext(options)
       )
     })
@@ -157,7 +174,14 @@ export const addressesFile: Decoder = {
       readDeployment("/etc/lignum/addresses.json").pipe(
         Effect.provide(diskOf(bytes)),
         Effect.flatMap((read) =>
-          Effect.scoped(Layer.build(Layer.provide(l1Port({ url: "http://127.0.0.1:8545" }, read, privateKeyToAccount(toHex32(1n))), Alarms.layer)))
+          Effect.scoped(
+            Layer.build(
+              Layer.provide(
+                l1Port({ url: "http://127.0.0.1:8545" }, read, privateKeyToAccount(toHex32(1n))),
+                Alarms.layer
+              )
+            )
+          )
         )
       )
   })

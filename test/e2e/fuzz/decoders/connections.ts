@@ -1,5 +1,6 @@
 /**
- * Services behind connections in memory, whose lines this program can write: both ends are what they are behind a socket.
+ * Services behind connections in memory, whose lines this program can write: both ends are what they are behind a
+ * socket.
  */
 import { Deferred, Effect, Queue, Schedule, type Scope } from "effect"
 import { NetAddress } from "effect/net"
@@ -19,15 +20,22 @@ const serialization = limitedJson(() => undefined)
 const bytesOf = (chunk: Uint8Array | string): Uint8Array => typeof chunk === "string" ? Buffer.from(chunk) : chunk
 
 const readerOf = (from: Frames): Socket.Socket["reader"] =>
-  Effect.succeed({ pull: Effect.map(Queue.take(from), (frame) => [frame] as const), upgrade: () => Effect.fail(closed) })
+  Effect.succeed({
+    pull: Effect.map(Queue.take(from), (frame) => [frame] as const),
+    upgrade: () => Effect.fail(closed)
+  })
 
 const writerTo = (end: Effect.Effect<Frames>): Socket.Socket["writer"] => {
   const write = (chunk: Uint8Array | string | Socket.CloseEvent) =>
-    Effect.flatMap(end, (to) => chunk instanceof Socket.CloseEvent ? Queue.fail(to, closed) : Queue.offer(to, bytesOf(chunk))).pipe(Effect.asVoid)
+    Effect.flatMap(
+      end,
+      (to) => chunk instanceof Socket.CloseEvent ? Queue.fail(to, closed) : Queue.offer(to, bytesOf(chunk))
+    ).pipe(Effect.asVoid)
   return Effect.succeed({ write, writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }) })
 }
 
-const linesOf = (bytes: Uint8Array): ReadonlyArray<string> => Buffer.from(bytes).toString().split("\n").filter((line) => line !== "")
+const linesOf = (bytes: Uint8Array): ReadonlyArray<string> =>
+  Buffer.from(bytes).toString().split("\n").filter((line) => line !== "")
 
 export const makeConnections = () => {
   const handlers = new Map<ServiceName, Deferred.Deferred<Handler>>()
@@ -46,7 +54,10 @@ export const makeConnections = () => {
           address: NetAddress.inetAddressFromIpStringUnsafe("127.0.0.1", 1),
           run: (handler) =>
             Effect.contextWith((context) =>
-              Effect.andThen(Deferred.succeed(handlerOf(service), (socket) => Effect.provideContext(handler(socket), context)), Effect.never)
+              Effect.andThen(
+                Deferred.succeed(handlerOf(service), (socket) => Effect.provideContext(handler(socket), context)),
+                Effect.never
+              )
             )
         })
       )
@@ -60,7 +71,9 @@ export const makeConnections = () => {
         const down = yield* frames
         const handler = yield* Deferred.await(handlerOf(service))
         const end = Socket.make({ reader: readerOf(up), writer: writerTo(Effect.succeed(down)) })
-        yield* Effect.forkScoped(Effect.andThen(Effect.exit(Effect.scoped(handler(limitMessages(end, "a client")))), Queue.fail(down, closed)))
+        yield* Effect.forkScoped(
+          Effect.andThen(Effect.exit(Effect.scoped(handler(limitMessages(end, "a client")))), Queue.fail(down, closed))
+        )
         yield* Effect.acquireRelease(Deferred.succeed(toServer, up), () =>
           Effect.sync(() => {
             toServer = Deferred.makeUnsafe()
@@ -84,8 +97,13 @@ export const makeConnections = () => {
       const handler = yield* Deferred.await(handlerOf(service))
       yield* Queue.offer(up, bytes)
       const socket = Socket.make({ reader: readerOf(up), writer: writerTo(Effect.succeed(down)) })
-      yield* Effect.scoped(handler(limitMessages(socket, "a client"))).pipe(Effect.exit, Effect.timeoutOption("100 millis"))
-      return (yield* Queue.clear(down)).flatMap((chunk) => linesOf(chunk).map((line) => JSON.parse(line) as RpcMessage.FromServerEncoded))
+      yield* Effect.scoped(handler(limitMessages(socket, "a client"))).pipe(
+        Effect.exit,
+        Effect.timeoutOption("100 millis")
+      )
+      return (yield* Queue.clear(down)).flatMap((chunk) =>
+        linesOf(chunk).map((line) => JSON.parse(line) as RpcMessage.FromServerEncoded)
+      )
     })
   }
 }

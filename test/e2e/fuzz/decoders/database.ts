@@ -27,7 +27,10 @@ export const jobName: Decoder = {
     words: ["block", "ancestry", "merge", ":"],
     longest: 8 * 1_024,
     use: (bytes: Uint8Array) =>
-      Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(JobId))(Buffer.from(bytes).toString()), (id) => Effect.fromOption(aboutOf(id)))
+      Effect.flatMap(
+        Schema.decodeUnknownEffect(Schema.fromJsonString(JobId))(Buffer.from(bytes).toString()),
+        (id) => Effect.fromOption(aboutOf(id))
+      )
   })
 }
 
@@ -37,13 +40,21 @@ type Row = Readonly<Record<string, Value>>
 /** Rows of some tables, of which a case changes one. */
 const makeRows = Effect.fnUntraced(function*(sql: SqlClient.SqlClient, tables: ReadonlyArray<string>) {
   yield* sql`PRAGMA foreign_keys = OFF`
-  const good = (yield* Effect.forEach(tables, (table) => Effect.map(sql<Row>`SELECT * FROM ${sql(table)}`, (rows) => rows.map((row) => ({ table, row })))))
+  const good = (yield* Effect.forEach(
+    tables,
+    (table) => Effect.map(sql<Row>`SELECT * FROM ${sql(table)}`, (rows) => rows.map((row) => ({ table, row })))
+  ))
     .flat()
-  const put = ({ row, table }: { readonly table: string; readonly row: Row }) => sql`INSERT INTO ${sql(table)} ${sql.insert(row)}`
+  const put = ({ row, table }: { readonly table: string; readonly row: Row }) =>
+    sql`INSERT INTO ${sql(table)} ${sql.insert(row)}`
   const samples = good.map(({ row }, at) =>
     [
       at,
-      Object.fromEntries(Object.entries(row).map(([name, value]) => [name, value instanceof Uint8Array ? Buffer.from(value).toString("latin1") : value]))
+      Object.fromEntries(
+        Object.entries(row).map((
+          [name, value]
+        ) => [name, value instanceof Uint8Array ? Buffer.from(value).toString("latin1") : value])
+      )
     ] as const
   )
   return {
@@ -61,7 +72,9 @@ const makeRows = Effect.fnUntraced(function*(sql: SqlClient.SqlClient, tables: R
         const row = Object.fromEntries(
           Object.entries(one.row).map(([name, value]) => [
             name,
-            (value instanceof Uint8Array ? Buffer.from(String(changed[name]), "latin1") : changed[name] ?? null) as Value
+            (value instanceof Uint8Array
+              ? Buffer.from(String(changed[name]), "latin1")
+              : changed[name] ?? null) as Value
           ])
         )
         return { at, row, table: one.table }
@@ -76,7 +89,8 @@ const makeRows = Effect.fnUntraced(function*(sql: SqlClient.SqlClient, tables: R
 const newDatabase = SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:")), Layer.orDie)
 
 /** What is read by a role of which the database may say anything: an expected failure is as good as an answer. */
-const eachOf = (reads: ReadonlyArray<Effect.Effect<unknown, unknown>>) => Effect.forEach(reads, (read) => Effect.ignore(read), { discard: true })
+const eachOf = (reads: ReadonlyArray<Effect.Effect<unknown, unknown>>) =>
+  Effect.forEach(reads, (read) => Effect.ignore(read), { discard: true })
 
 export const storedRow: Decoder = {
   name: "stored-row",
@@ -85,7 +99,13 @@ export const storedRow: Decoder = {
     const built = yield* Layer.build(Layer.merge(soleStore, RoleLeases.layer).pipe(Layer.provideMerge(newDatabase)))
     const store = Context.get(built, Store)
     const leases = Context.get(built, RoleLeases)
-    const ancestry = new AncestryProof({ system: "groth16", end: ref(3).hash, via: [], checkpointBlock: ref(4).hash, bytes: "0x01" })
+    const ancestry = new AncestryProof({
+      system: "groth16",
+      end: ref(3).hash,
+      via: [],
+      checkpointBlock: ref(4).hash,
+      bytes: "0x01"
+    })
     const take = leases.take("settler", "a", { host: "127.0.0.1", port: 1 })
     const audited = { earned: credit.amount, includedAt: 1 }
     yield* store.putProof(range(3, 4))
@@ -113,7 +133,10 @@ export const storedRow: Decoder = {
     ])
     return {
       samples: rows.samples,
-      mended: [rows.changed("outgoing", 1, { hash: "", key: "", nonce: 2, state: "confirmed" }), rows.changed("role_leases", 0, { epoch: 0.5 })],
+      mended: [
+        rows.changed("outgoing", 1, { hash: "", key: "", nonce: 2, state: "confirmed" }),
+        rows.changed("role_leases", 0, { epoch: 0.5 })
+      ],
       longest: 16 * 1_024,
       use: Effect.fnUntraced(function*(bytes) {
         yield* rows.write(bytes)
@@ -148,7 +171,8 @@ const anyOutput = Layer.succeed(OutputCheck, OutputCheck.of(() => Effect.void))
 
 export const jobRow: Decoder = {
   name: "job-row",
-  source: "another host of the operator, or a damaged disk: rows of jobs and hosts, up to the lease and the end of the job",
+  source:
+    "another host of the operator, or a damaged disk: rows of jobs and hosts, up to the lease and the end of the job",
   open: Effect.gen(function*() {
     const built = yield* Layer.build(SqlJobs.layer.pipe(Layer.provide(anyOutput), Layer.provideMerge(newDatabase)))
     const jobs = Context.get(built, Jobs)
@@ -179,7 +203,10 @@ export const jobRow: Decoder = {
           jobs.output(done.id),
           jobs.submit([done, ready]),
           Effect.timeout(jobs.outcome(done.id), "1 second"),
-          Effect.timeout(Effect.flatMap(host.take(9), Effect.forEach((lease) => host.done(lease, bytesOf("output")))), "1 second"),
+          Effect.timeout(
+            Effect.flatMap(host.take(9), Effect.forEach((lease) => host.done(lease, bytesOf("output")))),
+            "1 second"
+          ),
           Effect.timeout(jobs.outcome(ready.id), "1 second"),
           jobs.cancel([ready.id], "enough"),
           jobs.retry(ready.id),

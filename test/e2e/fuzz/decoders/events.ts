@@ -2,9 +2,25 @@
  * The contracts' events as the L1 provider gives them, which may be none that the contracts ever said.
  */
 import { Context, Effect, Option } from "effect"
-import { type Abi, type AbiEvent, type AbiParameter, encodeAbiParameters, encodeEventTopics, formatLog, type Hex, numberToHex, type RpcLog } from "viem"
+import {
+  type Abi,
+  type AbiEvent,
+  type AbiParameter,
+  encodeAbiParameters,
+  encodeEventTopics,
+  formatLog,
+  type Hex,
+  numberToHex,
+  type RpcLog
+} from "viem"
 import { BlockHash, toHex32 } from "../../../../src/domain/Hash.ts"
-import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../../src/chains/l1/contracts/abi.ts"
+import {
+  checkpointRegistryAbi,
+  feeSignalAbi,
+  proverRegistryAbi,
+  rewardVaultAbi,
+  stateUpdateAbi
+} from "../../../../src/chains/l1/contracts/abi.ts"
 import { decodeEvents, type TimedLog } from "../../../../src/chains/l1/logs/EventDecoder.ts"
 import type { CheckpointRegistered, L1Event, ValidatorSetChanged } from "../../../../src/chains/l1/logs/Events.ts"
 import { L1, type L1Block } from "../../../../src/chains/l1/L1.ts"
@@ -22,9 +38,13 @@ const longer = (l1: typeof L1.Service) => {
     port: L1.of({
       ...l1,
       latest: Effect.suspend(() => last === undefined ? l1.latest : Effect.succeed(last)),
-      block: (number) => Effect.suspend(() => last?.number === number ? Effect.succeed(Option.some<L1Block>(last)) : l1.block(number)),
+      block: (number) =>
+        Effect.suspend(() => last?.number === number ? Effect.succeed(Option.some<L1Block>(last)) : l1.block(number)),
       events: (from, to) =>
-        Effect.map(l1.events(from, to), (all) => last !== undefined && from <= last.number && last.number <= to ? [...all, ...last.events] : all)
+        Effect.map(
+          l1.events(from, to),
+          (all) => last !== undefined && from <= last.number && last.number <= to ? [...all, ...last.events] : all
+        )
     })
   }
 }
@@ -44,7 +64,8 @@ const argumentsFrom = (history: ReadonlyArray<L1Event>, toHash: Hex) => {
     signers: certificate.signers,
     signature: certificate.signature,
     keys: `0x${validators.validators.publicKeys.map((key) => key.slice(2)).join("")}`,
-    fromHash: history.find((event): event is CheckpointRegistered => event._tag === "CheckpointRegistered")!.checkpoint.blockHash,
+    fromHash: history.find((event): event is CheckpointRegistered => event._tag === "CheckpointRegistered")!.checkpoint
+      .blockHash,
     toHash,
     toNumber: 4n,
     number: 16n,
@@ -99,7 +120,10 @@ export const l1Events: Decoder = {
       return [{ ...logs[at]!, data: logs[at]!.data.replace(toHex32(4n).slice(2), toHex32(toNumber).slice(2)) }]
     }
     /** A successor that takes office later than any `Date`. */
-    const distantSuccessor = logs.filter((_, i) => eventsOf[i]!.name === "SuccessorNamed").map((log) => ({ ...log, data: toHex32(1n << 63n) }))
+    const distantSuccessor = logs.filter((_, i) => eventsOf[i]!.name === "SuccessorNamed").map((log) => ({
+      ...log,
+      data: toHex32(1n << 63n)
+    }))
     const update = logs.filter((_, i) => /Updated|Credited|Reserved|Redundancy|Lapsed/.test(eventsOf[i]!.name))
     let forks = 0n
     return {
@@ -114,7 +138,12 @@ export const l1Events: Decoder = {
           }))
         )
         // Each case takes the place of the one before.
-        l1!.append({ number, hash: BlockHash.make(toHex32(1_000n + forks++)), timestamp: head.timestamp + 1n, events: read })
+        l1!.append({
+          number,
+          hash: BlockHash.make(toHex32(1_000n + forks++)),
+          timestamp: head.timestamp + 1n,
+          events: read
+        })
         yield* Effect.sleep("3 seconds")
         yield* check
       })

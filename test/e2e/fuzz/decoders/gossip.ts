@@ -7,7 +7,15 @@ import { Proof } from "../../../../src/domain/Proof.ts"
 import { describeFile } from "../../../../src/proofs/ProofFiles.ts"
 import { boundedAnswer, fetchFrom } from "../../../../src/prover/gossip/Fetching.ts"
 import { framed, unframed } from "../../../../src/prover/gossip/libp2p/FetchProtocol.ts"
-import { fetchAfter, fetchBeyond, type Hint, type HintMessage, messageCodec, proofMessage, requestCodec } from "../../../../src/prover/gossip/Messages.ts"
+import {
+  fetchAfter,
+  fetchBeyond,
+  type Hint,
+  type HintMessage,
+  messageCodec,
+  proofMessage,
+  requestCodec
+} from "../../../../src/prover/gossip/Messages.ts"
 import { type Judge, lonely, PeerId, ProofGossip, type Verdict } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { defaultReception, Reception } from "../../../../src/prover/gossip/Reception.ts"
 import { hintPause } from "../../../../src/prover/roles/exchange/HintJudge.ts"
@@ -32,7 +40,10 @@ const startListener = Effect.gen(function*() {
   /** A defect of a judge, which the network may take for a verdict. */
   let defect: Cause.Cause<never> | undefined
   const watched = (judge: Judge): Judge => (message, from, fetchFile) =>
-    Effect.tapCause(judge(message, from, fetchFile), (cause) => Effect.sync(() => Cause.hasDies(cause) && (defect = cause)))
+    Effect.tapCause(
+      judge(message, from, fetchFile),
+      (cause) => Effect.sync(() => Cause.hasDies(cause) && (defect = cause))
+    )
   const gossip = ProofGossip.of({
     ...lonely,
     receive: (judge) => reception.receive(watched(judge)),
@@ -75,7 +86,8 @@ const startListener = Effect.gen(function*() {
   }
 })
 
-const jsonOf = (message: Parameters<typeof messageCodec.encode>[0]): unknown => JSON.parse(Buffer.from(messageCodec.encode(message)).toString())
+const jsonOf = (message: Parameters<typeof messageCodec.encode>[0]): unknown =>
+  JSON.parse(Buffer.from(messageCodec.encode(message)).toString())
 
 /** A registered prover's hint, which is new for as long as the first five minutes last. */
 const hintOf = (now: number): HintMessage => {
@@ -88,9 +100,14 @@ export const gossipMessage: Decoder = {
   source: "any peer: messages on the rollup's topic, up to the verdict of the node's roles",
   open: Effect.gen(function*() {
     const { hear, proofs } = yield* startListener
-    const announced = proofs.map((proof, i) => i % 8 === 1 ? new Proof({ ...proof, files: [describeFile(Uint8Array.of(i))] }) : proof)
+    const announced = proofs.map((proof, i) =>
+      i % 8 === 1 ? new Proof({ ...proof, files: [describeFile(Uint8Array.of(i))] }) : proof
+    )
     return {
-      samples: [jsonOf(hintOf(yield* Clock.currentTimeMillis)), ...announced.map((proof) => jsonOf(proofMessage(proof)))],
+      samples: [
+        jsonOf(hintOf(yield* Clock.currentTimeMillis)),
+        ...announced.map((proof) => jsonOf(proofMessage(proof)))
+      ],
       words: [accountOf(1), accountOf(2), blocks],
       longest: 160 * 1_024,
       use: hear
@@ -116,7 +133,11 @@ export const gossipHint: Decoder = {
         const hint = yield* Effect.try(() => JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>)
         const moved = (time: unknown) => Number.isSafeInteger(time) ? (time as number) + later : time
         const timed = { ...hint, issuedAt: moved(hint?.["issuedAt"]), expiresAt: moved(hint?.["expiresAt"]) }
-        yield* hear(yield* Effect.try(() => Buffer.from(JSON.stringify({ ...timed, signature: signer.sign(timed as unknown as Hint).signature }))))
+        yield* hear(
+          yield* Effect.try(() =>
+            Buffer.from(JSON.stringify({ ...timed, signature: signer.sign(timed as unknown as Hint).signature }))
+          )
+        )
       })
     }
   })
@@ -147,15 +168,19 @@ export const fetchAnswer: Decoder = {
   source: "any peer that the node asks: frames with proofs, up to the verdict of the node's roles",
   open: Effect.gen(function*() {
     const { ask, proofs } = yield* startListener
-    const inOrder = proofs.map((proof) => ({ proof, place: `${String(proof.statement.to.number).padStart(3)} ${proof.id}` })).toSorted((left, right) =>
-      left.place < right.place ? -1 : 1
-    )
+    const inOrder = proofs.map((proof) => ({
+      proof,
+      place: `${String(proof.statement.to.number).padStart(3)} ${proof.id}`
+    })).toSorted((left, right) => left.place < right.place ? -1 : 1)
     const messages = inOrder.map(({ proof }) => jsonOf(proofMessage(proof)))
     const pages = Array.from({ length: 400 }, (_, i) => messages.filter((_, at) => at % 400 === i))
     return {
       samples: pages,
       longest: 1_100_000,
-      write: (page) => framed(page.kind === "array" ? page.items.map((message) => Buffer.from(print(message))) : [Buffer.from(print(page))]),
+      write: (page) =>
+        framed(
+          page.kind === "array" ? page.items.map((message) => Buffer.from(print(message))) : [Buffer.from(print(page))]
+        ),
       use: ask
     }
   })

@@ -5,12 +5,27 @@ import { Clock, Context, Effect, Layer, Option, Schema } from "effect"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import { json } from "node:stream/consumers"
-import { type Abi, type AbiFunction, concat, encodeErrorResult, encodeFunctionResult, multicall3Abi, toFunctionSelector, zeroAddress } from "viem"
+import {
+  type Abi,
+  type AbiFunction,
+  concat,
+  encodeErrorResult,
+  encodeFunctionResult,
+  multicall3Abi,
+  toFunctionSelector,
+  zeroAddress
+} from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { Wei } from "../../../../src/domain/Amount.ts"
 import { offer, priceLimit, replacementOffer, worthLimit } from "../../../../src/domain/outbox/GasPolicy.ts"
 import { Address, Bytes32, toHex32 } from "../../../../src/domain/Hash.ts"
-import { checkpointRegistryAbi, groth16BatchVerifierAbi, rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../../../src/chains/l1/contracts/abi.ts"
+import {
+  checkpointRegistryAbi,
+  groth16BatchVerifierAbi,
+  rewardVaultAbi,
+  settlementErrorsAbi,
+  stateUpdateAbi
+} from "../../../../src/chains/l1/contracts/abi.ts"
 import { L1, type SignedTransaction } from "../../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../../src/chains/l1/ViemL1.ts"
 import { checkpoint, prover, range, ref } from "../../../domain/builders.ts"
@@ -102,7 +117,10 @@ const calls = new Map(([
   [groth16BatchVerifierAbi, "verifyingKeysHash", hash]
 ] as ReadonlyArray<readonly [Abi, string, unknown]>).map(([abi, functionName, result]) => {
   const item = abi.find((each): each is AbiFunction => each.type === "function" && each.name === functionName)!
-  return [`eth_call ${toFunctionSelector(item)}`, { functionName, result: encodeFunctionResult({ abi, functionName, result } as never) }] as const
+  return [`eth_call ${toFunctionSelector(item)}`, {
+    functionName,
+    result: encodeFunctionResult({ abi, functionName, result } as never)
+  }] as const
 }))
 
 /** Several questions in one, to no contract: four about the vault, or seven about the fee signal. */
@@ -119,7 +137,20 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
 /** In the order of the getters in `viem/StoredFacts.ts`. */
 const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
 const updateFacts = [[5n, 5n], [5n, 5n], [0n], [0n]]
-const otherFacts = [[5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
+const otherFacts = [
+  [5n],
+  [5n],
+  [5n],
+  [5n],
+  [5n, 5n, 0n, 0n, 1n, 0n],
+  [1n],
+  [5n],
+  [0n],
+  [1n],
+  [12n],
+  [1_000_000n],
+  [900_000n]
+]
 
 /** What L1 answers to a request when nothing is wrong. */
 const answers: Readonly<Record<string, unknown>> = {
@@ -142,7 +173,8 @@ const answers: Readonly<Record<string, unknown>> = {
 const answerTo = (request, params) => {
   const older = params?.find((param) => /^0x[0-6]$/.test(param))
   if (older === undefined) return answers[request]
-  return { eth_getBlockByNumber: { ...block, number: older }, eth_getTransactionCount: "0x0" }[request] ?? answers[request]
+  return { eth_getBlockByNumber: { ...block, number: older }, eth_getTransactionCount: "0x0" }[request] ??
+    answers[request]
 }
 
 const revert = (errorName: string, args: ReadonlyArray<unknown>) => ({
@@ -173,23 +205,37 @@ const sound = <S extends Schema.Top>(schema: S) => {
       : Effect.die(
         new Error(
           `the answer is not what its type says: ${
-            String(JSON.stringify(value, (_, each: unknown) => typeof each === "bigint" ? `${each}n` : each)).slice(0, 200)
+            String(JSON.stringify(value, (_, each: unknown) => typeof each === "bigint" ? `${each}n` : each)).slice(
+              0,
+              200
+            )
           }`
         )
       )
 }
 const blockSound = sound(Schema.Struct({ number: count, hash: Bytes32, timestamp: amounts }))
 const receiptSound = sound(Schema.Struct({ block: count, succeeded: Schema.Boolean, gasUsed: amounts, cost: amounts }))
-const ifSome = (check: (value: unknown) => Effect.Effect<void>) => (found: Option.Option<unknown>) => Option.isSome(found) ? check(found.value) : Effect.void
+const ifSome = (check: (value: unknown) => Effect.Effect<void>) => (found: Option.Option<unknown>) =>
+  Option.isSome(found) ? check(found.value) : Effect.void
 
 const policy = { maxFeePerGas: 10n ** 11n, profitableOnly: true }
 const market = { baseFee: 10n ** 9n, priorityFee: 10n ** 9n }
 const { statement } = range(4, 6)
-const update = { statement, submitter: prover(1), system: 1, tooFew: 0, mergers: [], checkpoints: [checkpoint(6)], ancestry: [], proof: "0x" } as const
+const update = {
+  statement,
+  submitter: prover(1),
+  system: 1,
+  tooFew: 0,
+  mergers: [],
+  checkpoints: [checkpoint(6)],
+  ancestry: [],
+  proof: "0x"
+} as const
 
 /** What is asked of L1, and the first thing that is done with the answer. */
 const operations = (signed: SignedTransaction): Readonly<Record<string, Operation>> => {
-  const weigh = (gas: bigint) => Effect.sync(() => [priceLimit(policy, 10n ** 15n, gas, false), worthLimit(policy, 10n ** 15n, gas)])
+  const weigh = (gas: bigint) =>
+    Effect.sync(() => [priceLimit(policy, 10n ** 15n, gas, false), worthLimit(policy, 10n ** 15n, gas)])
   return {
     latest: ["eth_getBlockByNumber", (l1) => Effect.tap(l1.latest, blockSound)],
     block: ["eth_getBlockByNumber", (l1) => Effect.tap(l1.block(7), ifSome(blockSound))],
@@ -197,12 +243,19 @@ const operations = (signed: SignedTransaction): Readonly<Record<string, Operatio
     dryRunTip: [[...calls.keys()][0]!, (l1) => l1.dryRun({ kind: "update", update })],
     dryRunBoundary: [[...calls.keys()][1]!, (l1) => l1.dryRun({ kind: "update", update })],
     dryRunSigned: ["eth_estimateGas", (l1) => Effect.tap(l1.dryRunSigned(signed), weigh)],
-    baseFee: ["eth_getBlockByNumber", (l1) => Effect.tap(l1.gasMarket, sound(Schema.Struct({ baseFee: amounts, priorityFee: amounts })))],
+    baseFee: [
+      "eth_getBlockByNumber",
+      (l1) => Effect.tap(l1.gasMarket, sound(Schema.Struct({ baseFee: amounts, priorityFee: amounts })))
+    ],
     gasMarket: ["eth_maxPriorityFeePerGas", (l1) =>
       l1.gasMarket.pipe(
         Effect.tap(sound(Schema.Struct({ baseFee: amounts, priorityFee: amounts }))),
         Effect.flatMap((asked) => Effect.fromResult(offer(asked, priceLimit(policy, 10n ** 15n, 21_000n, true)))),
-        Effect.flatMap((fees) => Effect.fromResult(replacementOffer(fees, market, priceLimit(policy, 10n ** 15n, 21_000n, true), policy.maxFeePerGas))),
+        Effect.flatMap((fees) =>
+          Effect.fromResult(
+            replacementOffer(fees, market, priceLimit(policy, 10n ** 15n, 21_000n, true), policy.maxFeePerGas)
+          )
+        ),
         Effect.flatMap((fees) => l1.resign(signed, 21_000n, fees))
       )],
     nextNonce: ["eth_getTransactionCount", (l1) => Effect.tap(l1.nextNonce, sound(count))],
@@ -217,11 +270,16 @@ const operations = (signed: SignedTransaction): Readonly<Record<string, Operatio
     facts: [multicall, factsOf],
     signal: [signalCall, (l1) => l1.signal],
     vaultBalance: ["eth_getBalance", factsOf],
-    ...Object.fromEntries([...calls].map(([request, { functionName }]): [string, Operation] => [functionName, [request, readings[functionName]!]]))
+    ...Object.fromEntries(
+      [...calls].map((
+        [request, { functionName }]
+      ): [string, Operation] => [functionName, [request, readings[functionName]!]])
+    )
   }
 }
 
-const factsOf = (l1) => l1.factsAt(newest, { head: undefined, withEther: true, withValidatorKeys: false, provers: undefined })
+const factsOf = (l1) =>
+  l1.factsAt(newest, { head: undefined, withEther: true, withValidatorKeys: false, provers: undefined })
 
 let hours = 0
 
@@ -239,7 +297,11 @@ const readings: Readonly<Record<string, Operation[1]>> = {
   tip: (l1) => l1.dryRun({ kind: "update", update }),
   boundary: (l1) => Effect.tap(l1.redundancyClaim(ref(6).hash), sound(amounts)),
   turn: (l1) =>
-    Effect.tap(l1.turn, ({ endsAt, holder, index }) => Effect.all([sound(count)(index), ifSome(sound(Address))(holder), ifSome(sound(amounts))(endsAt)])),
+    Effect.tap(
+      l1.turn,
+      ({ endsAt, holder, index }) =>
+        Effect.all([sound(count)(index), ifSome(sound(Address))(holder), ifSome(sound(amounts))(endsAt)])
+    ),
   creditOf: (l1) => Effect.tap(l1.creditOf(prover(1)), sound(Wei)),
   reputationOf: (l1) => l1.reputationOf(prover(1)),
   totalReputation: (l1) => l1.totalReputation,
@@ -255,8 +317,14 @@ const withProvider = Effect.gen(function*() {
   const server = createServer(async (asked, response) => {
     const { id, method, params } = await json(asked)
     const data = method === "eth_call" ? params[0].data : undefined
-    const request = data === undefined ? method : data.includes(hasFlagged) ? signalCall : `eth_call ${data.slice(0, 10)}`
-    const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(request, params) })
+    const request = data === undefined
+      ? method
+      : data.includes(hasFlagged)
+      ? signalCall
+      : `eth_call ${data.slice(0, 10)}`
+    const body = changed?.request === request
+      ? changed.body
+      : JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(request, params) })
     response.setHeader("content-type", "application/json").end(body)
   })
   yield* Effect.acquireRelease(
@@ -292,7 +360,10 @@ export const l1Answer: Decoder = {
   open: Effect.gen(function*() {
     const { answer, l1 } = yield* withProvider
     const signed = yield* Effect.orDie(
-      l1.sign({ kind: "claim", account: prover(1) }, 0, 21_000n, { maxFeePerGas: 2n * 10n ** 9n, maxPriorityFeePerGas: 10n ** 9n })
+      l1.sign({ kind: "claim", account: prover(1) }, 0, 21_000n, {
+        maxFeePerGas: 2n * 10n ** 9n,
+        maxPriorityFeePerGas: 10n ** 9n
+      })
     )
     const all = operations(signed)
     const names = Object.keys(all)
@@ -318,7 +389,11 @@ export const l1Answer: Decoder = {
       write: (message) => {
         // Which question is answered is not the provider's to say.
         const [name, answer] = message.kind === "array" ? message.items : []
-        return Buffer.from(`${name?.kind === "string" && names.includes(name.value) ? name.value : "latest"}\n${answer === undefined ? "" : print(answer)}`)
+        return Buffer.from(
+          `${name?.kind === "string" && names.includes(name.value) ? name.value : "latest"}\n${
+            answer === undefined ? "" : print(answer)
+          }`
+        )
       },
       use: (bytes) => {
         const end = bytes.indexOf(10)

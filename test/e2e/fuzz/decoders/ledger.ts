@@ -24,10 +24,13 @@ import { blocks, startNode } from "./node.ts"
 const config = new DevnetLedgerConfig({ accounts: 6, depth: 3 })
 const encodeHeader = Schema.encodeSync(Schema.toCodecJson(Header))
 
-const remoteOver = (client: HttpClient.HttpClient) => Effect.provideService(RemoteLedger.make("http://ledger.example"), HttpClient.HttpClient, client)
+const remoteOver = (client: HttpClient.HttpClient) =>
+  Effect.provideService(RemoteLedger.make("http://ledger.example"), HttpClient.HttpClient, client)
 
 const linesOf = (message: Json): Uint8Array =>
-  Buffer.from(message.kind === "array" ? message.items.map((line) => `${print(line)}\n`).join("") : `${print(message)}\n`)
+  Buffer.from(
+    message.kind === "array" ? message.items.map((line) => `${print(line)}\n`).join("") : `${print(message)}\n`
+  )
 
 export const ledgerAnswer: Decoder = {
   name: "ledger-answer",
@@ -51,7 +54,8 @@ export const ledgerAnswer: Decoder = {
     const ledger = Context.get(operator.ports, LedgerSource)
     const newest = yield* Effect.orDie(ledger.witness(BlockNumber.make(blocks)))
     const head = newest.header
-    const next = (changes: object) => encodeHeader(Object.assign(Object.create(Object.getPrototypeOf(head)), { ...head, ...changes }))
+    const next = (changes: object) =>
+      encodeHeader(Object.assign(Object.create(Object.getPrototypeOf(head)), { ...head, ...changes }))
     return {
       samples: [
         [next({ number: blocks + 1, parentHash: head.hash })],
@@ -70,14 +74,20 @@ export const ledgerAnswer: Decoder = {
 
 export const ledgerResponse: Decoder = {
   name: "ledger-response",
-  source: "a ledger in any language, or something else behind its URL: the status and body of an answer to every question",
+  source:
+    "a ledger in any language, or something else behind its URL: the status and body of an answer to every question",
   open: Effect.gen(function*() {
     const { blocks: made, genesis } = sampleBlocks(config, [2, 1])
     const witness = Schema.encodeSync(Schema.toCodecJson(BlockWitness))(made[0]!.witness.sealed)
     let answer: { readonly status: number; readonly body: Uint8Array }
     const ledger = yield* remoteOver(
       HttpClient.make((request) =>
-        Effect.sync(() => HttpServerResponse.toClientResponse(HttpServerResponse.stream(Stream.succeed(answer.body), { status: answer.status }), { request }))
+        Effect.sync(() =>
+          HttpServerResponse.toClientResponse(
+            HttpServerResponse.stream(Stream.succeed(answer.body), { status: answer.status }),
+            { request }
+          )
+        )
       )
     )
     return {
@@ -112,7 +122,9 @@ export const ledgerWitness: Decoder = {
     const { blocks: made } = sampleBlocks(config, [2, 1, 0])
     const codec = Schema.toCodecJson(BlockWitness)
     const decode = Schema.decodeUnknownEffect(codec)
-    const samples = made.map(({ witness }) => Schema.encodeSync(codec)(witness.sealed)) as ReadonlyArray<unknown> as ReadonlyArray<typeof BlockWitness.Encoded>
+    const samples = made.map(({ witness }) => Schema.encodeSync(codec)(witness.sealed)) as ReadonlyArray<
+      unknown
+    > as ReadonlyArray<typeof BlockWitness.Encoded>
     const { header, parent, ...rest } = samples[2]!
     return {
       samples,
@@ -134,7 +146,9 @@ export const ledgerRequest: Decoder = {
   name: "ledger-request",
   source: "a client of the ledger: requests, up to the database that answers them",
   open: Effect.gen(function*() {
-    const ledger = yield* Layer.build(DevnetLedger.layer(config, { filename: ":memory:", domain: Effect.never })).pipe(Effect.orDie)
+    const ledger = yield* Layer.build(DevnetLedger.layer(config, { filename: ":memory:", domain: Effect.never })).pipe(
+      Effect.orDie
+    )
     yield* Effect.sleep("1 minute")
     const { answer } = yield* Effect.provideContext(inMemory(), ledger)
     return {

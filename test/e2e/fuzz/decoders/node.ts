@@ -1,5 +1,6 @@
 /**
- * A whole prover node in virtual time, over models of L1, ledger and proofs: where what was decoded is used as a node uses it.
+ * A whole prover node in virtual time, over models of L1, ledger and proofs: where what was decoded is used as a node
+ * uses it.
  */
 import { Context, Duration, Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
 import { pad } from "viem"
@@ -48,48 +49,57 @@ export interface Surroundings {
 }
 
 /** A node that proves nothing within any case. */
-export const startNode = Effect.fnUntraced(function*({ gossip = lonely, poll = "1 minute", ports = Effect.succeed }: Surroundings = {}) {
-  const shared = yield* Layer.build(world)
-  return yield* Effect.gen(function*() {
-    const operator = yield* makeOperator({
-      name: "fuzzed",
-      account: accountOf(1),
-      proofs: { blockTime: () => Duration.days(10_000) },
-      settling: { when: "turns", redundancy: false },
-      l1Poll: poll,
-      tick: "1 minute"
-    })
-    const alarms = yield* Layer.build(Alarms.layer)
-    const supervisor = yield* startRoles().pipe(
-      Effect.provideContext(Context.merge(yield* ports(operator.ports), alarms)),
-      Effect.provideService(ProofGossip, gossip),
-      Effect.provideService(HintSigner, signerOf(1)),
-      Effect.provideService(CertificateCheck, checkCertificate),
-      Effect.provideService(ProvingHost, { name: "fuzzed", sizes: ["small", "big"], cores: 2, memory: 4_096 })
-    )
-    // Until all blocks are made and the node has seen them.
-    yield* Effect.sleep(Duration.minutes(5))
-    const chain = yield* Effect.flatMap(ModelLedger, (ledger) => ledger.rollup)
-    /** Other provers' proofs of each block. */
-    const proofs = Array.from(
-      { length: strangers * blocks },
-      (_, i) => modelBlockProof(blockIn(chain, i % blocks)!, headerIn(chain, (i % blocks) + 1)!, simulatedAccount(1_000 + i))
-    )
-    /** Proofs of blocks that the node's ledger does not have yet. */
-    const ahead = proofs.map(({ bytes, statement, system }, i) => {
-      const hash = (number: number) => BlockHash.make(toHex32(BigInt(number * proofs.length + i)))
-      const from = new BlockRef({ number: BlockNumber.make(blocks + 1), hash: hash(1) })
-      return new Proof({ statement: new Statement({ from, leaves: [new Leaf({ ...statement.leaves[0], blockHash: hash(2) })] }), system, bytes })
-    })
-    const events = (yield* (yield* ModelChain).blocks).flatMap((block) => block.events)
-    return { operator, supervisor, proofs, ahead, events, check: checkOf(supervisor, Context.get(alarms, Alarms)) }
-  }).pipe(Effect.provideContext(shared))
-})
+export const startNode = Effect.fnUntraced(
+  function*({ gossip = lonely, poll = "1 minute", ports = Effect.succeed }: Surroundings = {}) {
+    const shared = yield* Layer.build(world)
+    return yield* Effect.gen(function*() {
+      const operator = yield* makeOperator({
+        name: "fuzzed",
+        account: accountOf(1),
+        proofs: { blockTime: () => Duration.days(10_000) },
+        settling: { when: "turns", redundancy: false },
+        l1Poll: poll,
+        tick: "1 minute"
+      })
+      const alarms = yield* Layer.build(Alarms.layer)
+      const supervisor = yield* startRoles().pipe(
+        Effect.provideContext(Context.merge(yield* ports(operator.ports), alarms)),
+        Effect.provideService(ProofGossip, gossip),
+        Effect.provideService(HintSigner, signerOf(1)),
+        Effect.provideService(CertificateCheck, checkCertificate),
+        Effect.provideService(ProvingHost, { name: "fuzzed", sizes: ["small", "big"], cores: 2, memory: 4_096 })
+      )
+      // Until all blocks are made and the node has seen them.
+      yield* Effect.sleep(Duration.minutes(5))
+      const chain = yield* Effect.flatMap(ModelLedger, (ledger) => ledger.rollup)
+      /** Other provers' proofs of each block. */
+      const proofs = Array.from(
+        { length: strangers * blocks },
+        (_, i) =>
+          modelBlockProof(blockIn(chain, i % blocks)!, headerIn(chain, (i % blocks) + 1)!, simulatedAccount(1_000 + i))
+      )
+      /** Proofs of blocks that the node's ledger does not have yet. */
+      const ahead = proofs.map(({ bytes, statement, system }, i) => {
+        const hash = (number: number) => BlockHash.make(toHex32(BigInt(number * proofs.length + i)))
+        const from = new BlockRef({ number: BlockNumber.make(blocks + 1), hash: hash(1) })
+        return new Proof({
+          statement: new Statement({ from, leaves: [new Leaf({ ...statement.leaves[0], blockHash: hash(2) })] }),
+          system,
+          bytes
+        })
+      })
+      const events = (yield* (yield* ModelChain).blocks).flatMap((block) => block.events)
+      return { operator, supervisor, proofs, ahead, events, check: checkOf(supervisor, Context.get(alarms, Alarms)) }
+    }).pipe(Effect.provideContext(shared))
+  }
+)
 
 /** Dies of the first failure of a role, and of an alarm that tells of a defect. */
 const checkOf = (supervisor: Supervisor, { changes }: typeof Alarms.Service): Effect.Effect<void> =>
   Effect.gen(function*() {
-    const failed = (yield* supervisor.status).find(({ lastFailure, restarts }) => restarts > 0 && lastFailure !== restartAsked)
+    const failed = (yield* supervisor.status).find(({ lastFailure, restarts }) =>
+      restarts > 0 && lastFailure !== restartAsked
+    )
     if (failed !== undefined) return yield* Effect.die(new Error(`the ${failed.name} failed: ${failed.lastFailure}`))
     const alarms = Option.getOrElse(yield* Stream.runHead(changes), () => [])
     const defect = alarms.find(({ cause: { _tag } }) => _tag === "L1Unreadable")

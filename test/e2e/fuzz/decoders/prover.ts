@@ -48,7 +48,10 @@ export const commandLine: Decoder = {
       Effect.suspend(() => {
         const conversation = new Conversation({ keys: "keys", timeouts: { start: long, cancel: long } }, 0)
         conversation.open("prove", { within: long, remark: "" }, { onAnswer: () => {}, onProgress: () => {} }, 0)
-        return Effect.mapError(Effect.fromResult(conversation.hear(Buffer.from(bytes).toString(), 1)), (reason) => new ProgramFailed({ reason }))
+        return Effect.mapError(
+          Effect.fromResult(conversation.hear(Buffer.from(bytes).toString(), 1)),
+          (reason) => new ProgramFailed({ reason })
+        )
       })
   })
 }

@@ -38,7 +38,11 @@ const callsOf = (proofs: ReadonlyArray<Proof>): ReadonlyArray<readonly [ServiceN
     ["prover-pool", "proveAncestry", { end: first, checkpoint: second }],
     ["prover-pool", "merge", { parts: proofs.slice(0, 2).map((proof) => encode(proof)) }],
     ["prover-pool", "proveForL1", { proof: encode(proofs[0]!) }],
-    ["prover-pool", "cancel", { blocks: [first, second], merges: [{ to: second, parts: proofs.slice(0, 2).map(({ id }) => id) }], reason: "no use" }],
+    ["prover-pool", "cancel", {
+      blocks: [first, second],
+      merges: [{ to: second, parts: proofs.slice(0, 2).map(({ id }) => id) }],
+      reason: "no use"
+    }],
     ["prover-pool", "asked"],
     ["prover-pool", "settled", { upTo: 0 }],
     ["prover-pool", "changes"],
@@ -48,13 +52,21 @@ const callsOf = (proofs: ReadonlyArray<Proof>): ReadonlyArray<readonly [ServiceN
     ["public-v1", "plannerChanges"],
     ["public-v1", "claim"],
     ...proofs.slice(0, 40).map((proof) => ["tree-planner", "offer", { proof: encode(proof) }] as const),
-    ["tree-planner", "hint", { hint: { prover: accountOf(2), capacity: 2, atoms: [{ from: 1, to: 2 }], issuedAt: 0, expiresAt: 1e9 } }],
+    ["tree-planner", "hint", {
+      hint: { prover: accountOf(2), capacity: 2, atoms: [{ from: 1, to: 2 }], issuedAt: 0, expiresAt: 1e9 }
+    }],
     ["tree-planner", "proveAgain", { block: first, system: "groth16" }],
     ["tree-planner", "kept"],
     ["tree-planner", "forest", { beyond: 0 }],
     ["tree-planner", "changes"],
     ["proof-exchange", "changes"],
-    ["fee-controller", "quote", { proverGas: "16000", blocks: 10, overdue: "32000", highestSignal: "2000000", executionGas: "100" }],
+    ["fee-controller", "quote", {
+      proverGas: "16000",
+      blocks: 10,
+      overdue: "32000",
+      highestSignal: "2000000",
+      executionGas: "100"
+    }],
     ["fee-controller", "quote", { proverGas: "16000", blocks: 1 }],
     ["fee-controller", "changes"],
     ["settler", "changes"],
@@ -88,19 +100,36 @@ export const roleRequest: Decoder = {
       Context.merge(operator.roles),
       Context.add(RoleTransport, transport)
     )
-    const service = yield* Effect.provideContext(NodeService.make({ account: operator.account, chainId: 31337n }, supervisor, setCosts(costs)), whole)
+    const service = yield* Effect.provideContext(
+      NodeService.make({ account: operator.account, chainId: 31337n }, supervisor, setCosts(costs)),
+      whole
+    )
     const clients = Context.add(Context.merge(operator.ports, whole), NodeService, service)
     yield* Effect.provideContext(Layer.build(serveNode), clients)
     yield* Effect.provideContext(servePublic(yield* keepViews(Effect.succeed(clients))), clients)
-    const request = (id: number, tag: string, payload: unknown) => ({ _tag: "Request", id: String(id), tag, payload, headers: [] })
-    const calls = callsOf(proofs).map(([to, tag, payload = null]): readonly [string, ...ReadonlyArray<unknown>] => [to, request(1, tag, payload)])
+    const request = (id: number, tag: string, payload: unknown) => ({
+      _tag: "Request",
+      id: String(id),
+      tag,
+      payload,
+      headers: []
+    })
+    const calls = callsOf(proofs).map((
+      [to, tag, payload = null]
+    ): readonly [string, ...ReadonlyArray<unknown>] => [to, request(1, tag, payload)])
     // Many calls at once, each of which takes much work once proofs were offered.
-    const many = ["tree-planner", ...Array.from({ length: 20 }, (_, id) => request(id, "forest", { beyond: 0 }))] as const
+    const many = [
+      "tree-planner",
+      ...Array.from({ length: 20 }, (_, id) => request(id, "forest", { beyond: 0 }))
+    ] as const
     const samples = calls.toSpliced(looked - 1, 0, many)
     const services = new Set<string>(samples.map(([to]) => to))
     return {
       samples,
-      mended: [["tree-planner", request(1, "proveAgain", { block: { number: 0, hash: proofs[0]!.statement.from.hash }, system: "groth16" })]],
+      mended: [[
+        "tree-planner",
+        request(1, "proveAgain", { block: { number: 0, hash: proofs[0]!.statement.from.hash }, system: "groth16" })
+      ]],
       words: [
         BlockNumber.make(blocks),
         accountOf(1),
@@ -113,7 +142,9 @@ export const roleRequest: Decoder = {
       write: (message) => {
         // Which service a connection is for, its handshake says.
         const [to, ...lines] = message.kind === "array" ? message.items : []
-        return Buffer.from(`${[to?.kind === "string" && services.has(to.value) ? to.value : "node", ...lines.map(print)].join("\n")}\n`)
+        return Buffer.from(
+          `${[to?.kind === "string" && services.has(to.value) ? to.value : "node", ...lines.map(print)].join("\n")}\n`
+        )
       },
       use: Effect.fnUntraced(function*(bytes) {
         const end = bytes.indexOf(10)
@@ -122,7 +153,9 @@ export const roleRequest: Decoder = {
         const defect = answers.map(defectIn).find((each) => each !== undefined)
         if (defect !== undefined) return yield* Effect.die(new Error(`a call broke: ${defect}`))
         yield* check
-        if (answers.some((answer) => answer._tag === "Defect" || answer._tag === "Exit" && answer.exit._tag === "Failure")) return yield* Effect.fail("refused")
+        if (
+          answers.some((answer) => answer._tag === "Defect" || answer._tag === "Exit" && answer.exit._tag === "Failure")
+        ) return yield* Effect.fail("refused")
       })
     }
   })

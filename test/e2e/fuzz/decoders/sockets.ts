@@ -19,7 +19,10 @@ const send = (port: number, bytes: Uint8Array): Effect.Effect<Buffer> =>
   Effect.callback((resume) => {
     const answer: Array<Buffer> = []
     const socket: Socket = createConnection(port, "127.0.0.1", () => socket.end(bytes))
-    socket.on("data", (chunk) => answer.push(chunk)).on("error", () => undefined).once("close", () => resume(Effect.succeed(Buffer.concat(answer))))
+    socket.on("data", (chunk) => answer.push(chunk)).on("error", () => undefined).once(
+      "close",
+      () => resume(Effect.succeed(Buffer.concat(answer)))
+    )
     return Effect.sync(() => socket.destroy())
   })
 
@@ -29,8 +32,10 @@ const everySoOften = (check: Effect.Effect<unknown, unknown>) => {
   return Effect.suspend(() => calls++ % 200 === 0 ? Effect.orDie(check) : Effect.void)
 }
 
-const textOf = (json: Json | undefined): string => json === undefined ? "" : json.kind === "string" ? json.value : print(json)
-const memberOf = (json: Json, name: string): Json | undefined => json.kind === "object" ? json.members.findLast(([each]) => each === name)?.[1] : undefined
+const textOf = (json: Json | undefined): string =>
+  json === undefined ? "" : json.kind === "string" ? json.value : print(json)
+const memberOf = (json: Json, name: string): Json | undefined =>
+  json.kind === "object" ? json.members.findLast(([each]) => each === name)?.[1] : undefined
 
 export const httpRequest: Decoder = {
   name: "http-request",
@@ -38,17 +43,30 @@ export const httpRequest: Decoder = {
   real: true,
   open: Effect.gen(function*() {
     const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }
-    const view = new PriceView({ block: header.number, price: header.proverPrice, signalMultiplier: 1_000_000n, unproven: ProverGas.make(0n), flagging: null })
+    const view = new PriceView({
+      block: header.number,
+      price: header.proverPrice,
+      signalMultiplier: 1_000_000n,
+      unproven: ProverGas.make(0n),
+      flagging: null
+    })
     const fees = Layer.succeed(FeeController, {
       quote: ({ executionGas, proverGas, ...asked }) =>
         Effect.sync(() =>
-          quote(header, proverGas, { rule, blockGas: ProverGas.make(32_000n), ...asked }, { execution: { gas: executionGas ?? 21_000n, price: 7n } })
+          quote(
+            header,
+            proverGas,
+            { rule, blockGas: ProverGas.make(32_000n), ...asked },
+            { execution: { gas: executionGas ?? 21_000n, price: 7n } }
+          )
         ),
       changes: () => Stream.succeed(view)
     })
     const url = yield* Effect.orDie(Effect.provide(serveOverHttp(FeeControllerRpcs, FeeController, 0), fees))
     const port = Number(new URL(url).port)
-    const alive = everySoOften(callOverHttp(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 })))
+    const alive = everySoOften(
+      callOverHttp(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 }))
+    )
     const request = (tag: string, payload: unknown) => ({
       start: "POST /rpc HTTP/1.1",
       headers: { Host: `127.0.0.1:${port}`, "Content-Type": "application/ndjson", Connection: "close" },
@@ -56,18 +74,43 @@ export const httpRequest: Decoder = {
     })
     return {
       samples: [
-        request("quote", { proverGas: "16000", blocks: 10, overdue: "32000", highestSignal: "2000000", executionGas: "100" }),
+        request("quote", {
+          proverGas: "16000",
+          blocks: 10,
+          overdue: "32000",
+          highestSignal: "2000000",
+          executionGas: "100"
+        }),
         request("quote", { proverGas: "16000", blocks: 1 }),
         request("changes", null)
       ],
-      words: ["Transfer-Encoding", "chunked", "Content-Length", "Expect", "100-continue", "Upgrade", "GET / HTTP/1.1", "gzip", "Content-Encoding"],
+      words: [
+        "Transfer-Encoding",
+        "chunked",
+        "Content-Length",
+        "Expect",
+        "100-continue",
+        "Upgrade",
+        "GET / HTTP/1.1",
+        "gzip",
+        "Content-Encoding"
+      ],
       longest: 80 * 1_024,
       write: (message) => {
         const body = memberOf(message, "body")
-        const text = Buffer.from(body?.kind === "array" ? body.items.map((line) => `${print(line)}\n`).join("") : textOf(body))
+        const text = Buffer.from(
+          body?.kind === "array" ? body.items.map((line) => `${print(line)}\n`).join("") : textOf(body)
+        )
         const headers = memberOf(message, "headers")
-        const lines = headers?.kind === "object" ? headers.members.map(([name, value]) => `${name}: ${textOf(value)}`) : [textOf(headers)]
-        return Buffer.concat([Buffer.from([textOf(memberOf(message, "start")), ...lines, `Content-Length: ${text.length}`, "", ""].join("\r\n")), text])
+        const lines = headers?.kind === "object"
+          ? headers.members.map(([name, value]) => `${name}: ${textOf(value)}`)
+          : [textOf(headers)]
+        return Buffer.concat([
+          Buffer.from(
+            [textOf(memberOf(message, "start")), ...lines, `Content-Length: ${text.length}`, "", ""].join("\r\n")
+          ),
+          text
+        ])
       },
       use: Effect.fnUntraced(function*(bytes) {
         const answer = (yield* send(port, bytes)).toString()
@@ -75,7 +118,8 @@ export const httpRequest: Decoder = {
         // 503: it stopped, as the client had hung up.
         if (/^HTTP\/1\.1 5(?!03)/.test(answer) || /"_tag":"Die","defect":\{/.test(answer))
           return yield* Effect.die(new Error(`the door broke: ${answer.slice(0, 2_000)}`))
-        if (!answer.startsWith("HTTP/1.1 200") || /"_tag":"(Failure|Defect)"/.test(answer)) return yield* Effect.fail("refused")
+        if (!answer.startsWith("HTTP/1.1 200") || /"_tag":"(Failure|Defect)"/.test(answer))
+          return yield* Effect.fail("refused")
       })
     }
   })
@@ -114,7 +158,10 @@ export const handshake: Decoder = {
       listen({ secret, at: { host: "127.0.0.1", port: 0 }, speaks: (protocol) => protocol === protocolOf("settler") })
     )
     yield* Effect.forkScoped(server.run(() => Effect.void))
-    const ours = Effect.flatMap(dial({ secret, locate: Effect.succeed(address), protocol: protocolOf("settler") }), ({ reader }) => Effect.scoped(reader))
+    const ours = Effect.flatMap(
+      dial({ secret, locate: Effect.succeed(address), protocol: protocolOf("settler") }),
+      ({ reader }) => Effect.scoped(reader)
+    )
     const alive = everySoOften(ours)
     const hello = yield* firstWords
     return {

@@ -73,7 +73,8 @@ export class MockChain {
   block(name) {
     const final = Math.min(this.height, this.finalUpTo)
     const tags = { earliest: this.oldest, finalized: final, latest: this.height, safe: final }
-    const height = tags[name] ?? (name.length === 66 ? this.blocks.findIndex(({ hash }) => hash === name) : Number(name))
+    const height = tags[name] ??
+      (name.length === 66 ? this.blocks.findIndex(({ hash }) => hash === name) : Number(name))
     return height < this.oldest ? null : this.blocks[height] ?? null
   }
 

@@ -45,7 +45,12 @@ export class Rollup extends Machines {
       `--traffic "100000 gas every 2 s" --first-peer ${peer}`
     await this.l1.fund(accountIn(await this.run("team", configure)))
     // Each batch costs CPU time in seven daemons, so they are few.
-    const sizes = { blockTime: "3 minutes", blockGas: 55e6, checkpointInterval: 2, settling: { blocksPerUpdate: 2, maxBlocks: 8 } }
+    const sizes = {
+      blockTime: "3 minutes",
+      blockGas: 55e6,
+      checkpointInterval: 2,
+      settling: { blocksPerUpdate: 2, maxBlocks: 8 }
+    }
     this.edit("team/rollup.json", (file) => Object.assign(file, sizes))
     await this.run("team", `lignum deploy --config rollup.json --source "$L2"`)
     this.l1.attach(this.json("team/join.json"))
@@ -130,7 +135,8 @@ export class Rollup extends Machines {
 
   /**
    * Waits a while for the provers to have the same batches, and no work. To a deputy, a jump before that looks like a
-   * leader who has not begun. Both would prove the batch, and the deputy would soon shun the leader for replacing proofs.
+   * leader who has not begun. Both would prove the batch, and the deputy would soon shun the leader for replacing
+   * proofs.
    */
   async #untilProversRest() {
     for (let looks = 0; looks < 25; looks++) {
@@ -153,7 +159,8 @@ export class Rollup extends Machines {
 
   /**
    * Moves the clock in steps of some seconds, until a question has an answer. A question with a parameter gets the
-   * alarms. The steps shrink when the wait gets long, because each one gives a busy machine still more blocks to settle.
+   * alarms. The steps shrink when the wait gets long, because each one gives a busy machine still more blocks to
+   * settle.
    */
   async until(what, question, step = 30) {
     const deadline = performance.now() + 480_000

@@ -57,7 +57,11 @@ const forge = async (rollup, { header: real }, parent) => {
   const checkpoint = nextCheckpoint(await read.headId(), header, batch.totals)
   const keys = rollup.validators.map((name) => hexToBytes(rollup.read(`${name}/${name}.key`).trim()))
   const { signature, signers } = certifyDigest(await read.checkpointDigest([checkpoint.id]), new Map(keys.entries()))
-  const data = encodeFunctionData({ abi, functionName: "register", args: [encodeCheckpoint(checkpoint), signers, signature] })
+  const data = encodeFunctionData({
+    abi,
+    functionName: "register",
+    args: [encodeCheckpoint(checkpoint), signers, signature]
+  })
   await rollup.l1.send(rollup.accounts[0], { to: address, data })
 }
 
@@ -101,7 +105,10 @@ export const windDown = async (rollup) => {
   const payee = { address: rollup.accounts.pop() }
   const review = await Steps.decide(rollup, command("propose wind-down", { ADDRESS: payee.address }))
   await Steps.passTimelock(rollup, { decision: Steps.replaceGovernor })
-  assert.doesNotMatch(await rollup.run("signer", rollup.manual.section("Before you begin")("lignum watch")), /FeesUnpaid/)
+  assert.doesNotMatch(
+    await rollup.run("signer", rollup.manual.section("Before you begin")("lignum watch")),
+    /FeesUnpaid/
+  )
   const due = await rollup.l1.client.getBalance(payee) + (await rollup.l1.books()).held
   await Steps.install(rollup, heading, review)
   await rollup.skip(2 * 3_600)

@@ -32,7 +32,8 @@ export const runbooks = {
 export const leftOut = {
   "Without a governor": "the rollup has one. test/rollup/decisions/Decisions.slow.test.ts decides without",
   "Install a contract of your own": "the manual has no such contract. The tests in test/rollup/decisions deploy one",
-  "L1's finality stops": "anvil finalizes each block at a fixed depth. test/rollup/watch/Standstill.slow.test.ts stops a model of L1",
+  "L1's finality stops":
+    "anvil finalizes each block at a fixed depth. test/rollup/watch/Standstill.slow.test.ts stops a model of L1",
   "A witness is faulty": "the stand-in L2 has no witnesses"
 }
 

@@ -22,7 +22,10 @@ export const tooLarge = async (rollup) => {
   for (let i = 0; i < 11; i++) l2.add(Number(timestamp))
   await rollup.fill()
   await rollup.until("the batch has a checkpoint", async () => await rollup.l1.checkpointed() >= batch)
-  const { name } = await rollup.until("a prover gives up", (alarms) => alarms.find(({ code }) => code === "JobQuarantined"))
+  const { name } = await rollup.until(
+    "a prover gives up",
+    (alarms) => alarms.find(({ code }) => code === "JobQuarantined")
+  )
   const jobs = await rollup.run(name, rollup.manual.section("A batch that cannot be proven")("jobs list"))
   assert.match(jobs, new RegExp(`batch ${batch} is quarantined`))
 

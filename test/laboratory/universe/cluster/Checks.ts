@@ -15,7 +15,8 @@ const settlesWithin = 90 + movesWithin + 210
 
 /** For so long after a fault, a host may still have its alarm. Beside another hidden fault, it may doubt its probes. */
 const afterEffects = ({ dependency, how, lasts }, active) => {
-  const isDoubted = how === "hidden" && active.some((other) => other.how === "hidden" && other.dependency === dependency)
+  const isDoubted = how === "hidden" &&
+    active.some((other) => other.how === "hidden" && other.dependency === dependency)
   return isDoubted ? 330 + Math.max(300, 4 * lasts) : how === "slow" ? 0 : 330
 }
 
@@ -67,7 +68,9 @@ export class Checks {
     }
     if (jobs.counts.quarantined > 0) journal.violate("quarantine", "an outage has quarantined a job")
     // A refusal of the proving service counts for ten minutes, unless the same host succeeds at that job.
-    if (sound.length === this.#hosts.length) { for (const { message } of alarms) this.#limit("alarm without cause", message, 360) }
+    if (sound.length === this.#hosts.length) {
+      for (const { message } of alarms) this.#limit("alarm without cause", message, 360)
+    }
     for (const host of this.#hosts) {
       const others = sound.filter((other) => other !== host)
       if (others.some(({ kind }) => controls(kind))) this.#lookAtRoles(host, lacksOf(host.name, alarms), holders)
@@ -87,14 +90,17 @@ export class Checks {
   #lookAtQueues({ name, workers }, others): void {
     for (const queue of ["proving", "forL1"]) {
       const free = others.find((other) => other.workers[queue].length < other.workers[queue].width)
-      if (free && workers[queue].length > workers[queue].width) this.#limit("idle worker", `a job waits on ${name}, and ${free.name} is free`, 0)
+      if (free && workers[queue].length > workers[queue].width)
+        this.#limit("idle worker", `a job waits on ${name}, and ${free.name} is free`, 0)
     }
   }
 
   #isSound({ place }): boolean {
     const { journal: { now }, plan } = this.#run
     const active = plan.faults.filter((fault) => isActive(fault, now))
-    return !plan.faults.some((fault) => fault.hosts.includes(place) && fault.at <= now && now < endOf(fault) + afterEffects(fault, active))
+    return !plan.faults.some((fault) =>
+      fault.hosts.includes(place) && fault.at <= now && now < endOf(fault) + afterEffects(fault, active)
+    )
   }
 
   #limit(invariant, fact: string, most: number): void {

@@ -62,9 +62,14 @@ const live = Effect.fnUntraced(function*(plan: ClusterPlan, journal: Journal) {
     proofs: proofsIn(plan),
     settling
   })
-  const purchases = plan.buys ? yield* Effect.provideContext(openPurchases({ dailyBudget: ampleBudget }), operator.ports) : undefined
+  const purchases = plan.buys
+    ? yield* Effect.provideContext(openPurchases({ dailyBudget: ampleBudget }), operator.ports)
+    : undefined
   const placement = yield* Placement.make(plan.seed, plan.hosts.filter(controls).length)
-  const hosts = yield* Effect.forEach(plan.hosts, (_, place) => startHost(run, { operator, placement, purchases }, place))
+  const hosts = yield* Effect.forEach(
+    plan.hosts,
+    (_, place) => startHost(run, { operator, placement, purchases }, place)
+  )
   const [{ alarms, leases }] = hosts
   const chain = yield* ModelChain
   const reader = new StreamReader(journal, operator)
@@ -83,7 +88,10 @@ const live = Effect.fnUntraced(function*(plan: ClusterPlan, journal: Journal) {
     const active = yield* present(alarms.changes)
     write("L1", `tip ${tip}`)
     write("ROLES", Object.entries(holders).map(([role, host]) => `${role} on ${host}`).join(", "))
-    write("ALARMS", active.map(({ cause, hosts, severity }) => `${severity} ${cause._tag} of ${hosts}`).join("; ") || "none")
+    write(
+      "ALARMS",
+      active.map(({ cause, hosts, severity }) => `${severity} ${cause._tag} of ${hosts}`).join("; ") || "none"
+    )
     checks.look({ tip, holders, alarms: active, jobs: yield* present(Context.get(operator.ports, Jobs).changes) })
     const end = Math.max(lastFaultEnds(plan), 600)
     const isRecovered = tip * blockTime >= end && active.length === 0
@@ -95,10 +103,16 @@ const live = Effect.fnUntraced(function*(plan: ClusterPlan, journal: Journal) {
     }
     return isRecovered && unheard === undefined
   })
-  yield* Effect.raceFirst(journal.violation, Effect.repeat(look, { schedule: Schedule.spaced("10 seconds"), until: (isOver) => isOver }))
+  yield* Effect.raceFirst(
+    journal.violation,
+    Effect.repeat(look, { schedule: Schedule.spaced("10 seconds"), until: (isOver) => isOver })
+  )
   const failure = journal.lines.find((line) => line.includes("failed and will restart"))
   if (failure !== undefined) journal.violate("defect", failure)
 }, Effect.scoped)
 
 export const playCluster = (plan: ClusterPlan, journal: Journal) =>
-  live(plan, journal).pipe(Effect.provide(worldOf(plan)), Effect.provideService(LeaseTerms, { sqlite: terms, postgres: terms }))
+  live(plan, journal).pipe(
+    Effect.provide(worldOf(plan)),
+    Effect.provideService(LeaseTerms, { sqlite: terms, postgres: terms })
+  )

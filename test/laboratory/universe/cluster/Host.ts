@@ -40,7 +40,9 @@ export const proofsIn = ({ merges, seed, workers }) => ({
   ...merges && { system: "ultrahonk", mergeTime: Duration.seconds(10), submissionTime: Duration.seconds(25) }
 })
 
-/** A prover whose blocks have witness files. It tells the run's `deeds` of each order, and of each block that it begins. */
+/**
+ * A prover whose blocks have witness files. It tells the run's `deeds` of each order, and of each block that it begins.
+ */
 const programsOf = ({ deeds, plan }, routes: Routes) => (model) =>
   aroundWork(model, (kind, header, proving) =>
     Effect.scoped(Effect.gen(function*() {
@@ -84,7 +86,9 @@ export const startHost = Effect.fnUntraced(function*(run, { operator, placement,
     const { probes } = routes
     const joined = Context.add(ports, Sharding.Sharding, yield* placement.join(place))
     yield* Effect.provideContext(startControl({ ports: Context.empty(), probes }), joined)
-    yield* Effect.forkScoped(Effect.provideContext(keepWatching({ subject: "the peers", look: probes["its peers"] }), ports))
+    yield* Effect.forkScoped(
+      Effect.provideContext(keepWatching({ subject: "the peers", look: probes["its peers"] }), ports)
+    )
   }
   return { name, kind, place, workers, alarms: Context.get(ports, Alarms), leases: Context.get(ports, RoleLeases) }
 }, (starting, _run, _operator, place) => Effect.annotateLogs(starting, { node: hostName(place) }))

@@ -35,13 +35,19 @@ export class Routes {
       const active = this.#faults.filter((fault) => fault.dependency === dependency && isActive(fault, now))
       if (active.length === 0) return Effect.void
       const delay = Math.max(...active.map(({ how }) => ({ hangs: 20_000, slow: 3_000 })[how] ?? 0))
-      return Effect.delay(active.some((fault) => fails(fault, now, isProbed)) ? Effect.fail(error()) : Effect.void, delay)
+      return Effect.delay(
+        active.some((fault) => fails(fault, now, isProbed)) ? Effect.fail(error()) : Effect.void,
+        delay
+      )
     })
   }
 
   l1(model) {
     const port = mapRequests(model, (operation, request) => {
-      return Effect.andThen(this.pass("L1", () => new L1Unavailable({ operation, reason }), operation !== "send"), request)
+      return Effect.andThen(
+        this.pass("L1", () => new L1Unavailable({ operation, reason }), operation !== "send"),
+        request
+      )
     })
     const signer = this.pass("the signer", () => new SignatureMissing({ reason, answered: false }), false)
     const remotely = (sign) => (...call) => Effect.andThen(signer, sign(...call))
@@ -74,7 +80,11 @@ export class Routes {
     )
 
   get service() {
-    return this.pass("the proving service", () => new ProvingFailed({ subject: "a proof", reason, retry: true, byService: true }), false)
+    return this.pass(
+      "the proving service",
+      () => new ProvingFailed({ subject: "a proof", reason, retry: true, byService: true }),
+      false
+    )
   }
 
   get probes() {

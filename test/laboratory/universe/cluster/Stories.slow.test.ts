@@ -26,19 +26,28 @@ test.each([
   ["its peers", 1, "PeersUnreachable", /host-0 .*taking the proof-exchange over/],
   ["its disk", 1, "DiskUnusable", /host-1 .*leaving the proof of block \d+ to another host/],
   ["the proving service", 1, "ProofServiceFailing", /ALARMS +warning ProofServiceFailing of host-1/]
-])("ND-4, ND-5: one host loses %s, its work moves, and its alarm is a warning", async (dependency, host, code, move) => {
-  const log = await play({ buys: dependency === "the proving service", faults: [outage(dependency, [host])] })
-  const [alarmed] = secondsOf(log, new RegExp(`ALARMS.*${code} of host-${host}`))
-  assert.isAtMost(secondsOf(log, move)[0], alarmed + 60)
-  assert.match(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), new RegExp(`ALARMS +warning ${code} of host-${host}$`))
-  assert.isNotEmpty(secondsOf(log, /BlocksSettled/).filter((second) => second > alarmed && second < 780))
-})
+])(
+  "ND-4, ND-5: one host loses %s, its work moves, and its alarm is a warning",
+  async (dependency, host, code, move) => {
+    const log = await play({ buys: dependency === "the proving service", faults: [outage(dependency, [host])] })
+    const [alarmed] = secondsOf(log, new RegExp(`ALARMS.*${code} of host-${host}`))
+    assert.isAtMost(secondsOf(log, move)[0], alarmed + 60)
+    assert.match(
+      log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760),
+      new RegExp(`ALARMS +warning ${code} of host-${host}$`)
+    )
+    assert.isNotEmpty(secondsOf(log, /BlocksSettled/).filter((second) => second > alarmed && second < 780))
+  }
+)
 
-test.each(["L1", "the ledger", "the signer"])("ND-4: all hosts lose %s, no role moves meanwhile, and the alarm is blocking", async (dependency) => {
-  const log = await play({ faults: [outage(dependency, [0, 1])] })
-  assert.isEmpty(secondsOf(log, /taking the .* over/).filter((second) => second < 760))
-  assert.match(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), /blocking/)
-})
+test.each(["L1", "the ledger", "the signer"])(
+  "ND-4: all hosts lose %s, no role moves meanwhile, and the alarm is blocking",
+  async (dependency) => {
+    const log = await play({ faults: [outage(dependency, [0, 1])] })
+    assert.isEmpty(secondsOf(log, /taking the .* over/).filter((second) => second < 760))
+    assert.match(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), /blocking/)
+  }
+)
 
 test("ND-4: a provider refuses the transactions of all hosts, and each host tries the settler once in half an hour", async () => {
   const log = await play({ faults: [outage("L1", [0, 1], "hidden", 1_800)] })
@@ -46,7 +55,9 @@ test("ND-4: a provider refuses the transactions of all hosts, and each host trie
 })
 
 test("ND-4: a host that doubts its probes still relieves one that is plainly cut off", async () => {
-  const log = await play({ faults: [outage("L1", [0, 1], "hidden", 1_000), { ...outage("L1", [0], "cut", 700), at: 1_100 }] })
+  const log = await play({
+    faults: [outage("L1", [0, 1], "hidden", 1_000), { ...outage("L1", [0], "cut", 700), at: 1_100 }]
+  })
   assert.isNotEmpty(secondsOf(log, /BlocksSettled/).filter((second) => second > 1_200 && second < 1_600))
 })
 

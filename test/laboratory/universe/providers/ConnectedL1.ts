@@ -7,9 +7,21 @@ import { Effect, Option } from "effect"
 import { numberToHex } from "viem/utils"
 import { aloneOrAll, passingCrowds } from "../../../../src/chains/l1/logs/Crowds.ts"
 import { toHex32 } from "../../../../src/domain/Hash.ts"
-import { CallRefused, type L1, type L1Block, L1Unavailable, mapRequests, TransactionRefused } from "../../../../src/chains/l1/L1.ts"
+import {
+  CallRefused,
+  type L1,
+  type L1Block,
+  L1Unavailable,
+  mapRequests,
+  TransactionRefused
+} from "../../../../src/chains/l1/L1.ts"
 import type { Connection } from "../../../../src/chains/l1/providers/Connection.ts"
-import { type Ask, type L1Refuses, ProviderError, type Unanswered } from "../../../../src/chains/l1/providers/Provider.ts"
+import {
+  type Ask,
+  type L1Refuses,
+  ProviderError,
+  type Unanswered
+} from "../../../../src/chains/l1/providers/Provider.ts"
 import type { BlockJson, LogJson, ModelQuestion, ReceiptJson } from "./ModelClient.ts"
 
 type Port = L1["Service"]

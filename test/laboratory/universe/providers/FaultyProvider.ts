@@ -50,7 +50,10 @@ const withInventions = ({ answer, blocks, fault, request }: Asked): RpcAnswer =>
   const invented = blocks.slice(from, to + 1)
     .filter(({ number }) => number % 10 === 5)
     .map((block) => logJson(inventedEvent(fault.event!, block, blocks)))
-  return Effect.map(answer, (all) => [...all, ...invented].toSorted((a, b) => Number(a.blockNumber) - Number(b.blockNumber)))
+  return Effect.map(
+    answer,
+    (all) => [...all, ...invented].toSorted((a, b) => Number(a.blockNumber) - Number(b.blockNumber))
+  )
 }
 
 /** The faults that change answers. The others change which blocks the provider has. */
@@ -65,7 +68,11 @@ const answers: Readonly<Partial<Record<ProviderFault, (asked: Asked) => RpcAnswe
   losesAnswers: ({ answer, luck }) => luck < 0.3 ? Effect.andThen(Effect.ignore(answer), badGateway) : answer,
   dropsTransactions: only(["eth_sendRawTransaction"], () => Effect.succeed("0x00")),
   omitsLogs: only(logs, ({ age, answer, luck }) => age < 4 && luck < 0.5 ? Effect.succeed([]) : answer),
-  hidesLogs: only(logs, ({ answer, fault }) => Effect.map(answer, (all) => all.filter(({ event }) => fault.event !== undefined && event._tag !== fault.event))),
+  hidesLogs: only(
+    logs,
+    ({ answer, fault }) =>
+      Effect.map(answer, (all) => all.filter(({ event }) => fault.event !== undefined && event._tag !== fault.event))
+  ),
   inventsLogs: only(logs, withInventions),
   prunedLogs: only(
     logs,
@@ -87,7 +94,12 @@ export class FaultyProvider implements Provider {
   readonly #frozen = new Map<FaultOf<"Provider">, Blocks>()
 
   /** @param place its place in the list of the party that has these faults */
-  constructor(journal: Journal, chain: ModelChain["Service"], faults: ReadonlyArray<FaultOf<"Provider">>, place: number) {
+  constructor(
+    journal: Journal,
+    chain: ModelChain["Service"],
+    faults: ReadonlyArray<FaultOf<"Provider">>,
+    place: number
+  ) {
     this.name = `provider-${place}`
     this.#journal = journal
     this.#chain = chain

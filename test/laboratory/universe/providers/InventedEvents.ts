@@ -30,7 +30,12 @@ const fieldsAfter = ({ number, state, timestamp }: ModelBlock, earlier: Readonly
     CheckpointRegistered: { checkpoint: new Checkpoint(child), certificate },
     ValidatorSetChanged: { validators: new ValidatorSet({ epoch, publicKeys: publicKeys.slice(0, 1) }) },
     RevertAnnounced: { tip: tip.number, dueAt },
-    CheckpointsReverted: { generation: generationOf(registry) + 1, head: behind.id, headNumber: behind.number, tip: tip.number },
+    CheckpointsReverted: {
+      generation: generationOf(registry) + 1,
+      head: behind.id,
+      headNumber: behind.number,
+      tip: tip.number
+    },
     StateUpdated: { from: tip, to: next, system: 1, submitter: prover, continuedBy: head.id, baseFee: 1n },
     SuccessorNamed: { successor: stranger, dueAt },
     SuccessorInstalled: { predecessor: stateUpdate, successor: stateUpdate },
@@ -64,7 +69,12 @@ export const eventKinds = Events.L1Event.members.map(({ fields }) => fields._tag
 /** An event at the end of a block. It names the block's last transaction, if there is one. */
 export const inventedEvent = (kind, block: ModelBlock, chain: ReadonlyArray<ModelBlock>): Events.L1Event => {
   const { hash: blockHash, number, timestamp, transactions } = block
-  const at = new Events.L1Position({ block: number, blockHash, timestamp, transaction: transactions.at(-1)?.hash ?? blockHash })
+  const at = new Events.L1Position({
+    block: number,
+    blockHash,
+    timestamp,
+    transaction: transactions.at(-1)?.hash ?? blockHash
+  })
   const earlier = chain.slice(0, number + 1).flatMap(({ events }) => events)
   return new (Reflect.get(Events, kind))({ at, ...fieldsAfter(block, earlier)[kind] })
 }

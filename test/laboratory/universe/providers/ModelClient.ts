@@ -11,7 +11,12 @@ import type { TransactionHash } from "../../../../src/domain/Hash.ts"
 import type { L1Event } from "../../../../src/chains/l1/logs/Events.ts"
 import { ProviderError, type RpcRequest } from "../../../../src/chains/l1/providers/Provider.ts"
 import { paramsOf } from "../../../../src/chains/l1/providers/Replies.ts"
-import { deploymentBlock, type ModelBlock, type ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
+import {
+  deploymentBlock,
+  type ModelBlock,
+  type ModelChain,
+  modelContracts
+} from "../../../../src/laboratory/ModelChain.ts"
 import { ClientBlocks } from "./ChainView.ts"
 
 export type RpcAnswer = Effect.Effect<unknown, ProviderError>
@@ -105,7 +110,9 @@ export const answerRequest = (
       // The kinds stand in for the filter's topics.
       const { fromBlock, kinds, toBlock } = first
       const range = blocks.slice(Number(fromBlock), Number(toBlock) + 1)
-      return Effect.succeed(range.flatMap(({ events }) => events.filter(({ _tag }) => kinds?.includes(_tag) ?? true).map(logJson)))
+      return Effect.succeed(
+        range.flatMap(({ events }) => events.filter(({ _tag }) => kinds?.includes(_tag) ?? true).map(logJson))
+      )
     }
     case "eth_getTransactionReceipt":
       return Effect.succeed(receiptIn(blocks, first as TransactionHash))

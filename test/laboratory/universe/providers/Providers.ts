@@ -40,7 +40,10 @@ export const makeProviders = (
   const expected = { chainId: Number(chain.chainId), contract: modelContracts.registry }
   return (model: L1["Service"], alarms: Alarms["Service"]): L1["Service"] =>
     mapRequests(
-      { ...connectedL1(model, connect(providers, expected)), earningsSources: model.earningsSources?.slice(0, providers.length) },
+      {
+        ...connectedL1(model, connect(providers, expected)),
+        earningsSources: model.earningsSources?.slice(0, providers.length)
+      },
       // As in a real node, the providers' alarms belong to the process, and not to the role that asks.
       (_, request) => Effect.provideService(request, Alarms, alarms)
     )

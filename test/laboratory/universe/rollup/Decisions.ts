@@ -120,7 +120,11 @@ export class Decisions {
       },
       readFile: (path) => Effect.succeed(files.get(path)),
       makeDirectory: () => Effect.void,
-      open: (path) => Effect.succeed({ writeAll: (bytes) => Effect.sync(() => files.set(path, Buffer.from(bytes))), sync: Effect.void }),
+      open: (path) =>
+        Effect.succeed({
+          writeAll: (bytes) => Effect.sync(() => files.set(path, Buffer.from(bytes))),
+          sync: Effect.void
+        }),
       rename: (from, to) => Effect.sync(() => files.set(to, files.get(from)).delete(from))
     })
     return withPromises(withL1Client(work, this.#rollup)).pipe(

@@ -7,7 +7,15 @@ import { RollupPlan } from "./Plan.ts"
 const runner = new Runner()
 afterAll(() => runner.stop())
 
-const usual = { side: "rollup", seed: "early", providers: 1, checkpointInterval: 2, sharedAccount: false, market: false, flags: false }
+const usual = {
+  side: "rollup",
+  seed: "early",
+  providers: 1,
+  checkpointInterval: 2,
+  sharedAccount: false,
+  market: false,
+  flags: false
+}
 
 /** Such a plan fails unless all its blocks have settled two hours after its fault. */
 test.each([

@@ -30,7 +30,12 @@ const handOver = ({ keyOf }: World) => (state, at) => {
 const decide = ({ journal, l1 }: World, decisionIn) =>
   l1.amend((state, at) => {
     const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at }
-    const done = step(state, { sender: state.registry.governor ?? consensusAccount, at, ...approved, ...decisionIn(state) })
+    const done = step(state, {
+      sender: state.registry.governor ?? consensusAccount,
+      at,
+      ...approved,
+      ...decisionIn(state)
+    })
     if (Result.isFailure(done)) journal.write("L1", `refuses the decision: ${errorOf(done.failure)}`)
     return Result.getOrElse(done, () => ({ state, effects: [] }))
   })
@@ -44,58 +49,64 @@ const earlyRevert = ({ registry, tip }) => {
   return { _tag: "AnnounceEarlyRevert", tipNumber: tip.number, generation: generationOf(registry) }
 }
 
-export const playFault = Effect.fnUntraced(function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
-  const { journal, l1, plan } = world
-  const hit = parties.filter(({ name }) => fault.parties?.includes(name))
-  const validators = parties.filter((party) => party instanceof ValidatorParty)
-  const untilEnd = sleepUntil(world, endOf(fault))
-  const atBothEnds = (adjust) => Effect.all([adjust, untilEnd, adjust])
-  const restart = (some) => Effect.forEach(some, (party) => party.restart(), { concurrency: "unbounded" })
-  yield* sleepUntil(world, fault.at)
-  journal.write("FAULT", JSON.stringify(fault))
-  switch (fault._tag) {
-    case "Kill":
-    case "OtherFile":
-      return yield* atBothEnds(restart(hit))
-    case "FeeSpike": {
-      const factor = () => Math.max(1, ...world.active("FeeSpike").map((each) => each.factor))
-      return yield* atBothEnds(Ref.update(l1.gasPrice, () => usualGasPrice * BigInt(factor())))
-    }
-    case "LateTerms":
-      return world.changes.push({ ...otherTerms, ...world.plan.schedule && { schedule: schedules.later }, fromBatch: fault.fromBatch })
-    case "MempoolLost":
-      return yield* l1.forget
-    case "Reorg": {
-      // A hand-over has no transaction here, so no new block could repeat it.
-      if (eventsIn((yield* l1.blocks).slice(-fault.depth), "ValidatorSetChanged").length > 0) return
-      const random = seededRandom(plan.seed, "reorg", fault.at)
-      return yield* l1.reorg(fault.depth, () => random.chance(fault.keptPercent, 100))
-    }
-    case "Theft":
-      return yield* steal(world, validators, fault)
-    case "PaymentLimit":
-      world.team.dailyPayments = BigInt(fault.milliEther) * 10n ** 15n
-      return yield* restart(parties.filter((party) => party instanceof PosterParty))
-    case "EarlyRevert":
-      return yield* decide(world, earlyRevert)
-    case "Upgrade":
-      world.team.install = upgraded
-      yield* decide(world, naming)
-      return yield* restart(parties.filter((party) => party instanceof PosterParty))
-    case "HandOver":
-      yield* l1.amend(handOver(world))
-      yield* untilEnd
-      return yield* restart(validators)
-    case "Folder": {
-      const replace = Effect.fnUntraced(function*(party: ValidatorParty) {
-        const files = yield* copyFiles(fault.files, fault.restored ? party.folder : {})
+export const playFault = Effect.fnUntraced(
+  function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
+    const { journal, l1, plan } = world
+    const hit = parties.filter(({ name }) => fault.parties?.includes(name))
+    const validators = parties.filter((party) => party instanceof ValidatorParty)
+    const untilEnd = sleepUntil(world, endOf(fault))
+    const atBothEnds = (adjust) => Effect.all([adjust, untilEnd, adjust])
+    const restart = (some) => Effect.forEach(some, (party) => party.restart(), { concurrency: "unbounded" })
+    yield* sleepUntil(world, fault.at)
+    journal.write("FAULT", JSON.stringify(fault))
+    switch (fault._tag) {
+      case "Kill":
+      case "OtherFile":
+        return yield* atBothEnds(restart(hit))
+      case "FeeSpike": {
+        const factor = () => Math.max(1, ...world.active("FeeSpike").map((each) => each.factor))
+        return yield* atBothEnds(Ref.update(l1.gasPrice, () => usualGasPrice * BigInt(factor())))
+      }
+      case "LateTerms":
+        return world.changes.push({
+          ...otherTerms,
+          ...world.plan.schedule && { schedule: schedules.later },
+          fromBatch: fault.fromBatch
+        })
+      case "MempoolLost":
+        return yield* l1.forget
+      case "Reorg": {
+        // A hand-over has no transaction here, so no new block could repeat it.
+        if (eventsIn((yield* l1.blocks).slice(-fault.depth), "ValidatorSetChanged").length > 0) return
+        const random = seededRandom(plan.seed, "reorg", fault.at)
+        return yield* l1.reorg(fault.depth, () => random.chance(fault.keptPercent, 100))
+      }
+      case "Theft":
+        return yield* steal(world, validators, fault)
+      case "PaymentLimit":
+        world.team.dailyPayments = BigInt(fault.milliEther) * 10n ** 15n
+        return yield* restart(parties.filter((party) => party instanceof PosterParty))
+      case "EarlyRevert":
+        return yield* decide(world, earlyRevert)
+      case "Upgrade":
+        world.team.install = upgraded
+        yield* decide(world, naming)
+        return yield* restart(parties.filter((party) => party instanceof PosterParty))
+      case "HandOver":
+        yield* l1.amend(handOver(world))
         yield* untilEnd
-        yield* party.restart(Effect.sync(() => {
-          Object.assign(party.folder, files)
-          if ("signed.db" in files) signatures.lose(party.name, fault.restored ? fault.at : 0)
-        }))
-      })
-      return yield* Effect.forEach(hit, replace, { concurrency: "unbounded" })
+        return yield* restart(validators)
+      case "Folder": {
+        const replace = Effect.fnUntraced(function*(party: ValidatorParty) {
+          const files = yield* copyFiles(fault.files, fault.restored ? party.folder : {})
+          yield* untilEnd
+          yield* party.restart(Effect.sync(() => {
+            Object.assign(party.folder, files)
+            if ("signed.db" in files) signatures.lose(party.name, fault.restored ? fault.at : 0)
+          }))
+        })
+        return yield* Effect.forEach(hit, replace, { concurrency: "unbounded" })
+      }
     }
   }
-})
+)

@@ -27,27 +27,36 @@ export class Network {
         Effect.flatMap(Fiber.await)
       )
     this.#servers.set(host, { answer, closed })
-    yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => this.#servers.delete(host)), Deferred.succeed(closed, undefined)))
+    yield* Effect.addFinalizer(() =>
+      Effect.andThen(Effect.sync(() => this.#servers.delete(host)), Deferred.succeed(closed, undefined))
+    )
   })
 
-  readonly clientOf = (caller: string) => HttpClient.make((request, { host, pathname, search }) =>
-    Effect.gen({ self: this }, function*() {
-      const fail = (code) => new HttpClientError.HttpClientError({ reason: new HttpClientError.TransportError({ request, cause: new Error(code) }) })
-      const passLine = Effect.suspend(() => this.#isCut(host) ? Effect.never : Effect.void)
-      yield* Effect.delay(passLine, yield* Random.nextIntBetween(5, 80))
-      const server = this.#servers.get(host)
-      if (server === undefined) return yield* fail("ECONNREFUSED")
-      const answered = yield* server.answer(HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search }))
-      if (Exit.isFailure(answered)) return yield* Exit.hasInterrupts(answered) ? fail("ECONNRESET") : Effect.orDie(answered)
-      const { body, status } = answered.value
-      const json = () => JSON.parse(Buffer.from(body.body).toString())
-      if (pathname === "/signature" && status === 200) yield* this.onSigned(host, json())
-      if (pathname === "/offer" && status === 200) this.onOffer.get(caller)?.(host, json())
-      const response = body._tag !== "Stream" ? answered.value : HttpServerResponse.stream(
-        body.stream.pipe(Stream.tap(() => passLine), Stream.interruptWhen(Deferred.await(server.closed))),
-        { status }
-      )
-      return HttpServerResponse.toClientResponse(response, { request })
-    })
-  )
+  readonly clientOf = (caller: string) =>
+    HttpClient.make((request, { host, pathname, search }) =>
+      Effect.gen({ self: this }, function*() {
+        const fail = (code) =>
+          new HttpClientError.HttpClientError({
+            reason: new HttpClientError.TransportError({ request, cause: new Error(code) })
+          })
+        const passLine = Effect.suspend(() => this.#isCut(host) ? Effect.never : Effect.void)
+        yield* Effect.delay(passLine, yield* Random.nextIntBetween(5, 80))
+        const server = this.#servers.get(host)
+        if (server === undefined) return yield* fail("ECONNREFUSED")
+        const answered = yield* server.answer(
+          HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search })
+        )
+        if (Exit.isFailure(answered))
+          return yield* Exit.hasInterrupts(answered) ? fail("ECONNRESET") : Effect.orDie(answered)
+        const { body, status } = answered.value
+        const json = () => JSON.parse(Buffer.from(body.body).toString())
+        if (pathname === "/signature" && status === 200) yield* this.onSigned(host, json())
+        if (pathname === "/offer" && status === 200) this.onOffer.get(caller)?.(host, json())
+        const response = body._tag !== "Stream" ? answered.value : HttpServerResponse.stream(
+          body.stream.pipe(Stream.tap(() => passLine), Stream.interruptWhen(Deferred.await(server.closed))),
+          { status }
+        )
+        return HttpServerResponse.toClientResponse(response, { request })
+      })
+    )
 }

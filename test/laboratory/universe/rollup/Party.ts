@@ -53,8 +53,12 @@ export abstract class Party {
       Effect.ensuring(Effect.sync(() => Object.assign(this, { alarms: [], runsSince: Infinity }))),
       Effect.scoped,
       Effect.tapError(({ message }) => Effect.sync(() => this.refusal = message)),
-      Effect.catch(({ message }) => Effect.andThen(Effect.logError(`cannot start: ${message}`), Effect.sleep("30 seconds"))),
-      Effect.catchDefect((defect) => Effect.andThen(Effect.sync(() => journal.violate("defect", `${this.name}: ${defect.stack}`)), Effect.never)),
+      Effect.catch(({ message }) =>
+        Effect.andThen(Effect.logError(`cannot start: ${message}`), Effect.sleep("30 seconds"))
+      ),
+      Effect.catchDefect((defect) =>
+        Effect.andThen(Effect.sync(() => journal.violate("defect", `${this.name}: ${defect.stack}`)), Effect.never)
+      ),
       Effect.provideService(HttpClient.HttpClient, network.clientOf(this.name)),
       Effect.provideService(CertificateCheck, checkCertificate),
       Effect.annotateLogs({ node: this.name })

@@ -24,7 +24,8 @@ export const connectionOf = ({ journal, l1, plan }: World, party: PartyName) => 
   return connect(providers, { chainId: Number(l1.chainId), contract: modelContracts.registry })
 }
 
-const step = (name: string, request) => Effect.mapError(request, ({ message, reason = message }) => new L1StepFailed({ step: name, reason }))
+const step = (name: string, request) =>
+  Effect.mapError(request, ({ message, reason = message }) => new L1StepFailed({ step: name, reason }))
 
 const tagOf = (block: number | string): string => typeof block === "number" ? numberToHex(block) : block
 
@@ -39,7 +40,10 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
   const getters = modelGetters(chain)
   const refused = Effect.mapError(({ reason }) => new CallRefused({ error: reason }))
   const noBlock = () => Effect.fail(new L1Unavailable({ operation: "eth_getBlockByNumber", reason: "block not found" }))
-  const finalized = Effect.map(Effect.map(chain.blocks, world.finalIn), ({ number, timestamp }) => ({ number, timestamp }))
+  const finalized = Effect.map(Effect.map(chain.blocks, world.finalIn), ({ number, timestamp }) => ({
+    number,
+    timestamp
+  }))
   const limit = world.team.dailyPayments
   const noteSigned = ({ hash }) => Effect.map(world.l1.head, (head) => {
     if (!world.signed.has(hash)) world.signed.set(hash, { by: party, limit, on: head.hash, second: world.journal.now })
@@ -54,7 +58,8 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
         return step("reading the account's nonce", Effect.map(nonce, Number))
       },
       sign: (...args) => Effect.tap(account.sign(...args), noteSigned),
-      balanceAt: (at) => step("reading the account's balance", quantity(all, "eth_getBalance", model.balance, tagOf(at))),
+      balanceAt: (at) =>
+        step("reading the account's balance", quantity(all, "eth_getBalance", model.balance, tagOf(at))),
       estimateGas: (transaction) => step("estimating gas", estimate(any, refused(account.estimateGas(transaction))))
     },
     getters: {
@@ -68,8 +73,11 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
     signal: {
       deployedAt: deploymentBlock,
       block: (at) =>
-        at === "finalized" ? words.call(any, finalized) : Effect.flatMap(port.block(at), Option.match({ onNone: noBlock, onSome: Effect.succeed })),
-      raises: (from, to) => Effect.map(port.events(from, to), (events) => events.filter(({ _tag }) => _tag === "MultiplierRaised")),
+        at === "finalized"
+          ? words.call(any, finalized)
+          : Effect.flatMap(port.block(at), Option.match({ onNone: noBlock, onSome: Effect.succeed })),
+      raises: (from, to) =>
+        Effect.map(port.events(from, to), (events) => events.filter(({ _tag }) => _tag === "MultiplierRaised")),
       multiplier: (at) => words.call(all, Effect.map(model.signal, ({ multiplier }) => multiplier), tagOf(at))
     }
   }

@@ -16,7 +16,16 @@ const PartyName = Schema.Literals([...validatorNames, ...posterNames, ...proverN
 export type PartyName = typeof PartyName.Type
 
 /** What is wrong with a validator's node of the chain. `SourceChain.ts` has each of them. */
-export const sourceFaults = ["down", "slow", "frozen", "pruned", "forked", "wrongState", "wrongGas", "badWitness"] as const
+export const sourceFaults = [
+  "down",
+  "slow",
+  "frozen",
+  "pruned",
+  "forked",
+  "wrongState",
+  "wrongGas",
+  "badWitness"
+] as const
 
 export const folderFiles = ["signed.db", "batches.db", "witnesses", "l1-view.json"] as const
 export const joinFields = ["checkpointInterval", "blockGas", "blockTime", "validators"] as const
@@ -77,8 +86,8 @@ export const Fault = Schema.Union([
 export type Fault = typeof Fault.Type
 
 /**
- * What a sound chain does beside its usual pace. `pause` makes no blocks. `stall` makes them, but they become final only
- * at its end, with their old times. `bursts` does that once a minute and a half. `double` has twice the gas.
+ * What a sound chain does beside its usual pace. `pause` makes no blocks. `stall` makes them, but they become final
+ * only at its end, with their old times. `bursts` does that once a minute and a half. `double` has twice the gas.
  */
 export const rhythms = ["pause", "stall", "bursts", "double"] as const
 
@@ -104,12 +113,16 @@ export const RollupPlan = Schema.Struct({
   realDelays: Schema.optionalKey(Schema.Boolean),
   /** Whether the terms have a gas schedule (FM-1), so that the validators need their nodes' traces. */
   schedule: Schema.optionalKey(Schema.Boolean),
-  /** Providers suggest a tip of so many usual prices of gas, and builders take any. New storage has Amsterdam's price. */
+  /**
+   * Providers suggest a tip of so many usual prices of gas, and builders take any. New storage has Amsterdam's price.
+   */
   tip: Schema.optionalKey(Schema.Natural),
   /** Whether merges and the proof for L1 are work. */
   merges: Schema.optionalKey(Schema.Boolean),
   /** The two provers' machines. Default: two workers each, which need four seconds for a batch. */
-  fleet: Schema.optionalKey(Schema.Array(Schema.Struct({ workers: between(1, 8), seconds: between(1, 60), buys: Schema.Boolean }))),
+  fleet: Schema.optionalKey(
+    Schema.Array(Schema.Struct({ workers: between(1, 8), seconds: between(1, 60), buys: Schema.Boolean }))
+  ),
   /** `source.closeOnPause`. */
   closeOnPause: Schema.optionalKey(Schema.Boolean),
   traffic: Schema.optionalKey(Schema.Array(Schema.Struct({ ...lasting, how: Schema.Literals(rhythms) }))),

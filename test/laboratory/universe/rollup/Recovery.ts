@@ -35,7 +35,9 @@ const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, source,
   for (const { alarms, name, runsSince } of [...validators, ...posters]) {
     if (runsSince === Infinity) open.push(`${name} does not run`)
     // The operators of a chain that has ended are told that it brings nothing new.
-    const unexplained = alarms.filter(({ cause }) => !source.hasEnded || !["SourceIdle", "ChainIdle"].includes(cause._tag))
+    const unexplained = alarms.filter(({ cause }) =>
+      !source.hasEnded || !["SourceIdle", "ChainIdle"].includes(cause._tag)
+    )
     open.push(...unexplained.map(({ message }) => `${name} says: ${message}`))
   }
   for (const validator of validators) {

@@ -1,4 +1,7 @@
-/** A prover gets nothing for a batch that another one replaces. So each replacement needs a reason that the manual gives. */
+/**
+ * A prover gets nothing for a batch that another one replaces. So each replacement needs a reason that the manual
+ * gives.
+ */
 import type { Header } from "../../../../src/domain/Block.ts"
 import { cutStandsFor } from "../../../../src/domain/source/Pause.ts"
 import { eventsIn } from "../ChainChecks.ts"
@@ -9,11 +12,15 @@ import type { World } from "./World.ts"
 /** The batches that L1 has settled since the ledger's last restart, by their parents' hashes. */
 const settledChain = (proven: ReadonlyMap<string, Header>, tip): ReadonlyMap<string, Header> => {
   const chain = new Map<string, Header>()
-  for (let each = proven.get(tip.hash); each !== undefined; each = proven.get(each.parentHash)) chain.set(each.parentHash, each)
+  for (let each = proven.get(tip.hash); each !== undefined; each = proven.get(each.parentHash))
+    chain.set(each.parentHash, each)
   return chain
 }
 
-/** L1 takes a registration for ever. If its poster cannot cancel it, it may arrive after the validators have left the cut. */
+/**
+ * L1 takes a registration for ever. If its poster cannot cancel it, it may arrive after the validators have left the
+ * cut.
+ */
 const arrivedLate = ({ journal, signed }: World, blocks, cut: Header): boolean =>
   blocks.some(({ timestamp, transactions }) =>
     transactions.some(({ error, hash, transaction: { call } }) => {
@@ -23,7 +30,13 @@ const arrivedLate = ({ journal, signed }: World, blocks, cut: Header): boolean =
   )
 
 /** @param lost a proven batch with the same parent as the `settled` one. All its descendants are lost, too */
-const isExplained = (world: World, blocks, lost: Header, settled: Header, descendants: ReadonlyArray<Header>): boolean => {
+const isExplained = (
+  world: World,
+  blocks,
+  lost: Header,
+  settled: Header,
+  descendants: ReadonlyArray<Header>
+): boolean => {
   const { journal, plan, source } = world
   const had = (tag) => faultsAt(plan, tag).some(({ at }) => at <= journal.now)
   const isDropped = (header) => source.heightOf(header) < 0
@@ -35,7 +48,8 @@ const isExplained = (world: World, blocks, lost: Header, settled: Header, descen
   if (wasReverted || hasOtherTerms || hasOtherGas || isDropped(lost) || isDropped(settled)) return true
   // A dropped block may have been the one that did not fit in, and L1 may have lost the checkpoint of a cut.
   if (source.heightOf(lost) < source.heightOf(settled)) return had("Rollback") || had("Reorg")
-  return source.heightOf(settled) < source.heightOf(lost) && (descendants.every(isDropped) || arrivedLate(world, blocks, settled))
+  return source.heightOf(settled) < source.heightOf(lost) &&
+    (descendants.every(isDropped) || arrivedLate(world, blocks, settled))
 }
 
 export const replacedBatches = (world: World, provers: Parties["provers"], blocks): string | undefined => {

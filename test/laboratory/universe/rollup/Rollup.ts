@@ -44,7 +44,10 @@ const monitor = (world: World, { posters, provers }: Parties, signatures: Signat
       written.add(hash)
       for (const { error, transaction: { call, nonce, sender } } of transactions) {
         const what = `${call.kind} ${call.checkpoint?.number ?? call.amount ?? ""}`.trim()
-        journal.write("L1", `block ${number}: ${what} by …${sender.slice(-4)} with nonce ${nonce}: ${error ?? `tip ${state.tip.number}`}`)
+        journal.write(
+          "L1",
+          `block ${number}: ${what} by …${sender.slice(-4)} with nonce ${nonce}: ${error ?? `tip ${state.tip.number}`}`
+        )
       }
     }
     const { headId } = blocks.at(-1).state.registry

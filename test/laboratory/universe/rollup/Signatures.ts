@@ -24,7 +24,9 @@ interface Signature {
 }
 
 export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>, counts = (_payment: Mined) => true): bigint => {
-  const payments = blocks.flatMap(({ transactions }) => transactions).filter(({ error, transaction }) => !error && transaction.call.kind === "fund")
+  const payments = blocks.flatMap(({ transactions }) => transactions).filter(({ error, transaction }) =>
+    !error && transaction.call.kind === "fund"
+  )
   return sumOf(payments.filter(counts).map(({ transaction }) => transaction.call.amount))
 }
 
@@ -87,7 +89,8 @@ export class Signatures {
       return "the posters have paid a thief's fees without the team's word"
     }
     const batches = Map.groupBy(this.#all.filter(({ fees }) => fees >= paid), ({ blockHash }) => blockHash)
-    const isOwed = paid === 0n || batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
+    const isOwed = paid === 0n ||
+      batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
     return isOwed ? undefined : `the posters have paid ${paid} wei, which is more than any certified checkpoint's fees`
   }
 }

@@ -28,7 +28,8 @@ export const schedules = { first: { MODEXP: 4 }, later: { MODEXP: 2 } }
 /** A pruned node keeps so many blocks. */
 const keptBlocks = 3
 
-export const sha256 = (content: string | Uint8Array): `0x${string}` => `0x${createHash("sha256").update(content).digest("hex")}`
+export const sha256 = (content: string | Uint8Array): `0x${string}` =>
+  `0x${createHash("sha256").update(content).digest("hex")}`
 
 const witnessOf = (blocks: ReadonlyArray<SourceBlock>): string => blocks.map(({ hash }) => hash).join()
 
@@ -50,7 +51,14 @@ export class SourceChain {
   constructor(plan: RollupPlan, journal: Journal, start: bigint) {
     this.#plan = plan
     this.#journal = journal
-    this.blocks = [{ height: 0, hash: sha256("start"), parentHash: sha256(""), stateRoot: sha256("state"), gas: 0n, timestamp: start }]
+    this.blocks = [{
+      height: 0,
+      hash: sha256("start"),
+      parentHash: sha256(""),
+      stateRoot: sha256("state"),
+      gas: 0n,
+      timestamp: start
+    }]
   }
 
   readonly run: Effect.Effect<never> = Effect.forever(Effect.delay(Effect.sync(() => this.#grow()), 1_000 * pace))
@@ -72,7 +80,9 @@ export class SourceChain {
     }
     const rollbacks = faultsAt(this.#plan, "Rollback")
     for (const { at } of rollbacks.filter((fault) => now - pace < endOf(fault) && endOf(fault) <= now)) {
-      this.blocks = this.blocks.filter(({ height, timestamp }) => height === 0 || timestamp - this.blocks[0].timestamp < at)
+      this.blocks = this.blocks.filter(({ height, timestamp }) =>
+        height === 0 || timestamp - this.blocks[0].timestamp < at
+      )
       this.finalAt = this.finalAt.slice(0, this.blocks.length)
       this.#journal.write("CHAIN", `rolls back to block ${this.blocks.length - 1}`)
     }
@@ -115,7 +125,12 @@ export class SourceChain {
       if (is("pruned") && height < blocks.length - keptBlocks) return yield* pruned(`it has deleted block ${height}`)
       const { hash } = blocks[height]
       const gas = blocks[height].gas / (hasSchedule ? 2n : 1n)
-      return { ...blocks[height], gas, ...is("wrongState") && { stateRoot: hash }, ...is("wrongGas") && { gas: gas + 1n } }
+      return {
+        ...blocks[height],
+        gas,
+        ...is("wrongState") && { stateRoot: hash },
+        ...is("wrongGas") && { gas: gas + 1n }
+      }
     })
     const witness = (blocks) => Buffer.from(is("badWitness") ? "a trie node is missing" : witnessOf(blocks))
     return {
@@ -124,7 +139,9 @@ export class SourceChain {
       block,
       usage: Effect.fnUntraced(function*({ gas }) {
         yield* read
-        return is("noTraces") ? yield* down("its tracer has crashed") : { MODEXP: gas / 4n + (is("wrongTraces") ? 1n : 0n) }
+        return is("noTraces")
+          ? yield* down("its tracer has crashed")
+          : { MODEXP: gas / 4n + (is("wrongTraces") ? 1n : 0n) }
       }),
       witness: (blocks) => Stream.fromEffect(Effect.map(block(blocks[0].height), () => witness(blocks)))
     }
@@ -143,7 +160,9 @@ export class SourceChain {
       blocks.unshift(this.#valid.get(hash))
     }
     const isHeavy = ({ timestamp }) => {
-      return faultsAt(this.#plan, "HeavyBlocks").some((fault) => isActive(fault, Number(timestamp - this.blocks[0].timestamp)))
+      return faultsAt(this.#plan, "HeavyBlocks").some((fault) =>
+        isActive(fault, Number(timestamp - this.blocks[0].timestamp))
+      )
     }
     if (blocks.some(isHeavy) && header.proverGasUsed > provableGas) return "the batch is too large"
     if (file?.sha256 !== sha256(witnessOf(blocks))) return "the witness lacks a trie node"

@@ -10,7 +10,15 @@ import { seats } from "./World.ts"
 const runner = new Runner()
 afterAll(() => runner.stop())
 
-const usual = { side: "rollup", seed: "story", providers: 1, checkpointInterval: 2, sharedAccount: false, market: false, flags: false }
+const usual = {
+  side: "rollup",
+  seed: "story",
+  providers: 1,
+  checkpointInterval: 2,
+  sharedAccount: false,
+  market: false,
+  flags: false
+}
 
 const play = async (plan) => {
   const { log, violation } = await runner.run(Schema.decodeSync(RollupPlan)({ ...usual, ...plan }))
@@ -24,23 +32,38 @@ const stored = (name) => readPlan(new URL(`plans/${name}.json`, import.meta.url)
 const proceduresIn = (log) => Array.from(log.matchAll(/ TEAM +(.*)/g), ([, name]) => name)
 
 test("reorganisations drop or move the payments, and the fees are still exact", async () => {
-  const faults = [[100, 7, 0], [220, 18, 50]].map(([at, depth, keptPercent]) => ({ _tag: "Reorg", at, depth, keptPercent }))
-  assert.match(await play({ faults, sharedAccount: true, market: true }), /poster-1 Warn: L1 replaced block[^]*all is well/)
+  const faults = [[100, 7, 0], [220, 18, 50]].map(([at, depth, keptPercent]) => ({
+    _tag: "Reorg",
+    at,
+    depth,
+    keptPercent
+  }))
+  assert.match(
+    await play({ faults, sharedAccount: true, market: true }),
+    /poster-1 Warn: L1 replaced block[^]*all is well/
+  )
 })
 
 test("a hand-over overtakes a registration, and the new set signs", async () => {
-  const log = await play({ faults: [{ _tag: "Kill", at: 0, lasts: 100, parties: ["poster-2"] }, { _tag: "HandOver", at: 70, lasts: 60 }] })
+  const log = await play({
+    faults: [{ _tag: "Kill", at: 0, lasts: 100, parties: ["poster-2"] }, { _tag: "HandOver", at: 70, lasts: 60 }]
+  })
   assert.match(log, /checkpoint 2 by .*: CP2_[^]*validator-5 signs/)
 })
 
 test("a provider passes no transaction on, and the poster does not blame the price of gas", async () => {
-  const log = await play({ faults: [{ _tag: "Provider", at: 30, lasts: 300, parties: posterNames, providers: [0], how: "dropsTransactions" }] })
+  const log = await play({
+    faults: [{ _tag: "Provider", at: 30, lasts: 300, parties: posterNames, providers: [0], how: "dropsTransactions" }]
+  })
   assert.match(log, /poster-1 Error: a checkpoint is overdue: .*nonce 0.*provider/)
   assert.notMatch(log, /until gas is cheaper/)
 })
 
 test("L1 stops finalizing, and the poster learns that from the validators", async () => {
-  assert.match(await play({ faults: [{ _tag: "NoFinality", at: 0, lasts: 480 }] }), /poster-1 Error: a checkpoint is overdue: .*final/)
+  assert.match(
+    await play({ faults: [{ _tag: "NoFinality", at: 0, lasts: 480 }] }),
+    /poster-1 Error: a checkpoint is overdue: .*final/
+  )
 })
 
 test("all clients give a faulty witness until they are updated, and no revert is needed", async () => {
@@ -51,12 +74,17 @@ test("all clients give a faulty witness until they are updated, and no revert is
 
 test("the chain drops registered blocks that no prover can prove, and goes on after a finalized revert", async () => {
   const log = await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 80, invalid: true }] })
-  assert.match(log, /watch +block 1 has been final .* waits for the provers; SourceForked at[^]*: revert by[^]*all is well/)
+  assert.match(
+    log,
+    /watch +block 1 has been final .* waits for the provers; SourceForked at[^]*: revert by[^]*all is well/
+  )
   assert.notMatch(log.slice(0, log.search(/: update by|update by .*: tip/)), /no block is overdue/)
 })
 
 test("a thief certifies an invented batch, and all go on after a hand-over and a revert", async () => {
-  const log = await play({ faults: [{ _tag: "Theft", at: 150, lasts: 1, ahead: 2 }, { _tag: "HandOver", at: 200, lasts: 10 }] })
+  const log = await play({
+    faults: [{ _tag: "Theft", at: 150, lasts: 1, ahead: 2 }, { _tag: "HandOver", at: 200, lasts: 10 }]
+  })
   assert.match(log, /: revert by[^]*validator-5 signs[^]*all is well/)
 })
 
@@ -75,7 +103,10 @@ test("a quorum with other traces outvotes the validator whose batch is proven, a
 })
 
 test("provers prove the batches of a validator whose node reports wrong gas, and then follow the quorum", async () => {
-  assert.match(await play(stored("wrong-gas")), /validator-1 .*replace the batches from 1 on[^]*update by .*: tip [12]\n[^]*all is well/)
+  assert.match(
+    await play(stored("wrong-gas")),
+    /validator-1 .*replace the batches from 1 on[^]*update by .*: tip [12]\n[^]*all is well/
+  )
 })
 
 test("the chain drops a signed batch during a spike of gas, and that batch never reaches L1", async () => {
@@ -115,21 +146,43 @@ test("two validators disagree with two others, and all still sign the batches be
 })
 
 test("two of four validators get a change of terms late: the poster names them beforehand, and no one signs meanwhile", async () => {
-  const log = await play({ faults: [{ _tag: "LateTerms", at: 30, lasts: 270, fromBatch: 3, parties: ["validator-3", "validator-4"] }] })
-  assert.match(log, /poster-1 Warn: .*validator-3\) lacks the change of terms from batch 3 on[^]*checkpoint 2 by[^]*QuorumMissing/)
+  const log = await play({
+    faults: [{ _tag: "LateTerms", at: 30, lasts: 270, fromBatch: 3, parties: ["validator-3", "validator-4"] }]
+  })
+  assert.match(
+    log,
+    /poster-1 Warn: .*validator-3\) lacks the change of terms from batch 3 on[^]*checkpoint 2 by[^]*QuorumMissing/
+  )
   assert.notMatch(log, /validator-[12]\) (lacks|is left out)|: revert by/)
   assert.notMatch(log.slice(0, log.indexOf("the new terms came late")), /signs batch [3-9]/)
   assert.match(log, /the new terms came late[^]*all is well/)
 })
 
 test("a provider invents reverts during a rollback, and the validators name it and follow only the true one", async () => {
-  const lie = { _tag: "Provider", at: 0, lasts: 900, parties: seats.before, providers: [0], how: "inventsLogs", event: "CheckpointsReverted" }
-  const faults = [lie, { _tag: "Kill", at: 0, lasts: 1, parties: ["poster-2"] }, { _tag: "Rollback", at: 20, lasts: 80, invalid: true }]
-  assert.match(await play({ faults, providers: 2 }), /validator-1 .*provider-0 fails: the contracts' state refutes its logs[^]*all is well/)
+  const lie = {
+    _tag: "Provider",
+    at: 0,
+    lasts: 900,
+    parties: seats.before,
+    providers: [0],
+    how: "inventsLogs",
+    event: "CheckpointsReverted"
+  }
+  const faults = [
+    lie,
+    { _tag: "Kill", at: 0, lasts: 1, parties: ["poster-2"] },
+    { _tag: "Rollback", at: 20, lasts: 80, invalid: true }
+  ]
+  assert.match(
+    await play({ faults, providers: 2 }),
+    /validator-1 .*provider-0 fails: the contracts' state refutes its logs[^]*all is well/
+  )
 })
 
 test("the validators' only provider hides its logs for 200 L1 blocks, and checkpoints then go on", async () => {
-  const log = await play({ faults: [{ _tag: "Provider", at: 30, lasts: 1_000, parties: seats.before, providers: [0], how: "hidesLogs" }] })
+  const log = await play({
+    faults: [{ _tag: "Provider", at: 30, lasts: 1_000, parties: seats.before, providers: [0], how: "hidesLogs" }]
+  })
   assert.match(log, /validator-1 .*confirms the logs again[^]*all is well/)
 })
 
@@ -144,7 +197,10 @@ const heavy = { _tag: "HeavyBlocks", at: 130, lasts: 40 }
 test("a batch is too large: the team changes the terms, the governor reverts it, and no validator calls its node forked", async () => {
   const log = await play({ faults: [heavy], governor: true })
   assert.deepStrictEqual(proceduresIn(log), ["cut smaller batches", "revert early"])
-  assert.match(log, /EARLY REVERT[^]*: revert by …0001[^]*poster-1 .*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/)
+  assert.match(
+    log,
+    /EARLY REVERT[^]*: revert by …0001[^]*poster-1 .*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/
+  )
   assert.match(log, /prover-1 .*a revert is announced[^]*prover-1 .*L1 has reverted the checkpoints/)
   assert.notMatch(log, /forked|: announce by/)
 })
@@ -183,7 +239,15 @@ test("unequal provers merge and buy under a gas schedule, and go on when the val
 
 test("the chain goes on between a cut's signature and its checkpoint, and no prover raises an alarm", async () => {
   const traffic = [{ at: 85, lasts: 80, how: "stall" }]
-  const plan = { seed: "m100", checkpointInterval: 1, market: true, closeOnPause: true, traffic, endsAt: 200, faults: [] }
+  const plan = {
+    seed: "m100",
+    checkpointInterval: 1,
+    market: true,
+    closeOnPause: true,
+    traffic,
+    endsAt: 200,
+    faults: []
+  }
   assert.match(await play(plan), /proposes to end batch[^]*all is well/)
 })
 

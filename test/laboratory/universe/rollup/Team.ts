@@ -175,9 +175,12 @@ export class Team {
   #revertEarly(blocks) {
     const { state } = blocks.at(-1)
     const messages = this.#validators.map(({ alarms }) => alarms.map(({ message }) => message).join())
-    const dropped = messages.flatMap((text) => /contradicts batch (\d+), which L1 has a checkpoint of/.exec(text)?.[1] ?? [])
+    const dropped = messages.flatMap((text) =>
+      /contradicts batch (\d+), which L1 has a checkpoint of/.exec(text)?.[1] ?? []
+    )
     const from = this.#tooLarge() === state.tip.number + 1 ? state.tip.number + 1 : Number(dropped[2])
-    const isOpen = state.tip.number < from && from <= headIn(blocks).number && revertDueAt(state.tip, state.parameters) === 0n
+    const isOpen = state.tip.number < from && from <= headIn(blocks).number &&
+      revertDueAt(state.tip, state.parameters) === 0n
     if (!this.#world.plan.governor || !isOpen) return Effect.undefined
     // L1 may change between the team's steps, and the commands then say so.
     const note = ({ message }) => Effect.sync(() => this.#world.journal.write("review", message))
@@ -201,7 +204,9 @@ export class Team {
   /** Without a rollback or a revert, the last blocks must settle by themselves. */
   #sendTransaction(blocks) {
     const { plan, source } = this.#world
-    const isAsked = this.#parties.posters.some(({ alarms }) => alarms.some(({ cure }) => cure.includes("Send a transaction")))
+    const isAsked = this.#parties.posters.some(({ alarms }) =>
+      alarms.some(({ cure }) => cure.includes("Send a transaction"))
+    )
     if (!isAsked || !source.hasEnded) return Effect.undefined
     const isExcused = faultsAt(plan, "Rollback").length > 0 || eventsIn(blocks, "CheckpointsReverted").length > 0
     const sending = Effect.andThen(Effect.sync(() => source.hasTransaction = true), Effect.sleep(1_000 * pace))

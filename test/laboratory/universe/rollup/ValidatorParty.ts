@@ -41,7 +41,11 @@ const witnessesIn = (files: Map<number, Uint8Array>) => ({
     return { size: file.length, sha256: sha256(file) }
   }),
   read: (number) =>
-    Stream.suspend(() => files.has(number) ? Stream.make(files.get(number)) : Stream.fail(new LedgerUnavailable({ number, reason: "no file" }))),
+    Stream.suspend(() =>
+      files.has(number)
+        ? Stream.make(files.get(number))
+        : Stream.fail(new LedgerUnavailable({ number, reason: "no file" }))
+    ),
   list: Effect.sync(() => [...files.keys()]),
   forgetBefore: () => Effect.void
 })
@@ -77,7 +81,11 @@ export class ValidatorParty extends Party {
       witnesses: witnessesIn(folder.witnesses),
       signing: { key: world.keyOf(name), record: folder["signed.db"], confirmation }
     })
-    const services = yield* Effect.provideService(Layer.build(Layer.provide(layer, l1)), RollupMemory, memoryIn(folder["l1-view.json"]))
+    const services = yield* Effect.provideService(
+      Layer.build(Layer.provide(layer, l1)),
+      RollupMemory,
+      memoryIn(folder["l1-view.json"])
+    )
     this.service = Context.get(services, Validator)
     yield* world.network.listen(name, this.service.routes)
   }

@@ -33,7 +33,9 @@ export const lateBlock = (world: World, provers: Parties["provers"], tip): strin
   const { pauseWait, wait } = printed(plan)
   // The update after a pause is small, too, because it ends at the next multiple.
   const times = [...finalAt, now]
-  const hasPaused = times.some((at, i) => at >= since - blockTime * plan.checkpointInterval && at - times[i - 1] > 2 * pace)
+  const hasPaused = times.some((at, i) =>
+    at >= since - blockTime * plan.checkpointInterval && at - times[i - 1] > 2 * pace
+  )
   const limit = (hasPaused ? pauseWait : wait) / 1_000
   return now - since > limit ? `block ${oldest} has been final for over the printed ${limit} seconds` : undefined
 }

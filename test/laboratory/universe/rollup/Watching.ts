@@ -48,19 +48,29 @@ const readingOf = (blocks) => {
     owed: seen.owed
   }
   const l1 = { block: number, time: millis(timestamp), baseFeeWei: baseFee }
-  return { l1, l1State, events: blocks.flatMap(({ events }) => events), eventsUntil: l1.time, account: null, samples: [] }
+  return {
+    l1,
+    l1State,
+    events: blocks.flatMap(({ events }) => events),
+    eventsUntil: l1.time,
+    account: null,
+    samples: []
+  }
 }
 
 /** Since when a validator has had a final block after the tip, by the hash of that block. */
-const firstUnsettled = Effect.fnUntraced(function*(world: World, validator: ValidatorParty, seenAt: Map<string, number>) {
-  const { journal, l1, source } = world
-  const node = source.nodeOf(validator.name)
-  const final = yield* node.finalHeight
-  for (const { hash } of source.blocks.slice(0, final + 1)) if (!seenAt.has(hash)) seenAt.set(hash, journal.now)
-  const { tip } = (yield* l1.blocks).at(-1).state
-  const height = yield* validator.service.heightOf(tip)
-  return height === null || height >= final ? undefined : seenAt.get((yield* node.block(height + 1)).hash)
-}, Effect.orElseSucceed(() => undefined))
+const firstUnsettled = Effect.fnUntraced(
+  function*(world: World, validator: ValidatorParty, seenAt: Map<string, number>) {
+    const { journal, l1, source } = world
+    const node = source.nodeOf(validator.name)
+    const final = yield* node.finalHeight
+    for (const { hash } of source.blocks.slice(0, final + 1)) if (!seenAt.has(hash)) seenAt.set(hash, journal.now)
+    const { tip } = (yield* l1.blocks).at(-1).state
+    const height = yield* validator.service.heightOf(tip)
+    return height === null || height >= final ? undefined : seenAt.get((yield* node.block(height + 1)).hash)
+  },
+  Effect.orElseSucceed(() => undefined)
+)
 
 export const watchRollup = Effect.fnUntraced(function*(world: World, validators: ReadonlyArray<ValidatorParty>) {
   const { journal, l1, network, plan } = world

@@ -40,7 +40,12 @@ const play = Effect.fnUntraced(function*(stage: Stage, episode: Episode): Effect
   const { node, run } = stage
   const { afterwards, alarms = [], alarmsStay = false, fault, mayRaise = [], quirks, within } = episode
   const expect = (seconds: number, finding: Finding) => {
-    return expectWithin(run, seconds, "reaction", Effect.map(finding, (found) => found && `${run.plan.scenario}: ${found}`))
+    return expectWithin(
+      run,
+      seconds,
+      "reaction",
+      Effect.map(finding, (found) => found && `${run.plan.scenario}: ${found}`)
+    )
   }
   stage.allow(...alarms, ...mayRaise)
   if (alarmsStay) node.script = { ...node.script!, leaves: alarms }

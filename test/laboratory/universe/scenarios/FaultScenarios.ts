@@ -33,7 +33,13 @@ const wrongLedger = (how: LedgerFault, alarm: ConditionCode): Story => ({
 
 const clockJump = (by: number): Story => ({ faults: [{ _tag: "ClockJump", ...lastingFor(4), by }], alarm: "ClockOff" })
 
-const hostDown = (host: number, at: number, lasts: number): Fault => ({ _tag: "HostDown", at, lasts, provers: [0], host })
+const hostDown = (host: number, at: number, lasts: number): Fault => ({
+  _tag: "HostDown",
+  at,
+  lasts,
+  provers: [0],
+  host
+})
 
 export const stories = {
   wrongBuild: wrongProver("wrongBuild", "ProofRefused"),

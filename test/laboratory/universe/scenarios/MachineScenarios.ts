@@ -46,7 +46,9 @@ const brokenProver = ({ node: { operator: { prover } } }: Stage): Episode => ({
 const hugeJob = ({ node: { operator: { jobs } } }: Stage): Episode => {
   const id = JobId.make("huge")
   const submit = Effect.gen(function*() {
-    const [{ hosts }] = yield* Stream.runCollect(Stream.take(Stream.filter(jobs.changes, (view) => view.hosts.length > 0), 1))
+    const [{ hosts }] = yield* Stream.runCollect(
+      Stream.take(Stream.filter(jobs.changes, (view) => view.hosts.length > 0), 1)
+    )
     const requires = { proofSystem: hosts[0].can.proofSystems[0], cores: 1, memory: 10 ** 9 }
     const about = { id, kind: "block", subject: "a huge proof", size: "big" } as const
     yield* jobs.submit([new JobSpec({ ...about, requires, priority: 0, input: Uint8Array.of(0) })])

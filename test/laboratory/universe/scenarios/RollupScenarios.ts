@@ -20,7 +20,8 @@ const stranger = simulatedAccount(1)
 /** The vault holds one wei less than its events say (RW-7). */
 const vaultDiffers = (): Episode => ({
   quirks: (honest) => ({
-    factsAt: (...asked) => Effect.map(honest.factsAt(...asked), (facts) => ({ ...facts, ether: facts.ether && facts.ether - 1n }))
+    factsAt: (...asked) =>
+      Effect.map(honest.factsAt(...asked), (facts) => ({ ...facts, ether: facts.ether && facts.ether - 1n }))
   }),
   alarms: ["MoneyDiffers"],
   // The node cannot tell a faulty vault from a faulty provider.
@@ -50,7 +51,10 @@ const otherKeys = (): Episode => ({
 const successorNamed = ({ chain, node }: Stage): Episode => ({
   fault: Effect.forkScoped(Effect.delay(
     chain.amend((state, now) => ({
-      state: { ...state, office: { ...state.office, named: { stateUpdate: stranger, systems: state.systems, dueAt: now + 604_800n } } },
+      state: {
+        ...state,
+        office: { ...state.office, named: { stateUpdate: stranger, systems: state.systems, dueAt: now + 604_800n } }
+      },
       effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: now + 604_800n }]
     })),
     "25 seconds"
@@ -91,9 +95,13 @@ const forgedProofs = (stage: Stage): Episode => {
   return {
     fault: Effect.gen(function*() {
       const { publish } = yield* (yield* MemoryNetwork).join("stranger")
-      yield* Effect.forkScoped(Effect.delay(Effect.repeat(Effect.flatMap(forge, publish), Schedule.spaced("3 seconds")), "31 seconds"))
+      yield* Effect.forkScoped(
+        Effect.delay(Effect.repeat(Effect.flatMap(forge, publish), Schedule.spaced("3 seconds")), "31 seconds")
+      )
     }),
-    reaction: Effect.sync(() => logged({ journal, node }, "PeerCutOff").length === 1 ? undefined : "it keeps the stranger"),
+    reaction: Effect.sync(() =>
+      logged({ journal, node }, "PeerCutOff").length === 1 ? undefined : "it keeps the stranger"
+    ),
     within: 3,
     afterwards: Effect.map(node.operator.store.proofsBeyond(BlockNumber.make(0)), (proofs) => {
       const isForged = proofs.some(({ statement }) => statement.leaves.some(({ prover }) => prover === stranger))
@@ -102,4 +110,11 @@ const forgedProofs = (stage: Stage): Episode => {
   }
 }
 
-export const rollupScenarios = episodes({ vaultDiffers, creditDiffers, otherKeys, successorNamed, verifierOff, forgedProofs })
+export const rollupScenarios = episodes({
+  vaultDiffers,
+  creditDiffers,
+  otherKeys,
+  successorNamed,
+  verifierOff,
+  forgedProofs
+})

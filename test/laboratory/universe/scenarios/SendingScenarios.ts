@@ -25,7 +25,10 @@ const signedAnUpdate = (stage: Stage): Finding => {
 const emptyAccount = ({ chain, node: { operator: { account, line } } }: Stage): Episode => ({
   fault: Effect.gen(function*() {
     const funds = yield* Ref.get(line.funds)
-    yield* lasting(Ref.set(line.funds, funds - chain.balanceIn(yield* chain.head, account) + 1_000n), Ref.set(line.funds, funds))
+    yield* lasting(
+      Ref.set(line.funds, funds - chain.balanceIn(yield* chain.head, account) + 1_000n),
+      Ref.set(line.funds, funds)
+    )
   }),
   alarms: ["AccountLow", "AccountEmpty"],
   within: 8

@@ -53,7 +53,12 @@ export class Stage {
     this.node = nodes[0]!
     this.chain = chain
     this.ledger = ledger
-    this.node.script = { since: Infinity, explains: this.#explained, leaves: [], overlay: (port) => this.#overlay(port) }
+    this.node.script = {
+      since: Infinity,
+      explains: this.#explained,
+      leaves: [],
+      overlay: (port) => this.#overlay(port)
+    }
   }
 
   get now(): number {
@@ -93,13 +98,15 @@ export class Stage {
   }
 
   /** Demands that the node sends its L1 providers at most so many requests while something happens. */
-  readonly asksAtMost = Effect.fnUntraced(function*<E, R>(this: Stage, most: number, meanwhile: Effect.Effect<unknown, E, R>) {
-    const before = this.node.records.requests
-    yield* meanwhile
-    const requests = this.node.records.requests - before
-    this.run.journal.write("SCENARIO", `${requests} L1 requests, of at most ${most}`)
-    this.between("the number of its L1 requests", requests, 0, most)
-  })
+  readonly asksAtMost = Effect.fnUntraced(
+    function*<E, R>(this: Stage, most: number, meanwhile: Effect.Effect<unknown, E, R>) {
+      const before = this.node.records.requests
+      yield* meanwhile
+      const requests = this.node.records.requests - before
+      this.run.journal.write("SCENARIO", `${requests} L1 requests, of at most ${most}`)
+      this.between("the number of its L1 requests", requests, 0, most)
+    }
+  )
 
   /** The number of the node's L1 providers. */
   get providers(): number {
@@ -178,7 +185,8 @@ export class Stage {
     const switched = (name: keyof Port): unknown => {
       if (Effect.isEffect(honest[name])) return Effect.suspend(() => present(name) as Effect.Effect<unknown>)
       if (typeof honest[name] !== "function") return honest[name]
-      return (...args: ReadonlyArray<unknown>) => (present(name) as (...args: ReadonlyArray<unknown>) => unknown)(...args)
+      return (...args: ReadonlyArray<unknown>) =>
+        (present(name) as (...args: ReadonlyArray<unknown>) => unknown)(...args)
     }
     return Object.fromEntries(Object.keys(honest).map((name) => [name, switched(name as keyof Port)])) as Port
   }

@@ -1,4 +1,7 @@
-/** UltraHonk as a command of protocol 2, with real recursion. Its arguments are the folders of the keys and of the setup. */
+/**
+ * UltraHonk as a command of protocol 2, with real recursion. Its arguments are the folders of the keys and of the
+ * setup.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Effect, Exit, FiberMap, Schema, Stream } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
@@ -35,14 +38,20 @@ const alone = withMachineLock("proof")
 const answerTo = Effect.fnUntraced(function*(prover: HonkProver.HonkProver, task: Request) {
   switch (task.request) {
     case "prove": {
-      const input = yield* Effect.fromResult(blockInput(new BlockWitness(task.witness), task.statement.leaves[0].prover))
+      const input = yield* Effect.fromResult(
+        blockInput(new BlockWitness(task.witness), task.statement.leaves[0].prover)
+      )
       return done(task.output, yield* prover.proveBlock(input))
     }
     case "merge":
       return done(task.output, (yield* alone(prover.merge(rangeOf(task.left), rangeOf(task.right), task.merger))).proof)
     case "encode": {
       const { ancestry, parts: [part], submitter } = task
-      const settlement = { range: rangeOf(part!), submitter, checkpointBlock: ancestry.at(-1)?.hash ?? part!.statement.to }
+      const settlement = {
+        range: rangeOf(part!),
+        submitter,
+        checkpointBlock: ancestry.at(-1)?.hash ?? part!.statement.to
+      }
       return done(task.output, yield* alone(prover.settle(settlement, ancestry.map(({ fields }) => fields))))
     }
     case "verify": {
@@ -61,7 +70,14 @@ const main = Effect.gen(function*() {
     if (message.request === "start") return say({ ready: true })
     if (message.request === "cancel") return FiberMap.remove(open, id)
     const reply = (exit: Exit.Exit<object, unknown>) =>
-      say({ id, ...Exit.isSuccess(exit) ? exit.value : Exit.hasInterrupts(exit) ? { cancelled: true } : { failed: Cause.pretty(exit.cause) } })
+      say({
+        id,
+        ...Exit.isSuccess(exit)
+          ? exit.value
+          : Exit.hasInterrupts(exit)
+          ? { cancelled: true }
+          : { failed: Cause.pretty(exit.cause) }
+      })
     return FiberMap.run(open, id, Effect.onExit(answerTo(prover, decodeRequest(message)), reply))
   })
 })

@@ -34,7 +34,8 @@ let folder: string
 let ptau: string
 const at = (name: string) => path.join(folder, name)
 
-const keys = (verb: string, ...args: ReadonlyArray<string>) => lignumHere(["keys", verb, ...args, "--ptau", ptau], { settings: smallCircuits })
+const keys = (verb: string, ...args: ReadonlyArray<string>) =>
+  lignumHere(["keys", verb, ...args, "--ptau", ptau], { settings: smallCircuits })
 
 /** Runs a command that must succeed, and answers what it prints. */
 const done = async (running: Promise<Ended>): Promise<string> => {
@@ -45,7 +46,16 @@ const done = async (running: Promise<Ended>): Promise<string> => {
 
 /** Starts a ceremony in `file` with three contributors. */
 const startIn = (file: string, ...more: ReadonlyArray<string>) =>
-  keys("start", ...sizes, ...people.flatMap((name) => ["--contributor", name]), "--beacon", source, "--output", at(file), ...more)
+  keys(
+    "start",
+    ...sizes,
+    ...people.flatMap((name) => ["--contributor", name]),
+    "--beacon",
+    source,
+    "--output",
+    at(file),
+    ...more
+  )
 
 /** Exit code 2, and a message that names the file and says what to do. */
 const assertRefused = ({ code, stderr, stdout }: Ended, file: string, ...words: ReadonlyArray<RegExp>) => {
@@ -66,7 +76,9 @@ beforeAll(async () => {
   said["0.tar"] = await done(startIn("0.tar", "--other-ptau"))
   for (const [index, name] of people.entries()) {
     const next = `${index + 1}.tar`
-    const words = await done(keys("contribute", at(`${index}.tar`), "--name", name, "--statement", `by ${name}`, "--output", at(next)))
+    const words = await done(
+      keys("contribute", at(`${index}.tar`), "--name", name, "--statement", `by ${name}`, "--output", at(next))
+    )
     said[next] = words
     written.set(name, /The hash of your contribution is ([0-9a-f]{64})\n/.exec(words)![1]!)
   }
@@ -79,11 +91,18 @@ afterAll(() => fs.rm(folder, { recursive: true, force: true }))
 
 describe("a ceremony of three people, by its commands", () => {
   it("each step says what it did, whose turn is next and what to run", () => {
-    assert.match(said["0.tar"]!, /Started a ceremony(.|\n)*send .*0\.tar to Ada, who runs\n.*keys contribute .*0\.tar --name "Ada"/)
-    assert.match(said["1.tar"]!, /added the contribution of Ada(.|\n)*send .*1\.tar to Ben, who runs\n.*keys contribute .*1\.tar --name "Ben"/)
+    assert.match(
+      said["0.tar"]!,
+      /Started a ceremony(.|\n)*send .*0\.tar to Ada, who runs\n.*keys contribute .*0\.tar --name "Ada"/
+    )
+    assert.match(
+      said["1.tar"]!,
+      /added the contribution of Ada(.|\n)*send .*1\.tar to Ben, who runs\n.*keys contribute .*1\.tar --name "Ben"/
+    )
     assert.match(said["3.tar"]!, /When Ethereum block 24000000 is public, run\n.*keys beacon .*3\.tar/)
     assert.match(said["4.tar"]!, /added the beacon(.|\n)*keys finish .*4\.tar/)
-    for (const word of [...people, ...written.values(), value, "not of the public ceremony"]) assert.include(said["4.tar"]!, word)
+    for (const word of [...people, ...written.values(), value, "not of the public ceremony"])
+      assert.include(said["4.tar"]!, word)
     assert.match(said["keys"]!, /publish the folder.*\n.*keys verify --directory .*keys/)
   })
 
@@ -153,28 +172,52 @@ it("a ceremony for a rollup's own circuit takes its file at each step", async ()
   await step("finish", at("own-3.tar"), "--directory", at("own-keys"))
   await step("verify", "--directory", at("own-keys"))
   await fs.writeFile(circuit, ownCircuit("parentHash * blockHash === proverFees;"))
-  assertRefused(await keys("check", at("own-3.tar"), "--circuit", circuit), "own-3.tar", /block circuit is not the one of .*own\.circom/)
+  assertRefused(
+    await keys("check", at("own-3.tar"), "--circuit", circuit),
+    "own-3.tar",
+    /block circuit is not the one of .*own\.circom/
+  )
 })
 
 describe("a ceremony refuses", () => {
   /** Writes a changed copy of a ceremony file, as an attacker would: everything in it fits together again. */
-  const forge = async (from: string, to: string, change: (record: CeremonyRecord, unpacked: string) => CeremonyRecord | Promise<CeremonyRecord>) => {
+  const forge = async (
+    from: string,
+    to: string,
+    change: (record: CeremonyRecord, unpacked: string) => CeremonyRecord | Promise<CeremonyRecord>
+  ) => {
     const unpacked = await fs.mkdtemp(at("forge-"))
-    await packCeremony(at(to), await change(await Effect.runPromise(unpackCeremony(at(from), unpacked)), unpacked), unpacked)
+    await packCeremony(
+      at(to),
+      await change(await Effect.runPromise(unpackCeremony(at(from), unpacked)), unpacked),
+      unpacked
+    )
   }
-  const withBeacon = (record: CeremonyRecord, beacon: Partial<CeremonyRecord["ceremony"]["beacon"]>): CeremonyRecord => ({
+  const withBeacon = (
+    record: CeremonyRecord,
+    beacon: Partial<CeremonyRecord["ceremony"]["beacon"]>
+  ): CeremonyRecord => ({
     ...record,
     ceremony: { ...record.ceremony, beacon: { ...record.ceremony.beacon, ...beacon } }
   })
   const contribute = (file: string, name: string, settings = smallCircuits) =>
-    lignumHere(["keys", "contribute", at(file), "--name", name, "--output", at("never.tar"), "--ptau", ptau], { settings })
+    lignumHere(["keys", "contribute", at(file), "--name", name, "--output", at("never.tar"), "--ptau", ptau], {
+      settings
+    })
 
   it("a skipped contribution", async () => {
     assertRefused(await contribute("1.tar", "Cleo"), "1.tar", /Ben comes before Cleo/, /Ask Ben for the file/)
-    assertRefused(await keys("beacon", at("2.tar"), "--value", value, "--output", at("never.tar")), "2.tar", /Cleo has not contributed/)
+    assertRefused(
+      await keys("beacon", at("2.tar"), "--value", value, "--output", at("never.tar")),
+      "2.tar",
+      /Cleo has not contributed/
+    )
     await forge("2.tar", "skipped.tar", (record) => ({
       ...record,
-      ceremony: { ...record.ceremony, contributors: record.ceremony.contributors.map((each) => each.name === "Ada" ? { name: "Ada" } : each) }
+      ceremony: {
+        ...record.ceremony,
+        contributors: record.ceremony.contributors.map((each) => each.name === "Ada" ? { name: "Ada" } : each)
+      }
     }))
     assertRefused(await keys("check", at("skipped.tar")), "skipped.tar", /a contributor was left out/)
   })
@@ -183,12 +226,20 @@ describe("a ceremony refuses", () => {
     assertRefused(await contribute("1.tar", "Ada"), "1.tar", /Ada has already contributed/, /Send it to Ben/)
     assertRefused(await contribute("4.tar", "Cleo"), "4.tar", /already contributed/)
     assertRefused(await contribute("1.tar", "Mallory"), "1.tar", /Mallory is not among/, /Ada, Ben, Cleo/)
-    assertRefused(await keys("beacon", at("4.tar"), "--value", value, "--output", at("never.tar")), "4.tar", /has its beacon already/)
+    assertRefused(
+      await keys("beacon", at("4.tar"), "--value", value, "--output", at("never.tar")),
+      "4.tar",
+      /has its beacon already/
+    )
     assertRefused(await keys("finish", at("3.tar"), "--directory", at("never")), "3.tar", /no beacon yet/)
   })
 
   it("an exchanged contribution: the contributor's hash finds it", async () => {
-    assertRefused(await keys("verify", "--directory", at("keys"), "--contribution", "0".repeat(64)), "keys", /does not contain the contribution/)
+    assertRefused(
+      await keys("verify", "--directory", at("keys"), "--contribution", "0".repeat(64)),
+      "keys",
+      /does not contain the contribution/
+    )
     await done(keys("contribute", at("0.tar"), "--name", "Ada", "--statement", "by Ada", "--output", at("other-1.tar")))
     assertRefused(
       await keys("check", at("other-1.tar"), "--contribution", written.get("Ada")!),
@@ -203,14 +254,26 @@ describe("a ceremony refuses", () => {
       const other = await fs.mkdtemp(at("other-"))
       const { circuits } = await Effect.runPromise(unpackCeremony(at("1.tar"), other))
       await fs.copyFile(path.join(other, "block.zkey"), path.join(unpacked, "block.zkey"))
-      return { ...record, circuits: { ...record.circuits, block: { ...record.circuits.block, provingKey: circuits.block.provingKey } } }
+      return {
+        ...record,
+        circuits: { ...record.circuits, block: { ...record.circuits.block, provingKey: circuits.block.provingKey } }
+      }
     })
-    assertRefused(await contribute("exchanged.tar", "Cleo"), "exchanged.tar", /block key does not contain the contribution "Ben"/, /Ask Ben for the file again/)
+    assertRefused(
+      await contribute("exchanged.tar", "Cleo"),
+      "exchanged.tar",
+      /block key does not contain the contribution "Ben"/,
+      /Ask Ben for the file again/
+    )
   })
 
   it("a changed beacon: its source before it is drawn, its value afterwards", async () => {
     await forge("2.tar", "source.tar", (record) => withBeacon(record, { source: "Ethereum block 1" }))
-    assertRefused(await contribute("source.tar", "Cleo"), "source.tar", /the plan or the contribution of Ada was changed/)
+    assertRefused(
+      await contribute("source.tar", "Cleo"),
+      "source.tar",
+      /the plan or the contribution of Ada was changed/
+    )
 
     await forge("2.tar", "hidden.tar", (record) => {
       const changed = withBeacon(record, { source: "Ethereum block 1" })
@@ -219,14 +282,27 @@ describe("a ceremony refuses", () => {
       )
       return { ...changed, ceremony: { ...changed.ceremony, contributors } }
     })
-    assertRefused(await keys("check", at("hidden.tar"), "--contribution", written.get("Ben")!), "hidden.tar", /does not contain the contribution/)
+    assertRefused(
+      await keys("check", at("hidden.tar"), "--contribution", written.get("Ben")!),
+      "hidden.tar",
+      /does not contain the contribution/
+    )
 
     await forge("4.tar", "value.tar", (record) => withBeacon(record, { value: "0".repeat(64) }))
-    assertRefused(await keys("finish", at("value.tar"), "--directory", at("never")), "value.tar", /does not contain the contribution "beacon"/)
+    assertRefused(
+      await keys("finish", at("value.tar"), "--directory", at("never")),
+      "value.tar",
+      /does not contain the contribution "beacon"/
+    )
   })
 
   it("another circuit than that of the contributor's own sources", async () => {
-    assertRefused(await contribute("1.tar", "Ben", otherCircuits), "1.tar", /block circuit is not the one of this checkout/, /do not contribute/)
+    assertRefused(
+      await contribute("1.tar", "Ben", otherCircuits),
+      "1.tar",
+      /block circuit is not the one of this checkout/,
+      /do not contribute/
+    )
   })
 
   it("a file that is cut short, damaged, or none of a ceremony", async () => {
@@ -244,12 +320,25 @@ describe("a ceremony refuses", () => {
     await Effect.runPromise(makePowersOfTau({ power: smallPower, file: other }))
     const ended = await lignumHere(["keys", "check", at("1.tar"), "--ptau", other], { settings: smallCircuits })
     assertRefused(ended, "other.ptau", /started with other powers of tau/, /Pass that file/)
-    assertRefused(await startIn("never.tar"), "small.ptau", /not powersOfTau28_hez_final_04\.ptau of the public ceremony/, /--other-ptau/)
+    assertRefused(
+      await startIn("never.tar"),
+      "small.ptau",
+      /not powersOfTau28_hez_final_04\.ptau of the public ceremony/,
+      /--other-ptau/
+    )
   })
 
   it("a plan with one person twice, or a beacon without a public source", async () => {
     const start = (contributors: ReadonlyArray<string>, beacon: string) =>
-      keys("start", ...sizes, ...contributors.flatMap((name) => ["--contributor", name]), "--beacon", beacon, "--output", at("never.tar"))
+      keys(
+        "start",
+        ...sizes,
+        ...contributors.flatMap((name) => ["--contributor", name]),
+        "--beacon",
+        beacon,
+        "--output",
+        at("never.tar")
+      )
     assert.match((await start(["Ada", "Ada"], source)).stderr, /different names/)
     assert.match((await start(["Ada", "Ben"], "a coin")).stderr, /number of a round or block/)
   })

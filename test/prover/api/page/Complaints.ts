@@ -21,7 +21,9 @@ export const violationsOn = async (page: Page): Promise<ReadonlyArray<string>> =
   })
 }
 
-/** The words and numbers that the page breaks across lines. Only those that may be wider than a phone are allowed to. */
+/**
+ * The words and numbers that the page breaks across lines. Only those that may be wider than a phone are allowed to.
+ */
 const brokenWordsOn = (page: Page): Promise<ReadonlyArray<string>> =>
   page.evaluate(() => {
     const broken: Array<string> = []

@@ -1,6 +1,6 @@
 /**
- * A rollup that the page can show without a node: provers share its blocks, merge their proofs and settle them. It advances as far as it is
- * told, and the same seed gives the same history.
+ * A rollup that the page can show without a node: provers share its blocks, merge their proofs and settle them. It
+ * advances as far as it is told, and the same seed gives the same history.
  */
 import { keccak256, toHex } from "viem"
 import { afterChange } from "../../../../src/prover/api/afterChange.ts"
@@ -67,7 +67,10 @@ export class ModelRollup {
     this.#profit = modelProfit(options.startedAt)
     this.#random = seededRandom("page", options.seed)
     this.#now = options.startedAt
-    this.provers = Array.from({ length: options.provers }, (_, i) => toAddress(idOf(options.seed, "prover", i).slice(0, 42)))
+    this.provers = Array.from(
+      { length: options.provers },
+      (_, i) => toAddress(idOf(options.seed, "prover", i).slice(0, 42))
+    )
     const nothing = { number: 0, hash: idOf("block", 0) }
     this.state = {
       node: {
@@ -99,8 +102,24 @@ export class ModelRollup {
         quarantined: 0,
         idle: "no block waits for a proof"
       },
-      settling: { activity: "no block is proven", waits: true, until: null, phase: "idle", phaseEndsAt: null, holder: null, redundancy: null, sending: null },
-      price: { block: 0, price: "28464948410", reservationPrice: "21000000000", signal: 1, unproven: "0", flagging: null },
+      settling: {
+        activity: "no block is proven",
+        waits: true,
+        until: null,
+        phase: "idle",
+        phaseEndsAt: null,
+        holder: null,
+        redundancy: null,
+        sending: null
+      },
+      price: {
+        block: 0,
+        price: "28464948410",
+        reservationPrice: "21000000000",
+        signal: 1,
+        unproven: "0",
+        flagging: null
+      },
       earnings: {
         expected: "0",
         credited: "0",
@@ -137,7 +156,10 @@ export class ModelRollup {
     if (blocks.length + proofs.length + update.length > 0) {
       const heaviest = this.#heaviest()
       changes.push(
-        { event: "forest", data: { blocks, proofs, heaviest: heaviest.map(({ id }) => id), updates: update, dropped: [], oldest } },
+        {
+          event: "forest",
+          data: { blocks, proofs, heaviest: heaviest.map(({ id }) => id), updates: update, dropped: [], oldest }
+        },
         this.#chain(heaviest.at(-1)?.to ?? this.#tip),
         this.#settling((heaviest.at(-1)?.to ?? this.#tip) - this.#tip)
       )
@@ -169,7 +191,13 @@ export class ModelRollup {
   }
 
   #add(from: number, to: number, provers: ReadonlyArray<Address>): Proof {
-    const proof = { id: idOf("proof", from, to, provers.join()), from, to, system: this.#options.merges ? "ultrahonk" : "groth16", provers }
+    const proof = {
+      id: idOf("proof", from, to, provers.join()),
+      from,
+      to,
+      system: this.#options.merges ? "ultrahonk" : "groth16",
+      provers
+    }
     this.#proofs.set(`${from}-${to}`, proof)
     return proof
   }
@@ -182,7 +210,12 @@ export class ModelRollup {
       while ((this.#begun.get(block) ?? 0) >= this.#options.copies) block++
       if (block > this.#head) return
       this.#begun.set(block, (this.#begun.get(block) ?? 0) + 1)
-      this.#growing = [...this.#growing, { prover, block, since: this.#now, takes: 5_000 + this.#random.integer(7_000) }]
+      this.#growing = [...this.#growing, {
+        prover,
+        block,
+        since: this.#now,
+        takes: 5_000 + this.#random.integer(7_000)
+      }]
     }
   }
 
@@ -202,13 +235,16 @@ export class ModelRollup {
       const left = this.#proofs.get(`${start}-${start + width}`)
       const right = this.#proofs.get(`${start + width}-${start + 2 * width}`)
       const isNew = width < 8 && !this.#proofs.has(`${start}-${start + 2 * width}`)
-      return isNew && left !== undefined && right !== undefined ? [this.#add(start, start + 2 * width, [...left.provers, ...right.provers])] : []
+      return isNew && left !== undefined && right !== undefined
+        ? [this.#add(start, start + 2 * width, [...left.provers, ...right.provers])]
+        : []
     })
   }
 
   #heaviest(): ReadonlyArray<Proof> {
     const tree: Array<Proof> = []
-    const widestFrom = (from: number) => [8, 4, 2, 1].map((width) => this.#proofs.get(`${from}-${from + width}`)).find((proof) => proof !== undefined)
+    const widestFrom = (from: number) =>
+      [8, 4, 2, 1].map((width) => this.#proofs.get(`${from}-${from + width}`)).find((proof) => proof !== undefined)
     for (let next = widestFrom(this.#tip); next !== undefined; next = widestFrom(next.to)) tree.push(next)
     return tree
   }
@@ -237,10 +273,13 @@ export class ModelRollup {
   #chain(provenTo: number): Change {
     const ref = (number: number) => ({ number, hash: idOf("block", number) })
     const first = Math.floor(this.#tip / interval) + 1
-    const checkpoints = Array.from({ length: Math.max(0, Math.floor((this.#head - 2) / interval) - first + 1) }, (_, i) => ({
-      number: (first + i) * interval,
-      registeredAt: this.#options.startedAt + (first + i) * interval * blockTime + 6_000
-    }))
+    const checkpoints = Array.from(
+      { length: Math.max(0, Math.floor((this.#head - 2) / interval) - first + 1) },
+      (_, i) => ({
+        number: (first + i) * interval,
+        registeredAt: this.#options.startedAt + (first + i) * interval * blockTime + 6_000
+      })
+    )
     return {
       event: "chain",
       data: {
@@ -264,7 +303,14 @@ export class ModelRollup {
         hosts: [{ name: "this host", slots: 2, busy: own.length, draining: false }],
         running: own.map(({ block, since, takes }) => {
           const fraction = Math.min(0.99, (this.#now - since) / takes)
-          return { kind: "block", block, host: "this host", stage: stages[Math.floor(fraction * stages.length)]!, fraction, since }
+          return {
+            kind: "block",
+            block,
+            host: "this host",
+            stage: stages[Math.floor(fraction * stages.length)]!,
+            fraction,
+            since
+          }
         }),
         elsewhere: others.map(({ block, prover }) => ({ prover: this.provers[prover]!, from: block - 1, to: block })),
         waiting: 0,
@@ -279,13 +325,17 @@ export class ModelRollup {
     return {
       event: "settling",
       data: {
-        activity: isRace ? `waits for ${this.#options.blocksPerUpdate - proven} more proven blocks` : "no block is proven",
+        activity: isRace
+          ? `waits for ${this.#options.blocksPerUpdate - proven} more proven blocks`
+          : "no block is proven",
         waits: true,
         until: null,
         phase: isRace ? "race" : "idle",
         phaseEndsAt: isRace ? this.#now + 3_600_000 * 4.2 : null,
         holder: null,
-        redundancy: this.#tip > 0 ? { activity: "collects its own proofs of the last update", endsAt: this.#now + 1_900_000 } : null,
+        redundancy: this.#tip > 0
+          ? { activity: "collects its own proofs of the last update", endsAt: this.#now + 1_900_000 }
+          : null,
         sending: null
       }
     }
@@ -315,7 +365,11 @@ export class ModelRollup {
         credited: String(this.#credited),
         claimable: String(this.#credited - this.#claimed),
         claimed: String(this.#claimed),
-        claiming: explainClaiming({ _tag: "TooLittle", claimable: this.#credited - this.#claimed, claimAtLeast: 10n ** 17n }),
+        claiming: explainClaiming({
+          _tag: "TooLittle",
+          claimable: this.#credited - this.#claimed,
+          claimAtLeast: 10n ** 17n
+        }),
         balance: "9998231400000000000",
         profit: this.#profit,
         audit: { l1Block: this.state.chain?.l1Block ?? 20, agrees: true, reason: null }

@@ -12,7 +12,9 @@ const desktop = { width: 1_280, height: 1_000 }
 const phone = { width: 390, height: 844 }
 
 /** A rollup that has run for some minutes. */
-const grown = (options: { readonly merges?: boolean; readonly copies?: number; readonly blocksPerUpdate?: number } = {}): ModelRollup => {
+const grown = (
+  options: { readonly merges?: boolean; readonly copies?: number; readonly blocksPerUpdate?: number } = {}
+): ModelRollup => {
   const model = new ModelRollup({
     seed: "page",
     startedAt: Date.now() - 200_000,
@@ -34,8 +36,16 @@ const withAlarm = (model: ModelRollup): ReadonlyArray<Change> => {
     event: "node",
     data: {
       ...node,
-      roles: node.roles.map((role) => role.name === "settler" ? { ...role, state: "waiting", restarts: 2, lastFailure: "L1 does not answer" } : role),
-      alarms: [{ code: "AccountLow", severity: "warning", message: "the account has 0.002 ETH left", cure, since: Date.now() }]
+      roles: node.roles.map((role) =>
+        role.name === "settler" ? { ...role, state: "waiting", restarts: 2, lastFailure: "L1 does not answer" } : role
+      ),
+      alarms: [{
+        code: "AccountLow",
+        severity: "warning",
+        message: "the account has 0.002 ETH left",
+        cure,
+        since: Date.now()
+      }]
     }
   }])
 }
@@ -46,17 +56,33 @@ const register = `lignum register --config /home/operator/${"rollups/".repeat(8)
 const withoutLedger = (model: ModelRollup): ReadonlyArray<Change> => {
   const { node } = model.state
   const alarms = [
-    { code: "NotRegistered", severity: "warning", message: `the prover ${node.account} is not registered`, cure: `Run \`${register}\`.` },
-    { code: "LedgerUnavailable", severity: "blocking", message: `the ledger does not answer: <b>0x${"ab".repeat(64)}</b>`, cure: "Check `ledger.url`." }
+    {
+      code: "NotRegistered",
+      severity: "warning",
+      message: `the prover ${node.account} is not registered`,
+      cure: `Run \`${register}\`.`
+    },
+    {
+      code: "LedgerUnavailable",
+      severity: "blocking",
+      message: `the ledger does not answer: <b>0x${"ab".repeat(64)}</b>`,
+      cure: "Check `ledger.url`."
+    }
   ] as const
-  return model.apply([{ event: "node", data: { ...node, alarms: alarms.map((alarm) => ({ ...alarm, since: Date.now() })) } }])
+  return model.apply([{
+    event: "node",
+    data: { ...node, alarms: alarms.map((alarm) => ({ ...alarm, since: Date.now() })) }
+  }])
 }
 
 /** The page hides what overflows, so its width alone does not show it. */
 const overflowing = (page: Page) =>
   page.evaluate(() =>
     [...document.querySelectorAll("#page :is(p, li, dd, dt, h2, code, .hex)")]
-      .filter((each) => each.getBoundingClientRect().right > innerWidth || (each.clientWidth > 0 && each.scrollWidth > each.clientWidth + 1))
+      .filter((each) =>
+        each.getBoundingClientRect().right > innerWidth ||
+        (each.clientWidth > 0 && each.scrollWidth > each.clientWidth + 1)
+      )
       .map(({ textContent }) => textContent)
   )
 
@@ -82,7 +108,10 @@ describe("the page", () => {
   afterAll(() => browser.close())
 
   /** Opens the page. What the browser complains about fails the test. */
-  const open = async (model: ModelRollup, options: BrowserContextOptions = {}): Promise<{ readonly page: Page; readonly server: ModelServer }> => {
+  const open = async (
+    model: ModelRollup,
+    options: BrowserContextOptions = {}
+  ): Promise<{ readonly page: Page; readonly server: ModelServer }> => {
     const server = await serveModel(() => model.state)
     const page = await browser.newPage({ viewport: desktop, ...options })
     const complaints = complaintsOf(page)
@@ -120,25 +149,28 @@ describe("the page", () => {
     assert.match(await page.title(), /^\(!\)/)
   })
 
-  it.each([desktop, phone])("names a dead host and the cure on the first screen, at $width pixels", async (viewport) => {
-    const model = grown()
-    const host = (name, goneSince = null) => ({ name, version: "0.9.0", kinds: ["control"], roles: [], goneSince })
-    const withHosts = (...hosts) => model.apply([{ event: "node", data: { ...model.state.node, hosts } }])
-    withHosts(host("host-1"), host("host-2", Date.now()))
-    const { page, server } = await open(model, { viewport })
-    const card = page.locator(".alarms li")
-    assert.strictEqual(await page.getByRole("status").innerText(), "Running, without a spare control host")
-    assert.match(await card.innerText(), /^The host host-2 has been gone since \d[^]*Start this host again/)
-    const { height, y } = await card.boundingBox()
-    assert.isBelow(y + height, viewport.height)
-    assert.deepStrictEqual([await overflowing(page), await violationsOn(page)], [[], []])
+  it.each([desktop, phone])(
+    "names a dead host and the cure on the first screen, at $width pixels",
+    async (viewport) => {
+      const model = grown()
+      const host = (name, goneSince = null) => ({ name, version: "0.9.0", kinds: ["control"], roles: [], goneSince })
+      const withHosts = (...hosts) => model.apply([{ event: "node", data: { ...model.state.node, hosts } }])
+      withHosts(host("host-1"), host("host-2", Date.now()))
+      const { page, server } = await open(model, { viewport })
+      const card = page.locator(".alarms li")
+      assert.strictEqual(await page.getByRole("status").innerText(), "Running, without a spare control host")
+      assert.match(await card.innerText(), /^The host host-2 has been gone since \d[^]*Start this host again/)
+      const { height, y } = await card.boundingBox()
+      assert.isBelow(y + height, viewport.height)
+      assert.deepStrictEqual([await overflowing(page), await violationsOn(page)], [[], []])
 
-    server.send(withHosts(host("host-1"), host("host-2", Date.now()), host("host-3")))
-    await page.getByText("All is well").waitFor()
-    assert.match(await card.innerText(), /host-2[^]*unless you have retired it/)
-    server.send(withHosts(host("host-1"), host("host-2")))
-    await card.waitFor({ state: "detached" })
-  })
+      server.send(withHosts(host("host-1"), host("host-2", Date.now()), host("host-3")))
+      await page.getByText("All is well").waitFor()
+      assert.match(await card.innerText(), /host-2[^]*unless you have retired it/)
+      server.send(withHosts(host("host-1"), host("host-2")))
+      await card.waitFor({ state: "detached" })
+    }
+  )
 
   it("leads with the profit alone, and says why it can exceed the earnings", async () => {
     const model = grown()
@@ -171,12 +203,23 @@ describe("the page", () => {
   })
 
   it("does not say that the rollup has no block while it cannot read the ledger", async () => {
-    const model = new ModelRollup({ seed: "page", startedAt: Date.now(), provers: 1, merges: false, copies: 1, blocksPerUpdate: 8, shownBlocks: 128 })
+    const model = new ModelRollup({
+      seed: "page",
+      startedAt: Date.now(),
+      provers: 1,
+      merges: false,
+      copies: 1,
+      blocksPerUpdate: 8,
+      shownBlocks: 128
+    })
     const { page, server } = await open(model)
     const summary = () => page.locator(".summary").innerText()
     assert.strictEqual(await summary(), "The node has seen no new block yet. Nothing is settled on L1 yet.")
     const tip = { ...model.state.chain!.tip, number: 40 }
-    server.send([...withoutLedger(model), ...model.apply([{ event: "chain", data: { ...model.state.chain!, tip, provenTo: tip } }])])
+    server.send([
+      ...withoutLedger(model),
+      ...model.apply([{ event: "chain", data: { ...model.state.chain!, tip, provenTo: tip } }])
+    ])
     await page.getByText("The node cannot read the ledger. L1 has settled up to block 40.").waitFor()
     assert.include(await panel(page, "Proving").innerText(), "as far as the node knows without the ledger")
     // The forest appears with the first block.
@@ -187,16 +230,25 @@ describe("the page", () => {
 
   it("says what a countdown leads to, and links to an explorer or shows the whole address", async () => {
     const model = grown()
-    model.apply([{ event: "settling", data: { ...model.state.settling!, phase: "race", phaseEndsAt: Date.now() + 7_200_000 } }])
+    model.apply([{
+      event: "settling",
+      data: { ...model.state.settling!, phase: "race", phaseEndsAt: Date.now() + 7_200_000 }
+    }])
     const { page, server } = await open(model, { viewport: phone })
-    assert.match(await panel(page, "Settling").getByRole("timer").first().innerText(), /^Without one, turns begin in\s*\d:\d\d:\d\d$/)
+    assert.match(
+      await panel(page, "Settling").getByRole("timer").first().innerText(),
+      /^Without one, turns begin in\s*\d:\d\d:\d\d$/
+    )
     const { forest, node } = model.state
     const { transaction } = forest.updates.at(-1)!
     await page.getByTitle(transaction).click()
     await page.getByText(transaction).waitFor()
     assert.deepStrictEqual(await overflowing(page), [])
     server.send(model.apply([{ event: "node", data: { ...node, chainId: 1 } }]))
-    assert.strictEqual(await page.locator("header a").getAttribute("href"), `https://etherscan.io/address/${node.account}`)
+    assert.strictEqual(
+      await page.locator("header a").getAttribute("href"),
+      `https://etherscan.io/address/${node.account}`
+    )
   })
 
   it("does not pass off a difference in L1's balances as a skipped audit", async () => {
@@ -278,7 +330,10 @@ describe("the page", () => {
     await forest.focus()
     await page.keyboard.press("Home")
     assert.match((await forest.getAttribute("aria-valuetext"))!, /^block 1: settled on L1, by /)
-    assert.match(await story.innerText(), /^Block 1: settled on L1[^]*Proven by[^]*merged into proofs of 2, 4, 8 blocks[^]*L1 paid/)
+    assert.match(
+      await story.innerText(),
+      /^Block 1: settled on L1[^]*Proven by[^]*merged into proofs of 2, 4, 8 blocks[^]*L1 paid/
+    )
     for (const _ of [1, 2, 3]) await page.keyboard.press("ArrowUp")
     assert.match(await story.innerText(), /^Proof of blocks 1 to 4: settled on L1/)
     await page.keyboard.press("End")
@@ -302,7 +357,10 @@ describe("the page", () => {
   it("lets the keyboard read the profit's bars, and open an address without losing its place", async () => {
     const model = grown()
     const { forest } = model.state
-    model.apply([{ event: "state", data: { ...model.state, forest: { ...forest, blocks: [{ ...forest.blocks[0], number: 0 }, ...forest.blocks] } } }])
+    model.apply([{
+      event: "state",
+      data: { ...model.state, forest: { ...forest, blocks: [{ ...forest.blocks[0], number: 0 }, ...forest.blocks] } }
+    }])
     const { page } = await open(model)
     await page.getByRole("slider", { name: "Profit by day" }).press("Home")
     await panel(page, "Profit by day").getByText(/\d.*: not counted$/).waitFor()
@@ -369,7 +427,9 @@ describe("the page", () => {
     const { page } = await open(model, options)
     assert.deepStrictEqual(await overflowing(page), [])
     assert.deepStrictEqual(await violationsOn(page), [])
-    assert.isFalse(await page.evaluate(() => document.documentElement.scrollWidth > document.documentElement.clientWidth))
+    assert.isFalse(
+      await page.evaluate(() => document.documentElement.scrollWidth > document.documentElement.clientWidth)
+    )
     const [paper, ...provers] = await page.evaluate(() =>
       ["paper", ...Array.from({ length: 7 }, (_, i) => `prover-${i}`)].map((name) => {
         document.body.style.color = `var(--${name})`

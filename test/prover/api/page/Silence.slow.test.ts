@@ -49,7 +49,11 @@ it.for([["a frozen node", frozen], ["a silent connection", tunnelled]])(
     inFolder(async (folder, config) => {
       const node = await running(config)
       onTestFinished(() => void node.child.kill("SIGKILL"))
-      const { cut, mend, url } = await open(node, readFileSync(join(folder, "data", apiFile), "utf8").trim(), onTestFinished)
+      const { cut, mend, url } = await open(
+        node,
+        readFileSync(join(folder, "data", apiFile), "utf8").trim(),
+        onTestFinished
+      )
       const page = await browser.newPage()
       await page.goto(url)
       const roles = panel(page, "Roles")
@@ -61,9 +65,13 @@ it.for([["a frozen node", frozen], ["a silent connection", tunnelled]])(
       const began = performance.now()
       const check = await lignumHere(["status", "--check", "--url", url])
       await page.getByText(/^The node has not answered since/).waitFor()
-      if (live) await expect.poll(live.shown, { timeout: 30_000 }).toContain("Its state is unknown. The figures below are from")
+      if (live)
+        await expect.poll(live.shown, { timeout: 30_000 }).toContain("Its state is unknown. The figures below are from")
       expect(performance.now() - began).toBeLessThan(30_000)
-      expect(check).toMatchObject({ code: 2, stderr: expect.stringContaining("is unknown, because it has not answered") })
+      expect(check).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining("is unknown, because it has not answered")
+      })
       expect(await page.locator(".summary").innerText()).toContain("state is unknown")
       expect(await page.locator(".panel:not(:has(.old))").count()).toBe(0)
       expect(await roles.innerText()).toMatch(/\? settler\s*unknown/)

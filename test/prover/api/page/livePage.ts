@@ -19,7 +19,8 @@ const eventually = <A>(question: () => Promise<A>) => expect.poll(question, { ti
 
 const read = (folder: string, file: string) => readFileSync(join(folder, file), "utf8").trim()
 
-const stateOf = async (folder: string) => await (await fetch(`${read(folder, apiFile)}/api/v1/state`)).json() as typeof NodeState.Encoded
+const stateOf = async (folder: string) =>
+  await (await fetch(`${read(folder, apiFile)}/api/v1/state`)).json() as typeof NodeState.Encoded
 
 /** Finds a node that has won a race, and its update. */
 const findWinner = async (folders: ReadonlyArray<string>) => {
@@ -52,7 +53,15 @@ const checkPanels = async (page: Page, folder: string) => {
     }).toEqual([])
   await shows("Settling", ({ settling }) => [withDevnetNames(settling!.activity)])
   await shows("Price", ({ price }) => [`${shortAmount(BigInt(price!.price))} per prover gas`])
-  await shows("Proving", ({ work }) => [`${work!.hosts[0]!.busy} of ${work!.hosts[0]!.slots} worker`, withDevnetNames(work!.idle ?? work!.running[0]!.stage)])
+  await shows(
+    "Proving",
+    (
+      { work }
+    ) => [
+      `${work!.hosts[0]!.busy} of ${work!.hosts[0]!.slots} worker`,
+      withDevnetNames(work!.idle ?? work!.running[0]!.stage)
+    ]
+  )
   await shows("Provers", ({ peers }) => ["2 peers", "prover-1", "prover-2", "prover-3", `${peers!.given} given`])
   await shows("Roles", ({ node }) => node.roles.map(({ name }) => name))
 
@@ -61,7 +70,9 @@ const checkPanels = async (page: Page, folder: string) => {
     return (JSON.parse(stdout) as { readonly claimable: string }).claimable
   }
   const shown = panel(page, "Earnings").locator("div", { hasText: /^Claimable/ }).locator("data")
-  await eventually(async () => [await onL1(), await shown.getAttribute("value")]).toSatisfy(([onChain, onPage]) => onChain === onPage && onChain !== "0")
+  await eventually(async () => [await onL1(), await shown.getAttribute("value")]).toSatisfy(([onChain, onPage]) =>
+    onChain === onPage && onChain !== "0"
+  )
 }
 
 /**
@@ -81,7 +92,10 @@ export const checkLivePage = async (folders: ReadonlyArray<string>) => {
     assert.match(await storyOf(page, update.to), new RegExp(`in L1 block ${update.l1Block}, by\\s+${basename(folder)}`))
     await checkPanels(page, folder)
 
-    await fetch(`${address}/api/v1/roles/settler/restart`, { method: "POST", headers: { authorization: `Bearer ${read(folder, apiTokenFile)}` } })
+    await fetch(`${address}/api/v1/roles/settler/restart`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${read(folder, apiTokenFile)}` }
+    })
     await page.getByText(/^Settler restarted .*: the operator asked for it$/).waitFor()
     await panel(page, "Roles").getByText(/^● settler$/).waitFor()
 

@@ -7,7 +7,15 @@ import { startChromium } from "../../../support/Chromium.ts"
 import { ModelRollup } from "./ModelRollup.ts"
 import { serveModel } from "./serveModel.ts"
 
-const model = new ModelRollup({ seed: "pictures", startedAt: Date.now() - 312_000, provers: 5, merges: true, copies: 1, blocksPerUpdate: 16, shownBlocks: 128 })
+const model = new ModelRollup({
+  seed: "pictures",
+  startedAt: Date.now() - 312_000,
+  provers: 5,
+  merges: true,
+  copies: 1,
+  blocksPerUpdate: 16,
+  shownBlocks: 128
+})
 for (let i = 0; i < 156; i++) model.advance(2_000)
 const server = await serveModel(() => model.state)
 const browser = await startChromium()

@@ -35,7 +35,9 @@ export const serveModel = async (stateNow: () => State, port = 0): Promise<Model
   )
   const page = Layer.orDie(HttpStaticServer.layer({ root: await Effect.runPromise(pageFolder(nodePage)) }))
   const routes = Layer.merge(page, HttpRouter.add("GET", "/api/v1/events", events))
-  const url = await Effect.runPromise(Scope.provide(listenHttp(routes, { host: "127.0.0.1", port }, { connections: 64 }), scope))
+  const url = await Effect.runPromise(
+    Scope.provide(listenHttp(routes, { host: "127.0.0.1", port }, { connections: 64 }), scope)
+  )
   return {
     url,
     send: (sent) => void PubSub.publishUnsafe(changes, sent.map(textOf).join("")),

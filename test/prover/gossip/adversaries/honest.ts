@@ -1,6 +1,7 @@
 /**
- * Honest nodes as they are: whole operators with all their roles over libp2p on the loopback interface, in real time. Chain, ledger and
- * proofs are models, so that a block takes a second and a proof less. And what it costs them to have a liar among their peers.
+ * Honest nodes as they are: whole operators with all their roles over libp2p on the loopback interface, in real time.
+ * Chain, ledger and proofs are models, so that a block takes a second and a proof less. And what it costs them to have
+ * a liar among their peers.
  */
 import { assert } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Layer, Redacted, Ref, type Scope, Stream } from "effect"
@@ -65,7 +66,12 @@ export const honestNode = Effect.fnUntraced(function*(
   yield* operator.start.pipe(
     Effect.provideService(ProofGossip, gossip),
     Effect.provideService(HintSigner, signerOf(number)),
-    Effect.provideService(ExchangePace, { fetchEvery: "1 second", fetchPause: "200 millis", hintEvery: "2 seconds", hintLifetime: "10 seconds" })
+    Effect.provideService(ExchangePace, {
+      fetchEvery: "1 second",
+      fetchPause: "200 millis",
+      hintEvery: "2 seconds",
+      hintLifetime: "10 seconds"
+    })
   )
   return { ...operator, gossip }
 })
@@ -78,9 +84,11 @@ export const honestPair = Effect.gen(function*() {
   return { prover, reader }
 })
 
-export const proofsOf = ({ store }: Operator): Effect.Effect<ReadonlyArray<Proof>> => store.proofsBeyond(BlockNumber.make(0))
+export const proofsOf = ({ store }: Operator): Effect.Effect<ReadonlyArray<Proof>> =>
+  store.proofsBeyond(BlockNumber.make(0))
 
-export const exchangeOf = ({ roles }: Operator) => Effect.orDie(Effect.flatMap(Stream.runHead(Context.get(roles, ProofExchange).changes()), Effect.fromOption))
+export const exchangeOf = ({ roles }: Operator) =>
+  Effect.orDie(Effect.flatMap(Stream.runHead(Context.get(roles, ProofExchange).changes()), Effect.fromOption))
 
 const verificationsOf = ({ prover }: Operator) => Effect.map(Ref.get(prover.verified), ({ length }) => length)
 
@@ -100,9 +108,9 @@ const longestRow = (numbers: ReadonlySet<number>): number => {
 }
 
 /**
- * What must hold whatever a liar did: L1's tip goes on, each node gets the proofs that it does not make, and none keeps what it has
- * not verified. On a machine that is busy, a block may be settled before somebody's proof of it has come to all, and then nobody asks
- * for it any more: so it takes some blocks in a row, not particular ones.
+ * What must hold whatever a liar did: L1's tip goes on, each node gets the proofs that it does not make, and none keeps
+ * what it has not verified. On a machine that is busy, a block may be settled before somebody's proof of it has come to
+ * all, and then nobody asks for it any more: so it takes some blocks in a row, not particular ones.
  */
 export const assertUnharmed = Effect.fnUntraced(function*(...nodes: ReadonlyArray<HonestNode>) {
   const chain = yield* ModelChain
@@ -113,9 +121,16 @@ export const assertUnharmed = Effect.fnUntraced(function*(...nodes: ReadonlyArra
   for (const node of nodes) {
     const settled = Effect.gen(function*() {
       const now = yield* tip
-      return new Set((yield* proofsOf(node)).map(({ statement }) => statement.to.number as number).filter((number) => number > before && number <= now))
+      return new Set(
+        (yield* proofsOf(node)).map(({ statement }) => statement.to.number as number).filter((number) =>
+          number > before && number <= now
+        )
+      )
     })
-    yield* until(`${node.name} has the proofs of ${row} settled blocks in a row`, Effect.map(settled, (numbers) => longestRow(numbers) >= row))
+    yield* until(
+      `${node.name} has the proofs of ${row} settled blocks in a row`,
+      Effect.map(settled, (numbers) => longestRow(numbers) >= row)
+    )
     const verified = new Set(yield* Ref.get(node.prover.verified))
     const unverified = (yield* proofsOf(node)).filter(({ id, statement }) =>
       !verified.has(id) && statement.leaves.some(({ prover }) => prover !== node.account)
@@ -134,7 +149,10 @@ export interface Cost {
   readonly cpuSeconds: number
 }
 
-/** A liar may cost this process so much at most, in seconds of CPU: it is shared with the honest nodes, and with a busy machine. */
+/**
+ * A liar may cost this process so much at most, in seconds of CPU: it is shared with the honest nodes, and with a busy
+ * machine.
+ */
 const mostCpu = 15
 
 const cpuSince = (before: NodeJS.CpuUsage): number => {
@@ -142,19 +160,25 @@ const cpuSince = (before: NodeJS.CpuUsage): number => {
   return (system + user) / 1e6
 }
 
-/** What happens beside liars that break no rule, and what it costs a node: bytes and CPU, those of honest work included. */
-export const costBeside = Effect.fnUntraced(function*<A, E, R>(what: string, victim: HonestNode, work: Effect.Effect<A, E, R>, mostBytes: number) {
-  const cpu = process.cpuUsage()
-  const received = Effect.map(exchangeOf(victim), ({ gossip }) => gossip.counters.bytesReceived)
-  const before = yield* received
-  const done = yield* work
-  const bytes = (yield* received) - before
-  const cpuSeconds = cpuSince(cpu)
-  console.log(`${what}: ${bytes} bytes came in meanwhile, honest ones included; ${cpuSeconds.toFixed(2)} s of CPU in all`)
-  assert.isAtMost(bytes, mostBytes)
-  assert.isBelow(cpuSeconds, mostCpu)
-  return done
-})
+/**
+ * What happens beside liars that break no rule, and what it costs a node: bytes and CPU, those of honest work included.
+ */
+export const costBeside = Effect.fnUntraced(
+  function*<A, E, R>(what: string, victim: HonestNode, work: Effect.Effect<A, E, R>, mostBytes: number) {
+    const cpu = process.cpuUsage()
+    const received = Effect.map(exchangeOf(victim), ({ gossip }) => gossip.counters.bytesReceived)
+    const before = yield* received
+    const done = yield* work
+    const bytes = (yield* received) - before
+    const cpuSeconds = cpuSince(cpu)
+    console.log(
+      `${what}: ${bytes} bytes came in meanwhile, honest ones included; ${cpuSeconds.toFixed(2)} s of CPU in all`
+    )
+    assert.isAtMost(bytes, mostBytes)
+    assert.isBelow(cpuSeconds, mostCpu)
+    return done
+  }
+)
 
 /** Lets a liar go on until a node cuts it off, and says what that cost. */
 export const costUntilCutOff = Effect.fnUntraced(function*<R>(
@@ -172,7 +196,11 @@ export const costUntilCutOff = Effect.fnUntraced(function*<R>(
     until(`${what}: the liar is cut off`, Effect.map(found, (one) => one !== undefined))
   )
   const cutOff = (yield* found)!
-  const cost: Cost = { cutOff, verifications: (yield* verificationsOf(victim)) - verifiedBefore, cpuSeconds: cpuSince(cpu) }
+  const cost: Cost = {
+    cutOff,
+    verifications: (yield* verificationsOf(victim)) - verifiedBefore,
+    cpuSeconds: cpuSince(cpu)
+  }
   console.log(
     `${what}: cut off (${cutOff.reason}) after ${cutOff.bytes} bytes, ${cutOff.judged} messages judged, ${cutOff.rejected} rejected, ` +
       `${cost.verifications} verifications; ${cost.cpuSeconds.toFixed(2)} s of CPU in all`

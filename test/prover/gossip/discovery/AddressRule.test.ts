@@ -8,7 +8,9 @@ const words = (text: string) => text.trim().split(/\s+/)
 
 describe("the addresses that a node dials for a peer", () => {
   it("public ones are allowed, also next to a private range", () => {
-    const open = words("1.2.3.4 9.255.255.255 11.0.0.0 100.128.0.1 172.15.255.255 172.32.0.0 223.1.1.1 2600::1 2a01:4f8::1")
+    const open = words(
+      "1.2.3.4 9.255.255.255 11.0.0.0 100.128.0.1 172.15.255.255 172.32.0.0 223.1.1.1 2600::1 2a01:4f8::1"
+    )
     for (const ip of open) assert.isTrue(mayDial(ip, new Set()), ip)
   })
 
@@ -46,7 +48,8 @@ describe("the addresses that a node dials for a peer", () => {
   })
 
   it("`gossip.announce` takes only what others can dial", () => {
-    const decode = (it: string) => Schema.decodeUnknownSync(GossipConfig)({ listen: ["/ip4/0.0.0.0/tcp/1"], announce: [it] })
+    const decode = (it: string) =>
+      Schema.decodeUnknownSync(GossipConfig)({ listen: ["/ip4/0.0.0.0/tcp/1"], announce: [it] })
     assert.deepStrictEqual(decode("/dns4/a.example/tcp/9000").announce, ["/dns4/a.example/tcp/9000"])
     for (const address of words("/ip4/0.0.0.0/tcp/9000 /ip6/::/tcp/9000 /ip4/1.2.3.4/tcp/0 a.example:9000")) {
       assert.throws(() => decode(address), /an address that others can dial/)

@@ -14,7 +14,12 @@ const start = Effect.fnUntraced(function*(bootstrap: ReadonlyArray<string> = [],
   const clock = yield* Clock.Clock
   const world = { open: [], dialled: [], provers: new Set(), silent: new Set(), down: new Set() }
   const book = new AddressBook((peer) => world.provers.has(peer))
-  const options = { bootstrap: bootstrap.map((it) => multiaddr(it)), outbound: 12, redial: "2 seconds", joinTime: 30_000 }
+  const options = {
+    bootstrap: bootstrap.map((it) => multiaddr(it)),
+    outbound: 12,
+    redial: "2 seconds",
+    joinTime: 30_000
+  }
   const dialer = new Dialer(options, {
     self: "self",
     book,
@@ -100,7 +105,10 @@ describe("a stranger's addresses", () => {
       for (const i of times(200)) name(book.sourceBehind("first"), `stranger${i}`, `/ip4/2.${i}.0.1`)
       for (const i of times(200)) name(book.sourceBehind(`stranger${i % 30}`), `strangerB${i}`, `/ip4/3.${i}.0.1`)
       yield* pass(10)
-      assert.deepStrictEqual([connected("stranger"), book.entries.length], [mostPlaces.ofSource, 1 + mostEntries.ofSource])
+      assert.deepStrictEqual(
+        [connected("stranger"), book.entries.length],
+        [mostPlaces.ofSource, 1 + mostEntries.ofSource]
+      )
       for (const i of times(5)) name("bootstrap", `honest${i}`, `/ip4/4.${i}.0.1`)
       yield* pass(10)
       assert.strictEqual(connected("honest"), 5)
@@ -142,7 +150,8 @@ describe("a stranger's addresses", () => {
       const { book, name } = yield* start()
       name("inbound", "honest", "/ip4/1.1.1.1", 5n)
       name("inbound", "honest", "/ip4/2.2.2.2", 4n)
-      for (const i of times(2_000)) name(i % 2 === 0 ? "inbound" : `source${i % 30}`, `stranger${i}`, `/ip4/3.${i % 250}.0.1`)
+      for (const i of times(2_000))
+        name(i % 2 === 0 ? "inbound" : `source${i % 30}`, `stranger${i}`, `/ip4/3.${i % 250}.0.1`)
       assert.deepStrictEqual(book.get("honest").addresses, ["/ip4/1.1.1.1/tcp/9000"])
     }))
 

@@ -1,5 +1,7 @@
 // @module-tag realtime
-/** Nodes that find each other over real libp2p. Every address is that of a node of the test, on the loopback interface. */
+/**
+ * Nodes that find each other over real libp2p. Every address is that of a node of the test, on the loopback interface.
+ */
 import { assert, describe } from "@effect/vitest"
 import { generateKeyPair } from "@libp2p/crypto/keys"
 import { PeerRecord, RecordEnvelope } from "@libp2p/peer-record"
@@ -68,21 +70,27 @@ const answering = Effect.fnUntraced(function*(answer: object) {
 })
 
 describe("provers find each other", () => {
-  live("when the only bootstrap peer of ten nodes stops, nine keep sharing, and one finds them after a restart", () =>
-    Effect.gen(function*() {
-      const hub = yield* makeNode()
-      const nodes = yield* Effect.replicateEffect(makeNode({ bootstrap: [yield* addressOf(hub.gossip)] }), 9)
-      const [first, ...rest] = nodes
-      yield* until("each knows all", everyNode(nodes, ({ gossip }) => isConnected(gossip, 9)))
-      yield* until("they are stored", Effect.sync(() => rest.every(({ gossip }) => first.disk.text.includes(gossip.self))))
-      yield* hub.stop
-      yield* expectSharing(first, rest)
-      yield* first.stop
-      const restarted = yield* first.start
-      yield* until("it has found the other eight", isConnected(restarted.gossip, 8))
-      yield* expectSharing(restarted, rest)
-      for (const { gossip } of [restarted, ...rest]) assert.strictEqual((yield* statusOf(gossip)).pointsLost, 0)
-    }))
+  live(
+    "when the only bootstrap peer of ten nodes stops, nine keep sharing, and one finds them after a restart",
+    () =>
+      Effect.gen(function*() {
+        const hub = yield* makeNode()
+        const nodes = yield* Effect.replicateEffect(makeNode({ bootstrap: [yield* addressOf(hub.gossip)] }), 9)
+        const [first, ...rest] = nodes
+        yield* until("each knows all", everyNode(nodes, ({ gossip }) => isConnected(gossip, 9)))
+        yield* until(
+          "they are stored",
+          Effect.sync(() => rest.every(({ gossip }) => first.disk.text.includes(gossip.self)))
+        )
+        yield* hub.stop
+        yield* expectSharing(first, rest)
+        yield* first.stop
+        const restarted = yield* first.start
+        yield* until("it has found the other eight", isConnected(restarted.gossip, 8))
+        yield* expectSharing(restarted, rest)
+        for (const { gossip } of [restarted, ...rest]) assert.strictEqual((yield* statusOf(gossip)).pointsLost, 0)
+      })
+  )
 
   live("peers dial the announced address", () =>
     Effect.gen(function*() {
@@ -106,9 +114,17 @@ describe("provers find each other", () => {
       yield* until("it is found", Effect.map(peersOf(node), (peers) => peers.includes(old.id)))
       const connection = old.node.getConnections().find(({ direction }) => direction === "inbound")
       const toOld = (yield* barePeer).node
-      const asked = askForPeers(yield* Effect.promise(() => toOld.dial(old.node.getMultiaddrs())), { version: 1 }, defaultFetchTimes, () => {})
+      const asked = askForPeers(
+        yield* Effect.promise(() => toOld.dial(old.node.getMultiaddrs())),
+        { version: 1 },
+        defaultFetchTimes,
+        () => {}
+      )
       assert.isUndefined((yield* Effect.flip(asked)).fault)
-      assert.deepStrictEqual([`${connection.remotePeer}`, (yield* statusOf(node.gossip)).pointsLost], [node.gossip.self, 0])
+      assert.deepStrictEqual(
+        [`${connection.remotePeer}`, (yield* statusOf(node.gossip)).pointsLost],
+        [node.gossip.self, 0]
+      )
     }))
 
   live("a registered prover takes a stranger's place", () =>
@@ -126,10 +142,13 @@ describe("provers find each other", () => {
     Effect.gen(function*() {
       const victim = (yield* barePeer).node
       const record = new PeerRecord({ peerId: victim.peerId, multiaddrs: victim.getMultiaddrs() })
-      const forged = (yield* Effect.promise(async () => RecordEnvelope.seal(record, await generateKeyPair("Ed25519")))).marshal()
+      const forged = (yield* Effect.promise(async () => RecordEnvelope.seal(record, await generateKeyPair("Ed25519"))))
+        .marshal()
       assert.isUndefined(yield* makeRecordReader()(forged))
       const claim = { ...signerOf(1).claim("mine", 1), peer: "theirs" }
-      const node = yield* makeNode({ bootstrap: [yield* answering({ records: [forged] }), yield* answering({ claims: [claim] })] })
+      const node = yield* makeNode({
+        bootstrap: [yield* answering({ records: [forged] }), yield* answering({ claims: [claim] })]
+      })
       yield* until("both are cut off", Effect.map(statusOf(node.gossip), ({ cutOff }) => cutOff.length === 2))
       assert.deepStrictEqual(victim.getConnections(), [])
     }))
@@ -138,7 +157,8 @@ describe("provers find each other", () => {
     Effect.sync(() => {
       const provers = new ProverPeers(domain)
       provers.isRegistered = () => true
-      for (const [peer, time] of [["old", 1], ["new", 2], ["old", 1]] as const) provers.add(signerOf(1).claim(peer, time))
+      for (const [peer, time] of [["old", 1], ["new", 2], ["old", 1]] as const)
+        provers.add(signerOf(1).claim(peer, time))
       assert.isFalse(provers.add({ ...signerOf(2).claim("stolen", 3), prover: accountOf(1) }))
       assert.deepStrictEqual(["old", "new", "stolen"].map((peer) => provers.has(peer)), [false, true, false])
       provers.isRegistered = () => false

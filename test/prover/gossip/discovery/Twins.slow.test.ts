@@ -17,7 +17,8 @@ const newKey = Effect.promise(() => generateKeyPair("Ed25519"))
 const start = Effect.fnUntraced(function*(options) {
   const scope = yield* Scope.fork(yield* Effect.scope)
   const seen = []
-  const observe = (_, condition) => Effect.sync(() => void (condition?._tag === "PeerKeyShared" && seen.push(condition)))
+  const observe = (_, condition) =>
+    Effect.sync(() => void (condition?._tag === "PeerKeyShared" && seen.push(condition)))
   const gossip = yield* startGossip({ redial: "50 millis", ...options }).pipe(
     Effect.provideService(Alarms, { observe, changes: Stream.empty }),
     Scope.provide(scope)
@@ -54,13 +55,16 @@ describe("a copied peer key", () => {
     }).pipe(Effect.provide(Alarms.layer)))
 
   for (const [how, form] of [["with", (address) => address], ["without", withoutId]]) {
-    live(`is noticed by a copy that has the original as its bootstrap peer, ${how} its peer id`, () =>
-      Effect.gen(function*() {
-        const identity = yield* newKey
-        const original = yield* start({ identity })
-        const copy = yield* start({ identity, bootstrap: [form(original.address)] })
-        yield* until("the copy has seen the original twice", () => copy.seen.length > 1)
-      }))
+    live(
+      `is noticed by a copy that has the original as its bootstrap peer, ${how} its peer id`,
+      () =>
+        Effect.gen(function*() {
+          const identity = yield* newKey
+          const original = yield* start({ identity })
+          const copy = yield* start({ identity, bootstrap: [form(original.address)] })
+          yield* until("the copy has seen the original twice", () => copy.seen.length > 1)
+        })
+    )
   }
 })
 
@@ -78,14 +82,17 @@ describe("a node has no twin", () => {
       assert.deepStrictEqual([before.seen, after.seen], [[], []])
     }))
 
-  live("if a bootstrap address leads back to it, over a connection that was opened earlier", () =>
-    Effect.gen(function*() {
-      const [own, proxy] = yield* freePorts(2)
-      const node = yield* start({ listen: [`/ip4/127.0.0.1/tcp/${own}`], bootstrap: [`/ip4/127.0.0.1/tcp/${proxy}`] })
-      const clients = yield* startEagerProxy(proxy, own)
-      yield* until("the node has dialled the proxy twice", () => clients() >= 2)
-      assert.isEmpty(node.seen)
-    }))
+  live(
+    "if a bootstrap address leads back to it, over a connection that was opened earlier",
+    () =>
+      Effect.gen(function*() {
+        const [own, proxy] = yield* freePorts(2)
+        const node = yield* start({ listen: [`/ip4/127.0.0.1/tcp/${own}`], bootstrap: [`/ip4/127.0.0.1/tcp/${proxy}`] })
+        const clients = yield* startEagerProxy(proxy, own)
+        yield* until("the node has dialled the proxy twice", () => clients() >= 2)
+        assert.isEmpty(node.seen)
+      })
+  )
 
   live("if a peer returns a stamp that the node's key has not signed", () =>
     Effect.gen(function*() {

@@ -97,20 +97,24 @@ describe("OC-1: places for connections that others open", () => {
     )
 
   for (const [sources, each] of [[1, 12], [12, 10]] as const) {
-    live(`OC-1: ${sources * each} silent sockets from ${sources} addresses keep no newcomer out`, () =>
-      Effect.gen(function*() {
-        const node = yield* startGossip()
-        const address = yield* addressOf(node)
-        const { state } = yield* silentSockets(Number(/\/tcp\/(\d+)\//.exec(address)![1]), sources, each)
-        yield* until("they are open", Effect.sync(() => state.opened >= sources * each))
-        yield* Effect.sleep("300 millis")
-        // On a busy machine, a handshake may take so long that its place is taken. Three in a row do not.
-        const connects = Effect.gen(function*() {
-          const { node } = yield* barePeer
-          yield* Effect.retry(Effect.tryPromise(() => node.dial(multiaddr(address))), { times: 2 })
-        })
-        yield* Effect.forEach(Array.from({ length: 5 }), () => connects)
-        yield* until("all newcomers are there", Effect.map(statusOf(node), ({ peers }) => peers.length === 5))
-      }), ["addresses"])
+    live(
+      `OC-1: ${sources * each} silent sockets from ${sources} addresses keep no newcomer out`,
+      () =>
+        Effect.gen(function*() {
+          const node = yield* startGossip()
+          const address = yield* addressOf(node)
+          const { state } = yield* silentSockets(Number(/\/tcp\/(\d+)\//.exec(address)![1]), sources, each)
+          yield* until("they are open", Effect.sync(() => state.opened >= sources * each))
+          yield* Effect.sleep("300 millis")
+          // On a busy machine, a handshake may take so long that its place is taken. Three in a row do not.
+          const connects = Effect.gen(function*() {
+            const { node } = yield* barePeer
+            yield* Effect.retry(Effect.tryPromise(() => node.dial(multiaddr(address))), { times: 2 })
+          })
+          yield* Effect.forEach(Array.from({ length: 5 }), () => connects)
+          yield* until("all newcomers are there", Effect.map(statusOf(node), ({ peers }) => peers.length === 5))
+        }),
+      ["addresses"]
+    )
   }
 })

@@ -28,21 +28,24 @@ const lineTo = Effect.fnUntraced(function*(port: number) {
   return { line, address: `/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}` }
 })
 
-live("a connection lasts while pings wait behind other bytes, and ends when no byte arrives", () =>
-  Effect.gen(function*() {
-    const server = yield* startGossip({ pingInterval })
-    const { seen } = yield* listen(server)
-    const { address, line } = yield* lineTo(endpointOf(yield* addressOf(server)).port)
-    const home = yield* startGossip({ listen: [], bootstrap: [address] })
-    for (const node of [server, home]) yield* until("it is connected", isConnected(node, 1))
-    const { connections } = line
+live(
+  "a connection lasts while pings wait behind other bytes, and ends when no byte arrives",
+  () =>
+    Effect.gen(function*() {
+      const server = yield* startGossip({ pingInterval })
+      const { seen } = yield* listen(server)
+      const { address, line } = yield* lineTo(endpointOf(yield* addressOf(server)).port)
+      const home = yield* startGossip({ listen: [], bootstrap: [address] })
+      for (const node of [server, home]) yield* until("it is connected", isConnected(node, 1))
+      const { connections } = line
 
-    line.bytes = 1_000
-    for (let i = 0; i < 30; i++) yield* home.publish(proofMessage(range(i, i + 1)))
-    yield* until("all have arrived", Effect.map(seen, ({ length }) => length === 30))
-    assert.strictEqual(line.connections, connections)
+      line.bytes = 1_000
+      for (let i = 0; i < 30; i++) yield* home.publish(proofMessage(range(i, i + 1)))
+      yield* until("all have arrived", Effect.map(seen, ({ length }) => length === 30))
+      assert.strictEqual(line.connections, connections)
 
-    line.bytes = 0
-    yield* Effect.replicateEffect(Effect.sleep(pingInterval), 12)
-    assert.isEmpty((yield* statusOf(server)).peers)
-  }))
+      line.bytes = 0
+      yield* Effect.replicateEffect(Effect.sleep(pingInterval), 12)
+      assert.isEmpty((yield* statusOf(server)).peers)
+    })
+)

@@ -37,7 +37,14 @@ it("RW-3: a sole merger's update passes the audit of either revision, whichever 
   const found = { checkpoints: [], baseFee: 0n, unallocated: 10n ** 19n, protocolReserve: 0n }
   const leaves = blocks.map((block) => ({ ...block, proverFees: 10n ** 18n + 7n }))
   const update = { mergers: [account, account, account], statement: { from: { number: 0 }, leaves, to: { number: 4 } } }
-  const facts = { ...found, submitter: account, terms: raceTerms, blocks: leaves, mergers: update.mergers, settledAt: 1n }
+  const facts = {
+    ...found,
+    submitter: account,
+    terms: raceTerms,
+    blocks: leaves,
+    mergers: update.mergers,
+    settledAt: 1n
+  }
   const differences = (assumed, revision, paid = revision) => {
     const credits = updateCredits(parameters, { ...facts, revision: paid })
     const deed = { at: { timestamp: 1n }, update: { ...found, first: 1, holder: null, bounty: 0n }, credits }
@@ -49,13 +56,29 @@ it("RW-3: a sole merger's update passes the audit of either revision, whichever 
 })
 
 it("RW-11: only the rollup's first update may get a smaller refund than the node's clock suggests", () => {
-  const market = { ...rulesOf(parameters), refundMaxBaseFee: 10n, refundUpdateGas: 800, updateBlocks: 8, updateInterval: 60 }
+  const market = {
+    ...rulesOf(parameters),
+    refundMaxBaseFee: 10n,
+    refundUpdateGas: 800,
+    updateBlocks: 8,
+    updateInterval: 60
+  }
   const rules = { account, parameters: { ...parameters, market } }
-  const found = { checkpoints: [], baseFee: 1n, unallocated: 10n ** 19n, protocolReserve: 0n, settlementFund: 10n ** 9n }
+  const found = {
+    checkpoints: [],
+    baseFee: 1n,
+    unallocated: 10n ** 19n,
+    protocolReserve: 0n,
+    settlementFund: 10n ** 9n
+  }
   const audited = (first, updatedAt) => {
     const facts = { ...found, submitter: account, terms: raceTerms, blocks: blocks.slice(first - 1), settledAt: 60n }
     const credits = updateCredits(rules.parameters, { ...facts, mergers: [], updatedAt })
-    const deed = { at: { timestamp: 60n }, update: { ...found, first, holder: null, bounty: 0n, updatedAt: 0n }, credits }
+    const deed = {
+      at: { timestamp: 60n },
+      update: { ...found, first, holder: null, bounty: 0n, updatedAt: 0n },
+      credits
+    }
     return auditDeed(rules, deed, expected.filter(({ kind }) => kind === "leaf"))
   }
   assert.isEmpty([...audited(1, 0n), ...audited(1, 24n), ...audited(2, 0n)])

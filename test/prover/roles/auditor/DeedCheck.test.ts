@@ -10,7 +10,13 @@ import { prover } from "../../../domain/builders.ts"
 const account = prover(1)
 const eth = 10n ** 18n
 const blocks = [1, 2, 3, 4].map((number) => ({ number, prover: account, proverFees: eth }))
-const expected = blocks.map(({ number, proverFees }) => ({ block: number, account, kind: "leaf", amount: 0n, proverFees }))
+const expected = blocks.map(({ number, proverFees }) => ({
+  block: number,
+  account,
+  kind: "leaf",
+  amount: 0n,
+  proverFees
+}))
 const at = (transaction) => ({ block: 9, blockHash: "0x09", timestamp: 1n, transaction })
 
 /** The block before has left 1 ETH. A payment of 2 ETH comes before the update, and one of 5 ETH after it. */
@@ -48,7 +54,8 @@ it.effect("an update that was paid in full costs no request", () =>
 it.effect("a payment earlier in the update's block counts, and a later one does not", () =>
   Effect.gen(function*() {
     assert.deepStrictEqual(yield* audit(3n * eth), { differences: 0, asked: ["events", 8], logged: [] })
-    for (const wrong of [eth, 3n * eth - 1_000n, 3n * eth + 1_000n]) assert.isAbove((yield* audit(wrong)).differences, 0)
+    for (const wrong of [eth, 3n * eth - 1_000n, 3n * eth + 1_000n])
+      assert.isAbove((yield* audit(wrong)).differences, 0)
   }))
 
 it.effect("a crowded block or a pruned state raises no false alarm, and the log says so once", () =>

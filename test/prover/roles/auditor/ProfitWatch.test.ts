@@ -14,10 +14,16 @@ it.effect("a credit does not delay the look for the gas of commands", () =>
     const seen = { own: { claimed: 0n, credited: 1n } }
     const credit = Stream.fromEffect(Effect.delay(Effect.succeed(seen), "4 minutes"))
     yield* watchProfit(() => Effect.void).pipe(
-      Effect.provideService(L1, { nextNonce: Effect.map(Clock.currentTimeMillis, (now) => minutes.push(now / 60_000)) }),
+      Effect.provideService(L1, {
+        nextNonce: Effect.map(Clock.currentTimeMillis, (now) => minutes.push(now / 60_000))
+      }),
       Effect.provideService(RollupView, { present: Effect.succeed(seen), changes: credit }),
       Effect.provideService(Outbox, { changes: Stream.never }),
-      Effect.provideService(Store, { countCredits: () => Effect.void, inFlight: Effect.succeedNone, profitBook: Effect.undefined }),
+      Effect.provideService(Store, {
+        countCredits: () => Effect.void,
+        inFlight: Effect.succeedNone,
+        profitBook: Effect.undefined
+      }),
       Effect.forkChild
     )
     yield* TestClock.adjust("11 minutes")

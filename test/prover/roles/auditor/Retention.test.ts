@@ -9,7 +9,9 @@ import { ref } from "../../../domain/builders.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { assertSound, worldOf } from "../../../laboratory/simulation/world.ts"
 
-/** An L1 that has a block every 12 seconds, as of a block, with updates to blocks of the rollup in blocks of its own. */
+/**
+ * An L1 that has a block every 12 seconds, as of a block, with updates to blocks of the rollup in blocks of its own.
+ */
 const rollup = (block: number, ...updates: ReadonlyArray<readonly [to: number, at: number]>) =>
   ({
     block: { number: block, timestamp: BigInt(12 * block) },
@@ -37,28 +39,46 @@ describe("what can be pruned", () => {
     assert.deepStrictEqual(back.open.map(({ block, to }) => [to, block]), [[8, 1_000], [16, 1_011]] as never)
   })
 
-  virtual("a node keeps no proof of what is settled for good, and knows how many there were", () =>
-    Effect.gen(function*() {
-      const node = yield* makeOperator({ name: "alice", account: simulatedAccount(1), settling: { blocksPerUpdate: 2 } })
-      yield* node.start
-      yield* pass(Duration.hours(2))
-      const proofs = node.store.proofsBeyond(BlockNumber.make(0))
-      assert.strictEqual((yield* proofs).length, 4)
-      yield* pass(Duration.hours(6))
-      assert.deepStrictEqual(yield* proofs, [])
-      assert.strictEqual(yield* node.store.blocksProven(node.account), 4)
-      assert.deepStrictEqual((yield* node.store.earnings(9)).map(({ firstBlock, lastBlock }) => `${firstBlock} to ${lastBlock}`), ["3 to 4", "1 to 2"])
-      yield* assertSound(node)
-    }).pipe(Effect.provide(worldOf("pruned"))))
+  virtual(
+    "a node keeps no proof of what is settled for good, and knows how many there were",
+    () =>
+      Effect.gen(function*() {
+        const node = yield* makeOperator({
+          name: "alice",
+          account: simulatedAccount(1),
+          settling: { blocksPerUpdate: 2 }
+        })
+        yield* node.start
+        yield* pass(Duration.hours(2))
+        const proofs = node.store.proofsBeyond(BlockNumber.make(0))
+        assert.strictEqual((yield* proofs).length, 4)
+        yield* pass(Duration.hours(6))
+        assert.deepStrictEqual(yield* proofs, [])
+        assert.strictEqual(yield* node.store.blocksProven(node.account), 4)
+        assert.deepStrictEqual(
+          (yield* node.store.earnings(9)).map(({ firstBlock, lastBlock }) => `${firstBlock} to ${lastBlock}`),
+          ["3 to 4", "1 to 2"]
+        )
+        yield* assertSound(node)
+      }).pipe(Effect.provide(worldOf("pruned")))
+  )
 
   // No other duration of the protocol lies between the two looks.
   const parameters = new ProtocolParameters({ ...defaultParameters, redundancyWindow: 10 * hour })
 
-  virtual("RW-4: the auditor keeps proofs for the redundancy window, and for no other duration", () =>
-    Effect.gen(function*() {
-      const node = yield* makeOperator({ name: "alice", account: simulatedAccount(1), settling: { blocksPerUpdate: 2, parameters } })
-      yield* node.start
-      const proofsAfter = (hours) => Effect.andThen(pass(Duration.hours(hours)), node.store.proofsBeyond(BlockNumber.make(0)))
-      assert.deepStrictEqual([(yield* proofsAfter(10)).length, (yield* proofsAfter(2)).length], [4, 0])
-    }).pipe(Effect.provide(worldOf("kept", { parameters }))))
+  virtual(
+    "RW-4: the auditor keeps proofs for the redundancy window, and for no other duration",
+    () =>
+      Effect.gen(function*() {
+        const node = yield* makeOperator({
+          name: "alice",
+          account: simulatedAccount(1),
+          settling: { blocksPerUpdate: 2, parameters }
+        })
+        yield* node.start
+        const proofsAfter = (hours) =>
+          Effect.andThen(pass(Duration.hours(hours)), node.store.proofsBeyond(BlockNumber.make(0)))
+        assert.deepStrictEqual([(yield* proofsAfter(10)).length, (yield* proofsAfter(2)).length], [4, 0])
+      }).pipe(Effect.provide(worldOf("kept", { parameters })))
+  )
 })

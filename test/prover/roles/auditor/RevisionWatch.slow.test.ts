@@ -16,7 +16,12 @@ import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { stubOf } from "../../../support/stub.ts"
 import { modelPorts } from "../model.ts"
 
-const ports = Layer.mergeAll(modelPorts, MemoryTransport.layer, Alarms.layer, Layer.succeed(L1PollInterval, "250 millis"))
+const ports = Layer.mergeAll(
+  modelPorts,
+  MemoryTransport.layer,
+  Alarms.layer,
+  Layer.succeed(L1PollInterval, "250 millis")
+)
 const world = Layer.provideMerge(connectRoles, ports)
 
 const causes = Effect.gen(function*() {
@@ -25,7 +30,8 @@ const causes = Effect.gen(function*() {
 })
 
 /** Other rules for the same money: the submission share is called a bonus. */
-const underOtherRules = (event) => event._tag === "Credited" && event.kind === "submission" ? new Credited({ ...event, kind: "bonus" }) : event
+const underOtherRules = (event) =>
+  event._tag === "Credited" && event.kind === "submission" ? new Credited({ ...event, kind: "bonus" }) : event
 
 for (const [revision, alarm] of [[presentRevision, "MoneyDiffers"], [presentRevision + 1, "RevisionUnknown"]]) {
   virtual(`other credits under revision ${revision} raise only ${alarm}`, () =>
@@ -38,18 +44,21 @@ for (const [revision, alarm] of [[presentRevision, "MoneyDiffers"], [presentRevi
     }).pipe(Effect.provide(world)))
 }
 
-virtual("a named successor of an unknown revision raises the alarm before it is installed", () =>
-  Effect.gen(function*() {
-    const l1 = yield* L1
-    const successor = { stateUpdate: prover(0x51), systems: new Map([[1, { bindsMergers: false }]]) }
-    const revision = (which) => Effect.succeed(presentRevision + Number(which === successor.stateUpdate))
-    yield* Effect.provideService(startRoles(), L1, stubOf(l1, { revision }))
-    yield* pass(5)
-    assert.isEmpty(yield* causes)
-    const chain = yield* ModelChain
-    const { timestamp } = yield* l1.latest
-    const naming = { _tag: "NameSuccessor", successor, validUntil: 2n ** 63n, sender: prover(8), at: timestamp + 5n }
-    yield* chain.amend((state) => Result.getOrThrow(step(state, { ...naming, ...signed() })))
-    yield* pass(10)
-    assert.deepInclude(yield* causes, { _tag: "RevisionUnknown", revision: presentRevision + 1, isActive: false })
-  }).pipe(Effect.provide(world)))
+virtual(
+  "a named successor of an unknown revision raises the alarm before it is installed",
+  () =>
+    Effect.gen(function*() {
+      const l1 = yield* L1
+      const successor = { stateUpdate: prover(0x51), systems: new Map([[1, { bindsMergers: false }]]) }
+      const revision = (which) => Effect.succeed(presentRevision + Number(which === successor.stateUpdate))
+      yield* Effect.provideService(startRoles(), L1, stubOf(l1, { revision }))
+      yield* pass(5)
+      assert.isEmpty(yield* causes)
+      const chain = yield* ModelChain
+      const { timestamp } = yield* l1.latest
+      const naming = { _tag: "NameSuccessor", successor, validUntil: 2n ** 63n, sender: prover(8), at: timestamp + 5n }
+      yield* chain.amend((state) => Result.getOrThrow(step(state, { ...naming, ...signed() })))
+      yield* pass(10)
+      assert.deepInclude(yield* causes, { _tag: "RevisionUnknown", revision: presentRevision + 1, isActive: false })
+    }).pipe(Effect.provide(world))
+)

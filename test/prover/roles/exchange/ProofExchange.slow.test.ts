@@ -78,13 +78,19 @@ const viewOf = ({ roles }: Pick<Operator, "roles">) =>
   Effect.orDie(Effect.flatMap(Stream.runHead(Context.get(roles, ProofExchange).changes()), Effect.fromOption))
 
 const blocksOf = ({ store }: Pick<Operator, "store">) =>
-  Effect.map(store.proofsBeyond(BlockNumber.make(0)), (proofs) => [...new Set(proofs.map(({ statement }) => statement.to.number as number))])
+  Effect.map(
+    store.proofsBeyond(BlockNumber.make(0)),
+    (proofs) => [...new Set(proofs.map(({ statement }) => statement.to.number as number))]
+  )
 
 /** The honest rule: nobody keeps what it has not verified, unless it made it. */
 const assertVerified = Effect.fnUntraced(function*({ account, prover, store }: Operator) {
   const verified = new Set(yield* Ref.get(prover.verified))
   for (const { id, statement } of yield* store.proofsBeyond(BlockNumber.make(0))) {
-    assert.isTrue(verified.has(id) || statement.leaves.every((leaf) => leaf.prover === account), `block ${statement.to.number}`)
+    assert.isTrue(
+      verified.has(id) || statement.leaves.every((leaf) => leaf.prover === account),
+      `block ${statement.to.number}`
+    )
   }
 })
 
@@ -125,21 +131,24 @@ describe("OC-1: nodes that exchange proofs", () => {
       assert.deepStrictEqual(yield* blocksOf(late), yield* blocksOf(prover))
     }).pipe(Effect.provide(world())))
 
-  virtual("OC-1: a node whose disk is full blames none of its peers, and catches up when there is room again", () =>
-    Effect.gen(function*() {
-      const prover = yield* start(1, fast)
-      const reader = yield* start(2, slow)
-      yield* pass(30)
-      const { putProof } = reader.store
-      Object.assign(reader.store, { putProof: () => Effect.die(new Error("database or disk is full")) })
-      yield* pass(120)
-      assert.isBelow((yield* blocksOf(reader)).length, (yield* blocksOf(prover)).length - 5)
-      Object.assign(reader.store, { putProof })
-      yield* pass(70)
-      const { gossip } = yield* viewOf(reader)
-      assert.deepStrictEqual([gossip.counters.rejected, gossip.cutOff], [0, []])
-      assert.deepStrictEqual((yield* blocksOf(reader)).slice(0, 15), (yield* blocksOf(prover)).slice(0, 15))
-    }).pipe(Effect.provide(world())))
+  virtual(
+    "OC-1: a node whose disk is full blames none of its peers, and catches up when there is room again",
+    () =>
+      Effect.gen(function*() {
+        const prover = yield* start(1, fast)
+        const reader = yield* start(2, slow)
+        yield* pass(30)
+        const { putProof } = reader.store
+        Object.assign(reader.store, { putProof: () => Effect.die(new Error("database or disk is full")) })
+        yield* pass(120)
+        assert.isBelow((yield* blocksOf(reader)).length, (yield* blocksOf(prover)).length - 5)
+        Object.assign(reader.store, { putProof })
+        yield* pass(70)
+        const { gossip } = yield* viewOf(reader)
+        assert.deepStrictEqual([gossip.counters.rejected, gossip.cutOff], [0, []])
+        assert.deepStrictEqual((yield* blocksOf(reader)).slice(0, 15), (yield* blocksOf(prover)).slice(0, 15))
+      }).pipe(Effect.provide(world()))
+  )
 
   virtual("OC-5: what gossip loses is found by asking", () =>
     Effect.gen(function*() {
@@ -165,7 +174,10 @@ describe("OC-1: nodes that exchange proofs", () => {
       const proofs = (yield* blocksOf(reader)).length
       assert.isAtLeast(accepted, proofs + 5, "hints of what is begun, and that it is still so")
       assert.strictEqual(gossip.counters.useless, 0, "a node that is not registered gives no hints")
-      assert.strictEqual((yield* viewOf(prover)).gossip.cutOff.length + (yield* viewOf(stranger)).gossip.cutOff.length, 0)
+      assert.strictEqual(
+        (yield* viewOf(prover)).gossip.cutOff.length + (yield* viewOf(stranger)).gossip.cutOff.length,
+        0
+      )
     }).pipe(Effect.provide(world())))
 
   virtual("a node without gossip lists the registered provers", () =>
@@ -176,40 +188,65 @@ describe("OC-1: nodes that exchange proofs", () => {
       assert.deepStrictEqual((yield* viewOf(operator)).registered, accounts.slice(0, 2))
     }).pipe(Effect.provide(world())))
 
-  virtual("OC-3: two that hear each other's hints share the work, and prove hardly anything twice", () =>
-    Effect.gen(function*() {
-      const both = [yield* start(1, Duration.seconds(15), "rendezvous"), yield* start(2, Duration.seconds(15), "rendezvous")]
-      yield* pass(400)
-      const blocks = new Set(yield* blocksOf(both[0]!))
-      assert.isAtLeast(blocks.size, 35)
-      // Whoever has nothing to do may begin what is another's, and stops as soon as it hears that it is being done.
-      const finished = yield* Effect.forEach(
-        both,
-        ({ prover }) => Effect.zipWith(Ref.get(prover.begun), Ref.get(prover.interrupted), (begun, interrupted) => begun.length - interrupted.length)
-      )
-      assert.isAtMost(finished[0]! + finished[1]!, 1.1 * blocks.size + 2)
-      for (const each of finished) assert.isAtLeast(each / blocks.size, 0.25)
-    }).pipe(Effect.provide(world())))
+  virtual(
+    "OC-3: two that hear each other's hints share the work, and prove hardly anything twice",
+    () =>
+      Effect.gen(function*() {
+        const both = [
+          yield* start(1, Duration.seconds(15), "rendezvous"),
+          yield* start(2, Duration.seconds(15), "rendezvous")
+        ]
+        yield* pass(400)
+        const blocks = new Set(yield* blocksOf(both[0]!))
+        assert.isAtLeast(blocks.size, 35)
+        // Whoever has nothing to do may begin what is another's, and stops as soon as it hears that it is being done.
+        const finished = yield* Effect.forEach(
+          both,
+          ({ prover }) =>
+            Effect.zipWith(
+              Ref.get(prover.begun),
+              Ref.get(prover.interrupted),
+              (begun, interrupted) => begun.length - interrupted.length
+            )
+        )
+        assert.isAtMost(finished[0]! + finished[1]!, 1.1 * blocks.size + 2)
+        for (const each of finished) assert.isAtLeast(each / blocks.size, 0.25)
+      }).pipe(Effect.provide(world()))
+  )
 
-  virtual("OC-3: provers whose clocks differ hear each other, and blame nobody for it; who is an hour off is told so", () =>
-    Effect.gen(function*() {
-      const errors = [0, 25, 50].map(Duration.seconds)
-      const nodes = yield* Effect.forEach(errors, (error, i) => start(i + 1, slow, "rendezvous", error))
-      const late = yield* start(4, slow, "rendezvous", Duration.hours(1))
-      yield* pass(100)
-      const alarmsOf = ({ alarms }: Operator) =>
-        Effect.map(Stream.runHead(alarms.changes), (all) => Option.getOrThrow(all).map(({ cause }) => cause).filter(({ _tag }) => _tag === "ClockOff"))
-      for (const node of [...nodes, late]) {
-        const { gossip } = yield* viewOf(node)
-        assert.deepStrictEqual([gossip.counters.useless, gossip.counters.rejected, gossip.cutOff], [0, 0, []], node.name)
-      }
-      for (const node of nodes) {
-        const heard = yield* Stream.runHead(Context.get(node.roles, TreePlanner).changes())
-        assert.sameMembers(Option.getOrThrow(heard).provers.map(({ prover }) => prover), accounts.slice(0, 3), node.name)
-        assert.deepStrictEqual(yield* alarmsOf(node), [], node.name)
-      }
-      assert.deepStrictEqual(yield* alarmsOf(late), [{ _tag: "ClockOff", behind: -3_600 }])
-    }).pipe(Effect.provide(world({}, 4))))
+  virtual(
+    "OC-3: provers whose clocks differ hear each other, and blame nobody for it; who is an hour off is told so",
+    () =>
+      Effect.gen(function*() {
+        const errors = [0, 25, 50].map(Duration.seconds)
+        const nodes = yield* Effect.forEach(errors, (error, i) => start(i + 1, slow, "rendezvous", error))
+        const late = yield* start(4, slow, "rendezvous", Duration.hours(1))
+        yield* pass(100)
+        const alarmsOf = ({ alarms }: Operator) =>
+          Effect.map(
+            Stream.runHead(alarms.changes),
+            (all) => Option.getOrThrow(all).map(({ cause }) => cause).filter(({ _tag }) => _tag === "ClockOff")
+          )
+        for (const node of [...nodes, late]) {
+          const { gossip } = yield* viewOf(node)
+          assert.deepStrictEqual(
+            [gossip.counters.useless, gossip.counters.rejected, gossip.cutOff],
+            [0, 0, []],
+            node.name
+          )
+        }
+        for (const node of nodes) {
+          const heard = yield* Stream.runHead(Context.get(node.roles, TreePlanner).changes())
+          assert.sameMembers(
+            Option.getOrThrow(heard).provers.map(({ prover }) => prover),
+            accounts.slice(0, 3),
+            node.name
+          )
+          assert.deepStrictEqual(yield* alarmsOf(node), [], node.name)
+        }
+        assert.deepStrictEqual(yield* alarmsOf(late), [{ _tag: "ClockOff", behind: -3_600 }])
+      }).pipe(Effect.provide(world({}, 4)))
+  )
 
   /** A node that proves, one that hardly does, a proof that both have, and a stranger's voice among them. */
   const proverAndReader = Effect.gen(function*() {
@@ -247,7 +284,8 @@ describe("OC-1: nodes that exchange proofs", () => {
     Effect.gen(function*() {
       const { proof, reader, shout } = yield* proverAndReader
       const before = (yield* Ref.get(reader.prover.verified)).length
-      for (let bit = 0; bit < 200; bit++) yield* shout("liar", messageCodec.encode(proofMessage(withBytes(proof, flipBit(proof.bytes, bit)))))
+      for (let bit = 0; bit < 200; bit++)
+        yield* shout("liar", messageCodec.encode(proofMessage(withBytes(proof, flipBit(proof.bytes, bit)))))
       yield* pass(5)
       assert.strictEqual((yield* Ref.get(reader.prover.verified)).length, before)
       const { gossip } = yield* viewOf(reader)
@@ -255,21 +293,28 @@ describe("OC-1: nodes that exchange proofs", () => {
       assert.deepStrictEqual(gossip.cutOff.map(({ id }) => id as string), ["liar"])
     }).pipe(Effect.provide(world())))
 
-  virtual("OC-1: who passes on one version of each proof is not blamed, though an attacker's version of it came first", () =>
-    Effect.gen(function*() {
-      const { reader, shout } = yield* proverAndReader
-      const known = yield* reader.store.proofsBeyond(BlockNumber.make(0))
-      assert.isAtLeast(known.length, 4)
-      for (const proof of known) yield* shout("honest", messageCodec.encode(proofMessage(withBytes(proof, flipBit(proof.bytes, 1)))))
-      yield* pass(5)
-      assert.strictEqual((yield* viewOf(reader)).gossip.counters.useless, 0)
-    }).pipe(Effect.provide(world())))
+  virtual(
+    "OC-1: who passes on one version of each proof is not blamed, though an attacker's version of it came first",
+    () =>
+      Effect.gen(function*() {
+        const { reader, shout } = yield* proverAndReader
+        const known = yield* reader.store.proofsBeyond(BlockNumber.make(0))
+        assert.isAtLeast(known.length, 4)
+        for (const proof of known)
+          yield* shout("honest", messageCodec.encode(proofMessage(withBytes(proof, flipBit(proof.bytes, 1)))))
+        yield* pass(5)
+        assert.strictEqual((yield* viewOf(reader)).gossip.counters.useless, 0)
+      }).pipe(Effect.provide(world()))
+  )
 })
 
 describe("OC-1: a node that lags blames no peer", () => {
   const standingOf = (node) => Effect.map(viewOf(node), ({ gossip }) => [gossip.pointsLost, gossip.cutOff])
   const heardBy = ({ roles }) =>
-    Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), (view) => Option.getOrThrow(view).provers.map(({ prover }) => prover))
+    Effect.map(
+      Stream.runHead(Context.get(roles, TreePlanner).changes()),
+      (view) => Option.getOrThrow(view).provers.map(({ prover }) => prover)
+    )
 
   virtual("while it reads L1 for the first time", () =>
     Effect.gen(function*() {
@@ -290,7 +335,9 @@ describe("OC-1: a node that lags blames no peer", () => {
       yield* pass(10)
       yield* Ref.set(reader.line.cut, true)
       const block = { timestamp: 0n, baseFee: 0n }
-      yield* (yield* ModelChain).amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, accounts[1], block, () => false)))
+      yield* (yield* ModelChain).amend((state) =>
+        Result.getOrThrow(execute(state, { kind: "join" }, accounts[1], block, () => false))
+      )
       yield* start(2, slow)
       yield* pass(1_200)
       assert.deepStrictEqual(yield* heardBy(reader), accounts.slice(0, 1), "the hints do not count yet")

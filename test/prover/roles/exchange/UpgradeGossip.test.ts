@@ -67,5 +67,8 @@ describe("ST-10: a proof of other keys", () => {
       [[9_000, 900, { predecessors: 0, successor: null }]],
       ["reject"]
     ]
-  ])("%s", ([, steps, expected]) => Effect.map(verdictsOf(steps), (verdicts) => assert.deepStrictEqual(verdicts, expected)))
+  ])(
+    "%s",
+    ([, steps, expected]) => Effect.map(verdictsOf(steps), (verdicts) => assert.deepStrictEqual(verdicts, expected))
+  )
 })

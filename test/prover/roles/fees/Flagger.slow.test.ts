@@ -1,6 +1,6 @@
 /**
- * Flags under a virtual clock: when one is sent, that an epoch has one of this node at most, and that it and the settler's updates
- * never go beside each other.
+ * Flags under a virtual clock: when one is sent, that an epoch has one of this node at most, and that it and the
+ * settler's updates never go beside each other.
  */
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Stream } from "effect"
@@ -28,7 +28,10 @@ const flags: FlagOptions = {
 }
 
 const worldWith = (flagging: Partial<FlagOptions>, settling: Partial<SettlerOptions> = {}) => {
-  const options = Layer.effect(FeeOptions, Effect.map(FeeOptions, (given) => ({ ...given, flagging: { ...flags, ...flagging } })))
+  const options = Layer.effect(
+    FeeOptions,
+    Effect.map(FeeOptions, (given) => ({ ...given, flagging: { ...flags, ...flagging } }))
+  )
   return connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
     Layer.provideMerge(options, modelPorts),
     MemoryTransport.layer,
@@ -43,19 +46,30 @@ const until = untilWith({ every: pass("250 millis"), within: "2 minutes" })
 
 const onL1 = <Tag extends "Flagged" | "StateUpdated">(tag: Tag) =>
   Effect.flatMap(Knobs, ({ events }) => Effect.map(events, (all) => all.filter((event) => event._tag === tag)))
-const flagged = Effect.map(onL1("Flagged"), (all) => all.map((event) => event._tag === "Flagged" ? Number(event.epoch) : -1))
-const settledTo = Effect.map(onL1("StateUpdated"), (all) => all.map((event) => event._tag === "StateUpdated" ? Number(event.to.number) : -1))
+const flagged = Effect.map(
+  onL1("Flagged"),
+  (all) => all.map((event) => event._tag === "Flagged" ? Number(event.epoch) : -1)
+)
+const settledTo = Effect.map(
+  onL1("StateUpdated"),
+  (all) => all.map((event) => event._tag === "StateUpdated" ? Number(event.to.number) : -1)
+)
 const flagging = Effect.flatMap(FeeController, (fees) => Effect.map(now(fees.changes()), ({ flagging }) => flagging))
 const active = Effect.flatMap(Knobs, ({ standing }) => standing(1_000_000n, 3))
 const epoch = Effect.flatMap(L1, ({ signal }) => Effect.map(signal, ({ epoch }) => epoch))
-const flagIn = (epoch: bigint) => Effect.flatMap(Effect.all([L1, Store]), ([{ feeSignal }, store]) => store.outgoing("flag", `${feeSignal}/${epoch}`))
+const flagIn = (epoch: bigint) =>
+  Effect.flatMap(Effect.all([L1, Store]), ([{ feeSignal }, store]) => store.outgoing("flag", `${feeSignal}/${epoch}`))
 const theFlag = Effect.flatMap(epoch, flagIn)
 const distinctSent = Effect.flatMap(Knobs, ({ sent }) => Effect.map(Ref.get(sent), (all) => [...new Set(all)]))
 
 /** No nonce is ever used for two things: whatever L1 has of this node came in the order in which it was signed. */
 const assertNothingBesides = Effect.gen(function*() {
   const events = yield* (yield* Knobs).events
-  const transactions = [...new Set(events.flatMap((event) => event._tag === "Flagged" || event._tag === "StateUpdated" ? [event.at.transaction] : []))]
+  const transactions = [
+    ...new Set(
+      events.flatMap((event) => event._tag === "Flagged" || event._tag === "StateUpdated" ? [event.at.transaction] : [])
+    )
+  ]
   assert.strictEqual(transactions.length, yield* (yield* L1).nextNonce)
 })
 
@@ -87,7 +101,10 @@ describe("FM-3: flagging by policy", () => {
       yield* active
       yield* Ref.set((yield* Knobs).gasPrice, 11n * gwei)
       yield* pass(60)
-      assertDoing(yield* flagging, { _tag: "Held", hold: { _tag: "GasTooDear", price: 11n * gwei, bound: { _tag: "StopLoss", price: 10n * gwei } } })
+      assertDoing(yield* flagging, {
+        _tag: "Held",
+        hold: { _tag: "GasTooDear", price: 11n * gwei, bound: { _tag: "StopLoss", price: 10n * gwei } }
+      })
       assert.deepStrictEqual(yield* distinctSent, [])
     }).pipe(Effect.provide(world)))
 })
@@ -120,10 +137,17 @@ describe("ND-3: a flag and the settler share one account", () => {
       const { holdBack } = yield* Knobs
       yield* startRoles()
       yield* Ref.set(holdBack, true)
-      yield* until("an update is stored", Effect.map(Effect.flatMap(Store, (store) => store.allOutgoing), (all) => all.length > 0))
+      yield* until(
+        "an update is stored",
+        Effect.map(Effect.flatMap(Store, (store) => store.allOutgoing), (all) => all.length > 0)
+      )
       yield* active
       yield* pass(20)
-      assertDoing(yield* flagging, { _tag: "Held", subject: "the price vote of period 0", hold: { _tag: "AnotherFirst", subject: "the update to block 3" } })
+      assertDoing(yield* flagging, {
+        _tag: "Held",
+        subject: "the price vote of period 0",
+        hold: { _tag: "AnotherFirst", subject: "the update to block 3" }
+      })
       assert.isTrue(Option.isNone(yield* theFlag))
       yield* Ref.set(holdBack, false)
       yield* until("the flag", Effect.map(flagged, (all) => all.length > 0))

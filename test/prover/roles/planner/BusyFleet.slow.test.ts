@@ -1,4 +1,7 @@
-/** RW-4: redundant proofs beside new blocks, among three equal whole nodes in the open race. A block comes every 12 seconds. */
+/**
+ * RW-4: redundant proofs beside new blocks, among three equal whole nodes in the open race. A block comes every 12
+ * seconds.
+ */
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 import { TestClock } from "effect/testing"
@@ -32,12 +35,16 @@ const play = ({ pace, redundancy = true, workers }) =>
     return { waited: waits.reduce((sum, wait) => sum + wait), credits }
   }).pipe(Effect.provide(TestRollup.layer({ rollup })), Effect.provide(TestClock.layer(), { local: true }))
 
-it.effect.each([1, 4])("at 89 %% load, they hardly delay settlement, with %i workers each", (workers) =>
-  Effect.gen(function*() {
-    const usual = yield* play({ pace: 32, workers })
-    const without = yield* play({ pace: 32, workers, redundancy: false })
-    assert.isAtMost(usual.waited / without.waited, 1.25)
-  }), 600_000)
+it.effect.each([1, 4])(
+  "at 89 %% load, they hardly delay settlement, with %i workers each",
+  (workers) =>
+    Effect.gen(function*() {
+      const usual = yield* play({ pace: 32, workers })
+      const without = yield* play({ pace: 32, workers, redundancy: false })
+      assert.isAtMost(usual.waited / without.waited, 1.25)
+    }),
+  600_000
+)
 
 it.effect("a fleet with spare workers makes them while blocks keep coming", () =>
   Effect.gen(function*() {

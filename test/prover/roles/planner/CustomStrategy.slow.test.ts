@@ -6,7 +6,8 @@ import { TestRollup } from "../../../../src/testing/index.ts"
 
 const recommended = (jobs) => jobs.filter(({ isRecommended }) => isRecommended)
 
-const story = (name, options, steps) => it.effect(name, () => Effect.provide(Effect.flatMap(TestRollup, Effect.fnUntraced(steps)), TestRollup.layer(options)))
+const story = (name, options, steps) =>
+  it.effect(name, () => Effect.provide(Effect.flatMap(TestRollup, Effect.fnUntraced(steps)), TestRollup.layer(options)))
 
 const codesOf = (prover) => Effect.map(prover.alarms, (alarms) => alarms.map(({ code }) => code))
 
@@ -24,16 +25,25 @@ const outcomeOf = (seed, options) =>
     yield* TestClock.adjust("5 minutes")
     assert.strictEqual(yield* rollup.tip, 20)
     return { updates: yield* rollup.updates, credits: yield* Effect.forEach([alice, bob, carol], rollup.creditOf) }
-  }).pipe(Effect.provide(TestRollup.layer({ seed, mergeTime: "7 seconds" })), Effect.provide(TestClock.layer(), { local: true }))
+  }).pipe(
+    Effect.provide(TestRollup.layer({ seed, mergeTime: "7 seconds" })),
+    Effect.provide(TestClock.layer(), { local: true })
+  )
 
-it.effect.each(["1", "2", "3", "4", "5"])("a function that returns the recommended jobs changes nothing, with the seed %s", (seed) =>
-  Effect.gen(function*() {
-    assert.deepStrictEqual(yield* outcomeOf(seed, { strategy: recommended }), yield* outcomeOf(seed, {}))
-  }))
+it.effect.each(["1", "2", "3", "4", "5"])(
+  "a function that returns the recommended jobs changes nothing, with the seed %s",
+  (seed) =>
+    Effect.gen(function*() {
+      assert.deepStrictEqual(yield* outcomeOf(seed, { strategy: recommended }), yield* outcomeOf(seed, {}))
+    })
+)
 
 story("the function sees gas, pay and claims, and the status shows it", {}, function*(rollup) {
   const offers = []
-  const alice = yield* rollup.startProver("alice", { strategy: (jobs) => (offers.push(...jobs), []), settling: { redundancy: false } })
+  const alice = yield* rollup.startProver("alice", {
+    strategy: (jobs) => (offers.push(...jobs), []),
+    settling: { redundancy: false }
+  })
   const bob = yield* rollup.startProver("bob")
   // Alice believes Bob's hints once she has seen him register.
   yield* TestClock.adjust("30 seconds")
@@ -42,7 +52,9 @@ story("the function sees gas, pay and claims, and the status shows it", {}, func
 
   assert.strictEqual(yield* rollup.tip, 4)
   assert.strictEqual((yield* rollup.creditOf(alice)).leaf, 0n)
-  const claimed = [1, 2, 3, 4].map((block) => offers.find(({ claimedBy, to }) => to === block && claimedBy.includes(bob.account)))
+  const claimed = [1, 2, 3, 4].map((block) =>
+    offers.find(({ claimedBy, to }) => to === block && claimedBy.includes(bob.account))
+  )
   assert.deepInclude(claimed[0], { kind: "block", from: 0, proverGas: 300_000n })
   // The submitter's gas refund costs the blocks' provers about a hundredth.
   const expected = claimed.reduce((sum, { pay }) => sum + pay, 0n)
@@ -52,7 +64,9 @@ story("the function sees gas, pay and claims, and the status shows it", {}, func
 })
 
 story("a job that is taken against a claim does not yield to that peer", {}, function*(rollup) {
-  const alice = yield* rollup.startProver("alice", { strategy: (jobs) => jobs.filter(({ claimedBy }) => claimedBy.length > 0) })
+  const alice = yield* rollup.startProver("alice", {
+    strategy: (jobs) => jobs.filter(({ claimedBy }) => claimedBy.length > 0)
+  })
   yield* rollup.startProver("bob", { provingTime: "1 minute" })
   yield* rollup.makeBlocks(1)
   for (let second = 0; (yield* alice.status).chain.provenTo.number === 0; second++) {
@@ -62,7 +76,10 @@ story("a job that is taken against a claim does not yield to that peer", {}, fun
 })
 
 story("the function is not offered a block below the reservation price", {}, function*(rollup) {
-  const alice = yield* rollup.startProver("alice", { strategy: () => assert.fail("it was asked"), work: { reservationPrice: "1 ETH" } })
+  const alice = yield* rollup.startProver("alice", {
+    strategy: () => assert.fail("it was asked"),
+    work: { reservationPrice: "1 ETH" }
+  })
   yield* rollup.makeBlocks(4)
   yield* TestClock.adjust("1 minute")
   assert.match((yield* alice.status).work.idle, /reservation price/)
@@ -81,15 +98,19 @@ story("after an empty answer, the node asks again without any news", {}, functio
   assert.strictEqual((yield* alice.status).chain.provenTo.number, 1)
 })
 
-story("led runs bypass the function", { rollup: { market: { highestBaseFee: "100 gwei", ledRuns: true } } }, function*(rollup) {
-  const alice = yield* rollup.startProver("alice", { strategy: () => [] })
-  // The node books its run first.
-  yield* TestClock.adjust("2 minutes")
-  yield* rollup.makeBlocks(4)
-  yield* TestClock.adjust("5 minutes")
-  assert.strictEqual(yield* rollup.tip, 4)
-  assert.isTrue((yield* rollup.creditOf(alice)).leaf > 0n)
-})
+story(
+  "led runs bypass the function",
+  { rollup: { market: { highestBaseFee: "100 gwei", ledRuns: true } } },
+  function*(rollup) {
+    const alice = yield* rollup.startProver("alice", { strategy: () => [] })
+    // The node books its run first.
+    yield* TestClock.adjust("2 minutes")
+    yield* rollup.makeBlocks(4)
+    yield* TestClock.adjust("5 minutes")
+    assert.strictEqual(yield* rollup.tip, 4)
+    assert.isTrue((yield* rollup.creditOf(alice)).leaf > 0n)
+  }
+)
 
 story("a node whose function refuses everything still makes its redundant proofs", {}, function*(rollup) {
   const alice = yield* rollup.startProver("alice", { strategy: () => [], settling: { when: "turns" } })
@@ -105,7 +126,10 @@ const faulty = {
   "throws something that is no error": [() => {
     throw Object.assign(Object.create(null), { why: "no price feed" })
   }, /no price feed/],
-  "returns a job that was not offered": [([job]) => [job, { ...job, from: 98, to: 99 }], /not offered: block from 98 to 99/],
+  "returns a job that was not offered": [
+    ([job]) => [job, { ...job, from: 98, to: 99 }],
+    /not offered: block from 98 to 99/
+  ],
   "returns a promise that fails": [async () => assert.fail("late"), /returned a promise/],
   "returns nothing": [() => {}, /no array of jobs/]
 }
@@ -158,15 +182,22 @@ story("a prover's busy time follows a proving time that depends on the gas", {},
   assert.strictEqual(Duration.toSeconds(yield* alice.busyTime), 3 * 10 + 50)
 })
 
-story("a proving time that is no duration for some gas is refused, and the error names that gas", {}, function*(rollup) {
-  const mistakes = [() => "soon", () => NaN, (gas) => gas / 30_000n, (gas) => Number(gas) - 50_000]
-  for (const [place, provingTime] of mistakes.entries()) {
-    const refused = yield* Effect.flip(rollup.startProver(`bob-${place}`, { provingTime }))
-    assert.match(refused.message, /`provingTime\(1n\)`: give a duration/)
-  }
+story(
+  "a proving time that is no duration for some gas is refused, and the error names that gas",
+  {},
+  function*(rollup) {
+    const mistakes = [() => "soon", () => NaN, (gas) => gas / 30_000n, (gas) => Number(gas) - 50_000]
+    for (const [place, provingTime] of mistakes.entries()) {
+      const refused = yield* Effect.flip(rollup.startProver(`bob-${place}`, { provingTime }))
+      assert.match(refused.message, /`provingTime\(1n\)`: give a duration/)
+    }
 
-  const alice = yield* rollup.startProver("alice", { provingTime: (gas) => gas > 1n ? "soon" : 0 })
-  yield* rollup.makeBlocks(1, { proverGas: 500_000n })
-  yield* TestClock.adjust("3 minutes")
-  assert.match((yield* alice.alarms).map(({ message }) => message).join(), /`provingTime\(500000n\)`: give a duration/)
-})
+    const alice = yield* rollup.startProver("alice", { provingTime: (gas) => gas > 1n ? "soon" : 0 })
+    yield* rollup.makeBlocks(1, { proverGas: 500_000n })
+    yield* TestClock.adjust("3 minutes")
+    assert.match(
+      (yield* alice.alarms).map(({ message }) => message).join(),
+      /`provingTime\(500000n\)`: give a duration/
+    )
+  }
+)

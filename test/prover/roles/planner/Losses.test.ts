@@ -17,7 +17,12 @@ const pay = gas * price.floor * 6n / 10n
 
 const story = (name, steps, provers = 1) => {
   const ledger = { blockTime: Duration.seconds(1), checkpointInterval: 6, length: 6, price, demand: () => gas }
-  const world = worldOf(name, { provers: accounts.slice(0, provers), endowment: 0n, ledger, chain: { gasPrice: 1_000n } })
+  const world = worldOf(name, {
+    provers: accounts.slice(0, provers),
+    endowment: 0n,
+    ledger,
+    chain: { gasPrice: 1_000n }
+  })
   virtual(name, () => Effect.provide(Effect.scoped(Effect.gen(steps)), Layer.merge(world, layerNetwork())))
 }
 
@@ -35,7 +40,8 @@ const raiseTo = (multiplier) =>
     }))
   )
 
-const leftTo = ({ roles }) => Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), ({ value }) => value.lossAllowance.left)
+const leftTo = ({ roles }) =>
+  Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), ({ value }) => value.lossAllowance.left)
 
 const boughtBy = ({ service }) => service.sold.flatMap(({ block }) => block ?? []).toSorted()
 
@@ -81,7 +87,10 @@ story("OC-8: orders at a loss that give no proof draw on the allowance, too", fu
 story("OC-3: a block whose proof has failed draws nothing more after a restart", function*() {
   const planning = { reservationPrice: Effect.succeed(2n * pay / gas), lossAllowance: () => 9n * pay }
   const proveBlock = () => new ProvingFailed({ subject: "block", reason: "a broken prover", retry: false })
-  const node = yield* startRival(0, [2, 6], { ...consenting(planning), programs: (model) => ({ ...model, proveBlock }) })
+  const node = yield* startRival(0, [2, 6], {
+    ...consenting(planning),
+    programs: (model) => ({ ...model, proveBlock })
+  })
   yield* pass(10)
   yield* raiseTo(3_000_000n)
   yield* pass(10)
@@ -96,7 +105,10 @@ for (const [seconds, orders] of [[120, 0], [9_000, 1]]) {
     const blockTime = ({ header }) => Duration.seconds(header.number === 3 ? seconds : 5)
     yield* startRival(1, [1, 1], { ...consenting(), proofs: { blockTime, jitter: 0 } })
     yield* pass(3)
-    const buyer = yield* startBuyer([10, 6], { ...consenting(), prices: { 3: 2n * pay, merge: gwei, submission: gwei } })
+    const buyer = yield* startBuyer([10, 6], {
+      ...consenting(),
+      prices: { 3: 2n * pay, merge: gwei, submission: gwei }
+    })
     yield* pass(240)
     expect(boughtBy(buyer).filter((block) => block === 3)).toHaveLength(orders)
   }, 2)

@@ -25,7 +25,9 @@ const pickTree = (block: number, tree: Tree | undefined) => {
 
 const pickedTree = computed(() => {
   const pick = picked.value
-  return pick === undefined || pick.height === 0 || scene.value === undefined ? undefined : treesOver(scene.value, pick.block)[pick.height - 1]
+  return pick === undefined || pick.height === 0 || scene.value === undefined
+    ? undefined
+    : treesOver(scene.value, pick.block)[pick.height - 1]
 })
 
 const useForest = () => {

@@ -19,7 +19,10 @@ export const verdict = computed((): Verdict => {
 })
 
 /** How far the rollup has come. It claims only what the node can know. */
-const progressOf = (now: State["node"], { head, provenTo, settledHeight, tip }: NonNullable<State["chain"]>): string => {
+const progressOf = (
+  now: State["node"],
+  { head, provenTo, settledHeight, tip }: NonNullable<State["chain"]>
+): string => {
   const { Many, One, one } = unit.value
   const seen = head.number > tip.number || (head.number === tip.number && tip.number > 0)
   const newest = lacksLedger(now)
@@ -27,7 +30,9 @@ const progressOf = (now: State["node"], { head, provenTo, settledHeight, tip }: 
     : seen
     ? `${One} ${head.number} is the newest.`
     : `The node has seen no new ${one} yet.`
-  const settled = tip.number === 0 ? "Nothing is settled on L1 yet." : `L1 has settled up to ${one} ${tip.number}${heightText(settledHeight)}.`
+  const settled = tip.number === 0
+    ? "Nothing is settled on L1 yet."
+    : `L1 has settled up to ${one} ${tip.number}${heightText(settledHeight)}.`
   return [
     newest,
     ...provenTo.number > tip.number ? [`${Many} up to ${provenTo.number} are proven.`] : [],

@@ -40,8 +40,8 @@ const marks = [
 export const Legend = () => (
   <ul class="legend">
     <li>
-      A tree is a proof. Its crown shows the prover, and is larger for more prover gas. The arrow keys lead from {unit.value.one} to{" "}
-      {unit.value.one}, and up to merged proofs.
+      A tree is a proof. Its crown shows the prover, and is larger for more prover gas. The arrow keys lead from{" "}
+      {unit.value.one} to {unit.value.one}, and up to merged proofs.
     </li>
     {marks.map(([meaning, mark]) => (
       <li key={meaning}>

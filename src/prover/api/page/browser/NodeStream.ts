@@ -66,7 +66,8 @@ const follow = async (url: string): Promise<void> => {
     for (const message of messages) {
       const [, event, data] = /event: (\w+)\ndata: ([^\n]*)/.exec(message) ?? []
       if (data === undefined) continue
-      // Only amounts differ between the state in the node and the state as it travels, and changes do not depend on amounts.
+      // Only amounts differ between the state in the node and the state as it travels, and changes do not depend on
+      // amounts.
       apply({ event, data: withPlainTexts(JSON.parse(data)) } as unknown as StateChange)
     }
   }

@@ -1,12 +1,16 @@
 /**
- * Paints the proof forest on a canvas. It paints only while something moves: each value moves to where it belongs, and then the painter rests.
+ * Paints the proof forest on a canvas. It paints only while something moves: each value moves to where it belongs, and
+ * then the painter rests.
  */
 import { type Block, blockOf, branchesOf, type Tree } from "./Scene.ts"
 import { colours, crowns, speciesOf } from "../../../../platform/monitor/browser/Species.ts"
 import { type Picked, stem, type View, Viewport } from "./Viewport.ts"
 
 const names = ["ink", "soft", "line", "ground", "paper", "light", "wood"] as const
-type Palette = Readonly<Record<typeof names[number], string>> & { readonly provers: ReadonlyArray<string>; readonly font: string }
+type Palette = Readonly<Record<typeof names[number], string>> & {
+  readonly provers: ReadonlyArray<string>
+  readonly font: string
+}
 
 const paletteOf = (element: Element): Palette => {
   const style = getComputedStyle(element)
@@ -23,7 +27,8 @@ const rootsFrom = 30
 const rootsTo = 92
 
 /** How large a crown is: the heaviest tree is the one with the most prover gas. */
-const weightOf = (block: Block | undefined, mostGas: number): number => 0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
+const weightOf = (block: Block | undefined, mostGas: number): number =>
+  0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
 
 /** The share of a movement that is left after a second is `restless`. */
 const restless = 0.002
@@ -194,7 +199,8 @@ export class Painter {
       else {
         // Further proofs of the same block stand below the one that counts.
         const others = this.viewport.scale > 18 ? tree.proofs.slice(1, 3) : []
-        for (const [i, proof] of others.entries()) this.#paintCrown(proof.provers[0]!, x, y + (i + 1) * 17 + 4, 0.5 * radius, false)
+        for (const [i, proof] of others.entries())
+          this.#paintCrown(proof.provers[0]!, x, y + (i + 1) * 17 + 4, 0.5 * radius, false)
         this.#paintCrown(tree.proofs[0]!.provers[0]!, x, y, radius, tree.isLit || tree.to <= tip.number)
       }
     }
@@ -290,7 +296,8 @@ export class Painter {
     const ground = this.viewport.ground
     const gap = this.viewport.scale > 20 ? 3 : 1
     const registered = new Set<number>(checkpoints.map(({ number }) => number))
-    const every = [1, 2, 4, 8, 16].find((step) => step * this.viewport.scale >= Math.max(34, 7 * `${last}`.length + 6)) ?? 32
+    const every =
+      [1, 2, 4, 8, 16].find((step) => step * this.viewport.scale >= Math.max(34, 7 * `${last}`.length + 6)) ?? 32
     context.font = `11px ${this.#palette.font}`
     context.textAlign = "center"
     context.textBaseline = "middle"
@@ -330,7 +337,12 @@ export class Painter {
     const reached = new Map<string, number>()
     for (const update of scene.updates) {
       if (update.to < first || update.from > last) continue
-      const share = this.#moved(this.#reached.get(update.transaction) ?? (this.#reached.size === 0 ? 1 : 0), 1, passed, 0.01)
+      const share = this.#moved(
+        this.#reached.get(update.transaction) ?? (this.#reached.size === 0 ? 1 : 0),
+        1,
+        passed,
+        0.01
+      )
       reached.set(update.transaction, share)
       const middle = this.viewport.x((update.from + update.to) / 2)
       context.lineWidth = 1.5
@@ -354,6 +366,7 @@ export class Painter {
     const context = this.#context
     const room = (to - from) * this.viewport.scale
     context.fillStyle = this.#palette.soft
-    if (context.measureText(text).width < room) context.fillText(text, this.viewport.x(from) + room / 2, this.viewport.ground + rootsFrom + 12)
+    if (context.measureText(text).width < room)
+      context.fillText(text, this.viewport.x(from) + room / 2, this.viewport.ground + rootsFrom + 12)
   }
 }

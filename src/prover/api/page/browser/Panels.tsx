@@ -5,7 +5,19 @@ import { shortAmount } from "../../../../domain/AmountText.ts"
 import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1, lacksText } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
-import { chain, earnings, goneSince, node, peers, price, scene, settling, type State, unit, work } from "./NodeStream.ts"
+import {
+  chain,
+  earnings,
+  goneSince,
+  node,
+  peers,
+  price,
+  scene,
+  settling,
+  type State,
+  unit,
+  work
+} from "./NodeStream.ts"
 import { countOf } from "../../../../domain/CountText.ts"
 import { clockTime, countdown, sentence, short } from "../../../../platform/monitor/browser/Readable.ts"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
@@ -102,7 +114,9 @@ export const SettlingPanel = () => {
 /** Money on its way, each part as wide as its share. */
 const Flow = ({ parts }: { readonly parts: ReadonlyArray<readonly [string, string]> }) => (
   <div class="flow" aria-hidden="true">
-    {parts.filter(([, wei]) => Number(wei) > 0).map(([name, wei]) => <i key={name} class={name.toLowerCase()} style={{ flexGrow: Number(wei) }} />)}
+    {parts.filter(([, wei]) => Number(wei) > 0).map(([name, wei]) => (
+      <i key={name} class={name.toLowerCase()} style={{ flexGrow: Number(wei) }} />
+    ))}
   </div>
 )
 
@@ -191,12 +205,18 @@ export const PricePanel = () => {
         <dd>
           {reserved === 0
             ? "proves at any price"
-            : `asks for ${shortAmount(BigInt(now.reservationPrice))}; the price is ${Math.abs(margin)} % ${margin < 0 ? "lower" : "higher"}`}
+            : `asks for ${shortAmount(BigInt(now.reservationPrice))}; the price is ${Math.abs(margin)} % ${
+              margin < 0 ? "lower" : "higher"
+            }`}
         </dd>
         <dt>Backlog</dt>
         <dd>{short(now.unproven)} prover gas is not settled</dd>
         <dt>Price votes</dt>
-        <dd>{now.signal === 1 ? "provers have not raised the price" : `they multiply the price by ${now.signal.toPrecision(3)}`}</dd>
+        <dd>
+          {now.signal === 1
+            ? "provers have not raised the price"
+            : `they multiply the price by ${now.signal.toPrecision(3)}`}
+        </dd>
         {now.flagging !== null && (
           <>
             <dt>Own vote</dt>
@@ -295,8 +315,11 @@ export const RolesPanel = () => {
         <ul aria-label="Hosts">
           {now.hosts.map((host) => (
             <li key={host.name}>
-              <span aria-hidden="true">{marks[host.goneSince !== null ? "stopped" : host.lacks ? "waiting" : "running"]}</span> {host.name}{" "}
-              <span class="note">{hostText(host)}</span> {host.goneSince !== null && <b>gone since {clockTime(host.goneSince)}</b>}
+              <span aria-hidden="true">
+                {marks[host.goneSince !== null ? "stopped" : host.lacks ? "waiting" : "running"]}
+              </span>{" "}
+              {host.name} <span class="note">{hostText(host)}</span>{" "}
+              {host.goneSince !== null && <b>gone since {clockTime(host.goneSince)}</b>}
               {host.goneSince === null && host.lacks && <b>{lacksText(host.lacks)}</b>}
             </li>
           ))}
@@ -324,7 +347,8 @@ export const PeersPanel = () => {
       <ul class="provers">
         {now.registered.map((address) => (
           <li key={address}>
-            <Prover address={address} /> <span class="note">{proven && countText(proven.get(address) ?? 0, unit.value)}</span>
+            <Prover address={address} />{" "}
+            <span class="note">{proven && countText(proven.get(address) ?? 0, unit.value)}</span>
           </li>
         ))}
       </ul>

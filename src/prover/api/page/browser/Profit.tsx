@@ -59,7 +59,12 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
         )}
       </dl>
       <p class="note">
-        {[`Since ${clockTime(profit.since)}, before the cost of ${profit.proofs === undefined ? "proving" : "own machines"}`, ...profitCaveats(profit)].join(
+        {[
+          `Since ${clockTime(profit.since)}, before the cost of ${
+            profit.proofs === undefined ? "proving" : "own machines"
+          }`,
+          ...profitCaveats(profit)
+        ].join(
           "; "
         )}.
       </p>
@@ -76,7 +81,13 @@ const scales = {
     unit: "h",
     label: { weekday: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" }
   },
-  days: { title: "Profit by day", length: 86_400_000, count: 30, unit: "days", label: { day: "numeric", month: "short" } }
+  days: {
+    title: "Profit by day",
+    length: 86_400_000,
+    count: 30,
+    unit: "days",
+    label: { day: "numeric", month: "short" }
+  }
 } as const
 
 interface HistoryProps {
@@ -98,7 +109,10 @@ const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
     const start = (newest - count + 1 + index) * length
     const period = profit[by].find((each) => each.start === start)
     const quiet = start + length > profit.since ? 0n : undefined
-    return { label: `${format.format(start)} UTC`, wei: period ? BigInt(period.credited) - BigInt(period.gas) - BigInt(period.proofs ?? 0) : quiet }
+    return {
+      label: `${format.format(start)} UTC`,
+      wei: period ? BigInt(period.credited) - BigInt(period.gas) - BigInt(period.proofs ?? 0) : quiet
+    }
   })
 }
 

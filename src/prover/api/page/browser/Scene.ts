@@ -1,5 +1,6 @@
 /**
- * Finds out what stands where in the proof forest: a tree for each range of blocks that has a proof, with the trees that it has grown from.
+ * Finds out what stands where in the proof forest: a tree for each range of blocks that has a proof, with the trees
+ * that it has grown from.
  *
  * Nothing is laid out: x is the block, and y follows from the number of blocks.
  */
@@ -36,7 +37,10 @@ type Growing = { -readonly [Key in keyof Tree]: Tree[Key] } & { proofs: Array<Pr
 /** How high a tree is. It is 0 for a single block, and grows by one when the number of blocks doubles. */
 export const levelOf = ({ from, to }: { readonly from: number; readonly to: number }): number => Math.log2(to - from)
 
-/** The neighbouring trees from which a tree has grown, the last one first. Blocks without a proof of their own are left out. */
+/**
+ * The neighbouring trees from which a tree has grown, the last one first. Blocks without a proof of their own are left
+ * out.
+ */
 export const branchesOf = <T extends Pick<Tree, "from" | "to">>(
   trees: ReadonlyMap<number, ReadonlyArray<T>>,
   { from, to }: Pick<Tree, "from" | "to">
@@ -72,7 +76,8 @@ const putFirst = (proofs: Array<Proof>, isFirst: (proof: Proof) => boolean): voi
   if (at > 0) proofs.unshift(...proofs.splice(at, 1))
 }
 
-export const updateOf = ({ updates }: Pick<Scene, "updates">, block: number): Update | undefined => updates.find(({ from, to }) => from < block && block <= to)
+export const updateOf = ({ updates }: Pick<Scene, "updates">, block: number): Update | undefined =>
+  updates.find(({ from, to }) => from < block && block <= to)
 
 export const sceneOf = ({ blocks, heaviest, proofs, updates }: Forest): Scene => {
   const trees = groupByEnd(proofs)
@@ -94,12 +99,14 @@ export const sceneOf = ({ blocks, heaviest, proofs, updates }: Forest): Scene =>
 }
 
 /** The block with a number. The forest has all blocks from the first to the last. */
-export const blockOf = ({ blocks }: Scene, number: number): Block | undefined => blocks[number - (blocks[0]?.number ?? 0)]
+export const blockOf = ({ blocks }: Scene, number: number): Block | undefined =>
+  blocks[number - (blocks[0]?.number ?? 0)]
 
 /** The trees over a block, the lowest first. */
 export const treesOver = ({ trees, widest }: Scene, block: number): ReadonlyArray<Tree> => {
   const found: Array<Tree> = []
-  for (let end = block; end < block + widest; end++) found.push(...(trees.get(end) ?? []).filter(({ from }) => from < block))
+  for (let end = block; end < block + widest; end++)
+    found.push(...(trees.get(end) ?? []).filter(({ from }) => from < block))
   return found.sort((left, right) => left.to - left.from - (right.to - right.from))
 }
 

@@ -14,7 +14,8 @@ export const nameOf = (prover: string): string => prover === node.value?.account
 /** A prover with its mark. */
 export const Prover = ({ address, times = 1 }: { readonly address: string; readonly times?: number }) => (
   <span class="prover" title={address}>
-    <Crown prover={address} /> {address === node.value?.account ? ownName(address) : <Hex kind="prover" value={address} />}
+    <Crown prover={address} />{" "}
+    {address === node.value?.account ? ownName(address) : <Hex kind="prover" value={address} />}
     {times > 1 ? ` ×${times}` : ""}
   </span>
 )

@@ -27,15 +27,20 @@ export const describeBlock = (scene: Scene, chain: Chain, block: number): string
 /** Provers with the number of their blocks, in the order of their first one. */
 export const Provers = ({ provers }: { readonly provers: ReadonlyArray<string> }) => (
   <>
-    {[...new Set(provers)].map((prover) => <Prover key={prover} address={prover} times={provers.filter((other) => other === prover).length} />)}
+    {[...new Set(provers)].map((prover) => (
+      <Prover key={prover} address={prover} times={provers.filter((other) => other === prover).length} />
+    ))}
   </>
 )
 
-const UpdateStory = ({ update: { at, l1Block, provers, submitter, transaction } }: { readonly update: Scene["updates"][number] }) => (
+const UpdateStory = (
+  { update: { at, l1Block, provers, submitter, transaction } }: { readonly update: Scene["updates"][number] }
+) => (
   <>
     <dt>Settled</dt>
     <dd>
-      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> in transaction <Hex key={transaction} kind="tx" value={transaction} />
+      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> in transaction{" "}
+      <Hex key={transaction} kind="tx" value={transaction} />
     </dd>
     <dt>L1 paid</dt>
     <dd>
@@ -69,7 +74,8 @@ const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<T
     <dt>Proven by</dt>
     <dd>
       {lowest!.proofs.map(({ id, provers }) => <Provers key={id} provers={provers} />)}
-      {wider.length > 0 && `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${unit.value.many}`}
+      {wider.length > 0 &&
+        `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${unit.value.many}`}
     </dd>
   </>
 )
@@ -94,7 +100,10 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   const isBlock = tree === undefined || tree.to === tree.from + 1
   return (
     <section class="story" aria-label={`Picked ${unit.value.one}`}>
-      <h2>{isBlock ? `${unit.value.One} ${number}` : `Proof of ${rangeText(tree, unit.value)}`}: {stateOf(chain, trees, number)}</h2>
+      <h2>
+        {isBlock ? `${unit.value.One} ${number}` : `Proof of ${rangeText(tree, unit.value)}`}:{" "}
+        {stateOf(chain, trees, number)}
+      </h2>
       <dl>
         {isBlock && block !== undefined && <Facts block={block} />}
         {trees.length > 0 && <Proofs trees={trees} />}

@@ -21,7 +21,8 @@ const Page = () => (
       <h1>lignum</h1>
       {node.value && (
         <p>
-          prover <Crown prover={node.value.account} /> <Hex kind="prover" value={node.value.account} /> on chain {node.value.chainId}
+          prover <Crown prover={node.value.account} /> <Hex kind="prover" value={node.value.account} /> on chain{" "}
+          {node.value.chainId}
         </p>
       )}
     </header>
@@ -48,7 +49,8 @@ const Page = () => (
 )
 
 effect(() => {
-  for (const prover of [node.value?.account, ...peers.value?.registered ?? []]) if (prover !== undefined) speciesOf(prover)
+  for (const prover of [node.value?.account, ...peers.value?.registered ?? []])
+    if (prover !== undefined) speciesOf(prover)
 })
 effect(() => {
   document.title = titleOf(verdict.value)
