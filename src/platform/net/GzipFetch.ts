@@ -1,5 +1,5 @@
 /**
- * A `fetch` that decodes only gzip. Node's own decodes whatever a server sends, also Brotli, whose decoder lets that
+ * A `fetch` that decodes only gzip. Node's own decodes any encoding, also Brotli, whose decoder lets that
  * server run code in an unpatched Node (CVE-2026-111497).
  */
 import { once } from "node:events"

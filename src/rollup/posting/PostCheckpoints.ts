@@ -18,7 +18,7 @@ import { type FeeAlarmOptions, watchFees } from "./FeeAlarm.ts"
 import { layerLedgerCheckpoints } from "./LedgerCheckpoints.ts"
 import { Poster, type PosterSettings } from "./Poster.ts"
 
-/** What limits the deposits into the settlement fund, whatever an L1 provider says. */
+/** What limits the deposits into the settlement fund, even if an L1 provider lies. */
 export interface FundTerms {
   readonly parameters: WithMarket
   readonly advance: bigint

@@ -152,7 +152,7 @@ export const EarningsPanel = () => {
         <dt>Claiming</dt>
         <dd>
           <Prose text={now.claiming} />
-          {BigInt(now.claimable) > 0n && <Prose text=" (`lignum claim` claims it now, whatever the gas costs)" />}
+          {BigInt(now.claimable) > 0n && <Prose text=" (`lignum claim` claims it now, at any cost of gas)" />}
         </dd>
         <dt>Earned in all</dt>
         <dd>
