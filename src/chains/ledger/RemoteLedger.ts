@@ -74,11 +74,11 @@ const decodeParts = decoderOf(Parts)
 const decodeCheckpoint = decoderOf(CertifiedCheckpoint)
 
 /** Collects a whole answer as text. */
-const collect = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Effect.Effect<string, NoAnswer> =>
+const collect = (bytes: Stream.Stream<Uint8Array, NoAnswer>, most = maxAnswer): Effect.Effect<string, NoAnswer> =>
   Stream.runFoldEffect(bytes, () => ({ chunks: [] as Array<Uint8Array>, length: 0 }), ({ chunks, length }, chunk) => {
     chunks.push(chunk)
-    return length + chunk.length > maxAnswer
-      ? new NoAnswer({ reason: `its answer has more than ${maxAnswer} bytes`, exceededLimit: maxAnswer })
+    return length + chunk.length > most
+      ? new NoAnswer({ reason: `its answer has more than ${most} bytes`, exceededLimit: most })
       : Effect.succeed({ chunks, length: length + chunk.length })
   }).pipe(Effect.map(({ chunks }) => Buffer.concat(chunks).toString()))
 
@@ -154,19 +154,24 @@ const countingMiB = <E>(bytes: Stream.Stream<Uint8Array, E>, progress: () => voi
     return [(begun + chunk.length) % 2 ** 20, [chunk]]
   })
 
-const answerTo = (client: HttpClient.HttpClient, question: string): Effect.Effect<string, NoAnswer> =>
-  unlessStalled((progress) => collect(countingMiB(request(client, question), progress)), {
+const answerTo = (client: HttpClient.HttpClient, question: string, most?: number): Effect.Effect<string, NoAnswer> =>
+  unlessStalled((progress) => collect(countingMiB(request(client, question), progress), most), {
     duration: answerWithin,
     orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
   })
 
-/** Asks one server for JSON, within the limits of a ledger's answer. If the server refuses, the reason is its own. */
+/**
+ * Asks one server for JSON, within the limits of a ledger's answer. If the server refuses, the reason is its own.
+ *
+ * @param most bytes of the answer, for a lower limit
+ */
 export const askJson = <A, I>(
   url: string,
   question: string,
-  schema: Schema.Codec<A, I>
+  schema: Schema.Codec<A, I>,
+  most?: number
 ): Effect.Effect<A, { readonly reason: string }, HttpClient.HttpClient> =>
-  clientOf(url).pipe(Effect.flatMap((client) => answerTo(client, question)), Effect.flatMap(decoderOf(schema)))
+  clientOf(url).pipe(Effect.flatMap((client) => answerTo(client, question, most)), Effect.flatMap(decoderOf(schema)))
 
 /** Makes the ledger of one server. Each question has a request of its own. */
 const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Duration) {

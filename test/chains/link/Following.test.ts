@@ -1,7 +1,7 @@
 /** A link's copy, with servers on loopback. The DNS is a stand-in, and no other address is ever dialled. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
-import { Effect, Schema } from "effect"
+import { Effect, Logger, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import dns from "node:dns"
 import { existsSync, readFileSync, writeFileSync } from "node:fs"
@@ -11,7 +11,7 @@ import { JoinFile, readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
 import { mayFollow, mostAddresses, unknownUrl, withAddresses } from "../../../src/chains/link/Addresses.ts"
 import { askServer, provideCopy } from "../../../src/chains/link/Copy.ts"
-import { makeRefresh } from "../../../src/chains/link/Follower.ts"
+import { followLink, makeRefresh } from "../../../src/chains/link/Follower.ts"
 import { readOrigin, zonesOfLink } from "../../../src/chains/link/Origin.ts"
 import { complete } from "../../../src/platform/config/ConfigurationFields.ts"
 import { confinements } from "../../../src/platform/net/Confined.ts"
@@ -19,6 +19,7 @@ import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
 import { takeAddresses } from "../../../src/prover/cluster/SharedConfig.ts"
 import { linkOf } from "../../../src/rollup/link/Link.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { until } from "../../support/until.ts"
 import { serve } from "./servers.ts"
 import { joinWith, keys, whole } from "./whole.ts"
 
@@ -133,6 +134,16 @@ test("a copy follows only addresses, and needs its server only once", function*(
     yield* provideCopy(link, path)
     expect(readFileSync(path, "utf8")).toBe(text)
   }
+})
+
+test("a file with a huge number is refused unread, and the warning says why", function*() {
+  const { path, team } = yield* linked
+  team.answers["/join.json"] = fileAt([team.url], { rollup: { settlementGas: { checkpoint: "9".repeat(300_000) } } })
+  const lines = []
+  const logger = Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])
+  yield* Effect.provide(followLink(path, joinWith(), team.url), logger)
+  yield* TestClock.withLive(until("a warning", () => lines.length > 0))
+  expect(lines).toEqual([expect.stringMatching(/cannot follow the rollup's link: .*more than 262144 bytes/)])
 })
 
 test("a copy outlives the link's server, and drops only silent addresses", function*() {
