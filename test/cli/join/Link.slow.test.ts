@@ -118,7 +118,8 @@ test("`join` asks first, waits for its amount, bonds once, and never bonds a pro
   const first = yield* stranger.start(...join, "--yes")
   const [, amount, account] = yield* first.says(askedAmount)
   expect((yield* stranger.run(...join)).text).toContain("already")
-  yield* fund(account, amount)
+  // An earlier run may have named a little less.
+  yield* fund(account, (Number(amount) - 0.000_1).toFixed(9))
   yield* first.says(/Registered[^]*NodeRunning/)
   expect(first.text().split("NodeRunning")[0].split(/\s+/).length).toBeLessThan(300)
   expect(yield* first.stop("SIGTERM")).toBe(0)
