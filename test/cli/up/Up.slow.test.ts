@@ -26,7 +26,14 @@ it.live("it waits for ether and for consent, deploys once, and keeps its program
     )
     expect(yield* Effect.promise(() => l1.getTransactionCount({ address: account, blockTag: "pending" }))).toBe(0)
 
-    const first = yield* team.start(...up, "--yes")
+    expect((yield* team.run(...up, "--port", "0")).text).toMatch(/--port.*validator's URL/)
+    const astray = yield* team.start(...up, "--yes", "--host", "127.0.0.2")
+    yield* astray.says(/listens at 127\.0\.0\.2:\d+, but this machine does not reach it/)
+    expect(yield* astray.stop("SIGTERM")).toBe(0)
+    expect(astray.text()).not.toMatch(runsLine)
+    expect(team.json("prover.json").gossip.listen).toEqual(team.json("join.json").bootstrap)
+
+    const first = yield* team.start(...up)
     const [, link] = yield* first.says(runsLine)
     expect((yield* Effect.promise(() => fetch(link))).status).toBe(200)
     expect(yield* team.run(...up)).toMatchObject({ code: 2, text: expect.stringContaining("already runs") })
