@@ -87,12 +87,14 @@ export const makeDeployedParameters = (
   })
 }
 
+/** A lagging provider may lack a successor that was just named. So that answer is not kept for its time in office. */
 export const makeRevision = (client: PublicClient, office: Office): NonNullable<L1["Service"]["revision"]> => {
-  const known = new Map<Address, number>()
+  const known = new Map<string, number>()
   return Effect.fnUntraced(function*(which) {
     const address = typeof which === "number" ? yield* office.after(which) : which
-    const revision = known.get(address) ?? (yield* ask("StateUpdate.revision", () => revisionOf(client, address)))
-    known.set(address, revision)
+    const key = `${which} ${address}`
+    const revision = known.get(key) ?? (yield* ask("StateUpdate.revision", () => revisionOf(client, address)))
+    known.set(key, revision)
     return revision
   })
 }

@@ -14,11 +14,11 @@ const WeiSum = Schema.BigIntFromString
 export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
   l1Block: Schema.Int,
   /**
-   * Whether L1's balances were compared with the events when that was last due. If not, `differences` does not cover
-   * them.
+   * Whether L1's balances were compared with the events when that was last due, and the rules of rewards are known.
+   * If not, `differences` is incomplete.
    */
   compared: Schema.Boolean,
-  /** Why they were not compared, or `null` if they were. */
+  /** Why it is incomplete, or `null` if it is not. */
   notCompared: Schema.NullOr(Schema.String),
   differences: Schema.Array(Difference),
   /** The blocks of this node's newest transactions whose credits were compared with the rules. */

@@ -19,10 +19,18 @@ import { exactSince } from "../../../chains/l1/RollupState.ts"
 import { AuditReport } from "./AuditReport.ts"
 import { type ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 
-interface Findings extends Pick<AuditReport, "claiming" | "profit">, Pick<AuditReport["own"], "owed"> {}
+interface Findings extends Pick<AuditReport, "claiming" | "profit">, Pick<AuditReport["own"], "owed"> {
+  /** Why no rewards are compared with the rules. */
+  readonly unaudited?: string | undefined
+}
 
-const withFindings = (audited: Omit<AuditReport, "claiming">, { owed, ...others }: Findings): AuditReport =>
-  new AuditReport({ ...audited, ...others, own: { ...audited.own, ...owed !== undefined && { owed } } })
+const withFindings = (audited: Omit<AuditReport, "claiming">, { owed, unaudited, ...others }: Findings): AuditReport =>
+  new AuditReport({
+    ...audited,
+    ...others,
+    ...unaudited !== undefined && { compared: false, notCompared: unaudited },
+    own: { ...audited.own, ...owed !== undefined && { owed } }
+  })
 
 export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParameters) {
   const { minPot } = rulesOf(parameters)

@@ -8,14 +8,22 @@ import { askRevision } from "../../../chains/l1/office/RulesInOffice.ts"
 import { isKnownRevision } from "../../../domain/contracts/Revision.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
-export const watchRevision: Effect.Effect<void, never, Alarms | L1 | RollupView> = Effect.gen(function*() {
+/** @param tell learns why no rewards are audited, or `undefined` if they are */
+export const watchRevision = Effect.fnUntraced(function*(
+  tell: (unaudited: string | undefined) => Effect.Effect<void>
+): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {
   const alarms = yield* Alarms
   const l1 = yield* L1
   const { changes } = yield* RollupView
 
+  let wasActive = false
+
   const look = Effect.fnUntraced(function*({ predecessors, successor }: Rollup) {
     const active = yield* askRevision(l1, predecessors)
     const isActive = !isKnownRevision(active)
+    const reason = `this version of lignum does not know the contracts' revision ${active}`
+    if (isActive !== wasActive) yield* tell(isActive ? reason : undefined)
+    wasActive = isActive
     const revision = isActive || successor === null ? active : yield* askRevision(l1, successor.contract)
     const unknown = { _tag: "RevisionUnknown", revision, isActive } as const
     yield* alarms.observe("the revision", isKnownRevision(revision) ? undefined : unknown)

@@ -9,6 +9,7 @@ import { step } from "../../../../src/domain/contracts/Settlement.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
+import { RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAuditor.ts"
 import * as MemoryTransport from "../../../../src/prover/rpc/MemoryTransport.ts"
 import { prover } from "../../../domain/builders.ts"
 import { signed } from "../../../domain/contracts/scenario.ts"
@@ -41,6 +42,8 @@ for (const [revision, alarm] of [[presentRevision, "MoneyDiffers"], [presentRevi
       yield* Effect.provideService(startRoles(), L1, stubOf(l1, { events, revision: () => Effect.succeed(revision) }))
       yield* pass(100)
       assert.deepStrictEqual((yield* causes).map(({ _tag }) => _tag), [alarm])
+      const report = yield* Effect.flatMap(Stream.runHead((yield* RewardAuditor).changes()), Effect.fromOption)
+      assert.strictEqual(report.notCompared === null, revision === presentRevision, "no agreement without an audit")
     }).pipe(Effect.provide(world)))
 }
 
