@@ -305,6 +305,19 @@ contract RedundancyTest is Settlement {
         vm.assertEq(claim, 0);
     }
 
+    /// @dev The contract builds the encoding from its parts.
+    /// forge-config: default.fuzz.runs = 16
+    function testFuzz_RW4_theClaimHashesThePlainEncoding(uint8 size, bool overlaps) public {
+        enroll(address(0xB0), 3);
+        extend(2);
+        settle(0, 2, SUBMITTER);
+        uint64 to = 3 + size % 20;
+        extend(to);
+        I.Transition memory transition = open(overlaps ? 0 : 2, to, SUBMITTER);
+        (,, uint184 claim) = state.boundary(blockHash(to));
+        vm.assertEq(claim, uint184(uint256(keccak256(abi.encode(transition)))));
+    }
+
     /// @dev Every field of the transition is under the claim.
     /// forge-config: default.fuzz.runs = 64
     function testFuzz_RW4_refusesOtherData(uint8 field, uint8 which) public {

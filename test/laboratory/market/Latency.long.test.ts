@@ -8,7 +8,6 @@ import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
 import { hindered, partialUpdates, sampleChains } from "./hindrances.ts"
 
 describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
-  // At 100 gwei, a limited node stalls a rollup whose provers L1 has never paid. `Latency.slow.test.ts` has that fee.
   const cases = [["an absent leader", 1], ...partialUpdates.map((name) => [name, 20]), [partialUpdates[0], 100]]
 
   it.each(cases)("with %s, at %i gwei", async (name, baseFee) => {
@@ -23,5 +22,17 @@ describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
     expect(runs).toBeGreaterThanOrEqual(2)
     if (name === "an absent leader") expect(missedRuns).toBe(1)
     else expect(updates, "some update is partial").toBeGreaterThan(Math.ceil(runs))
+  })
+
+  // At 100 gwei from the start, these two cases settle nothing. So L1 first pays each prover for a run at 20 gwei.
+  it.each(partialUpdates.slice(1))("with %s, after a rise to 100 gwei", async (name) => {
+    const { hours, risesAt } = chain === "sample" ? { hours: 2.6, risesAt: 3_600 } : { hours: 3.4, risesAt: 4_500 }
+    const market = hindered(chain, name, { baseFee: 100, count: 2, hours })
+    const baseFee = (second) => market.baseFee(second) / (second < risesAt ? 5n : 1n)
+    const { longestWait, settledBlocks, updates } = await Effect.runPromise(nodeEngine({ ...market, baseFee }))
+    const runs = settledBlocks / market.rollup.checkpointInterval
+    expect(longestWait).toBeLessThan(3_600)
+    expect(runs).toBeGreaterThanOrEqual(4)
+    expect(updates, "some update is partial").toBeGreaterThan(Math.ceil(runs))
   })
 })
