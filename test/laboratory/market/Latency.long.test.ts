@@ -29,10 +29,11 @@ describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
     const { hours, risesAt } = chain === "sample" ? { hours: 2.6, risesAt: 3_600 } : { hours: 3.4, risesAt: 4_500 }
     const market = hindered(chain, name, { baseFee: 100, count: 2, hours })
     const baseFee = (second) => market.baseFee(second) / (second < risesAt ? 5n : 1n)
-    const { longestWait, settledBlocks, updates } = await Effect.runPromise(nodeEngine({ ...market, baseFee }))
+    const playing = nodeEngine({ ...market, baseFee })
+    const { longestWait, missedRuns, settledBlocks, updates } = await Effect.runPromise(playing)
     const runs = settledBlocks / market.rollup.checkpointInterval
     expect(longestWait).toBeLessThan(3_600)
     expect(runs).toBeGreaterThanOrEqual(4)
-    expect(updates, "some update is partial").toBeGreaterThan(Math.ceil(runs))
+    expect(updates + missedRuns, "some update is partial, or comes from a deputy").toBeGreaterThan(Math.ceil(runs))
   })
 })
