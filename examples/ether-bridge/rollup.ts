@@ -8,6 +8,7 @@ import { inData, localChains, madeOnce, readData, writeData } from "./bridge.ts"
 import { addressFor, urlOf } from "./chains.ts"
 import { binary, evmExample, keep, lignum, run } from "./programs.ts"
 import type { Settings } from "./settings.ts"
+import { usualFiles } from "./usualFiles.ts"
 
 export interface Places {
   readonly l1: { readonly url: string; readonly chainId: number }
@@ -15,22 +16,6 @@ export interface Places {
   readonly source: string
   readonly host: string | undefined
 }
-
-/** What SP1's verifier takes. A mock takes less. */
-const verifierGas = { update: 280_000 }
-
-/** Where ether is free, each batch settles at once. */
-const quick = {
-  rollup: {
-    blockTime: "6 seconds",
-    settling: { blocksPerUpdate: 1, maxBlocks: 32 },
-    market: { verifierGas, ledRuns: false }
-  },
-  prover: { settling: { patience: "2 seconds", dailyBudget: "1000 ETH" } }
-}
-
-/** The ether of a public testnet is scarce. */
-const thrifty = { rollup: { blockTime: "10 minutes", market: { verifierGas, highestBaseFee: "20 gwei" } }, prover: {} }
 
 const writeMockKeys = (): string => {
   cpSync(join(evmExample, "keys"), inData("keys"), { recursive: true })
@@ -43,26 +28,16 @@ const readJson = (name: string) => existsSync(inData(name)) ? JSON.parse(readDat
 
 /** A team's edits stay. Only the addresses follow the command line. */
 const writeFiles = async ({ keys: ownKeys, ports }: Settings, { host = "127.0.0.1", l1 }: Places): Promise<void> => {
-  const keys = ownKeys ?? writeMockKeys()
-  const pace = localChains.includes(l1.chainId) ? quick : thrifty
+  const usual = usualFiles(localChains.includes(l1.chainId), ownKeys ?? writeMockKeys())
   const url = urlOf(ports.validator, host)
   const create = lignum(`validator create --key-file validator.key --url ${url}`)
   writeData("validator.json", { ...JSON.parse(await madeOnce("validator.json", () => run(create))), url })
 
-  const rollup = readJson("rollup.json") ?? {
-    source: { kind: "evm", finality: "finalized" },
-    validators: ["validator.json"],
-    proofSystems: [{ keys }],
-    price: { floor: "0.001 gwei" },
-    blockGas: 60_000_000,
-    checkpointInterval: 1,
-    ...pace.rollup
-  }
+  const rollup = readJson("rollup.json") ?? usual.rollup
   const peer = `/${isIPv4(host) ? "ip4" : "dns4"}/${host}/tcp/${ports.prover}`
   writeData("rollup.json", { ...rollup, l1: { keyFile: "l1.key", ...rollup.l1, ...l1 }, bootstrap: [peer] })
 
-  const usual = { join: "join.json", data: "prover", proving: { keys }, api: { port: 0 }, ...pace.prover }
-  const prover = readJson("prover.json") ?? usual
+  const prover = readJson("prover.json") ?? usual.prover
   const gossip = { ...prover.gossip, listen: [`/ip4/${addressFor(host)}/tcp/${ports.prover}`], announce: [peer] }
   writeData("prover.json", { ...prover, l1: { keyFile: "prover.key", ...prover.l1, url: l1.url }, gossip })
 }
