@@ -90,7 +90,6 @@ export const stayWith = (config: SharedConfig): Effect.Effect<void, never, Requi
 /** Stores the configuration that `next` returns. Concurrent changes run one after the other, so `next` may `read`. */
 const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, ConfigMissing, Database>) {
   const { commit, sql } = yield* Database
-  yield* migrateCluster
   return yield* commit(Effect.gen(function*() {
     yield* sql`LOCK TABLE operator_config IN EXCLUSIVE MODE`
     const config = yield* next
@@ -105,12 +104,14 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
  * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use
  * the new settings after a restart.
  */
-export const publish = (decided: OperatorSettings & Pick<SharedConfig, "deployment">) =>
-  change(Effect.gen(function*() {
+export const publish = Effect.fnUntraced(function*(decided: OperatorSettings & Pick<SharedConfig, "deployment">) {
+  yield* migrateCluster
+  return yield* change(Effect.gen(function*() {
     const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
     const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
     return new SharedConfig({ ...decided, confined: confinements(), peerKey, secret, publications: publications + 1 })
   }))
+})
 
 /** Changes the prices. Control hosts apply them at once. */
 export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database> =>
