@@ -9,7 +9,7 @@ import { generatePrivateKey } from "viem/accounts"
 import { buildFolder } from "../../src/platform/process/Folders.ts"
 import type { Host } from "../../test/support/internet/Internet.ts"
 import { cpuSeconds } from "../rig/NodeProcess.ts"
-import type { Order, Report, Settings, Standing } from "./Protocol.ts"
+import type { Order, Report, Settings, GossipState } from "./Protocol.ts"
 
 const port = 9_000
 
@@ -22,10 +22,10 @@ export class Gossiper {
   readonly has = new Map<string, number>()
   /** The peer of each connection that has ended. */
   readonly lostPeers: Array<string> = []
-  standing: Standing
+  standing: GossipState
   readonly #child: ChildProcess
 
-  constructor(host: Host, child: ChildProcess, standing: Standing) {
+  constructor(host: Host, child: ChildProcess, standing: GossipState) {
     this.host = host
     this.standing = standing
     this.#child = child.on("message", (report: Report) => this.#hear(report))

@@ -21,11 +21,11 @@ export type Order =
 /** Names the message that an order makes. */
 export const nameOf = ({ block, kind }: Pick<Order, "block" | "kind">): string => `${kind} ${block}`
 
-export type Standing = Pick<GossipStatus, "self" | "addresses" | "pointsLost"> & {
+export type GossipState = Pick<GossipStatus, "self" | "addresses" | "pointsLost"> & {
   readonly peers: ReadonlyArray<string>
 }
 
 export type Report =
-  | { readonly kind: "standing"; readonly standing: Standing }
+  | { readonly kind: "standing"; readonly standing: GossipState }
   /** The prover has published or accepted a message, at so many milliseconds since 1970. */
   | { readonly kind: "has"; readonly name: string; readonly at: number }

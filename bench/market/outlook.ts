@@ -11,7 +11,7 @@ import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Part } from "./Part.ts"
 
-interface OutlookTrial {
+interface OutlookCase {
   readonly provers: number
   /** In gwei. */
   readonly baseFee: number
@@ -24,7 +24,7 @@ interface OutlookTrial {
 /** In wei a day. The engine charges for each proof, so the command gets a price for each proof, too. */
 export const printedAndEarned = Effect.fnUntraced(function*(
   usual: Setting,
-  { baseFee, hours = 24, ledRuns = false, merges = false, provers: count, targets = 1 }: OutlookTrial
+  { baseFee, hours = 24, ledRuns = false, merges = false, provers: count, targets = 1 }: OutlookCase
 ): Effect.fn.Return<{ readonly printed: number; readonly earned: number }> {
   const system = merges ? builtInSystems.ultrahonk : builtInSystems.groth16
   const terms = ledRuns ? withRules(usual.terms, { ledRuns }) : usual.terms
@@ -58,7 +58,7 @@ const companies = {
   "one of three with led runs": { provers: 3, ledRuns: true }
 }
 
-const trials = Object.entries(companies).flatMap(([company, given]) =>
+const cases = Object.entries(companies).flatMap(([company, given]) =>
   [false, true].flatMap((merges) =>
     [0.1, 1, 10].map((baseFee) => ({
       ...given,
@@ -70,7 +70,7 @@ const trials = Object.entries(companies).flatMap(([company, given]) =>
 )
 
 export const outlook: Part = (usual) =>
-  Effect.forEach(trials, (each) =>
+  Effect.forEach(cases, (each) =>
     Effect.map(printedAndEarned(usual, each), ({ earned, printed }) => {
       return {
         id: `${each.name}: error of the printed profit`,

@@ -20,6 +20,7 @@ export interface Cover {
 }
 
 export interface Gap extends Cover {
+  /** `trial` stands for a simulation. Conditions carry that value between programs. */
   readonly evidence: "trial" | "table" | "receipts"
 }
 

@@ -22,7 +22,7 @@ const sound = ({ method, params: [tag] = [] }) => {
   return Effect.succeed(answers[method] ?? (/Count/.test(method) ? "0x1" : toHex(1, { size: 32 })))
 }
 
-/** Starts the trials behind a profile that the test can change. */
+/** Starts the probes behind a profile that the test can change. */
 const start = Effect.fnUntraced(function*(profile, account?) {
   const asked = []
   const request = (each) => {
@@ -81,7 +81,7 @@ it.effect("only a program that sends needs a provider that takes transactions", 
 it.effect.each([
   ["addresses", ({ address }) => address.length > 4],
   ["topics", ({ topics }) => topics[0].length > 22]
-])("the trials find a limit of %s that the programs' own requests exceed", ([what, exceeds]) =>
+])("the probes find a limit of %s that the programs' own requests exceed", ([what, exceeds]) =>
   Effect.gen(function*() {
     const refusal = new ProviderError({ code: -32_602, reason: `too many ${what}` })
     const request = (each) =>

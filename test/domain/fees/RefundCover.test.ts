@@ -39,9 +39,9 @@ const judge = (
 const padded = [9n, 9n, 9n]
 
 it.each([
-  ["a covered rollup needs no trial", { receipts: [1n, 1n, 1n] }, undefined, 0],
+  ["a covered rollup needs no simulation", { receipts: [1n, 1n, 1n] }, undefined, 0],
   ["two costly updates start none", { receipts: [1n, 9n, 9n] }, undefined, 0],
-  ["the trial refutes wasted gas", { receipts: padded }, undefined, 1],
+  ["the simulation refutes wasted gas", { receipts: padded }, undefined, 1],
   ["also with a stated verifier", { verifier: own, receipts: padded }, undefined, 1],
   ["a fork shows without any receipt", { fork: "Amsterdam" }, "trial", 1],
   ["also to a provider that cannot simulate", { verifier: own, fork: "Amsterdam", charged: null }, "table", 1],
@@ -54,16 +54,16 @@ it.each([
     "receipts",
     1
   ]
-])("RW-11: %s", (_, given, evidence, expectedTrials) => {
+])("RW-11: %s", (_, given, evidence, expectedSimulations) => {
   const { gap, simulations } = judge(given)
-  expect([gap?.evidence, simulations]).toEqual([evidence, expectedTrials])
+  expect([gap?.evidence, simulations]).toEqual([evidence, expectedSimulations])
 })
 
 const repriced = { charged: "Amsterdam", receipts: padded }
 const unstated = { verifier: own, seen: { ...own, verifierGas: undefined } }
 
 it.each([
-  ["outlasts a failed trial", repriced, { charged: null, receipts: padded }, "trial"],
+  ["outlasts a failed simulation", repriced, { charged: null, receipts: padded }, "trial"],
   ["outlasts its receipts", repriced, { charged: "Amsterdam" }, "trial"],
   [
     "outlasts an unreadable rollup.json",
@@ -71,7 +71,7 @@ it.each([
     { ...unstated, fork: "Amsterdam", charged: null },
     "table"
   ],
-  ["ends with a trial that refutes it", repriced, { receipts: padded }, undefined],
+  ["ends with a simulation that refutes it", repriced, { receipts: padded }, undefined],
   ["of an unknown verifier outlasts its receipts", { ...unstated, receipts: padded }, unstated, "receipts"],
   [
     "of an unknown verifier ends with a covered update",

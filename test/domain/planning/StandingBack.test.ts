@@ -68,7 +68,7 @@ describe("a node that stands back", () => {
       pauses.push((participation.retest.at - now) / minute)
       now = participation.retest.at
       participation = afterUpdate(participation, update(7, 0), now)
-      expect(standsBackUntil(participation, now, longestWait, now), "seven proofs do not end a trial").toBeUndefined()
+      expect(standsBackUntil(participation, now, longestWait, now), "seven proofs do not end a retest").toBeUndefined()
       participation = afterUpdate(participation, update(1, 0), now)
     }
     expect(pauses).toEqual([15, 30, 60, 120, 240, 480, 480])

@@ -8,8 +8,8 @@ it.each([
   ["alone", { provers: 1, baseFee: 1 }],
   ["beside two others", { provers: 3, baseFee: 0.1, merges: true }],
   ["with led runs and small pots", { provers: 3, baseFee: 10, merges: true, ledRuns: true, targets: 0.1 }]
-])("the printed profit is within a fifth of what a prover earns %s", async (_, trial) => {
-  const { earned, printed } = await Effect.runPromise(printedAndEarned(usualSetting(1), { ...trial, hours: 6 }))
+])("the printed profit is within a fifth of what a prover earns %s", async (_, given) => {
+  const { earned, printed } = await Effect.runPromise(printedAndEarned(usualSetting(1), { ...given, hours: 6 }))
   expect(earned).toBeGreaterThan(0)
   expect(Math.abs(printed / earned - 1)).toBeLessThanOrEqual(0.2)
 })

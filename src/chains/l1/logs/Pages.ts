@@ -2,18 +2,18 @@
  * Reads logs page by page, in ranges that the provider accepts. It is the entry to this folder, which reads L1's
  * history for all programs.
  *
- * | part             | what it does                                                                   |
- * | ---------------- | ------------------------------------------------------------------------------ |
- * | `Width.ts`       | chooses the blocks of a page                                                   |
- * | `Filters.ts`     | makes the request, for programs and for the probes of a provider               |
- * | `Crowds.ts`      | passes a block that has too many logs                                          |
- * | `Completeness.ts`       | says whether a list of settlements and credits has a gap                       |
- * | `ProvenPages.ts` | gives pages only once they are proven, and asks other providers after a gap    |
- * | `Openings.ts`    | finds where such a proof can begin                                             |
- * | `Compared.ts`    | compares between providers what nothing proves                                 |
- * | `Depth.ts`       | finds evidence that a provider keeps old logs                                  |
- * | `FinalTip.ts`    | finds the tip as of a block whose state is pruned                              |
- * | `Commands.ts`    | gives commands the blocks of a time, and their errors                          |
+ * | part              | what it does                                                                   |
+ * | ----------------- | ------------------------------------------------------------------------------ |
+ * | `Width.ts`        | chooses the blocks of a page                                                   |
+ * | `Filters.ts`      | makes the request, for programs and for the probes of a provider               |
+ * | `Crowds.ts`       | passes a block that has too many logs                                          |
+ * | `Completeness.ts` | says whether a list of settlements and credits has a gap                       |
+ * | `ProvenPages.ts`  | gives pages only once they are proven, and asks other providers after a gap    |
+ * | `Openings.ts`     | finds where such a proof can begin                                             |
+ * | `Compared.ts`     | compares between providers what nothing proves                                 |
+ * | `Depth.ts`        | finds evidence that a provider keeps old logs                                  |
+ * | `FinalTip.ts`     | finds the tip as of a block whose state is pruned                              |
+ * | `Commands.ts`     | gives commands the blocks of a time, and their errors                          |
  *
  * Below it, `providers/LogReader.ts` compares the providers' answers, and notices logs that a provider has pruned.
  */

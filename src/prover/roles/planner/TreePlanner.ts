@@ -18,6 +18,8 @@
  *
  * `domain/planning/LedgerPlanner.ts` decides. `ChainFeed.ts` feeds it blocks and checkpoints, and `Planning.ts` starts
  * and stops the work. This file has what other roles call.
+ *
+ * If one of its loops fails, the supervisor restarts the whole role.
  */
 import { Context, Duration, Effect, Layer, PubSub, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
