@@ -19,7 +19,7 @@ const outliveRepricing = async (geth, its) => {
   const parameters = { successionDelay: `${delay} seconds` }
   const fields = { ...usual, market, parameters, proofSystems: await writeBlindKeys(its.at("keys")) }
   its.configure(fields)
-  assert.include(await ok(deploying), "with groth16, measured on L1")
+  assert.include(await ok([...deploying, "--log-level", "debug"]), "with groth16, measured on L1")
   const settle = await startSettling(geth.url, json("join.json"), genesis)
   await settle(4, 4)
   assertCovered(await settle(8, 4))

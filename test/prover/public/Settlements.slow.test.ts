@@ -212,7 +212,8 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* settle
       yield* mine(70)
       yield* until("all have it as final", () => ofNode.length === 4 && ofL1.length === 4 && ofNobody.length === 2)
-      const finalIn = (events) => events.slice(2).map(Struct.omit(["cursor"]))
+      // A reader that first sees them when they are final gives each one's two events together.
+      const finalIn = (events) => events.filter(({ status }) => status === "final").map(Struct.omit(["cursor"]))
       assert.deepStrictEqual(finalIn(ofL1), finalIn(ofNode))
       assert.isTrue(ofL1[3].isProven)
       assert.deepStrictEqual(textsOf(ofNobody), ["new Settlement 4", "final Settlement 4"])

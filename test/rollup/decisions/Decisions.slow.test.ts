@@ -34,7 +34,10 @@ deployed(
 
     const join = json("join.json")
     assert.deepStrictEqual(join.ledger.url, entries.slice(1).map(({ url }) => url))
-    assert.match(await ok(deploying), /governor +none +3 of 4 validators must sign, so 1 key may be lost/)
+    assert.match(
+      await ok([...deploying, "--log-level", "debug"]),
+      /governor +none +3 of 4 validators must sign, so 1 key may be lost/
+    )
     assert.include(await ok(checking()), "the governor: none, so the validators decide")
     assert.include(await refused(proposing("governor", "--to", team)), "cannot get one")
     assert.deepStrictEqual([json("join.json"), await sent()], [join, before + 1])

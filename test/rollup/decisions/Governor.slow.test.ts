@@ -197,7 +197,7 @@ governed(
 governed("CP-5: the role moves to another Safe, and each command shows who governs", {}, async (its) => {
   const { checking, deploying, edit, govern, ok, proposing, refused, safe } = its
   const next = await createSafe(its)
-  assert.match(await ok(deploying), new RegExp(`${safe}, a Safe that needs 2 of 3 owners`))
+  assert.match(await ok([...deploying, "--dry-run"]), new RegExp(`${safe}, a Safe that needs 2 of 3 owners`))
   assert.include(await refused(proposing("governor", "--accept")), "no offer")
   assert.include(
     await govern("governor", "--to", team),

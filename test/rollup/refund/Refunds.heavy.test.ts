@@ -23,7 +23,7 @@ live(
       const { checking, deploying, json, ok, pass, passDays, program, proposing } = commandsIn(its)
       const fields = { ...usual, parameters: { successionDelay: "10 minutes" } }
       its.configure({ ...fields, proofSystems: program(1), market: { ...market, verifierGas: { update: 100 } } })
-      assert.include(await ok(deploying), "with stand-in, measured on L1")
+      assert.include(await ok([...deploying, "--log-level", "debug"]), "with stand-in, measured on L1")
       assert.match(await ok(checking()), /^✓ the refund$/m, "with `verifierGas`, the check needs no receipt")
       const settle = await startSettling(its.url, json("join.json"), genesis)
       // The first update pays for new storage.
