@@ -199,7 +199,7 @@ export type NodeFields = {
     readonly patience?: string | Duration.Duration
     /** Settle only updates that earn their gas, until `patience` has passed. Default: true. */
     readonly profitableOnly?: boolean
-    /** Loss limit for any update (default: 0.01 ETH). */
+    /** Loss limit for any update (default: 0.01 ETH plus new payees). */
     readonly maxLoss?: string | bigint
     /** Offer at most this fee per gas; with a settlement fund, it is derived. Default: "100000000000". */
     readonly maxFeePerGas?: string | bigint

@@ -4,18 +4,36 @@
  * Example: under Amsterdam, an update that pays two new provers and records one debt costs about 300,000 gas more.
  */
 import type { Emission } from "../contracts/Emission.ts"
+import type { CreditLine } from "../contracts/UpdateRewards.ts"
 import { accountOf, type Vault } from "../contracts/Vault.ts"
 import type { Address } from "../Hash.ts"
-import { forkGas, type L1Fork } from "./ForkGas.ts"
+import { forkGas, type L1Fork, newestFork } from "./ForkGas.ts"
 
 /** A claim empties the slot of an account that has never proven any prover gas. */
-const isNewPayee = (vault: Vault, payee: Address): boolean => {
+export const isNewPayee = (vault: Vault, payee: Address): boolean => {
   const { credit, reputation } = accountOf(vault, payee)
   return credit === 0n && reputation.updates === 0
 }
 
 export const payeeGas = (fork: L1Fork, vault: Vault, payees: ReadonlyArray<Address>): bigint =>
   forkGas[fork].newPayee * BigInt([...new Set(payees)].filter((payee) => isNewPayee(vault, payee)).length)
+
+/** The most new payees whose storage a node pays for beyond its usual limit of loss. */
+const mostFirstPaid = 16
+
+/**
+ * The wei that the storage of an update's new payees costs. Only an update makes them known, so a node that refused
+ * this loss would refuse it again and again. It is 0 without a refund, because all gas is then the submitter's risk.
+ */
+export const firstPayOf = (
+  credits: ReadonlyArray<Pick<CreditLine, "account" | "kind">>,
+  isNew: (payee: Address) => boolean,
+  baseFee: bigint
+): bigint => {
+  if (!credits.some(({ kind }) => kind === "refund")) return 0n
+  const payees = new Set(credits.map(({ account }) => account).filter(isNew))
+  return BigInt(Math.min(payees.size, mostFirstPaid)) * forkGas[newestFork].newPayee * baseFee
+}
 
 /** @param before the vault before the call that had these effects */
 export const storageGas = (fork: L1Fork, before: Vault, effects: ReadonlyArray<Emission>): bigint => {

@@ -42,6 +42,8 @@ export class Outgoing extends Schema.Class<Outgoing>("lignum/Outgoing")({
   worth: Schema.NullOr(Schema.BigIntFromString),
   /** Whether an update may make no loss, however long it has waited. */
   mustPay: Schema.optionalKey(Schema.Boolean),
+  /** What the storage of an update's new payees costs, in wei. */
+  firstPay: Schema.optionalKey(Schema.BigIntFromString),
   /** The last L1 second in which it is of use; `null` where it has none. */
   expiresAt: Schema.NullOr(Schema.BigIntFromString),
   /** Every transaction that L1 may have, in the order in which they were signed. The dearest is the last. */

@@ -18,7 +18,7 @@ import type { Proof } from "../Proof.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
 /** An update's gas, and its earnings in wei. */
-export interface Estimate {
+export interface Estimate extends Pick<Weight, "firstPay"> {
   readonly gas: bigint
   readonly worth: bigint
   readonly bytes?: number
@@ -62,9 +62,11 @@ export const chooseUpdate = (
   return { ...largest, isShort: true }
 }
 
+export const losesTooMuch = (hold: Hold): boolean => hold._tag === "GasTooDear" && isLossLimit(hold.bound)
+
 /** Whether a smaller update might pass where this hold keeps one back. */
 const isUnaffordable = (hold: Hold): boolean =>
-  hold._tag === "GasTooDear" ? isLossLimit(hold.bound) : hold._tag === "BudgetSpent" || hold._tag === "AccountEmpty"
+  losesTooMuch(hold) || hold._tag === "BudgetSpent" || hold._tag === "AccountEmpty"
 
 /** The half of a plan, the half of that, and so on. They keep to multiples of the usual size while they can. */
 const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimits): ReadonlyArray<UpdatePlan> => {

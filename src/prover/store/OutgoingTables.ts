@@ -16,7 +16,7 @@ import { type Charge, Earning, ExpectedCredit, TransactionUnreadable } from "./S
 
 const VariantJson = inJson(Variant)
 const DetailsJson = inJson(
-  Schema.Struct(Struct.pick(Outgoing.fields, ["subject", "block", "worth", "mustPay", "expiresAt"]))
+  Schema.Struct(Struct.pick(Outgoing.fields, ["subject", "block", "worth", "mustPay", "firstPay", "expiresAt"]))
 )
 const CreditJson = inJson(ExpectedCredit)
 const variantText = Schema.encodeSync(VariantJson)

@@ -126,6 +126,12 @@ const life: ReadonlyArray<
     "wait: GasTooDear"
   ],
   [
+    "the same replacement may lose what its new payees cost",
+    { ...late, outgoing: outgoing({ worth: 10n ** 15n, firstPay: 10n ** 16n }), call: Result.succeed(500_000n) },
+    { pendingNonce: 8 },
+    "again at 23"
+  ],
+  [
     "a replacement of an overdue update may make a loss",
     { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei }) },
     { pendingNonce: 8 },

@@ -2,6 +2,7 @@
 import { max } from "effect/BigInt"
 import { sumOf } from "../../../src/domain/Amount.ts"
 import { accountOf } from "../../../src/domain/contracts/Vault.ts"
+import { firstPayOf } from "../../../src/domain/fees/StorageGas.ts"
 import { lossLimitOf } from "../../../src/domain/outbox/GasPolicy.ts"
 import type { Node, Run } from "./Node.ts"
 import { endOf, faultsOf, hits, type Plan } from "./Plan.ts"
@@ -47,13 +48,14 @@ export const lostOnProofs = ({ journal, plan }: Run, { prover, records }: Node):
   return lost > allowed ? `it has lost ${lost} wei on proofs, and may lose ${allowed}` : undefined
 }
 
-/** An update that settles blocks costs at most `maxLoss` more than it earns. */
-export const lostOnUpdate = ({ operator, settings }: Node, { hash, paid }, events): string | undefined => {
+/** An update that settles blocks costs at most its limit of loss more than it earns. Any payee may be new. */
+export const lostOnUpdate = ({ operator, settings }: Node, { gasUsed, hash, paid }, events): string | undefined => {
   const own = events.filter(({ at }) => at.transaction === hash)
   if (!own.some(({ _tag }) => _tag === "StateUpdated")) return undefined
   const credits = own.filter(({ _tag, account }) => _tag === "Credited" && account === operator.account)
   const lost = paid - sumOf(credits.map(({ amount }) => amount))
-  return lost > (lossLimitOf(settings) ?? lost) ? `loses ${lost} wei` : undefined
+  const firstPay = firstPayOf(own.filter(({ _tag }) => _tag === "Credited"), () => true, paid / gasUsed)
+  return lost > lossLimitOf(settings, firstPay) ? `loses ${lost} wei` : undefined
 }
 
 /** Five minutes after the last fault, no node with a profit lacks ether that its credit could supply. */

@@ -40,6 +40,16 @@ for (const database of databases()) {
           Store.use((store) => Effect.map(store.inFlight, (found) => assert.isTrue(Option.getOrThrow(found).mustPay)))
       ))
 
+    it.live("the cost of an update's new payees", () =>
+      acrossRestart(
+        database,
+        Store.use((store) => store.putOutgoing(new Outgoing({ ...first, firstPay: 7n }), [])),
+        () =>
+          Store.use((store) =>
+            Effect.map(store.inFlight, (found) => assert.strictEqual(Option.getOrThrow(found).firstPay, 7n))
+          )
+      ))
+
     it.live("proofs, oldest first, each once", () =>
       acrossRestart(
         database,
