@@ -27,10 +27,10 @@ export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic 
     settling: { ...settling, maxBlocks, blocksPerUpdate: maxBlocks }
   })
   const groups = {
-    "an absent leader": [honest(count - 1), { ...dead(setting, 1), stopsAt: Duration.minutes(10) }],
+    "an absent leader": [{ ...dead(setting, 1), stopsAt: Duration.minutes(10) }, honest(count - 1)],
     "a proof of 25 minutes": [honest(count)],
-    "a node with smaller updates": [honest(count - 1), limitedTo(3 * size / 4)],
-    "a leader that leaves one batch": [honest(count - 1), limitedTo(size - 1)]
+    "a node with smaller updates": [limitedTo(3 * size / 4), honest(count - 1)],
+    "a leader that leaves one batch": [limitedTo(size - 1), honest(count - 1)]
   }
   const surroundings = { baseFee, hours, demand: { spread: 0.3 }, shocks: [{ at: "0 seconds", demand: traffic }] }
   const market = marketOf(varied(setting, { ...surroundings, provers: groups[hindrance] }))
