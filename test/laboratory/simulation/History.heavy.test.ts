@@ -99,7 +99,7 @@ for (const answer of ["an error", "an empty list"] as const) {
           yield* assertSound(second)
           assert.isAbove(Number((yield* creditsOf(second.account)).bonus), 0)
           assert.isAbove((yield* auditOf(second)).checkedBlocks, 0)
-          assert.deepStrictEqual(codes, new Set())
+          assert.deepStrictEqual(codes, new Set(["SettlingLate"]), "checkpoints have waited for three hours")
         }).pipe(Effect.provide(world(answer)))
     )
 
@@ -165,7 +165,7 @@ describe("a prover that starts from the contracts' state", () => {
         yield* Effect.all([node.start, settlesAgain, pass(30)])
         yield* assertSound(node)
         assert.isAbove(Number((yield* creditsOf(node.account)).bonus), 0)
-        assert.deepStrictEqual(codes, new Set())
+        assert.deepStrictEqual(codes, new Set(["SettlingLate"]), "checkpoints have waited for two hours")
       }).pipe(Effect.provide(worldOf("successor", { ledger: { length: 40 }, parameters: shortSuccession })))
   )
 
