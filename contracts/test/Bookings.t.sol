@@ -198,7 +198,7 @@ contract BookingsTest is BookedRuns {
     }
 
     function test_gas_theStateUpdateHasRoomForLaterRevisions() public view {
-        vm.assertLt(499, 24_576 - address(state).code.length, "spare bytes of code");
+        vm.assertLt(999, 24_576 - address(state).code.length, "spare bytes of code");
     }
 
     function test_gas_booking() public {

@@ -19,7 +19,7 @@ const since = {
   revertsEarly: 5,
   /** Provers book their runs, which no longer go round all of them (ST-12). */
   booksRuns: 6,
-  /** A sole merger gets one credit, and the fund refunds each further credit (RW-3, RW-11). */
+  /** With led runs, a sole merger gets one credit, and the fund refunds each further credit (RW-3, RW-11). */
   joinsMergeCredits: 7
 } as const
 

@@ -5,7 +5,7 @@
  * a day. At a base fee of 1 gwei, its 38 updates and checkpoints add less than 0.1 ETH.
  */
 import { min } from "effect/BigInt"
-import { type MarketRules, refundDue, topUpDue } from "../contracts/MarketRules.ts"
+import { creditsRefund, type MarketRules, refundedWei, refundGas, topUpDue } from "../contracts/MarketRules.ts"
 import type { GasMarket } from "../outbox/GasPolicy.ts"
 import { forkGas, type L1Fork } from "./ForkGas.ts"
 import { depositBatch } from "./FundDeposit.ts"
@@ -44,13 +44,13 @@ const million = 1_000_000
 const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.round(count * million)) / BigInt(million)
 
 export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priorityFee }: GasMarket): DailyCost => {
-  const { blocks, checkpoints, credits, updates } = load
+  const { blocks, checkpoints, credits = 0, updates } = load
   const rules = averaged(terms.rules, terms.checkpointInterval)
   const proverFees = times(terms.price, load.proverGas)
   const topUps = times(topUpDue(rules, times(terms.price, load.proverGas / blocks)), blocks)
   // Provers send a partial update only once the fund refunds it in full.
-  const refund = refundDue(rules, Math.round(blocks / updates), baseFee, BigInt(rules.updateInterval), { credits })
-  const refunds = times(refund, updates)
+  const gas = refundGas(rules, Math.round(blocks / updates), BigInt(rules.updateInterval))
+  const refunds = times(refundedWei(rules, gas + creditsRefund(rules, credits).gas, baseFee), updates)
 
   const postingGas = forkGas[terms.fork].posting
   const fromFund = topUps + refunds

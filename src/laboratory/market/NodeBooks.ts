@@ -17,10 +17,9 @@ export interface RunningNode {
 
 /** The refund for the update that ends at a block. */
 const refundIn = ({ events }: ModelBlock, last: number): bigint =>
-  events.reduce(
-    (sum, event) => event._tag === "Credited" && event.kind === "refund" && event.block === last ? event.amount : sum,
-    0n
-  )
+  events
+    .flatMap((event) => event._tag === "Credited" && event.kind === "refund" && event.block === last ? [event] : [])
+    .reduce((sum, { amount }) => sum + amount, 0n)
 
 const postL1Block = (
   books: Books,

@@ -5,7 +5,6 @@
 import { Duration } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { refundedCredits } from "../../domain/contracts/MergeCredits.ts"
 import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
@@ -74,12 +73,6 @@ export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   return { first: plan.terms, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
-/** The refunded merge credits of an update whose merges are shared among provers. */
-export const sharedCredits = ({ gas, terms, workload }: Plan, blocks: number): number => {
-  const credits = (workload?.gas ?? gas)?.credit === undefined ? 0 : Math.round(blocks) - 1
-  return refundedCredits(terms.parameters, { blocks: Math.round(blocks), credits })
-}
-
 export const loadOf = (plan: Plan): DailyLoad => {
   const { terms, workload } = plan
   const usual = workload && forecast(workload, sizesOf(terms))
@@ -92,9 +85,7 @@ export const loadOf = (plan: Plan): DailyLoad => {
   const full = usual?.updatesADay ?? blocks / blocksPerUpdate
   const small = Math.min(checkpoints, day / patienceOf(terms))
   const updates = inTime < blocksPerUpdate ? Math.max(small, full) : full
-  // A leader merges its run alone.
-  const credits = rulesOf(terms.parameters).leadTime ? 0 : sharedCredits(plan, blocks / updates)
-  return { blocks, checkpoints, updates, credits, proverGas: blocks * gas }
+  return { blocks, checkpoints, updates, proverGas: blocks * gas }
 }
 
 export const costTermsOf = (

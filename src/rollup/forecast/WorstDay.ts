@@ -5,16 +5,23 @@ import { min } from "effect/BigInt"
 import { signalOne } from "../../domain/Block.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, gwei, shortAmount } from "../../domain/Ether.ts"
+import { refundedCredits } from "../../domain/contracts/MergeCredits.ts"
 import { dailyCost } from "../../domain/fees/DailyCost.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import { gasText } from "../../domain/Gas.ts"
 import type { Fact } from "../config/Fact.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { countsCalls } from "../sources/RateCap.ts"
-import { costTermsOf, loadOf, type Plan, sharedCredits } from "./Forecast.ts"
+import { costTermsOf, loadOf, type Plan } from "./Forecast.ts"
 
 const highestVote = ({ parameters, price }: RollupTerms): bigint => {
   return min(price.floor * BigInt(parameters.signalMax) / signalOne, price.ceiling ?? highestPrice)
+}
+
+/** The refunded merge credits of an update whose merges are shared among provers. */
+const sharedCredits = ({ gas, terms, workload }: Plan, blocks: number): number => {
+  const credits = (workload?.gas ?? gas)?.credits === undefined ? 0 : Math.round(blocks) - 1
+  return refundedCredits(terms.parameters, { blocks: Math.round(blocks), credits })
 }
 
 const worstDay = (plan: Plan, price: bigint): Fact => {

@@ -9,7 +9,7 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { amsterdamDayOn, forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
-import { withProofGas, withUnrefundedCredits } from "../../domain/fees/ReceiptGas.ts"
+import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasSimulation } from "../../domain/fees/RefundCover.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
@@ -50,9 +50,8 @@ const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
   })
 
 /** The stand-in for merged proofs is UltraHonk's verifier, whose tree takes more gas than that of `WorkVerifier`. */
-const withMerges = (measured: UpdateGas, { id, merges }: SystemLimits, fork: L1Fork): UpdateGas => {
-  const { mergeCredit: credit, plainTree } = forkGas[fork]
-  return merges ? { ...measured, credit, block: measured.block - (id === "ultrahonk" ? 0n : plainTree) } : measured
+const withOwnTree = (measured: UpdateGas, { id, merges }: SystemLimits, fork: L1Fork): UpdateGas => {
+  return merges && id !== "ultrahonk" ? { ...measured, block: measured.block - forkGas[fork].plainTree } : measured
 }
 
 /** What L1 charges now for updates with a proof system. */
@@ -62,7 +61,7 @@ const gasOnL1 = Effect.fnUntraced(function*(
   fork: L1Fork
 ): Effect.fn.Return<UpdateGas, DeploymentFailed> {
   const measured = yield* measureGas(options, system, options.checkpointInterval)
-  const gas = withProofGas(withMerges(measured, system, fork), system, fork, options)
+  const gas = withProofGas(withOwnTree(measured, system, fork), system, fork, options)
   const reason = `its result differs from Ethereum's gas by more than a factor of ${mostDeviation}`
   yield* expect("measuring an update's gas", isPlausible(gas, tableOf(options, system, fork)), reason)
   return gas
@@ -112,9 +111,13 @@ const refundOf = (
     const warning = statedGasWarning({ ...rulesOf(parameters), gas: stated, verifierGas }, pace, fork)
     return Effect.succeed({ figures, origin: "as market.gas states", ...warning && { warning } })
   }
-  const figuresFor = (gas: UpdateGas): RefundGas => refundFor(withUnrefundedCredits(gas, parameters), pace)
   const assumed = (like: SystemLimits, warning?: string): Refund => {
-    return { figures: figuresFor(tableOf(options, like, fork)), origin: "assumed", fork, ...warning && { warning } }
+    return {
+      figures: refundFor(tableOf(options, like, fork), pace),
+      origin: "assumed",
+      fork,
+      ...warning && { warning }
+    }
   }
   if (!isKnown) {
     const first = options.systems[0]!
@@ -123,7 +126,7 @@ const refundOf = (
   }
   if (fork !== present) return Effect.succeed(assumed(system))
   return Effect.match(gasOnL1(options, system, fork), {
-    onSuccess: (gas): Refund => ({ figures: figuresFor(gas), origin: "measured on L1", fork }),
+    onSuccess: (gas): Refund => ({ figures: refundFor(gas, pace), origin: "measured on L1", fork }),
     onFailure: ({ reason }) => {
       const warning = `L1's provider cannot measure the gas of ${system.id} with eth_simulateV1 (${reason}). ` +
         `The refund assumes the gas costs of Ethereum's fork ${fork}. ` +

@@ -53,8 +53,8 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
     const part = timestamp - updatedAt >= market.updateInterval ? 1 : Math.min(settled.length / market.updateBlocks, 1)
     const newMergers = mergers.slice(-settled.length)
-    const paidMergers = new Set(newMergers).size === 1 ? newMergers.slice(0, 1) : newMergers
-    const forCredits = 2_800 * Math.max(paidMergers.length - 1, 0)
+    const paidMergers = market.leadTime && new Set(newMergers).size === 1 ? newMergers.slice(0, 1) : newMergers
+    const forCredits = market.leadTime ? 2_900 * Math.max(paidMergers.length - 1, 0) : 0
     const gas = Math.floor(part * market.refundUpdateGas) + settled.length * market.refundBlockGas + forCredits
     earned.push({ account: from, kind: "refund", amount: BigInt(gas) * baseFeePerGas })
     updatedAt = timestamp

@@ -73,9 +73,12 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
     const gas = yield* send(world, { ...state, functionName: "submit", args: [update] }, leader)
     const logs = yield* Effect.promise(() => geth.client.getLogs({ address: vault.address, fromBlock: 0n }))
     const credits = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs })
-    const { args, blockNumber } = credits.findLast(({ args }) => creditKinds[args.kind] === "refund")
+    const { blockNumber } = credits.at(-1)
+    const refunded = credits
+      .filter((each) => each.blockNumber === blockNumber && creditKinds[each.args.kind] === "refund")
+      .reduce((sum, { args }) => sum + args.amount, 0n)
     const { baseFeePerGas } = yield* Effect.promise(() => geth.client.getBlock({ blockNumber }))
-    return { gas, posting, refund: Number(args.amount / baseFeePerGas) }
+    return { gas, posting, refund: Number(refunded / baseFeePerGas) }
   })
 })
 
@@ -105,7 +108,7 @@ const expectWithin = (most) =>
     expect(usual.refund).toBeLessThanOrEqual(most.refund)
     expect(usual.refund).toBeGreaterThan(1.1 * usual.gas)
     expect(day).toBeLessThanOrEqual(most.day)
-    expect(padded.refund - usual.refund).toBe(2_800 * (size - 2))
+    expect(padded.refund - usual.refund).toBe(2_900 * (size - 2))
     expect(padded.gas - usual.gas, "padding gains nothing").toBeGreaterThan(padded.refund - usual.refund)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 

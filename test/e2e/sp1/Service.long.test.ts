@@ -35,13 +35,7 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       expectOnceEach(purchases)
       expect(purchases.filter(({ expected, values }) => expected !== values)).toEqual([])
       expect(stage.events("unexecutable")).toEqual([])
-      for (const { from, to } of yield* rig.updates) {
-        const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) =>
-          account
-        )
-        // A sole merger gets one credit.
-        expect(mergers.length).toBe(new Set(mergers).size > 1 ? to - from - 1 : Math.min(to - from - 1, 1))
-      }
+      expect(credits.filter(({ kind }) => kind === "merge").length).toBe(50 - (yield* rig.updates).length)
       expect(new Set(credits.filter(({ kind }) => kind === "leaf").map(({ account }) => account)).size).toBe(2)
       const paid = credits.filter(({ kind }) => ["leaf", "merge", "submission"].includes(kind)).length
       console.log(`${purchases.length} proofs were bought, and L1 paid for ${paid}`)

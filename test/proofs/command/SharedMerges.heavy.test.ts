@@ -13,13 +13,7 @@ it.live("RW-3: two nodes share the proofs and merges of a command, and L1 pays f
 
     const credits = yield* rig.credits
     const paidFor = (work: string) => credits.filter(({ kind }) => kind === work).map(({ account }) => account)
-    for (const { from, to } of yield* rig.updates) {
-      const mergers = credits.filter(({ block, kind }) => kind === "merge" && block === to).map(({ account }) =>
-        account
-      )
-      // A sole merger gets one credit.
-      assert.lengthOf(mergers, new Set(mergers).size > 1 ? to - from - 1 : Math.min(to - from - 1, 1))
-    }
+    assert.strictEqual(paidFor("merge").length, 8 - (yield* rig.updates).length)
     assert.strictEqual(new Set([...paidFor("leaf"), ...paidFor("merge")]).size, 2)
     assert.strictEqual((yield* rig.requests).filter(({ role }) => role === "prove").length, 2)
   }).pipe(Effect.scoped))

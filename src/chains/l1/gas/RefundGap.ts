@@ -14,7 +14,8 @@ import { readFork } from "./PresentFork.ts"
 import { readRecentUpdates } from "./RecentGas.ts"
 import { builtInSystems } from "../../../domain/BuiltInSystems.ts"
 import { raisesRefund } from "../../../domain/conditions/Watching.ts"
-import { hasFund, type MarketRules, refundFigures, refundGas } from "../../../domain/contracts/MarketRules.ts"
+import { creditsRefund, hasFund, refundFigures, refundGas } from "../../../domain/contracts/MarketRules.ts"
+import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import { refundedCredits } from "../../../domain/contracts/MergeCredits.ts"
 import { defaultShares } from "../../../domain/contracts/Rewards.ts"
 import type { L1Fork } from "../../../domain/fees/ForkGas.ts"
@@ -49,9 +50,10 @@ const readReceipts = async (
     const { number } = await client.readContract({ ...registry, functionName: "record", args: [checkpoint] })
     // Credits in a receipt show that the pots have a merge share.
     const credits = refundedCredits({ market: rules, shares: defaultShares }, { blocks, credits: all }, revision)
-    const proof = { system, credits, distance: Number(number) - end }
+    const proof = { system, distance: Number(number) - end }
     // A small update that comes early gets less on purpose, so each counts as if it had come late.
-    return { verifier: system, gas, refund: refundGas(rules, blocks, maxUint64, proof) }
+    const refund = refundGas(rules, blocks, maxUint64, proof) + creditsRefund(rules, credits).gas
+    return { verifier: system, gas, refund }
   }))
 }
 

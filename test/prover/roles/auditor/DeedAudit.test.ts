@@ -34,6 +34,8 @@ it("RW-3: after an overlap, the auditor takes the merge credits of the contract'
 })
 
 it("RW-3: a sole merger's update passes the audit of either revision, whichever one the settler has assumed", () => {
+  const market = { ...rulesOf(parameters), refundMaxBaseFee: 1n, updateBlocks: 4, leadTime: 600 }
+  const led = { ...parameters, market }
   const found = { checkpoints: [], baseFee: 0n, unallocated: 10n ** 19n, protocolReserve: 0n }
   const leaves = blocks.map((block) => ({ ...block, proverFees: 10n ** 18n + 7n }))
   const update = { mergers: [account, account, account], statement: { from: { number: 0 }, leaves, to: { number: 4 } } }
@@ -46,10 +48,10 @@ it("RW-3: a sole merger's update passes the audit of either revision, whichever 
     settledAt: 1n
   }
   const differences = (assumed, revision, paid = revision) => {
-    const credits = updateCredits(parameters, { ...facts, revision: paid })
+    const credits = updateCredits(led, { ...facts, revision: paid })
     const deed = { at: { timestamp: 1n }, update: { ...found, first: 1, holder: null, bounty: 0n }, credits }
-    const stored = expectedOf(update, updateCredits(parameters, { ...facts, revision: assumed }))
-    return auditDeed({ account, parameters, revision }, deed, stored)
+    const stored = expectedOf(update, updateCredits(led, { ...facts, revision: assumed }))
+    return auditDeed({ account, parameters: led, revision }, deed, stored)
   }
   assert.isEmpty([...differences(6, 6), ...differences(6, 7), ...differences(7, 6), ...differences(7, 7)])
   assert.isNotEmpty(differences(6, 6, 7))
