@@ -19,4 +19,10 @@ describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
     expect(longestWait).toBeLessThan(3_600)
     expect(missedRuns).toBeGreaterThan(0)
   })
+
+  it("with an absent leader and deputy, although the update makes a loss", async () => {
+    const { longestWait, missedRuns } = await play("an absent leader and deputy", { baseFee: 100, hours: 3, count: 5 })
+    expect(longestWait).toBeLessThan(3_600)
+    expect(missedRuns).toBeGreaterThan(0)
+  })
 })

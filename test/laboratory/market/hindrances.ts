@@ -28,6 +28,7 @@ export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic 
   })
   const groups = {
     "an absent leader": [{ ...dead(setting, 1), stopsAt: Duration.minutes(10) }, honest(count - 1)],
+    "an absent leader and deputy": [{ ...dead(setting, 2), stopsAt: Duration.minutes(10) }, honest(count - 2)],
     "a proof of 25 minutes": [honest(count)],
     "a node with smaller updates": [limitedTo(3 * size / 4), honest(count - 1)],
     "a leader that leaves one batch": [limitedTo(size - 1), honest(count - 1)]
