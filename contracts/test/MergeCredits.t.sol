@@ -69,7 +69,7 @@ contract MergeCreditsTest is Settlement {
     /// forge-config: default.isolate = true
     function test_gas_paddingTheMergersTakesMoreGasThanItsRefund() public {
         _settle(4, 3, MERGER);
-        uint64[5] memory sizes = [uint64(3), 4, 16, 64, 128];
+        uint64[6] memory sizes = [uint64(3), 4, 16, 64, 128, 900];
         for (uint256 i; i < sizes.length; ++i) {
             (Settled memory sole, Settled memory padded) = _compare(sizes[i], sizes[i] - 1);
             vm.assertLt(2_900 * uint256(sizes[i] - 2), padded.gas - sole.gas, "what padding adds to the refund");

@@ -19,7 +19,7 @@ export interface FundFacts {
 /** About the gas of a deposit. */
 export const depositGas = 35_000n
 
-/** The fund pays at most this for a block with these prover fees, unless blocks are too slow to fill the updates. */
+/** What the fund pays for a block with these prover fees. Small updates and a led run's shared merges take more. */
 export const blockCost = (rules: MarketRules, baseFee: bigint, proverFees: bigint = 0n): bigint => {
   if (rules.refundMaxBaseFee === 0n) return 0n
   const blocks = BigInt(rules.updateBlocks)

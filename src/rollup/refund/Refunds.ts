@@ -61,9 +61,11 @@ const gasOnL1 = Effect.fnUntraced(function*(
   fork: L1Fork
 ): Effect.fn.Return<UpdateGas, DeploymentFailed> {
   const measured = yield* measureGas(options, system, options.checkpointInterval)
-  const gas = withProofGas(withOwnTree(measured, system, fork), system, fork, options)
+  const known = tableOf(options, system, fork)
+  // The simulation has one merger, so it measures no further credit.
+  const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits: known.credits }, system, fork, options)
   const reason = `its result differs from Ethereum's gas by more than a factor of ${mostDeviation}`
-  yield* expect("measuring an update's gas", isPlausible(gas, tableOf(options, system, fork)), reason)
+  yield* expect("measuring an update's gas", isPlausible(gas, known), reason)
   return gas
 })
 

@@ -74,8 +74,8 @@ This page is generated from receipts on geth under Ethereum's fork Amsterdam
 
 ${table(["transaction", "Groth16", "merged, without its proof"], updates)}
 
-The merged proofs are UltraHonk's, and three provers have shared their merges. With one merger, each block takes 3,000
-less, and with a verifier that inherits WorkVerifier another 1,200 less.
+The merged proofs are UltraHonk's, and three provers have shared their merges. A leader that merges alone saves 3,000
+for each block, and a verifier that inherits WorkVerifier another 1,200.
 
 For a merged proof, add [its verifier's gas](measurements.md#the-gas-of-verifiers). An update in an
 open race takes ${

@@ -1,6 +1,7 @@
 /** Whole nodes and the pure functions on the same scenario. */
 import { Effect } from "effect"
 import { expect, it } from "vitest"
+import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
@@ -60,6 +61,16 @@ it.each([
   expect(nodes.lostRaces).toBe(pure.lostRaces)
   expect(Math.abs(nodes.medianWait / pure.medianWait - 1)).toBeLessThan(0.15)
   expect(Math.abs(profitOf(nodes) / profitOf(pure) - 1)).toBeLessThan(0.05)
+}, 600_000)
+
+it("both engines let a leader merge the blocks of its helpers, which saves their credits' gas", async () => {
+  const scenario = { duration: "30 minutes", provers: [{ count: 3, workers: 1 }] }
+  const setting = settingOf(1, scenario, { market: { highestBaseFee: "100 gwei", ledRuns: true } })
+  const market = () => marketOf({ ...setting, system: builtInSystems.ultrahonk })
+  const pure = await Effect.runPromise(pureEngine(market()))
+  const nodes = await Effect.runPromise(nodeEngine(market()))
+  expect(pure.helpedBlocks).toBeGreaterThan(0)
+  expect(pure.perBlock.settlement).toBe(nodes.perBlock.settlement)
 }, 600_000)
 
 it("whole nodes give the same result for the same seed", async () => {

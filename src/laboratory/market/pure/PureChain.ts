@@ -134,9 +134,9 @@ export class Chain {
       (refusal) => new Error(`the contracts refused ${event._tag} with ${refusal.error}`)
     )
     this.#follow(event, state)
+    if (effects.some(({ _tag }) => _tag === "RefundShort")) this.#books.counts.shortRefunds++
     for (const effect of effects) {
       if (effect._tag === "Released" && effect.reserve === "settlement") this.#books.settlement(effect.amount)
-      if (effect._tag === "RefundShort") this.#books.counts.shortRefunds++
       if (effect._tag !== "Credited") continue
       this.#books.post(effect.account, "earned", this.second, effect.amount)
       this.creditsOf(effect.account).add(effect.amount, 1_000 * this.second)
