@@ -11,6 +11,8 @@ export interface CallGas {
   readonly redundant: bigint
   /** What one block adds to either. */
   readonly block: bigint
+  /** What it adds to a redundant proof, if that differs. */
+  readonly redundantBlock?: bigint | undefined
   /** What an update adds if it ends between two checkpoints (ST-2). */
   readonly ancestry: bigint
   /** Whether these figures are those of another proof system. */
@@ -33,8 +35,8 @@ export const guessedGasOf = (system: ProofSystemId): CallGas => ({ ...callGasOf(
 export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
   gas.update + gas.block * BigInt(blocks) + (endsAtCheckpoint ? 0n : gas.ancestry)
 
-export const redundantGas = (gas: Pick<CallGas, "block" | "redundant">, blocks: number): bigint => {
-  return gas.redundant + gas.block * BigInt(blocks)
+export const redundantGas = (gas: Pick<CallGas, "block" | "redundant" | "redundantBlock">, blocks: number): bigint => {
+  return gas.redundant + (gas.redundantBlock ?? gas.block) * BigInt(blocks)
 }
 
 /** A redundant proof whose gas L1 has told. */

@@ -52,7 +52,7 @@ describe("redundant proofs", () => {
   it("have a share at the present price of gas, and workers of their own", async () => {
     const plan = await busyPlan("0.0005 gwei")
     expect(textOf(plan)).toMatch(
-      /workers 36 .*\n  for the latency 18 .*\n  for redundancy 3 .*\nredundant proofs 33 % .* 1 gwei/
+      /workers 36 .*\n  for the latency 18 .*\n  for redundancy 3 .*\nredundant proofs 34 % .* 1 gwei/
     )
     const dear = { ...plan, gasPrice: { baseFee: 100n * gwei, priorityFee: 0n } }
     expect(forecastRollup(dear).redundantShare).toBeLessThan(forecastRollup(plan).redundantShare / 10)
