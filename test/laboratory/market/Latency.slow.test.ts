@@ -21,7 +21,7 @@ describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
   })
 
   it("with an absent leader and deputy, although the update makes a loss", async () => {
-    const { longestWait, missedRuns } = await play("an absent leader and deputy", { baseFee: 100, hours: 3, count: 5 })
+    const { longestWait, missedRuns } = await play("an absent leader and deputy", { baseFee: 100, hours: 3, count: 4 })
     expect(longestWait).toBeLessThan(3_600)
     expect(missedRuns).toBeGreaterThan(0)
   })

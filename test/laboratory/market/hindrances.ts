@@ -14,7 +14,7 @@ export const partialUpdates = ["a proof of 25 minutes", "a node with smaller upd
 
 /**
  * @param traffic the multiple of the planned traffic. The provers have so many times their workers
- * @param count the number of provers, with the one that is absent or limited
+ * @param count the number of provers, with the one that is absent or limited. An absent deputy comes on top
  */
 export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic = 1 }) => {
   const setting = configured(usualSetting(8_501, "Amsterdam"), true, sampleSpeed, chains[chain].chain)
@@ -28,7 +28,7 @@ export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic 
   })
   const groups = {
     "an absent leader": [{ ...dead(setting, 1), stopsAt: Duration.minutes(10) }, honest(count - 1)],
-    "an absent leader and deputy": [{ ...dead(setting, 2), stopsAt: Duration.minutes(10) }, honest(count - 2)],
+    "an absent leader and deputy": [{ ...dead(setting, 2), stopsAt: Duration.minutes(10) }, honest(count - 1)],
     "a proof of 25 minutes": [honest(count)],
     "a node with smaller updates": [limitedTo(3 * size / 4), honest(count - 1)],
     "a leader that leaves one batch": [limitedTo(size - 1), honest(count - 1)]
