@@ -2,8 +2,7 @@
  * Forecasts the share of updates that get a redundant proof, and the workers that those proofs take.
  *
  * By default, it assumes that the price leaves provers no profit. A higher price moves the share towards the figure for
- * free proofs. `lignum simulate` passes its scenario's cost instead. A redundant proof has Osaka's gas costs in both
- * cases.
+ * free proofs. `lignum simulate` passes its scenario's cost instead.
  */
 import { countOf } from "../../domain/CountText.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -30,7 +29,7 @@ export interface RedundancyBasis {
   readonly parameters: ProtocolParameters
   readonly load: DailyLoad
   readonly cost: DailyCost
-  readonly gas: Pick<CallGas, "block" | "redundant">
+  readonly gas: Pick<CallGas, "block" | "redundant" | "redundantBlock">
   readonly gasPrice: GasMarket
   /** Undefined unless the traffic of a source is known. A holder is then taken to have time for every block. */
   readonly work: { readonly workload: Workload; readonly usual: Forecast } | undefined
