@@ -1,6 +1,6 @@
 # The image of all of lignum's programs: docs/prover/containers.md.
-# BASE can be any image with glibc, a shell, npm, and a current release of Node 22, 24 or 26.
-ARG BASE=node:24.24.0-bookworm-slim
+# BASE can be any image with glibc, a shell, npm, and a current release of Node 26.
+ARG BASE=node:26.15.1-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /source

@@ -45,7 +45,7 @@ const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<M
   if (!chosen.every((name) => Object.hasOwn(acts, name)))
     throw new BadInput(`--acts takes some of ${Object.keys(acts).join()}`)
   if (spawnSync("go", ["version"]).status !== 0)
-    throw new BadInput("this bench builds CometBFT: install Go 1.25 or newer")
+    throw new BadInput("this bench builds CometBFT: install Go 1.27 or newer")
 
   const network = new Network(await Effect.runPromise(freePorts(portsNeeded)))
   progress(`the logs are in ${network.programs.folder}`)

@@ -29,7 +29,7 @@ const buildKeys = async (): Promise<void> => {
     stdio: ["ignore", 2, 2]
   })
   if (status !== 0)
-    throw new BadInput(`cannot build the prover, which needs Go 1.25 or newer: ${error?.message ?? "see above"}`)
+    throw new BadInput(`cannot build the prover, which needs Go 1.27 or newer: ${error?.message ?? "see above"}`)
   const manifest = JSON.parse(readFileSync(join(example, "keys", "manifest.json"), "utf8"))
   const verifier = join(example, "keys", manifest.verifier)
   writeFileSync(

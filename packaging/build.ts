@@ -1,6 +1,6 @@
 /**
  * Builds what an installed package runs: `dist` has the sources as JavaScript, because Node runs no TypeScript below
- * `node_modules`, the command as a bundle, and the pages. npm runs this by itself: `prepare.js`.
+ * `node_modules`, the command as a bundle, and the pages. npm runs this by itself: `prepare.ts`.
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"

@@ -11,8 +11,7 @@ import { join } from "node:path"
 
 /** Packs a folder without building it. Returns the path of the tarball, which lies in that folder. */
 export const pack = (folder: string): string => {
-  // npm 10 runs `prepare` even so. In the foreground, that script's lines would precede the tarball's name.
-  const flags = ["--ignore-scripts", "--foreground-scripts=false", "--loglevel=error"]
+  const flags = ["--ignore-scripts", "--loglevel=error"]
   const name = execFileSync("npm", ["pack", ...flags], { cwd: folder, encoding: "utf8" })
   return join(folder, name.trim())
 }

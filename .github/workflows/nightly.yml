@@ -25,14 +25,17 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - uses: actions/setup-go@v6
         with:
           go-version-file: examples/evm/go.mod
           cache: false
       - uses: mamba-org/setup-micromamba@v2
-      - run: rustup default 1.95.0
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - run: rustup default 1.100
       # Only the project `manual` needs these. .ci/run installs the other tools.
       - if: matrix.command == '.ci/run manual'
         run: |

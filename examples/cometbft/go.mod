@@ -1,7 +1,8 @@
 module lignum/examples/cometbft
 
-go 1.25.0
+go 1.27
 
+// The example tests release 0.38 of CometBFT, and keeps the modules that this release needs.
 tool github.com/cometbft/cometbft/cmd/cometbft
 
 require (

@@ -1,6 +1,6 @@
 module lignum/examples/evm
 
-go 1.25.0
+go 1.27
 
 tool github.com/ethereum/go-ethereum/cmd/geth
 

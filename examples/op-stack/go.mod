@@ -1,7 +1,7 @@
 // The chain that test/e2e/op-stack runs. The example itself needs no Go.
 module lignum/examples/op-stack
 
-go 1.25.0
+go 1.27
 
 tool (
 	github.com/ethereum-optimism/optimism/op-batcher/cmd
@@ -9,6 +9,7 @@ tool (
 	github.com/ethereum/go-ethereum/cmd/geth
 )
 
+// The recorded blocks and proofs come from this release. It needs the op-geth below, and the other modules.
 require github.com/ethereum-optimism/optimism v1.19.0
 
 require (

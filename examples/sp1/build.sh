@@ -55,6 +55,7 @@ prover() {
 # Stock rustc has no standard library for SP1's target, so cargo builds it from the sources.
 #
 # Validators check a program by building it, so no path and no local compiler may change its key.
+# That is why the programs stay on Rust 1.95.
 # cargo hashes the path of those sources into each symbol, unless they lie inside the compiler's folder.
 target=riscv64im-succinct-zkvm-elf
 elves="$out/guest/$target/guest"
@@ -126,5 +127,5 @@ for part in "$@"; do
   [[ $part =~ ^(prover|programs|tests|circuit|cuda|stand-in)$ ]] ||
     fail "there is no part \"$part\". Name prover, programs, tests, circuit, cuda or stand-in."
 done
-command -v cargo > /dev/null || fail "it needs Rust 1.95, and finds no cargo."
+command -v cargo > /dev/null || fail "it needs Rust 1.100, and finds no cargo."
 for part in "$@"; do "$part"; done

@@ -2,6 +2,8 @@
  * `lignum/rollup`: what a rollup's consensus does so that provers prove and settle its blocks. The devnet is built on
  * the same modules.
  */
+import "../platform/process/RefuseOldNode.ts"
+
 export { HttpUrl } from "../chains/JoinFile.ts"
 export { budgetInFile, type GasBudget } from "../chains/l1/account/GasBudget.ts"
 export {

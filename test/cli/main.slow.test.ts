@@ -22,19 +22,13 @@ const pretending = (properties, ...words) => {
   return spawnSync(process.execPath, args, { encoding: "utf8" })
 }
 
-const versions = { ...process.versions, node: "22.18.0" }
+const versions = { ...process.versions, node: "26.0.0" }
 
 describe("lignum on another machine", () => {
   it("names the platforms that it runs on", () => {
     const { status, stderr } = pretending({ platform: "win32" }, "--version")
     assert.strictEqual(status, 2)
     assert.match(stderr, /^lignum runs on Linux and macOS, and this is win32/)
-  })
-
-  it("names the version of Node that it needs, if none came with it", () => {
-    const { status, stderr } = pretending({ versions, arch: "riscv64" }, "--version")
-    assert.strictEqual(status, 2)
-    assert.match(stderr, /^lignum needs Node 22\.19 or newer.* without --omit=optional/)
   })
 
   it("restarts with the Node that came with it", () => {

@@ -265,7 +265,6 @@ console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
         move(text)
           // The package lies where npm would put it.
           .replace(/^npm install \S*lignum\S*\n/m, "test -d node_modules/lignum\n")
-          .replaceAll(/^npm rebuild.*\n/gm, "")
           // Keys for short ancestry proofs are built in half of the time.
           .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
     }, (output) => {

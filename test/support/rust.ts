@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process"
 
 const version = spawnSync("cargo", ["--version"], { encoding: "utf8" }).stdout ?? ""
 
-export const hasRust = Number(/^cargo 1\.(\d+)/.exec(version)?.[1]) >= 95
-if (!hasRust) console.warn("The Rust of examples/sp1 is not tested, because this machine has no Rust 1.95.")
+export const hasRust = Number(/^cargo 1\.(\d+)/.exec(version)?.[1]) >= 100
+if (!hasRust) console.warn("The Rust of examples/sp1 is not tested, because this machine has no Rust 1.100.")
 
 /** SP1 and its programs also need tools from conda-forge. */
 export const canBuildSp1 = () => {

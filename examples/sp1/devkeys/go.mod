@@ -1,7 +1,8 @@
 module devkeys
 
-go 1.25
+go 1.27
 
+// The keys must fit SP1's prover, so these are the releases that its crate sp1-recursion-gnark-ffi requires.
 require (
 	github.com/consensys/gnark v0.14.0
 	github.com/consensys/gnark-crypto v0.19.3-0.20251115174214-022ec58e8c19

@@ -41,7 +41,7 @@ export interface Anvil {
   readonly url: string
 }
 
-/** The folders in which npm puts a program of Foundry. npm 10 leaves no link to it in `.bin`. */
+/** The folders in which npm puts a program of Foundry. pnpm leaves no link to it in `.bin`. */
 const installedPrograms = (binary: string): ReadonlyArray<string> => {
   const name = `@foundry-rs/${binary}-${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`
   return createRequire(import.meta.url).resolve.paths(name)!.flatMap((

@@ -30,12 +30,6 @@ const makeResolveHook = (): ResolveHookSync => {
   }
 }
 
-/** Node's hooks have changed from release to release. Before the one that lignum brings, Node resolves by itself. */
-const hasCurrentHooks = (version: string): boolean => {
-  const [major = 0, minor = 0] = version.split(".").map(Number)
-  return major >= 26 || (major === 24 && minor >= 21)
-}
-
 export const resolveImportsOnce = (): void => {
-  if (hasCurrentHooks(process.versions.node)) module.registerHooks({ resolve: makeResolveHook() })
+  module.registerHooks({ resolve: makeResolveHook() })
 }

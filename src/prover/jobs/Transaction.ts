@@ -55,6 +55,8 @@ interface EndedAttempt {
   readonly reason: string
 }
 
+// The linter misses uses of `this` inside generators.
+/* oxlint-disable no-unused-private-class-members */
 export class Transaction {
   readonly rows = new Map<string, JobRow>()
   /** Outputs to store. */

@@ -53,7 +53,6 @@ const listed = {
       `npm install ${tarball}`,
       `npm install --global ${tarball}`,
       `npm install --omit=optional ${tarball}`,
-      "npm rebuild",
       "npx lignum --version",
       "lignum --version"
     ],

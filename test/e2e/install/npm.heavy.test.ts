@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on
- * every version of Node below. `npm run heavy` runs those for a tarball, on the newest.
+ * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs all
+ * of them. `npm run heavy` runs those for a tarball.
  */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -10,7 +10,6 @@ import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
 import { l1Account } from "../../../src/devnet/Chain.ts"
-import { isRecentNode } from "../../../src/platform/process/NodeChoice.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import {
   expectLockedVersions,
@@ -27,13 +26,10 @@ import { hasGo } from "../../support/go.ts"
 import { buildGeth } from "../evm/builds.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 
-const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
+const isLongForm = process.env.LIGNUM_TEST_INSTALLS === "all"
 
-const releases = [
-  { node: "24.24.0", npm: "11.19.1" },
-  { node: "22.19.0", npm: "10.9.3" },
-  { node: "20.20.2", npm: "10.8.2" }
-].slice(0, isLongForm ? undefined : 1)
+const node = "26.15.1"
+const npm = "11.21.3"
 
 const tsc = join(packageRoot, "node_modules", ".bin", "tsc")
 
@@ -74,7 +70,7 @@ describe("an install", () => {
     return () => rmSync(folder, { recursive: true })
   })
 
-  describe.each(releases)("on Node $node", ({ node, npm }) => {
+  describe(`on Node ${node}`, () => {
     let programs
 
     beforeAll(async () => {
@@ -155,8 +151,20 @@ describe("an install", () => {
         versionOf(commit)
       )
       await expectLockedVersions(shell, isLongForm)
-      await shell.run("npx anvil --version && npx node --version | grep ^v24")
+      await shell.run("npx anvil --version && npx node --version | grep ^v26")
       await expectSettlement(shell, "npx lignum")
+    })
+
+    it("gives an older Node one refusal, from `npm ci` and from the command", async () => {
+      const shell = newShell()
+      await shell.run(commandsOf("For the whole machine"))
+      await shell.run(`npm install --prefix old node-linux-${process.arch}@24.24.0`)
+      const onOldNode = (command) => shell.attempt(`export PATH="$PWD/old/node_modules/.bin:$PATH"; ${command}`)
+      const { code, stderr } = await onOldNode("lignum --version")
+      assert.strictEqual(code, 2)
+      assert.match(stderr.trim(), /^lignum needs Node 26 or newer, and this is Node 24\.24\.0.*$/)
+      const install = await onOldNode(`git clone --quiet '${clone}' own && cd own && npm ci`)
+      assert.match(install.stderr, /npm error notsup Required: \{"node":">=26"\}/)
     })
 
     it("for the whole machine settles an update", async () => {
@@ -174,10 +182,7 @@ describe("an install", () => {
         assert.match(stderr, reason)
         assert.notMatch(stderr, /defect|^\s+at /m)
       }
-      const install = commandsOf("Without optional packages")
-      if (!isRecentNode(node)) return expectRefusal(install, /lignum needs Node 22\.19 or newer/)
-
-      assert.strictEqual(await shell.run(install), versionOf(commit))
+      assert.strictEqual(await shell.run(commandsOf("Without optional packages")), versionOf(commit))
       await expectLockedVersions(shell, isLongForm)
       await shell.run(
         `node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`

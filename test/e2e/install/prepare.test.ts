@@ -5,7 +5,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
@@ -22,11 +22,11 @@ it.each([
 ])("%s", (_, { event, global = "", project, tools = ["typescript", "vite"] }, code, output) => {
   const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
+  for (const file of ["package.json", "packaging/prepare.ts"]) cpSync(join(packageRoot, file), join(root, file))
   writeFileSync(join(root, "packaging", "build.ts"), `console.log("built")`)
   for (const tool of tools) mkdirSync(join(root, "node_modules", tool), { recursive: true })
   const env = { npm_lifecycle_event: event, npm_config_global: global, npm_config_local_prefix: project ?? root }
-  const { status, stderr, stdout } = spawnSync(process.execPath, ["packaging/prepare.js"], {
+  const { status, stderr, stdout } = spawnSync(process.execPath, ["packaging/prepare.ts"], {
     cwd: root,
     env,
     encoding: "utf8"
@@ -34,29 +34,3 @@ it.each([
   assert.strictEqual(status, code)
   assert.match(stdout + stderr, output)
 })
-
-it("restores the link to Node, which npm 10 deletes", () => {
-  const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
-  onTestFinished(() => rmSync(root, { recursive: true }))
-  for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
-  const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
-  mkdirSync(programs, { recursive: true })
-  writeFileSync(join(programs, "node"), "the program")
-  assert.strictEqual(spawnSync(process.execPath, ["packaging/prepare.js"], { cwd: root, env: {} }).status, 0)
-  assert.strictEqual(readFileSync(join(root, "node_modules", ".bin", "node"), "utf8"), "the program")
-})
-
-it.each([["no other Node, as on a Mac", false, 1], ["the Node of npm's package", true, 0]])(
-  "an old Node with %s",
-  (_, isBundled, code) => {
-    const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
-    onTestFinished(() => rmSync(root, { recursive: true }))
-    for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
-    const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
-    mkdirSync(programs, { recursive: true })
-    if (isBundled) writeFileSync(join(programs, "node"), "the program")
-    const words = ["--no-experimental-strip-types", "packaging/prepare.js"]
-    const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env: {}, encoding: "utf8" })
-    assert.deepStrictEqual([status, stderr.includes("needs Node 22.19 or newer")], [code, !isBundled])
-  }
-)

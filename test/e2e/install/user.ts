@@ -163,7 +163,7 @@ export const libraryPrograms = (root = packageRoot): ReadonlyArray<string> => {
 }
 
 /** The compiler's options in a strict project. */
-export const strictly = ["--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"]
+export const strictly = ["--strict", "--module", "nodenext", "--target", "es2026", "--types", "node"]
 
 /** The same for the manual's programs, which Node runs as they are. */
 export const strictlyInPlace = [...strictly, "--noEmit", "--allowImportingTsExtensions"]

@@ -28,7 +28,7 @@ if (!Object.hasOwn(modes, mode)) {
 }
 const [run, needs] = modes[mode]
 console.error(
-  `This needs Linux on x86-64, Rust 1.95, Go 1.25, gcc and micromamba. The first build takes about 40 minutes on two cores.
+  `This needs Linux on x86-64, Rust 1.100, Go 1.27, gcc and micromamba. The first build takes about 40 minutes on two cores.
 ${needs}
 ${build} keeps SP1's builds, and ${built} has the logs.`
 )

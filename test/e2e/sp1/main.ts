@@ -36,7 +36,7 @@ const { cycles, folder, json, quick } = readArguments()
 const proves = !quick && !cycles
 
 console.error(
-  `This needs Linux on x86-64, Rust 1.95, Go 1.25, gcc and micromamba. The first build takes about 30 minutes on two cores.
+  `This needs Linux on x86-64, Rust 1.100, Go 1.27, gcc and micromamba. The first build takes about 30 minutes on two cores.
 ${
   proves
     ? "The run then takes about two hours, 23 GiB of memory and 15 GB of disk. Its Groth16 keys are for development only."

@@ -7,12 +7,13 @@ import { delimiter, join } from "node:path"
 import { promisify } from "node:util"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
+import { hasPython } from "../../support/python.ts"
 
 const run = promisify(execFile)
 const root = join(buildFolder, "symbolic")
 const venv = join(buildFolder, "halmos")
 const source = (path) => join(packageRoot, "contracts", path)
-const hasPython = spawnSync("python3", ["-c", "import ensurepip, sys; assert sys.version_info >= (3, 11)"]).status === 0
+const hasVenv = hasPython && spawnSync("python3", ["-c", "import ensurepip"]).status === 0
 
 /** A Foundry project of its own, so that Halmos compiles only the properties. */
 const writeProject = async () => {
@@ -29,7 +30,7 @@ const writeProject = async () => {
 }
 
 it("Halmos finds no counterexample to 13 bounded properties", { timeout: 30 * 60_000 }, async ({ skip }) => {
-  skip(!hasPython, "Halmos needs Python 3.11 or newer, with venv.")
+  skip(!hasVenv, "Halmos needs Python 3.15 or newer, with venv.")
   await run("python3", ["-m", "venv", venv])
   await run(join(venv, "bin/pip"), ["install", "--quiet", "--requirement", source("symbolic/requirements.txt")])
   await writeProject()

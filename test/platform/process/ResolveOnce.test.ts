@@ -6,7 +6,6 @@ import { dirname, join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
 
 const source = new URL("../../../src/platform/process/ResolveOnce.ts", import.meta.url)
-const isBundledNode = /node-linux-/.test(process.execPath)
 
 const library = (folder, name) => ({
   [`${folder}/package.json`]: JSON.stringify({ exports: { import: "./index.mjs", require: "./index.cjs" } }),
@@ -51,6 +50,5 @@ it("looks a package up once for each folder, and keeps its versions and its two 
     execFileSync(process.execPath, [join(folder, "main.mjs")], { encoding: "utf8" })
   )
   expect(values).toEqual(["outer", "outer", "required outer", "inner"])
-  // An older Node resolves by itself.
-  if (isBundledNode) expect(lookups).toBe(2)
+  expect(lookups).toBe(2)
 })

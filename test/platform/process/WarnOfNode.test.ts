@@ -24,7 +24,7 @@ it.live.each([
   ["startValidator", () => startValidator({ join: absent })]
 ])("%s warns of an unpatched Node before it starts", ([, start]) =>
   Effect.gen(function*() {
-    const warning = unpatchedWarning("24.21.0")
+    const warning = unpatchedWarning("26.11.0")
     assert.deepStrictEqual(yield* warningsOf(Effect.provideService(start(), NodeWarning, warning)), [warning])
   }))
 

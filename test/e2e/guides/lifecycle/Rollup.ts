@@ -56,11 +56,12 @@ export class Rollup extends Machines {
     this.l1.attach(this.json("team/join.json"))
     this.handOut()
     const post = await freePort()
+    const gossip = await freePort()
     await Promise.all([
       each(this.validators, (name) => this.start(name)),
       this.start("post", { line: `lignum post --config rollup.json --port ${post}`, party: "team", port: post }),
       this.#newProver(this.provers[0], keys, peer),
-      this.#newProver(this.provers[1], keys, `/ip4/127.0.0.1/tcp/${await freePort()}`)
+      this.#newProver(this.provers[1], keys, `/ip4/127.0.0.1/tcp/${gossip}`)
     ])
   }
 

@@ -9,7 +9,7 @@ cp bash/bin/{bash,sh}
 copy coreutils chmod cp install ln mkdir mv nice rm sleep touch
 copy usual find gzip tar
 copy patchelf patchelf
-copy nodejs_24 node
+copy nodejs_26 node
 for library in $(ldd ./*/bin/* | grep -oP '\s\K/\S+' | sort -u); do
   case ${library##*/} in
     ld-linux*) install -Dt glibc/lib "$library" ;;
@@ -18,5 +18,5 @@ for library in $(ldd ./*/bin/* | grep -oP '\s\K/\S+' | sort -u); do
     *) install -Dt others/lib "$library" ;;
   esac
 done
-copy nodejs_24 npm
-cp -r "$(dirname "$(realpath "$(type -P npm)")")/.." nodejs_24/npm
+copy nodejs_26 npm
+cp -r "$(dirname "$(realpath "$(type -P npm)")")/.." nodejs_26/npm
