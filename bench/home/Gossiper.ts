@@ -56,7 +56,7 @@ export class Gossiper {
     if (report.kind === "standing") {
       this.lostPeers.push(...this.standing.peers.filter((peer) => !report.standing.peers.includes(peer)))
       this.standing = report.standing
-    } else if (!this.has.has(report.name)) this.has.set(report.name, report.at)
+    } else this.has.getOrInsert(report.name, report.at)
   }
 }
 

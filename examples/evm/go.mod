@@ -9,6 +9,7 @@ require (
 	github.com/holiman/uint256 v1.3.2
 )
 
+// Tests compare the provers with geth as it was released, so these stay at the versions that geth names.
 require (
 	github.com/0xPolygonHermez/zisk/ziskasm/lang/go v0.0.0-20261103142117-f557332704da // indirect
 	github.com/DataDog/zstd v1.5.7 // indirect

@@ -17,7 +17,7 @@ export const amountForm = `an amount with its unit, such as "0.1 ETH", "20 gwei"
  */
 export const parseAmount = (text: string, usualUnit?: "wei"): Result.Result<bigint, string> => {
   const typed = text.trim().toLowerCase()
-  const unit = [...decimalsOfUnit.keys()].find((name) => typed.endsWith(name))
+  const unit = decimalsOfUnit.keys().find((name) => typed.endsWith(name))
   const wei = parseDecimal(typed.slice(0, typed.length - (unit?.length ?? 0)), decimalsOfUnit.get(unit ?? "wei")!)
   const noUnit = `${amountForm}: the unit is missing`
   // "1.0" is hardly meant as wei.

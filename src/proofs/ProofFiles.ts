@@ -43,8 +43,7 @@ export const describeFile = (bytes: Uint8Array): ProofFile => ({
   size: bytes.length
 })
 
-export const hexOf = (bytes: Uint8Array): HexBytes =>
-  `0x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex")}`
+export const hexOf = (bytes: Uint8Array): HexBytes => `0x${bytes.toHex()}`
 
 export const bytesOfHex = (hex: HexBytes): Uint8Array => Buffer.from(hex.slice(2), "hex")
 

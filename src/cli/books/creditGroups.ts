@@ -79,7 +79,7 @@ export class CreditGroups {
       isDaily ? key : moment(1_000 * Number(at.timestamp)),
       firstBlock === lastBlock ? `${firstBlock}` : `${firstBlock} to ${lastBlock}`,
       ...kinds.map((kind) => ether(amounts.get(kind) ?? 0n)),
-      ether([...amounts.values()].reduce((sum, amount) => sum + amount)),
+      ether(amounts.values().reduce((sum, amount) => sum + amount)),
       isDaily ? `${updates}` : key
     ])
     return [[isDaily ? "day" : "time", unit, ...kinds, "total", isDaily ? "updates" : "transaction"], ...rows]

@@ -18,7 +18,7 @@ export const deskOverApi = Effect.fnUntraced(function*({ api, data }: NodeConfig
   const reader = yield* connectApi(url)
   // Only what needs the token reads its file.
   const actor = readSecret(api.tokenFile ?? join(data, apiTokenFile)).pipe(
-    Effect.flatMap((secret) => connectApi(url, Redacted.make(Buffer.from(Redacted.value(secret)).toString("hex")))),
+    Effect.flatMap((secret) => connectApi(url, Redacted.make(Redacted.value(secret).toHex()))),
     Effect.provideService(FileSystem.FileSystem, fs)
   )
   const list = Effect.fnUntraced(function*(state: JobState | undefined, most: number) {

@@ -94,7 +94,7 @@ export class Gathering {
   /** Keeps a signature, which is checked later, together with others. */
   add(seat: number, checkpoint: Checkpoint, signature: HexBytes): void {
     const { id } = checkpoint
-    if (!this.#objections.has(id)) this.#objections.set(id, { checkpoint, seats: new Set() })
+    this.#objections.getOrInsertComputed(id, () => ({ checkpoint, seats: new Set() }))
     const sum = this.#signatures.get(id) ?? new SignatureSum(this.#validators, checkpointDigest(this.#domain, id))
     sum.add(seat, signature)
     this.#signatures.set(id, sum)

@@ -40,8 +40,7 @@ const firstComers = (): Release["verifierOf"] => {
   const verifiers = new Map<string, System>()
   return (system) => {
     const name = `${system.id} ${system.verifyingKeys}`
-    if (!verifiers.has(name)) verifiers.set(name, system)
-    return verifiers.get(name)!
+    return verifiers.getOrInsert(name, system)
   }
 }
 

@@ -41,7 +41,7 @@ const secretsOf = (url: string): ReadonlyArray<string> => {
 }
 
 /** A short password is also a part of many words. */
-const asWord = (secret: string): RegExp => new RegExp(`(?<![a-z\\d])${secret.replace(/\W/g, "\\$&")}(?![a-z\\d])`, "g")
+const asWord = (secret: string): RegExp => new RegExp(`(?<![a-z\\d])${RegExp.escape(secret)}(?![a-z\\d])`, "g")
 
 /** Removes the password and what may be an API key of a URL from a server's answer, which may repeat the request. */
 export const withoutKeysOf = (url: string, answer: string): string =>

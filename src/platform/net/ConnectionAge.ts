@@ -16,8 +16,7 @@ const firstAnswerAt = new WeakMap<Duplex, number>()
 /** Call it after each answer. */
 const isOld = (socket: Duplex): boolean => {
   const now = performance.now()
-  if (!firstAnswerAt.has(socket)) firstAnswerAt.set(socket, now)
-  return now - firstAnswerAt.get(socket)! >= longestUse
+  return now - firstAnswerAt.getOrInsert(socket, now) >= longestUse
 }
 
 /** Makes an agent of `node:http` close its old connections. */

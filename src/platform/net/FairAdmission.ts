@@ -15,7 +15,7 @@ export const admitFairly = (most: number): (socket: Socket) => void => {
   }
   return (socket) => {
     const address = socket.remoteAddress ?? ""
-    byAddress.set(address, (byAddress.get(address) ?? new Set<Socket>()).add(socket))
+    byAddress.getOrInsertComputed(address, () => new Set<Socket>()).add(socket)
     socket.once("close", () => forget(address, socket))
     if (++count <= most) return
     const [busiest, [oldest]] = [...byAddress].reduce((one, other) => other[1].size > one[1].size ? other : one)

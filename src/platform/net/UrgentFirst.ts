@@ -37,7 +37,6 @@ export const requestTurn: Effect.Effect<void> = Effect.flatMap(
   Effect.serviceOption(HttpRouter.RouteContext),
   (context) => {
     const path = Option.isSome(context) ? context.value.route.path : ""
-    if (!byRoute.has(path)) byRoute.set(path, queueOf(roundsPerPage))
-    return byRoute.get(path)!
+    return byRoute.getOrInsertComputed(path, () => queueOf(roundsPerPage))
   }
 )

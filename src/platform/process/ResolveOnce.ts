@@ -24,9 +24,7 @@ const makeResolveHook = (): ResolveHookSync => {
   return (specifier, context, resolve) => {
     const key = keyOf(specifier, context)
     if (key === undefined) return resolve(specifier, context)
-    const resolved = known.get(key) ?? { ...resolve(specifier, context), shortCircuit: true }
-    known.set(key, resolved)
-    return resolved
+    return known.getOrInsertComputed(key, () => ({ ...resolve(specifier, context), shortCircuit: true }))
   }
 }
 

@@ -141,7 +141,7 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
     const circuit = async (name: keyof HonkManifest["circuits"], { hash, key, program }: Barretenberg.ProvingKey) => ({
       program: await writeKeyFile(unfinished, `${name}.json`, await fs.readFile(program)),
       verifyingKey: await writeKeyFile(unfinished, `${name}.vk`, await fs.readFile(key)),
-      keyHash: Buffer.from(hash).toString("hex")
+      keyHash: hash.toHex()
     })
     const manifest: HonkManifest = {
       version: 3,

@@ -196,8 +196,7 @@ export interface KeyHashes {
 }
 
 /** Writes the hash of a verifying key for Noir. A missing key becomes 0, which is the hash of no key. */
-const field = (hash: Uint8Array | undefined): string =>
-  hash === undefined ? "0" : `0x${Buffer.from(hash).toString("hex")}`
+const field = (hash: Uint8Array | undefined): string => hash === undefined ? "0" : `0x${hash.toHex()}`
 
 /** Compiles the program that merges two proofs. */
 export const compileMerge = ({ block }: Pick<KeyHashes, "block">, directory: string = defaultBuildDirectory) =>

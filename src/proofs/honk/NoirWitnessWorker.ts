@@ -16,9 +16,7 @@ export interface Execution {
 const programs = new Map<string, ReturnType<typeof loadProgram>>()
 
 const load = (path: string) => {
-  const known = programs.get(path) ?? loadProgram(path)
-  programs.set(path, known)
-  return known
+  return programs.getOrInsertComputed(path, () => loadProgram(path))
 }
 
 const post = (message: FromWorker<Uint8Array>) => parentPort!.postMessage(message)

@@ -56,7 +56,7 @@ export interface Setup {
 }
 
 const words = (bytes: Uint8Array): ReadonlyArray<string> =>
-  Array.from({ length: bytes.length / 32 }, (_, i) => Buffer.from(bytes.subarray(32 * i, 32 * (i + 1))).toString("hex"))
+  Array.from({ length: bytes.length / 32 }, (_, i) => bytes.subarray(32 * i, 32 * (i + 1)).toHex())
 
 const reading = <A>(file: string, read: () => Promise<A>) =>
   Effect.tryPromise({

@@ -72,8 +72,7 @@ const download = async (
   throw new Error(`the connection ended after ${written} of ${length} bytes: run the command again to continue`)
 }
 
-const fieldAt = (bytes: Uint8Array, at: number): bigint =>
-  BigInt(`0x${Buffer.from(bytes.buffer, bytes.byteOffset + at, 32).toString("hex")}`)
+const fieldAt = (bytes: Uint8Array, at: number): bigint => BigInt(`0x${bytes.subarray(at, at + 32).toHex()}`)
 
 /** Unpacks points to x and y, 32 bytes each. */
 const unpack = async ({ q, tm }: Curve, compressed: Uint8Array): Promise<Buffer> => {

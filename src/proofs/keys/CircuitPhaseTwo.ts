@@ -16,8 +16,6 @@ export interface StepOptions {
   readonly onMessage?: ((message: string) => void) | undefined
 }
 
-const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex")
-
 /** Makes the key that the first contribution starts from. Anyone can forge proofs for it. */
 export const makeInitialKey = (
   { onMessage, step, ...files }: StepOptions & { readonly r1cs: string; readonly ptau: string; readonly to: string }
@@ -44,10 +42,10 @@ export const contribute = (
   Effect.map(
     setupStep(
       step,
-      (logger, { zKey }) => zKey.contribute(from, to, name, `${entropy}${toHex(randomBytes(64))}`, logger),
+      (logger, { zKey }) => zKey.contribute(from, to, name, `${entropy}${randomBytes(64).toHex()}`, logger),
       onMessage
     ),
-    toHex
+    (hash) => hash.toHex()
   )
 
 /** Name of the beacon among the contributions. */
@@ -67,7 +65,7 @@ export const applyBeacon = (
       (logger, { zKey }) => zKey.beacon(from, to, beaconName, beacon.hash, beacon.iterationsExponent, logger),
       onMessage
     ),
-    toHex
+    (hash) => hash.toHex()
   )
 
 /** A contribution that a key contains. */

@@ -140,7 +140,7 @@ const explained = HttpApiMiddleware.layerSchemaErrorTransform(
 )
 
 const authorised = (token: Secret) => {
-  const right = Buffer.from(Buffer.from(Redacted.value(token)).toString("hex"))
+  const right = Buffer.from(Redacted.value(token).toHex())
   return Layer.succeed(Authorised, {
     token: (effect, { credential }) => {
       const given = Buffer.from(Redacted.value(credential).toLowerCase())

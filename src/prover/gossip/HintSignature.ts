@@ -89,8 +89,7 @@ const vouchedKeys = new WeakMap<HintDomain, VouchedKeys>()
 
 /** Checking a voucher takes milliseconds, so a node's checks of hints and of claims share their results. */
 export const vouchedKeysOf = (domain: HintDomain): VouchedKeys => {
-  if (!vouchedKeys.has(domain)) vouchedKeys.set(domain, new Map())
-  return vouchedKeys.get(domain)!
+  return vouchedKeys.getOrInsertComputed(domain, () => new Map())
 }
 
 /** Makes a function that checks whether the named prover signed a message. */
@@ -109,7 +108,7 @@ const makeCheck = <M extends HintMessage | PeerClaim>(
         ? vouched.key
         : createPublicKey({
           format: "jwk",
-          key: { kty: "OKP", crv: "Ed25519", x: Buffer.from(hexToBytes(key)).toString("base64url") }
+          key: { kty: "OKP", crv: "Ed25519", x: hexToBytes(key).toBase64({ alphabet: "base64url", omitPadding: true }) }
         })
       if (!isKnown) known.set(prover, { voucher: key + voucher, key: publicKey })
       return verify(null, text(domain, message), publicKey, hexToBytes(signature))

@@ -111,7 +111,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
         Effect.acquireUseRelease(
           Effect.sync(() => {
             const mine = Deferred.makeUnsafe<Outcome, JobUnknown>()
-            waiting.set(job, (waiting.get(job) ?? new Set()).add(mine))
+            waiting.getOrInsertComputed(job, () => new Set()).add(mine)
             return mine
           }),
           (mine) =>

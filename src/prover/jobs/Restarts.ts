@@ -79,9 +79,10 @@ export class Restarts {
   }
 
   #historyOf({ requires: { proofSystem } }: JobSpec): History {
-    const history = this.#histories.get(proofSystem) ?? { failing: new Streaks(), repeating: new Streaks() }
-    this.#histories.set(proofSystem, history)
-    return history
+    return this.#histories.getOrInsertComputed(proofSystem, () => ({
+      failing: new Streaks(),
+      repeating: new Streaks()
+    }))
   }
 
   #noteSuccess(spec: JobSpec, now: number): void {

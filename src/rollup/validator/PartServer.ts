@@ -34,8 +34,10 @@ const takingTurns = (): <A, E>(caller: Caller, work: Effect.Effect<A, E>) => Eff
   const byAddress = new Map<string, { readonly turns: typeof turns; open: number }>()
   return ({ address, forwardedFor = "" }, work) =>
     Effect.suspend(() => {
-      const own = byAddress.get(address) ?? { turns: PartitionedSemaphore.makeUnsafe<string>({ permits: 1 }), open: 0 }
-      byAddress.set(address, own)
+      const own = byAddress.getOrInsertComputed(address, () => ({
+        turns: PartitionedSemaphore.makeUnsafe<string>({ permits: 1 }),
+        open: 0
+      }))
       own.open++
       const leave = Effect.sync(() => --own.open === 0 && byAddress.delete(address))
       return Effect.ensuring(own.turns.withPermit(forwardedFor)(turns.withPermit(address)(work)), leave)

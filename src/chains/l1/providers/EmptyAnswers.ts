@@ -29,8 +29,7 @@ export class EmptyAnswers {
     const reason = `its answer to ${method} is empty`
     if (block > head) return failure(reason, "lag")
     if (block < head - recentBlocks) return failure(reason, readsState(request) ? "history" : "fault")
-    const since = this.#since.get(method) ?? now
-    this.#since.set(method, since)
+    const since = this.#since.getOrInsert(method, now)
     return failure(reason, now - since < patience ? "lag" : "fault")
   }
 

@@ -44,10 +44,10 @@ const pacers = new Map<string, Pacer>()
 
 /** @param onResponse sees each HTTP response before its body is read */
 export const httpProvider = (url: string, onResponse?: (response: Response) => void): Provider => {
-  if (!pacers.has(url)) pacers.set(url, new Pacer())
+  const pacer = pacers.getOrInsertComputed(url, () => new Pacer())
   return {
     name: new URL(url).host,
-    pacer: pacers.get(url)!,
+    pacer,
     request: (request) =>
       Effect.tryPromise({
         try: (signal) => postRpc(url, request, { signal, onResponse }),

@@ -235,8 +235,7 @@ export class Peers {
   }
 
   #peer(prover: Address): Peer {
-    if (!this.#peers.has(prover)) this.#peers.set(prover, new Peer(prover, this.#rules))
-    return this.#peers.get(prover)!
+    return this.#peers.getOrInsertComputed(prover, () => new Peer(prover, this.#rules))
   }
 
   /** Makes {@link advance} look again when the next claim ends, the credit is used up, or a suspension is over. */

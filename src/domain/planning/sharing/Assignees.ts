@@ -102,8 +102,7 @@ export class Assignees {
     for (const block of blocks) {
       const assignee = this.#debtorOf(block)
       if (assignee === undefined) continue
-      const since = this.#owesSince.get(assignee) ?? block.seenAt
-      this.#owesSince.set(assignee, since)
+      const since = this.#owesSince.getOrInsert(assignee, block.seenAt)
       if (now >= since + this.#timeInDoubt) this.#distrusted.set(assignee, "silent")
     }
   }

@@ -146,8 +146,7 @@ export class Chain {
   }
 
   creditsOf(account: Address): Credits {
-    if (!this.#credits.has(account)) this.#credits.set(account, new Credits())
-    return this.#credits.get(account)!
+    return this.#credits.getOrInsertComputed(account, () => new Credits())
   }
 
   /** Registers the checkpoint of a block, and pays the prover fees up to it into the vault. */

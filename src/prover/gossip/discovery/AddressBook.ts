@@ -115,7 +115,7 @@ export class AddressBook {
   }
 
   restore(stored: ReadonlyArray<StoredEntry>): void {
-    for (const each of stored) if (!this.#entries.has(each.peer)) this.#entries.set(each.peer, entryOf(each))
+    for (const each of stored) this.#entries.getOrInsertComputed(each.peer, () => entryOf(each))
   }
 
   #insert(entry: Entry): void {

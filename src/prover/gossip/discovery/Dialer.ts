@@ -155,7 +155,7 @@ export class Dialer {
     for (const connection of connections()) {
       const peer = peerOf(connection)
       const target = this.#bootstrap.find((each) => each.peer === peer) ?? book.get(peer)
-      if (!this.#firstSeen.has(connection)) this.#firstSeen.set(connection, now)
+      this.#firstSeen.getOrInsert(connection, now)
       if (hasJoined(peer)) {
         if (target !== undefined) target.failures = 0
       } else if (now - this.#firstSeen.get(connection)! >= this.#options.joinTime) {

@@ -38,8 +38,7 @@ export const makeRecordReader = (): RecordReader => {
     Effect.promise(() => {
       const key = hash("sha256", record)
       if (opened.size >= rememberedRecords) opened.clear()
-      if (!opened.has(key)) opened.set(key, open(record).catch(() => undefined))
-      return opened.get(key)!
+      return opened.getOrInsertComputed(key, () => open(record).catch(() => undefined))
     })
 }
 

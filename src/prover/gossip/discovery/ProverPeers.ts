@@ -41,6 +41,6 @@ export class ProverPeers {
 
   /** Takes claims that this node has checked before. */
   restore(claims: ReadonlyArray<PeerClaim>): void {
-    for (const claim of claims) if (!this.#claims.has(claim.prover)) this.#claims.set(claim.prover, claim)
+    for (const claim of claims) this.#claims.getOrInsert(claim.prover, claim)
   }
 }

@@ -168,8 +168,12 @@ export class Search {
   }
 
   #source(peer: PeerId): Source {
-    const source = this.#sources.get(peer) ?? { peer, state: "unasked", since: 0, bytes: 0, holders: undefined }
-    this.#sources.set(peer, source)
-    return source
+    return this.#sources.getOrInsertComputed(peer, () => ({
+      peer,
+      state: "unasked",
+      since: 0,
+      bytes: 0,
+      holders: undefined
+    }))
   }
 }

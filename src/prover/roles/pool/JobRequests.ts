@@ -96,7 +96,7 @@ export class JobRequests {
 
   #noteQuarantine(job: JobId, now: number): void {
     for (const [other, since] of this.#quarantined) if (now - since > remembered) this.#quarantined.delete(other)
-    if (!this.#quarantined.has(job)) this.#quarantined.set(job, now)
+    this.#quarantined.getOrInsert(job, now)
   }
 
   #outcomeOf(job: JobId, build: BuildJob): Effect.Effect<Outcome, ProofFailure> {

@@ -80,8 +80,7 @@ export class Refusals {
   /** @param cost the milliseconds that it took to make the job's output */
   #hasLasted(job: JobId, cost: number, now: number): boolean {
     for (const [id, { last }] of this.#jobs) if (now - last > remembered) this.#jobs.delete(id)
-    const refused = this.#jobs.get(job) ?? { since: undefined, last: now, outputs: 1 }
-    this.#jobs.set(job, refused)
+    const refused = this.#jobs.getOrInsertComputed(job, () => ({ since: undefined, last: now, outputs: 1 }))
     refused.last = now
     refused.since ??= now
     const wait = Math.min(Math.max(cost, pauseAfter(patience, refused.outputs)), patience.longest)
