@@ -26,7 +26,7 @@ import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
 import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
 import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
 import { typedFlag } from "./support/typedFlag.ts"
-import { expectYes, yesFlag } from "./support/goOn.ts"
+import { acceptUnusedFlag, type AddressConsent, confirmUnusedAddress, yesWithoutQuestion } from "./support/dangers.ts"
 import { toStderr, withSentences } from "./support/log.ts"
 import { rollupFile } from "./support/rollupFile.ts"
 import { readAccountKind, unusedWarning } from "../chains/l1/contracts/Governance.ts"
@@ -204,12 +204,16 @@ const upgrade = Command.make(
 )
 
 /** The payee gets all that the vault has left, and no later step can change it. */
-const confirmPayee = Effect.fnUntraced(function*({ deployment }: RollupFiles, to: Address, yes: boolean): L1Step<void> {
+const confirmPayee = Effect.fnUntraced(function*(
+  { deployment }: RollupFiles,
+  to: Address,
+  consent: AddressConsent
+): L1Step<void> {
   if (isDevelopmentChain(deployment.chainId)) return
   const kind = yield* readL1("reading the payee", (client) => readAccountKind(client, to))
   if (kind.is !== "unused") return
   yield* Effect.logWarning(unusedWarning(to))
-  yield* expectYes({ text: "Propose to send it the rollup's money?", otherwise: "nothing was sent" }, { yes })
+  yield* confirmUnusedAddress("Propose to send it the rollup's money?", to, consent)
 })
 
 const windDown = Command.make(
@@ -217,12 +221,13 @@ const windDown = Command.make(
   {
     config: rollupFile,
     to: typedFlag("to", Address).pipe(Flag.withDescription("Account that gets the fund and the reserve")),
-    yes: yesFlag("Accept an account that has never been used on this L1"),
+    acceptUnused: acceptUnusedFlag,
+    yes: yesWithoutQuestion,
     ...output
   },
-  ({ to, yes, ...flags }) =>
+  ({ acceptUnused, to, ...flags }) =>
     write(flags, openConfig(flags.config), (files, registry) => {
-      return Effect.andThen(confirmPayee(files, to, yes), draftWindDown(files, registry, to))
+      return Effect.andThen(confirmPayee(files, to, { acceptUnused }), draftWindDown(files, registry, to))
     })
 ).pipe(
   Command.withDescription("Deploy and propose a successor that ends the rollup and returns its money"),

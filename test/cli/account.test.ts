@@ -109,7 +109,7 @@ describe("a prover's account", () => {
         const thief = toAddress(`0x${"bad0".repeat(10)}`)
         payTo(cold)
         assert.match(
-          (yield* run("register", "--yes")).stdout,
+          (yield* run("register", "--accept-unused", cold)).stdout,
           new RegExp(`was registered already\nL1 pays out its rewards to ${cold}`)
         )
         assert.deepInclude(lastLine(yield* run("register", "--json")), { paid: "0", earnings: cold })

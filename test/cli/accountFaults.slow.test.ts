@@ -11,6 +11,7 @@ import { createPublicClient, http, parseEther } from "viem"
 import { onTestFinished } from "vitest"
 import { registrationCheck } from "../../src/prover/checks/L1Checks.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
+import { proverRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { reasonOf } from "../../src/chains/l1/contracts/DeploymentFailed.ts"
 import { makeProviders } from "../../src/chains/l1/Providers.ts"
@@ -53,8 +54,8 @@ describe("commands about a prover's money", () => {
       await chain.setBalance({ address: cold, value: 1n })
       const unused = await run("register", "--l1-earnings", cold)
       assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
-      assert.match(unused.stderr, /nothing was sent.*add --yes/)
-      assert.include((await run("register", "--l1-earnings", cold, "--json")).stderr, "add --yes")
+      assert.match(unused.stderr, /nothing was sent.*add --accept-unused 0x/)
+      assert.include((await run("register", "--l1-earnings", cold, "--yes")).stderr, `add --accept-unused ${cold}`)
       assert.notInclude((await run("balance")).stdout, cold)
       await chain.setNonce({ address: cold, nonce: 1 })
       const used = await run("register", "--l1-earnings", cold)
@@ -90,7 +91,7 @@ describe("commands about a prover's money", () => {
       assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
 
       await chain.setBalance({ address, value: parseEther("2") })
-      await run("register", "--l1-earnings", cold, "--yes")
+      await run("register", "--l1-earnings", cold, "--accept-unused", cold)
       assert.include((await run("register")).stderr, `L1 pays them out to ${cold}`)
       await run("leave")
       assert.include((await run("register")).stderr, "First run `lignum withdraw`")
@@ -119,6 +120,31 @@ describe("commands about a prover's money", () => {
       assert.include((await replacing).stdout, "is registered")
     }
   )
+
+  operator("wait for the pending transaction of a killed run, and act on its result", async (its) => {
+    const { at, chain, config, wallet } = its
+    const { provers } = JSON.parse(readFileSync(at("join.json"), "utf8"))
+    const afterPending = async (call, command) => {
+      await wallet.writeContract({ address: provers, abi: proverRegistryAbi, ...call })
+      let mining
+      const mineOnceWaiting = (log) => {
+        if (log.includes("waiting for the pending")) mining ??= setInterval(() => chain.mine({ blocks: 1 }), 200)
+        return false
+      }
+      const { code, stderr, stdout } = await lignumHere([command, "--config", config], { until: mineOnceWaiting })
+      clearInterval(mining)
+      assert.strictEqual(code, 0, stderr)
+      return stdout
+    }
+    await chain.setAutomine(false)
+    const registration = { functionName: "register", value: parseEther("0.5") }
+    assert.include(await afterPending(registration, "register"), "was registered already")
+    assert.include(await afterPending({ functionName: "deregister" }, "leave"), "has left")
+    await chain.increaseTime({ seconds: 2 * 86_400 })
+    await chain.mine({ blocks: 1 })
+    const withdrawal = { functionName: "withdraw", args: [wallet.account.address] }
+    assert.include(await afterPending(withdrawal, "register"), "is registered with a bond")
+  })
 
   operator("use the next provider if one fails, and keep its API key secret", async ({ at, run, url }) => {
     const silent = await serveProvider(() => {})

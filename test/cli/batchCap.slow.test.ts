@@ -72,7 +72,7 @@ it.live("all three compare the L2's gas limit with the cap, and a deployed rollu
 
     const mistyped = `terms change --config ${folder}/rollup.json --price 1000gwei --ceiling 4000gwei --from-batch 9`
     const refused = yield* Effect.promise(() => lignumHere(mistyped.split(" ")))
-    expect(refused.stderr).toMatch(/not changed.*over a hundredfold.*add --yes/)
+    expect(refused.stderr).toMatch(/not changed.*over a hundredfold.*add --accept-price "1000 gwei"/)
 
     // A validator watches the limit, too.
     yield* setGasLimit(chain, 150_000_000n)

@@ -9,6 +9,7 @@ import { lignumHere } from "./lignum.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
 
 const governor = "0x00000000000000000000000000000000000a11ce"
+const accepting = ["--accept-unused", governor]
 const run = (...words) => Effect.promise(() => lignumHere(words))
 
 /** Moves the setting to a public testnet, with a governor that L1 has never seen. */
@@ -19,17 +20,20 @@ const onSepolia = Effect.fnUntraced(function*({ at, chain, configuration, config
   return ["deploy", "--config", at("rollup.json")]
 })
 
-live("a script deploys with an unused governor only with --yes, and a program never", (its) =>
-  Effect.gen(function*() {
-    const deploying = yield* onSepolia(its)
-    for (const more of [[], ["--json"]]) {
-      const { code, stderr } = yield* run(...deploying, ...more)
-      assert.deepStrictEqual([code, /`governor`.*add --yes/.test(stderr)], [2, true], stderr)
-    }
-    assert.include((yield* Effect.flip(deployRollup(its.at("rollup.json")))).message, "L1 does not know that address")
-    assert.strictEqual(yield* its.sent, 0)
-    for (const more of [["--dry-run"], ["--yes"], []]) assert.strictEqual((yield* run(...deploying, ...more)).code, 0)
-  }))
+live(
+  "a script deploys with an unused governor only if it names the address, and a program never",
+  (its) =>
+    Effect.gen(function*() {
+      const deploying = yield* onSepolia(its)
+      for (const more of [[], ["--json"], ["--yes"], ["--accept-unused", `0x${"5a".repeat(20)}`]]) {
+        const { code, stderr } = yield* run(...deploying, ...more)
+        assert.deepStrictEqual([code, /`governor`.*add --accept-unused 0x0+a11ce/i.test(stderr)], [2, true], stderr)
+      }
+      assert.include((yield* Effect.flip(deployRollup(its.at("rollup.json")))).message, "L1 does not know that address")
+      assert.strictEqual(yield* its.sent, 0)
+      for (const more of [["--dry-run"], accepting, []]) assert.strictEqual((yield* run(...deploying, ...more)).code, 0)
+    })
+)
 
 live("a governor that has sent a transaction needs no consent", (its) =>
   Effect.gen(function*() {
@@ -82,26 +86,30 @@ live(
 )
 
 live(
-  "a script locks a bond for a year only with --yes",
+  "a script locks a bond for a year only if it names that delay",
   ({ at, configuration, configure, deploy, url }) =>
     Effect.gen(function*() {
       configure({ parameters: { ...configuration.parameters, leaveDelay: "365 days" } })
       yield* deploy
       const node = ["--join", at("join.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
-      assert.match((yield* run("register", ...node)).stderr, /returns only 365 days after you leave.*add --yes/)
-      assert.include((yield* run("register", ...node, "--yes")).stdout, "is registered with a bond")
+      for (const more of [["--yes"], ["--max-leave-delay", "364 days"]]) {
+        const { stderr } = yield* run("register", ...node, ...more)
+        assert.match(stderr, /returns only 365 days after you leave.*add --max-leave-delay "365 days"/)
+      }
+      const { stdout } = yield* run("register", ...node, "--max-leave-delay", "365 days")
+      assert.include(stdout, "is registered with a bond")
     })
 )
 
-live("a script proposes a wind-down to an unused address only with --yes", (its) =>
+live("a script proposes a wind-down to an unused address only if it names it", (its) =>
   Effect.gen(function*() {
     const [, ...config] = yield* onSepolia(its)
-    yield* run("deploy", ...config, "--yes")
+    yield* run("deploy", ...config, ...accepting)
     const before = yield* its.sent
     const proposing = ["propose", "wind-down", "--to", governor, ...config, "--out", its.at("proposal.json")]
-    assert.match((yield* run(...proposing)).stderr, /nothing was sent.*add --yes/)
+    assert.match((yield* run(...proposing, "--yes")).stderr, /nothing was sent.*add --accept-unused/)
     assert.strictEqual(yield* its.sent, before)
-    assert.strictEqual((yield* run(...proposing, "--yes")).code, 0)
+    assert.strictEqual((yield* run(...proposing, ...accepting)).code, 0)
   }))
 
 live(

@@ -145,9 +145,9 @@ it.live("no --yes and no program deploys a known loss, and the file of `configur
       code: 2,
       text: expect.stringContaining("state a lower price")
     })
-    expect(yield* change("--price", "0.0001 gwei")).toMatchObject({
+    expect(yield* change("--price", "0.0001 gwei", "--yes")).toMatchObject({
       code: 2,
-      text: expect.stringMatching(/the age bonus.*add --yes/)
+      text: expect.stringMatching(/the age bonus.*add --accept-price/)
     })
     expect(yield* change("--price", "0.01 gwei")).toMatchObject({ code: 0 })
     expect(read("terms.json").changes).toMatchObject([{ ceiling: "40000000 wei" }])

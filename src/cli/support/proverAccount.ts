@@ -12,7 +12,8 @@ import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf, openSigner, type SignerConfig } from "../../chains/l1/account/Signer.ts"
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { budgetInMemory } from "../../chains/l1/account/GasBudget.ts"
-import type { PaidContracts, RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { awaitPendingOf } from "../../chains/l1/account/Payer.ts"
+import { type PaidContracts, payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { type Configuration, configuration, readConfiguration } from "./configuration.ts"
 import { typedFlag } from "./typedFlag.ts"
 import * as Shared from "./sharedFlags.ts"
@@ -97,6 +98,7 @@ const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
 
 /**
  * Reads the rollup's contracts with the account that pays for gas, and the prover's account, which may be another one.
+ * It first waits for the account's pending transactions: `leave` must not miss the registration of a killed `register`.
  */
 export const paying = Effect.fnUntraced(function*(given: Given) {
   const node = yield* readConfiguration(given)
@@ -118,6 +120,7 @@ export const paying = Effect.fnUntraced(function*(given: Given) {
     confirmations,
     shared: !given.replacePending
   }
+  if (!given.replacePending) yield* awaitPendingOf(payerOf(contracts))
   const prover = (Option.isSome(given.keyFile) ? undefined : node.l1.prover?.account) ?? toAddress(account.address)
   return { contracts, prover, earnings: node.l1.earnings ?? prover }
 })

@@ -3,22 +3,22 @@
  */
 import { Effect, Result, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { firstRulesOf, Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
 import { addedRisks } from "../../rollup/config/Incentives.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { rateCap } from "../../rollup/sources/RateCap.ts"
-import { nextChange, suggestsWrongUnit, warningsOf } from "../../rollup/terms/NextChange.ts"
+import { nextChange, warningsOf } from "../../rollup/terms/NextChange.ts"
 import { chooseSchedule } from "../../rollup/terms/ScheduleChoice.ts"
-import { refusalOf } from "../../rollup/terms/TermsRefusal.ts"
+import { readMaxBlockGas, refusalOf } from "../../rollup/terms/TermsRefusal.ts"
 import { readPlan, surveyTerms } from "../../rollup/terms/TermsSurvey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
-import { expectYes, yesFlag } from "../support/goOn.ts"
+import { yesWithoutQuestion } from "../support/dangers.ts"
 import { toStderr } from "../support/log.ts"
 import { json, print, printLines } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
 import { typedFlag } from "../support/typedFlag.ts"
+import { confirmPrices, priceConsentFlags } from "./consent.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable, TermsUnchanged } from "./lines.ts"
 import * as Shared from "../support/sharedFlags.ts"
 
@@ -55,14 +55,15 @@ const flags = {
     Flag.withDefault(false)
   ),
   dryRun: Shared.dryRun("Show the change, and write nothing"),
-  yes: yesFlag("Accept a hundredfold move of the price, or a risk that the change adds"),
+  consent: priceConsentFlags,
+  yes: yesWithoutQuestion,
   json
 }
 
 export const termsChange = Command.make(
   "change",
   flags,
-  Effect.fn(function*({ config, dryRun, json: asJson, values, yes, ...when }) {
+  Effect.fn(function*({ config, consent, dryRun, json: asJson, values, yes: _, ...when }) {
     if (Object.values(values).every((value) => value === undefined)) {
       return yield* new TermsUnchanged({
         reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule"
@@ -79,7 +80,7 @@ export const termsChange = Command.make(
     const comparison = termsTable(plan, [[before, ""], [change, dueText(survey, change.fromBatch)]])
     const kept = keptOf(join)
     const forecast = plan && forecastRollup(changedBy(plan, change))
-    const refusal = yield* refusalOf(config, join, before, change)
+    const refusal = refusalOf(join, before, change, yield* readMaxBlockGas(config))
     if (refusal !== undefined) return yield* new TermsUnchanged({ reason: refusal })
     const risks = addedRisks(join.rollup.parameters, before, change)
     const warnings = [
@@ -93,16 +94,7 @@ export const termsChange = Command.make(
     const costADayWei = forecast?.cost ?? null
     const result = { file: path, written: !dryRun, change: termsJson(change), costADayWei, kept: kept.json, warnings }
     if (dryRun) return yield* print(asJson, result, ["This was a dry run, which has written nothing."])
-    // The fees of a batch are owed for ever, once a checkpoint covers it.
-    if (suggestsWrongUnit(before.floor, change.floor)) {
-      const question = { text: "Move the price over a hundredfold?", otherwise: "the terms were not changed" }
-      yield* expectYes(question, { yes, json: asJson })
-    }
-    // Smaller batches may be the only way to go on settling, so they need no consent.
-    if (risks.length > 0 && hasRealMoney(join.chainId) && change.floor < before.floor) {
-      const question = { text: "Change the terms in spite of that risk?", otherwise: "the terms were not changed" }
-      yield* expectYes(question, { yes, json: asJson })
-    }
+    yield* confirmPrices(join, [before, change], consent, asJson)
     yield* writeTermsFile(path, join, [...changes, change])
     yield* print(asJson, result, [
       `Wrote ${path}. Each validator and each poster needs it beside its join.json.`,

@@ -2,12 +2,16 @@
  * `lignum validator approve`: shows what a proposal does, and signs it.
  */
 import { Console, Effect, Schema } from "effect"
-import { Command } from "effect/cli"
+import { Command, Flag } from "effect/cli"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { Address } from "../../domain/Hash.ts"
 import { Approval, isRoleChange, refuse } from "../../rollup/decisions/Proposal.ts"
-import { approvalOf, reviewProposal } from "../../rollup/decisions/Review.ts"
+import { approvalOf, hasGraveWarning, reviewProposal } from "../../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
 import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
+import { confirmDanger } from "../support/dangers.ts"
+import { typedFlag } from "../support/typedFlag.ts"
 import { builtKeys, proposalFile, readProposal } from "../support/deciding.ts"
 import { expectYes, yesFlag } from "../support/goOn.ts"
 import { toStderr, withSentences } from "../support/log.ts"
@@ -23,9 +27,13 @@ export const approve = Command.make(
     join: Shared.join,
     l1: requiredL1Flag,
     keys: builtKeys,
-    yes: yesFlag("Sign without asking")
+    acceptSuccessor: typedFlag("accept-successor", Address).pipe(
+      Flag.withDescription("Sign for this successor in spite of a grave warning, such as skipped proofs"),
+      Flag.withDefault(undefined)
+    ),
+    yes: yesFlag("Sign a usual decision without asking")
   },
-  Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
+  Effect.fn(function*({ acceptSuccessor, file, join, keyFile, keys, l1, yes }): FileStep<void> {
     const { decision, ...terms } = yield* readProposal(file)
     if (isRoleChange(decision))
       return yield* refuse("only a governor hands its role on, and no validator approves that")
@@ -35,9 +43,15 @@ export const approve = Command.make(
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1)
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
-    const review = reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)
-    for (const line of yield* withL1Client(review, rollup)) toStderr(line)
-    yield* expectYes({ text: "Sign this?", otherwise: "nothing was signed" }, { yes })
+    const reviewer = { ...rollup, built, validator: pair.publicKey }
+    const review = yield* withL1Client(reviewProposal(reviewer, proposal), rollup)
+    for (const line of review) toStderr(line)
+    const otherwise = "nothing was signed"
+    if (decision.kind === "successor" && hasGraveWarning(review) && !isDevelopmentChain(rollup.deployment.chainId)) {
+      const flag = `--accept-successor ${decision.contract}`
+      const isAccepted = acceptSuccessor === decision.contract
+      yield* confirmDanger({ text: "Sign this in spite of its warnings?", otherwise, flag, isAccepted })
+    } else yield* expectYes({ text: "Sign this?", otherwise }, { yes })
     yield* Console.log(JSON.stringify(Schema.encodeSync(Approval)(approvalOf(proposal, pair))))
   }, withSentences)
 ).pipe(

@@ -4,7 +4,7 @@
 import { Effect, Result } from "effect"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
+import { accountText, lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
@@ -31,7 +31,15 @@ import {
   timeOf
 } from "./Proposal.ts"
 import { readRegistry, readProgress, type Registry } from "./DecisionProgress.ts"
-import { describeSuccessor, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
+import {
+  describeSuccessor,
+  type Lines,
+  mayDoAnything,
+  type Review,
+  type ReviewFailed,
+  skipsProofs,
+  spanOf
+} from "./SuccessorReview.ts"
 import { describeSwitchOff, objectionsTo } from "./SwitchOff.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built" | "recorded">> {
@@ -83,6 +91,17 @@ const describeHandOver = Effect.fnUntraced(function*(
   ]
 })
 
+const onlyIfSound = "Approve that only if those keys are sound."
+
+/**
+ * Whether a successor's review has a warning that no routine upgrade has: the successor skips proofs, has unknown code,
+ * revives a disabled verifier, or pays the rollup's money to an unused address.
+ */
+export const hasGraveWarning = (review: Lines): boolean => {
+  const marks = [skipsProofs, mayDoAnything, onlyIfSound, accountText({ is: "unused" })]
+  return review.some((line) => marks.some((mark) => line.includes(mark)))
+}
+
 const describe = Effect.fnUntraced(
   function*(review: Reviewer & Review, decision: AnyDecision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     if (isRoleChange(decision)) {
@@ -110,7 +129,7 @@ const describe = Effect.fnUntraced(
       ...described,
       ...revivals.length === 0
         ? []
-        : [`WARNING: it ${explainRevivals(revivals)}. Approve that only if those keys are sound.`],
+        : [`WARNING: it ${explainRevivals(revivals)}. ${onlyIfSound}`],
       ...named === zeroAddress ? [] : [`This cancels the earlier naming of ${named}.`],
       `It can become active ${spanOf(delay)} after the decision. Until it does, another decision can withdraw it.`
     ]

@@ -2,7 +2,7 @@
  * Refuses new terms that are known to lose real money. A change that leaves a value as it is, or that makes it safer,
  * always passes, so that a rollup with unsafe terms can take one step at a time.
  */
-import { Effect, type FileSystem } from "effect"
+import { Effect } from "effect"
 import { dirname, resolve } from "node:path"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
@@ -15,7 +15,8 @@ import { readRollupFile } from "../config/readRollupFile.ts"
 import { readSpeed } from "../config/Workload.ts"
 import { blockGasAboveCap, withBacklog } from "../deploy/Refusals.ts"
 
-const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
+/** Reads the largest batch that the first key folder of `rollup.json` can prove. Undefined if that is unknown. */
+export const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
   const [{ keys }] = (yield* readRollupFile(config)).proofSystems
   return (yield* readSpeed(resolve(dirname(config), keys))).maxBlockGas
 }, Effect.orElseSucceed(() => undefined))
@@ -28,23 +29,27 @@ const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boole
   return onlyShrinks || faultOf(before) !== undefined ? undefined : faultOf(after)
 }
 
-/** @param config the path of `rollup.json` */
-export const refusalOf = Effect.fnUntraced(function*(
-  config: string,
+/**
+ * Returns why a team must not make a change, and a validator must not accept it.
+ *
+ * @param maxBlockGas the largest batch that provers can bear, if the key folder is at hand
+ */
+export const refusalOf = (
   join: JoinFile,
   before: TermChange,
-  after: TermChange
-): Effect.fn.Return<string | undefined, never, FileSystem.FileSystem> {
+  after: TermChange,
+  maxBlockGas?: number
+): string | undefined => {
   if (!hasRealMoney(join.chainId)) return undefined
-  const cap = batchCapOf(join.source, yield* readMaxBlockGas(config))
+  const cap = batchCapOf(join.source, maxBlockGas)
   if (after.blockGas > Math.max(cap, before.blockGas)) {
     return `a user could fill a batch of ${gasText(after.blockGas)} with work that provers cannot bear, ` +
-      `which stops settlement. Name a --block-gas of at most ${cap}`
+      `which stops settlement. A safe \`blockGas\` is at most ${cap}`
   }
   const [risk] = avoidableRisks(join.rollup.parameters, before, after)
   if (risk !== undefined) return `${risk.subject}: ${risk.problem}. A safe value is ${risk.values}`
   return addedPriceFault(before, after, true)
-})
+}
 
 /** A sequencer's team changes its terms in `rollup.json`, from which `deploy` writes the next `join.json`. */
 export const refusalOfEdit = (

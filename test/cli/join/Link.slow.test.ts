@@ -98,6 +98,19 @@ test("commands and the library take a link, and a validator takes terms only wit
     stdout: expect.stringMatching(/0\.001 gwei.*accepted\n900 +0\.002 gwei.*new/)
   })
   expect(existsSync(copy("terms.json"))).toBe(false)
+  const { ceiling: _, ...unbounded } = change
+  const creeping = [50, 2_500].map((times, i) => ({ ...change, fromBatch: 900 + i, floor: `${times}000000 wei` }))
+  for (const [terms, flag] of [
+    [[{ ...change, floor: "1000 gwei", ceiling: "4000 gwei" }], `--accept-price "1000 gwei"`],
+    [[{ ...change, ceiling: "4000 gwei" }], `--accept-ceiling "4000 gwei"`],
+    [[unbounded], "--accept-ceiling none"],
+    [creeping.map((each) => ({ ...each, ceiling: each.floor })), `--accept-price "2.5 gwei"`]
+  ]) {
+    server.answers["/offer"] = { terms, newest: 3 }
+    expect((yield* run(...accept, "--yes")).stderr).toContain(`add ${flag}`)
+  }
+  expect(existsSync(copy("terms.json"))).toBe(false)
+  server.answers["/offer"] = { terms: [change], newest: 3 }
   yield* ok(...accept, "--yes")
   server.answers["/offer"] = { terms: [{ ...change, floor: "0.001 gwei" }] }
   expect((yield* run(...accept, "--yes")).stderr).toMatch(/has other changes/)

@@ -61,7 +61,7 @@ it.live("after `deploy` and `init`, it asks before it pays, and keeps their file
   Effect.gen(function*() {
     const { account, fund, l1, l2, team, up } = yield* configuredTeam()
     yield* fund()
-    const deployed = yield* team.run("deploy", "--source", l2, "--yes")
+    const deployed = yield* team.run("deploy", "--source", l2, "--accept-unused", `0x${"5a".repeat(20)}`)
     const own = ["--l1-key-file", "own.key", "--keys", "mock", "--development-keys"]
     yield* team.run("init", "--join", "join.json", "--l1", l1.transport.url, ...own)
     writeFileSync(team.at("prover.json"), JSON.stringify({ ...team.json("prover.json"), api: { port: 0 } }))

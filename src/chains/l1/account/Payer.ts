@@ -27,3 +27,7 @@ export const sendFrom = <E = never, R = never>(
   goal: Goal<E, R>
 ): Effect.Effect<Reached, E | L1StepFailed, Exclude<Exclude<R, TxManager | L1Account>, L1Client>> =>
   withL1Client(Effect.provide(TxManager.use((manager) => manager.send(goal)), layerPayer(payer)), payer)
+
+/** `TxManager.awaitPending` with a payer's account. */
+export const awaitPendingOf = (payer: Payer): Effect.Effect<void, L1StepFailed> =>
+  withL1Client(Effect.provide(TxManager.use((manager) => manager.awaitPending), layerPayer(payer)), payer)

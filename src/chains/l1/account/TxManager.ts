@@ -84,6 +84,12 @@ export class TxManager extends Context.Service<TxManager, {
    * that `offer` has signed, because a provider may keep them. Ends when L1 has used their nonces, either way.
    */
   readonly cancel: (step: string) => Effect.Effect<void, L1StepFailed>
+  /**
+   * Waits until L1 has included or dropped the transactions that the account has pending now, so that a command decides
+   * on their result. Gives up with a warning after `replaceAfter`, because only a stopped node may be able to raise
+   * their fees. `send` is safe without this wait.
+   */
+  readonly awaitPending: Effect.Effect<void, L1StepFailed>
   /** Says what it waits for, in words that follow "waits for". Undefined while it sends nothing. */
   readonly waitsFor: Effect.Effect<string | undefined>
   /** Names the first transaction of the last offer that L1 has reverted. */
@@ -167,6 +173,21 @@ class Manager {
         yield* this.#offer(next, nonces.map((nonce) => this.#cancellation(step, nonce)), true)
       }
     }))
+
+  readonly awaitPending: Effect.Effect<void, L1StepFailed> = Effect.gen({ self: this }, function*() {
+    const count = (block: "latest" | "pending") => this.#count("looking for pending transactions", block)
+    const end = yield* count("pending")
+    const first = yield* count("latest")
+    if (end <= first) return
+    const transaction = `the pending transaction with nonce ${first} of ${this.#account.address}`
+    yield* Effect.logInfo(`waiting for ${transaction}`)
+    const deadline = (yield* uptime) + this.replaceAfter
+    for (let pause = polling.first; (yield* uptime) < deadline; pause = Math.min(1.5 * pause, polling.longest)) {
+      yield* Effect.sleep(pause)
+      if ((yield* count("latest")) >= Math.min(end, yield* count("pending"))) return
+    }
+    yield* Effect.logWarning(`L1 has not included ${transaction}, which may still change what this command reports`)
+  })
 
   readonly send = <E, R>(goal: Goal<E, R>): Effect.Effect<Reached, E | L1StepFailed, R> =>
     Effect.gen({ self: this }, function*() {
