@@ -175,7 +175,7 @@ export type NodeFields = {
     readonly atLoss?: boolean
   }
   readonly gossip?: {
-    /** Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/9000. */
+    /** Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/7720. */
     readonly listen?: ReadonlyArray<string>
     /** Tell peers to dial these multiaddresses (default: those of `listen`). */
     readonly announce?: ReadonlyArray<string>
@@ -245,7 +245,7 @@ export type NodeFields = {
   readonly api?: {
     /** Serve the page and the HTTP API at this address. Default: "127.0.0.1". */
     readonly host?: string
-    /** Serve them on this port; 0 picks a free one. Default: 7710. */
+    /** Serve them on this port; 0, or a taken 7710, picks a free one. Default: 7710. */
     readonly port?: number
     /** Answer under these names, too, beside localhost and IP addresses. */
     readonly hostNames?: ReadonlyArray<string>

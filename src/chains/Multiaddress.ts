@@ -8,7 +8,7 @@ import { PeerText } from "./PeerText.ts"
 
 const isMultiaddress = (text: string) => /^\/\w+\/./.test(text) && Result.isSuccess(Result.try(() => multiaddr(text)))
 
-const form = "a multiaddress like /ip4/0.0.0.0/tcp/9000 or /dns4/peer.example/tcp/9000, or HOST:PORT"
+const form = "a multiaddress like /ip4/0.0.0.0/tcp/7720 or /dns4/peer.example/tcp/7720, or HOST:PORT"
 
 export const Multiaddress = PeerText.check(
   Schema.makeFilter((text: string) => isMultiaddress(text) || form + peerCause(text))

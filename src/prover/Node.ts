@@ -10,7 +10,7 @@ import { readSecret } from "../platform/net/SecureSocket.ts"
 import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import type { ApiPort } from "./api/ApiPort.ts"
-import { expectFreePorts } from "./checks/NetworkChecks.ts"
+import { expectFreePorts, mayChangeApiPort } from "./checks/NetworkChecks.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
 import { addressesIn, followJoinOf } from "./node/NodeAddresses.ts"
@@ -58,6 +58,18 @@ const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
     return { address, connect }
   })
 
+/** Opens the API's port. A machine's second node finds the usual port in use, and takes a free one. */
+const openOwnApi = (config: NodeConfig): ReturnType<typeof openApi> =>
+  Effect.catchIf(
+    openApi(config.api, config.data),
+    ({ reason }) => mayChangeApiPort(config) && reason.includes("EADDRINUSE"),
+    () =>
+      Effect.tap(openApi({ ...config.api, port: 0 }, config.data), ({ url }) => {
+        const cure = "Set `api.port` for an address that stays the same, as Prometheus needs"
+        return Effect.logWarning(`port ${config.api.port} is in use, so this node's page is at ${url}. ${cure}`)
+      })
+  )
+
 const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, options: NodeOptions<E>) {
   const { data, l1, proving } = config
   yield* makeDataFolder(data)
@@ -68,7 +80,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   const file = layerSqlite(join(data, storeFile), { exclusive: true, busyTimeout: "1 second" })
   const own = yield* Layer.build(Layer.merge(Alarms.layer, Layer.provide(SqliteDatabase.layer, file)))
   // The lock on the store shows that no other node has its address in this folder.
-  const api = yield* Effect.provideContext(openApi(config.api, data), own)
+  const api = yield* Effect.provideContext(openOwnApi(config), own)
   const addresses = yield* SubscriptionRef.make(addressesIn(config))
   yield* Effect.provideContext(followJoinOf(config, (moved) => SubscriptionRef.set(addresses, moved)), own)
   const plan = {

@@ -279,7 +279,7 @@ describe("lignum node answers", () => {
       make: async () => {
         const other = Scope.makeUnsafe()
         const account = toAddress("0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf")
-        await Effect.runPromise(Scope.provide(accountCheck(real.l1.url, account).look, other))
+        await Effect.runPromise(Scope.provide(accountCheck(real.l1.url, 31_337, account).look, other))
         return () => void Effect.runFork(Scope.close(other, Exit.void))
       },
       says: [

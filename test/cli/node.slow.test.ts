@@ -2,12 +2,13 @@
 /** `lignum node` as a process: how it starts, what it refuses, and how it ends. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { createServer } from "node:net"
 import { join } from "node:path"
 import { toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { mainnet, sepolia } from "viem/chains"
-import { expect, vi } from "vitest"
+import { expect, onTestFinished, vi } from "vitest"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { ask } from "../prover/api/http.ts"
 import { examples, key, password, textOf } from "../chains/l1/keystores.ts"
@@ -37,6 +38,26 @@ describe("lignum node", () => {
       child.kill("SIGTERM")
       assert.deepStrictEqual(await ended, [0, null])
       assert.isFalse(existsSync(file), "where nobody listens, no address stands")
+    }))
+
+  it("takes a free port if the usual one is in use, and `status` never shows another folder's node", () =>
+    inFolder(async (folder, config) => {
+      // If the server cannot listen, the port is in use as well.
+      const other = createServer().on("error", () => {}).listen(7710, "127.0.0.1")
+      onTestFinished(() => void other.close())
+      const node = await running(config, "--api-port", "7710")
+      const published = join(folder, "data", "api.url")
+      expect(readFileSync(published, "utf8")).not.toContain(":7710")
+      expect((await lignumHere(["status", "--config", config])).stderr).not.toContain("has stopped")
+
+      // A crash has left this address in another folder.
+      mkdirSync(join(folder, "crashed"))
+      cpSync(published, join(folder, "crashed", "api.url"))
+      const status = await lignumHere(["status", "--check", "--config", config, "--data", join(folder, "crashed")])
+      expect(status).toMatchObject({ code: 2, stderr: expect.stringContaining("has stopped") })
+      node.child.kill("SIGKILL")
+      await node.ended
+      expect((await lignumHere(["status", "--config", config])).stderr).toContain("has stopped")
     }))
 
   it("refuses a secret in place of its file's name, and does not repeat it", () =>

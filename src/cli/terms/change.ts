@@ -63,7 +63,7 @@ const flags = {
 export const termsChange = Command.make(
   "change",
   flags,
-  Effect.fn(function*({ config, consent, dryRun, json: asJson, values, yes: _, ...when }) {
+  Effect.fn(function*({ config, consent, dryRun, json: asJson, fromBatch, notice, replace, values }) {
     if (Object.values(values).every((value) => value === undefined)) {
       return yield* new TermsUnchanged({
         reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule"
@@ -72,7 +72,7 @@ export const termsChange = Command.make(
     const survey = yield* surveyTerms(config)
     const { changes, join, path } = survey
     const schedule = values.schedule && (yield* chooseSchedule(values.schedule, config, join))
-    const next = nextChange(survey, { ...values, ...when, schedule })
+    const next = nextChange(survey, { ...values, fromBatch, notice, replace, schedule })
     if (Result.isFailure(next)) return yield* new TermsUnchanged({ reason: next.failure })
     const change = next.success
     const before = termsAt(firstRulesOf(join), changes, change.fromBatch - 1)

@@ -37,3 +37,14 @@ export const tryLockFile = (file: string): FileLock | undefined => {
     throw error
   }
 }
+
+/** Whether a process holds the exclusive lock on a database. False if the file is missing or cannot be read. */
+export const isFileLocked = (file: string): boolean => {
+  try {
+    using database = new DatabaseSync(file, { readOnly: true, timeout: 0 })
+    database.exec("PRAGMA schema_version")
+    return false
+  } catch (error) {
+    return (error as { readonly errcode?: number }).errcode === sqliteBusy
+  }
+}

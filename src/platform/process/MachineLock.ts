@@ -3,8 +3,12 @@
  * not run at the same time and use up the memory. It is a file in the temporary folder.
  */
 import { Effect, Scope } from "effect"
+import { createHash } from "node:crypto"
+import { once } from "node:events"
 import { existsSync, mkdirSync } from "node:fs"
+import { createServer, type Server } from "node:net"
 import { dirname } from "node:path"
+import { hasCode } from "../errors/SystemFault.ts"
 import { type FileLock, tryLockFile } from "../files/FileLock.ts"
 import { type WriteFailed, writeFailed } from "../files/HashedFile.ts"
 import { retryForever } from "../telemetry/Retry.ts"
@@ -56,6 +60,29 @@ const holding =
 /** Takes this machine's lock until the scope closes. Returns false if another holder has it. */
 export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
   untilScopeCloses(tryLock(name))
+
+/** Listens on an abstract Unix socket, which has no file. Returns undefined if another process has the name. */
+const listenOnName = async (name: string): Promise<Server | undefined> => {
+  const server = createServer((socket) => socket.destroy()).unref()
+  try {
+    await once(server.listen(`\0lignum-${createHash("sha256").update(name).digest("hex")}`), "listening")
+    return server
+  } catch (error) {
+    if (hasCode(error, "EADDRINUSE")) return undefined
+    throw error
+  }
+}
+
+/**
+ * Like {@link takeMachineLock}, but on Linux it also excludes other users, and processes with another temporary folder,
+ * such as a service's.
+ */
+export const reserveName = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
+  untilScopeCloses(
+    process.platform === "linux"
+      ? Effect.tryPromise({ try: () => listenOnName(name), catch: writeFailed(`the lock ${name}`) })
+      : tryLock(name)
+  )
 
 /**
  * Runs an effect while this machine's lock is held. While the temporary folder cannot be used, it says so and waits.

@@ -26,7 +26,7 @@ const anyPort = /\/tcp\/0$/
 
 const changingPort: Caution = {
   problem: "the node has a public address, but a new port at each start",
-  cure: "Set `gossip.listen` to a fixed port, like /ip4/0.0.0.0/tcp/9000, and open that port in the firewall."
+  cure: "Set `gossip.listen` to a fixed port, like /ip4/0.0.0.0/tcp/7720, and open that port in the firewall."
 }
 
 /** @param ips the machine's IP addresses */

@@ -22,7 +22,9 @@ import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { activeStateUpdate, proverGetters, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { type NodeConfig } from "../node/NodeConfig.ts"
-import { takeMachineLock } from "../../platform/process/MachineLock.ts"
+import { NodeUnfit } from "../../domain/Condition.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { reserveName } from "../../platform/process/MachineLock.ts"
 import { answerWithin, type Check } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
@@ -96,12 +98,13 @@ export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: P
 
 /**
  * Reserves the account that sends transactions for this node until the scope closes. Checks whether another node on
- * this machine has it.
+ * this machine has it, for any rollup and through any provider.
  */
-export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> => ({
+export const accountCheck = (urls: Urls, chainId: number, account: Address): Check<Scope.Scope> => ({
   subject: "the L1 account",
   needs: "L1",
-  look: Effect.match(takeMachineLock(`node-${account}-${firstHost(urls)}`), {
+  // Development chains share their ids and their accounts, so only the provider tells them apart.
+  look: Effect.match(reserveName(`node-${account}-${isDevelopmentChain(chainId) ? firstHost(urls) : chainId}`), {
     onSuccess: (taken) => taken ? undefined : { _tag: "AccountShared", account },
     onFailure: ({ message }) => ({
       _tag: "StepFailing",
@@ -110,6 +113,12 @@ export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> =
     })
   })
 })
+
+/** Fails if a running node on this machine sends from the account. It reserves nothing. */
+export const expectAccountUnused = (urls: Urls, chainId: number, account: Address): Effect.Effect<void, NodeUnfit> =>
+  Effect.flatMap(Effect.scoped(accountCheck(urls, chainId, account).look), (condition) => {
+    return condition?._tag === "AccountShared" ? Effect.fail(new NodeUnfit({ condition })) : Effect.void
+  })
 
 /** Checks whether a prover is registered for turns (ST-6). */
 export const registrationCheck = (urls: Urls, deployment: Deployment, account: Address): Check => ({

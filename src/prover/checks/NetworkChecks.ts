@@ -10,7 +10,7 @@ import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
-import type { NodeConfig } from "../node/NodeConfig.ts"
+import { type NodeConfig, usualApiPort } from "../node/NodeConfig.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { addressesOf, isConfined, mayConnect } from "../../platform/net/Confined.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
@@ -148,9 +148,14 @@ export const expectFree = (address: Address | undefined, field: string) =>
       new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })
   })
 
+/** Whether the node takes a free port if its API's port is in use, as it is for a machine's second node. */
+export const mayChangeApiPort = ({ api, cluster }: NodeConfig): boolean =>
+  cluster === undefined && api.port === usualApiPort
+
 /** Fails if the node cannot listen on one of its ports. */
-export const expectFreePorts = Effect.fnUntraced(function*({ api, gossip, quotePort, rpc }: NodeConfig) {
-  yield* expectFree(api, "api.port")
+export const expectFreePorts = Effect.fnUntraced(function*(config: NodeConfig) {
+  const { api, gossip, quotePort, rpc } = config
+  yield* expectFree(mayChangeApiPort(config) ? { ...api, port: 0 } : api, "api.port")
   yield* expectFree(rpc, "rpc.port")
   yield* expectFree(quotePort === undefined ? undefined : { host: "127.0.0.1", port: quotePort }, "quotePort")
   yield* Effect.forEach(gossip?.listen ?? [], (address) => expectFree(tcpAddressOf(address), "gossip.listen"))

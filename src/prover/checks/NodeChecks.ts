@@ -10,14 +10,14 @@ import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf } from "../../chains/l1/account/Signer.ts"
 import { watchNeeds } from "../../chains/l1/providers/ProviderNeeds.ts"
-import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
-import { apiFile, identityFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
+import { isFileLocked } from "../../platform/files/FileLock.ts"
+import { identityFile, RpcFile, rpcFile, storeFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { addressChecks } from "./AddressCheck.ts"
-import { answerWithin, type Check } from "./Check.ts"
+import type { Check } from "./Check.ts"
 import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
@@ -101,16 +101,6 @@ const peerIdOf = ({ data, peerKey }: Surroundings): Effect.Effect<string | undef
     return key && (yield* Effect.try(() => peerIdFromPrivateKey(identityFrom(key)).toString()))
   }).pipe(Effect.orElseSucceed(() => undefined))
 
-/** Whether a node answers at the address in its data folder. The file outlives a crash. */
-const isRunning = (data: string) =>
-  readIn(data, apiFile).pipe(
-    Effect.flatMap((url) => Effect.tryPromise((signal) => fetchNearby(new URL("/livez", url), { signal }))),
-    Effect.flatMap((answer) => Effect.tryPromise(async () => await answer.text() === "alive\n")),
-    // A busy node accepts the connection, and answers late.
-    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(true) }),
-    Effect.orElseSucceed(() => false)
-  )
-
 /** Signal 0 only asks. A process of another user refuses it. */
 const exists = (pid: number): boolean =>
   Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
@@ -128,7 +118,7 @@ const hostChecks = Effect.fnUntraced(
   function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
     const { cluster, data } = config
     if (cluster === undefined)
-      return (yield* isRunning(data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+      return isFileLocked(join(data, storeFile)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
     const url = yield* Effect.result(readDatabaseUrl(cluster.database))
     return [
       // The other ports move between hosts with their roles, so another host on this machine may have them.
@@ -213,7 +203,7 @@ export const watchNode = (
       ...providers,
       look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found)
     })
-    const alone = shared ? Effect.void : awaitSound(accountCheck(l1.url, sender))
+    const alone = shared ? Effect.void : awaitSound(accountCheck(l1.url, deployment.chainId, sender))
     const checks = proverChecks(l1, deployment, l1.prover?.account ?? sender)
     const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
     const updateGas = updateGasOf(config.rollup.settlementGas, 1)

@@ -20,7 +20,7 @@ it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint o
     const ports = yield* freePorts(6)
     const folder = yield* temporaryFolder
     const guide = textOf("docs/rollup/deployment.md").replaceAll("https://l1.example", l1.url)
-      .replaceAll("http://127.0.0.1:9545", chain.url).replace("prover.example:9000", `127.0.0.1:${ports[4]}`)
+      .replaceAll("http://127.0.0.1:9545", chain.url).replace("prover.example:7720", `127.0.0.1:${ports[4]}`)
       .replace(
         "--governor SAFE",
         `--governor 0x${"5a".repeat(20)} --settle-within "10 minutes" --traffic "0 gas every 3 s"`

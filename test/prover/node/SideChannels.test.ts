@@ -5,10 +5,9 @@ import { assert, it } from "@effect/vitest"
 import { Effect, FileSystem, Logger } from "effect"
 import { join } from "node:path"
 import { afterEach, vi } from "vitest"
-import { severityOf } from "../../../src/domain/Condition.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { tellServiceManager } from "../../../src/platform/process/ServiceManager.ts"
-import { accountCheck } from "../../../src/prover/checks/L1Checks.ts"
+import { accountCheck, expectAccountUnused } from "../../../src/prover/checks/L1Checks.ts"
 import { announceIn } from "../../../src/prover/rpc/Announcement.ts"
 
 afterEach(() => void vi.unstubAllEnvs())
@@ -28,11 +27,17 @@ it.live("a node goes on if it cannot publish its address", () =>
     )
   }))
 
-it.live("a node goes on if the temporary folder takes no lock on its account", () =>
+it.live("a node's lock on its account holds across providers and temporary folders, and ends with the node", () =>
   Effect.gen(function*() {
-    vi.stubEnv("TMPDIR", "/dev/null/none")
-    const found = yield* accountCheck("http://127.0.0.1:9", toAddress(`0x${"1".repeat(40)}`)).look
-    assert.strictEqual(severityOf(found!), "warning")
+    const account = toAddress(`0x${"1".repeat(40)}`)
+    const second = expectAccountUnused("http://localhost:10", 1, account)
+    yield* Effect.scoped(Effect.gen(function*() {
+      assert.isUndefined(yield* accountCheck("http://127.0.0.1:9", 1, account).look)
+      vi.stubEnv("TMPDIR", "/dev/null/none")
+      assert.include((yield* Effect.flip(second)).message, "another node on this machine")
+      yield* expectAccountUnused("http://127.0.0.1:9", 560_048, account)
+    }))
+    yield* second
   }))
 
 it.live("a node goes on if systemd-notify is missing, or cannot be started", () =>
