@@ -10,6 +10,14 @@ groups:
           summary: "`join.json` or `rollup.json` cannot be read, or has a change that a running program does not follow. The program keeps the values that it had."
           description: "If the change is meant, complete the file and restart the program. If not, restore the file."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumLinkSilent
+        expr: "lignum_condition{code=\"LinkSilent\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A program that follows the rollup's link has had no recent addresses from it for ten minutes. It keeps its addresses, but would miss a change."
+          description: "Check this machine's clock. Then ask the rollup's team whether a validator runs with the team's own join.json. If the link has moved, restart this program with the new link. Runbook: docs/reference/link.md#the-links-server-moves"
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNotRegistered
         expr: "lignum_condition{code=\"NotRegistered\"} == 1"
         labels:
@@ -816,7 +824,15 @@ groups:
           severity: warning
         annotations:
           summary: "`terms.json`, the team's list of changes to the price and the size of batches, cannot be read. Or it lacks a change that an earlier version of the file had. The program keeps the terms that it had."
-          description: "Get the newest terms.json from the rollup's team. Only if the version that the program has read before was wrong, restart the program. In that case, a validator must first delete batches.db, and keep signed.db."
+          description: "Run `lignum terms accept` with this program's --join, or get the newest terms.json from the rollup's team. Only if the version that the program has read before was wrong, restart the program. In that case, a validator must first delete batches.db, and keep signed.db."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTermsNotAccepted
+        expr: "lignum_condition{code=\"TermsNotAccepted\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A mirror has been given a validator's key, and its batches have terms that it learnt from other validators. It signs no checkpoint until its operator has accepted these terms."
+          description: "Run `lignum terms accept` with this validator's --join, or copy the team's terms.json beside its join.json. If the learnt terms are wrong, stop the validator, delete batches.db, and keep signed.db."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingStalled
         expr: "lignum_condition{code=\"PostingStalled\"} == 1"

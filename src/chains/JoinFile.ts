@@ -16,7 +16,7 @@ import { Mebibytes } from "../platform/config/TypedValues.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 import { urlsOf } from "./l1/Providers.ts"
 import { urlCause } from "../domain/HostAndPort.ts"
-import { confineNamesIn } from "./link/Origin.ts"
+import { guardCopy } from "./link/Origin.ts"
 import { PeerText } from "./PeerText.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -89,6 +89,9 @@ export const LedgerConfig = Schema.Struct({
 /** Confirmations that a transaction needs, unless a configuration says otherwise. */
 export const defaultConfirmations = 3
 
+/** How many earlier pairs of `payer` and `settleWithin` a `join.json` lists. */
+export const maxEarlierValues = 64
+
 /**
  * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can
  * be used as one.
@@ -108,6 +111,13 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
    * The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register.
    */
   payer: Schema.optionalKey(Address),
+  /** Former values of those two fields, oldest first, with which a newcomer can check an earlier link. */
+  earlier: Schema.optionalKey(
+    Schema.Array(Schema.Struct({
+      payer: Schema.optionalKey(Address),
+      settleWithin: Schema.optionalKey(FiniteDuration)
+    })).check(Schema.isMaxLength(maxEarlierValues))
+  ),
   /** Absent if each prover has a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
   /** Multiaddresses of provers to connect to first. */
@@ -152,7 +162,7 @@ export const readJoinDocument = (path: string) =>
         path,
         reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it"
       })
-  ).pipe(Effect.tap(({ json }) => confineNamesIn(path, json)))
+  ).pipe(Effect.flatMap(guardCopy))
 
 /** Reads a `join.json`. */
 export const readJoinFile = (path: string) =>

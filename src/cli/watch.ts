@@ -1,13 +1,13 @@
 /**
  * `lignum watch`: shows a rollup as a whole, from its `join.json` and L1, without any key.
  */
-import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "effect"
+import { Console, Effect, Layer, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { readJoinFile } from "../chains/JoinFile.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
 import { linkOf } from "../rollup/link/Link.ts"
-import { followLink } from "../chains/link/Follower.ts"
+import { startRelay } from "../rollup/link/Relay.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./support/urlFlags.ts"
@@ -118,9 +118,9 @@ export const watch = Command.make(
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms, { mayLag: true }))
-      const unused = ["bootstrap", "payer"]
+      const unused = ["bootstrap", "payer", "settleWithin", "l1.confirmations", "ledger.maxWitnessFile"]
       const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(path, join, { unused })
-      if (!once) yield* followLink(path, join, url)
+      const relayRoutes = once ? Layer.empty : yield* startRelay({ path, running, l1: url })
       if (!once) yield* followSettleWithin(path, settleWithin)
       const config = besideOf(path)
       const options: WatchOptions = {
@@ -136,7 +136,8 @@ export const watch = Command.make(
       }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
-      const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined
+      const served = Layer.merge(routes, relayRoutes)
+      const page = Option.isSome(port) ? yield* listenHttp(served, { host, port: port.value }, streamLimits) : undefined
       if (page !== undefined) yield* Effect.logInfo(`serves the rollup's page at ${page}`)
       // No validator of a sequencer's rollup has a server.
       if (page !== undefined && join.source === undefined) yield* Effect.logInfo(`its link is ${linkOf(join, page)}`)

@@ -41,6 +41,9 @@ const causeOf = (text: string): string => {
   return /month|year/.test(text) ? ": months and years differ in length, so count days" : ""
 }
 
+/** Up to here, the milliseconds are a safe integer, so that a duration can be written again. */
+const maxDays = 100_000_000
+
 /** Reads a duration. Fails with the right form and the cause. */
 const parse = (typed: string): Result.Result<Duration.Duration, string> => {
   const spaced = typed.trim().replace(/\s+/g, " ")
@@ -49,6 +52,8 @@ const parse = (typed: string): Result.Result<Duration.Duration, string> => {
   const text = spaced.toLowerCase()
   if (text === "0") return Result.succeed(Duration.zero)
   const duration = text.startsWith("p") ? Duration.fromIso(text.toUpperCase()) : sumOfParts(text)
+  if (Option.exists(duration, (each) => Duration.toDays(each) > maxDays))
+    return Result.fail(`${form}: it may have at most ${maxDays} days`)
   return Result.fromOption(Option.filter(duration, Duration.isFinite), () => form + causeOf(text))
 }
 

@@ -1,24 +1,78 @@
 /**
  * Asks L1 about the fields of a served `join.json` that an upgrade or a hand-over can change.
  */
-import { Effect, Result } from "effect"
+import { Effect, Equal, Record, Result } from "effect"
+import { concat, pad } from "viem/utils"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { JoinFile } from "../JoinFile.ts"
 import { L1StepFailed } from "../l1/account/AccountSteps.ts"
+import { CreationSearch } from "../l1/contracts/CreationSearch.ts"
 import { requirementsOf } from "../l1/contracts/DeploymentCheck.ts"
-import { validatorsAt } from "../l1/contracts/Getters.ts"
+import { readOne, registryGetters } from "../l1/contracts/Getters.ts"
 import { readParameters } from "../l1/contracts/OfficeParameters.ts"
-import { readLine } from "../l1/contracts/Successors.ts"
+import { readLine, verifierIn } from "../l1/contracts/Successors.ts"
 import { type L1Client, l1Reader, readL1 } from "../l1/L1Client.ts"
+import { decodeValidators } from "../l1/logs/EventDecoder.ts"
 
 const step = "comparing the link's join.json with L1"
 
+/** Reads the keys in L1's validator set, with one request. */
 export const readSeated = (join: JoinFile): Effect.Effect<ReadonlyArray<ValidatorKey>, L1StepFailed, L1Client> =>
-  readL1(step, async (client) => (await validatorsAt(client, await client.getBlockNumber(), join)).publicKeys)
+  readL1(step, async (client) => {
+    const keys = await readOne(client, "latest", registryGetters(join).validatorKeys)
+    return decodeValidators({ epoch: 0n, keys }).publicKeys
+  })
+
+export interface ConfirmOptions {
+  /** The reader's present file. */
+  readonly trusted?: JoinFile | undefined
+  /** A search that may have read blocks before. */
+  readonly creations?: CreationSearch | undefined
+}
+
+/**
+ * Returns the proof systems that a reader may take (LK-8), or says how they differ from L1's.
+ *
+ * L1 deletes the address of a verifier that is switched off, but reviews need its keys. So the address must be among
+ * the arguments with which the state update was created. If the provider lacks that block, the trusted entry stays.
+ */
+const confirmSwitchedOff = Effect.fnUntraced(function*(
+  join: JoinFile,
+  office: Address,
+  { creations, trusted }: ConfirmOptions
+): Effect.fn.Return<Result.Result<JoinFile["proofSystems"], string>, L1StepFailed, L1Client> {
+  const known: Partial<JoinFile["proofSystems"]> = trusted?.proofSystems ?? {}
+  const changed = Record.toEntries(join.proofSystems).filter(([name, system]) => !Equal.equals(system, known[name]))
+  const switchedOff = yield* Effect.filter(changed, ([, { id }]) => {
+    return readL1(step, async (client) => await verifierIn(client, office, id) === zeroAddress)
+  })
+  if (switchedOff.length === 0) return Result.succeed(join.proofSystems)
+
+  const names = switchedOff.map(([name]) => name).join(", ")
+  const hints = [{ contract: join.stateUpdate, fromBlock: join.block }]
+  const creation = yield* readL1(
+    step,
+    (client) => (creations ?? new CreationSearch(client)).anywhere(join, hints, office)
+  )
+  if (creation !== undefined) {
+    const byId = Object.values(join.proofSystems).toSorted((one, other) => one.id - other.id)
+    const words = concat(byId.map(({ verifier }) => pad(verifier))).slice(2).toLowerCase()
+    if (creation.data.includes(words)) return Result.succeed(join.proofSystems)
+    return Result.fail(`StateUpdate was created with another verifier for ${names}, which is switched off`)
+  }
+  yield* Effect.logWarning(
+    `cannot confirm the switched-off verifier for ${names}, because the L1 provider lacks the block that created ` +
+      "StateUpdate. Before you review an upgrade, fetch the link with a provider that has old blocks"
+  )
+  const kept = switchedOff.map(([name, served]) => [name, known[name] ?? served])
+  return Result.succeed({ ...join.proofSystems, ...Object.fromEntries(kept) })
+})
 
 /** Returns the file with L1's parameters, or says how it differs from the state update in office. */
 export const confirm = Effect.fnUntraced(function*(
-  join: JoinFile
+  join: JoinFile,
+  options: ConfirmOptions
 ): Effect.fn.Return<Result.Result<JoinFile, string>, L1StepFailed, L1Client> {
   const { rollup, vault } = join
   // If this fails, a requirement names the cause, such as another chain.
@@ -34,5 +88,7 @@ export const confirm = Effect.fnUntraced(function*(
   const [stateUpdate] = (yield* Effect.fromResult(line)).served
   // The requirements leave out a few rules that only old contracts have.
   const parameters = yield* readL1(step, (client) => readParameters(client, { stateUpdate, vault }, rollup.parameters))
-  return Result.succeed(new JoinFile({ ...join, rollup: { ...rollup, parameters } }))
+  return Result.map(yield* confirmSwitchedOff(join, stateUpdate, options), (proofSystems) => {
+    return new JoinFile({ ...join, proofSystems, rollup: { ...rollup, parameters } })
+  })
 })

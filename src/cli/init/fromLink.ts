@@ -6,7 +6,7 @@ import { existsSync, rmSync } from "node:fs"
 import { dirname, join as joinPaths } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { provideCopy } from "../../chains/link/Copy.ts"
-import { originPath } from "../../chains/link/Origin.ts"
+import { filesOfCopy } from "../../chains/link/Origin.ts"
 import { l1Variable } from "../../chains/UrlsVariable.ts"
 import { mockFolder } from "./keyConsent.ts"
 import { askForAnyProvider, type ScopedStep } from "./questions.ts"
@@ -23,7 +23,7 @@ export const fetchBeside = Effect.fnUntraced(function*(given: Linked): ScopedSte
   const beside = (name: string): string => joinPaths(dirname(given.config), name)
   const join = beside("join.json")
   const l1 = given.l1 ?? (yield* l1Variable) ?? (yield* askForAnyProvider)
-  const made = existsSync(join) ? [] : [join, originPath(join)]
+  const made = existsSync(join) ? [] : filesOfCopy(join)
   const remove = Effect.sync(() => made.forEach((file) => rmSync(file, { force: true })))
   yield* Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : remove)
   yield* provideCopy(given.join, join, l1)

@@ -14,6 +14,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/prover/troubleshooting.md#it-proves-but-earns-nothing": ["ProofsReplaced"],
   "docs/prover/troubleshooting.md#l1s-balances-differ": ["MoneyDiffers"],
   "docs/prover/troubleshooting.md#the-disk-is-full": ["DiskLow", "DiskUnusable"],
+  "docs/reference/link.md#the-links-server-moves": ["LinkSilent"],
   "docs/rollup/decisions.md#false-fees": ["DebtNotAccepted"],
   "docs/rollup/decisions.md#install-a-new-program": ["RefundTooLow", "SuccessorPending", "VerifiersOff"],
   "docs/rollup/decisions.md#revert-useless-checkpoints": ["EarlyRevert"],

@@ -26,6 +26,16 @@ export const setupConditions = {
     message: ({ reason }) => `this program keeps the values that it had: ${reason}`,
     cure: () => "If the change is meant, complete the file and restart the program. If not, restore the file."
   }),
+  LinkSilent: kind({
+    severity: "warning",
+    meaning: "A program that follows the rollup's link has had no recent addresses from it for ten minutes. " +
+      "It keeps its addresses, but would miss a change.",
+    facts: { reason: Schema.String },
+    message: ({ reason }) => `the rollup's link has brought no recent addresses for ten minutes: ${reason}`,
+    cure: () =>
+      "Check this machine's clock. Then ask the rollup's team whether a validator runs with the team's own " +
+      "join.json. If the link has moved, restart this program with the new link."
+  }),
   ContractsMissing: kind({
     severity: "fatal",
     meaning:

@@ -319,8 +319,19 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `the terms stay as they were: ${reason}`,
     cure: () =>
-      "Get the newest terms.json from the rollup's team. Only if the version that the program has read before was " +
-      "wrong, restart the program. In that case, a validator must first delete batches.db, and keep signed.db."
+      "Run `lignum terms accept` with this program's --join, or get the newest terms.json from the rollup's team. " +
+      "Only if the version that the program has read before was wrong, restart the program. " +
+      "In that case, a validator must first delete batches.db, and keep signed.db."
+  }),
+  TermsNotAccepted: kind({
+    severity: "blocking",
+    meaning: "A mirror has been given a validator's key, and its batches have terms that it learnt from other " +
+      "validators. It signs no checkpoint until its operator has accepted these terms.",
+    facts: {},
+    message: () => "this validator signs nothing, because its batches have terms that are not in its terms.json",
+    cure: () =>
+      "Run `lignum terms accept` with this validator's --join, or copy the team's terms.json beside its join.json. " +
+      "If the learnt terms are wrong, stop the validator, delete batches.db, and keep signed.db."
   }),
   PostingStalled: kind({
     severity: "blocking",

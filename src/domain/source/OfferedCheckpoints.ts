@@ -50,6 +50,8 @@ export const Offer = Schema.Struct({
   inheritedFees: Schema.optionalKey(ChainTotal),
   /** The changes of terms that it runs with, if there are any. */
   terms: Schema.optionalKey(TermChanges),
+  /** Its signature of `terms` (LK-6). Versions up to 0.11.0 give none. */
+  termsSignature: Schema.optionalKey(HexBytes),
   /** Read only: a validator of 0.10.0 states its changes from the first gas schedule on here. */
   laterTerms: Schema.optionalKey(TermChanges),
   /** Why the validator signs no further batches. */

@@ -17,9 +17,16 @@ export type Confinements = typeof Confinements.Type
 
 const confined = new Map<string, ReadonlyArray<Zone>>()
 
+/** A hostile validator can announce new names without end. Each reading of `join.json` renews the names in use. */
+const maxConfined = 10_000
+
 /** An IP address cannot change, so it needs no entry. */
 export const confine = (host: string, zones: ReadonlyArray<Zone>): void => {
-  if (isIP(host) === 0) confined.set(host.toLowerCase(), zones)
+  if (isIP(host) !== 0) return
+  // Deleting first moves the name to the end of the map, whose start is evicted.
+  confined.delete(host.toLowerCase())
+  confined.set(host.toLowerCase(), zones)
+  if (confined.size > maxConfined) confined.delete(confined.keys().next().value!)
 }
 
 export const confinements = (): Confinements => Record.fromEntries(confined)

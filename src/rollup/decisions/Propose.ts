@@ -18,7 +18,7 @@ import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
 import { upgradeWarnings } from "../config/Incentives.ts"
-import { CreationSearch, searched } from "../trust/CreationSearch.ts"
+import { CreationSearch, searched } from "../../chains/l1/contracts/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
 import {
   checkMarket,

@@ -8,7 +8,7 @@ import { Effect, FileSystem, Schema } from "effect"
 import { dirname, join, parse } from "node:path"
 import { keccak256 } from "viem"
 import { JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
-import { fingerprintOf } from "../../chains/link/Fields.ts"
+import { fingerprintOf, matchFingerprint, withEarlierValues } from "../../chains/link/Fields.ts"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
 import { linkOf } from "../link/Link.ts"
 import { refuse } from "./Proposal.ts"
@@ -29,12 +29,13 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
   yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
 })
 
-export const replaceJoinFile = Effect.fnUntraced(function*(path: string, next: JoinFile): FileStep<void> {
+export const replaceJoinFile = Effect.fnUntraced(function*(path: string, stated: JoinFile): FileStep<void> {
   const before = yield* Effect.orElseSucceed(readJoinFile(path), () => undefined)
+  const next = before === undefined ? stated : withEarlierValues(stated, before)
   const isSame = before !== undefined && Schema.toEquivalence(JoinFile)(before, next)
   if (!isSame && (yield* (yield* FileSystem.FileSystem).exists(path))) yield* keepCopy(path, "earlier")
   yield* writeJoinFile(path, next)
   const link = linkOf(next)
-  if (before === undefined || link === undefined || fingerprintOf(before) === fingerprintOf(next)) return
+  if (before === undefined || link === undefined || matchFingerprint(next, fingerprintOf(before))) return
   yield* Effect.logWarning(`newcomers can no longer use the rollup's earlier link. Publish the new one: ${link}`)
 })

@@ -21,10 +21,13 @@ export class KnownTerms {
   readonly first: RollupConfig
   /** Another object after each change. */
   changes: TermChanges
+  /** Whether `terms.json` has had all of `changes`, so that none of them is only learnt. */
+  isAccepted: boolean
 
   private constructor(first: RollupConfig, changes: TermChanges) {
     this.first = first
     this.changes = changes
+    this.isAccepted = changes.length === 0
   }
 
   /** Reads now, and then every few seconds until the scope closes. */
@@ -41,7 +44,9 @@ export class KnownTerms {
 
   /** Takes a list if it has grown from the known one. */
   learn(changes: TermChanges): void {
-    if (changes.length > this.changes.length && startsWith(changes, this.changes)) this.changes = changes
+    if (changes.length <= this.changes.length || !startsWith(changes, this.changes)) return
+    this.changes = changes
+    this.isAccepted = false
   }
 
   /** The rollup's values after a checkpoint. If `blockTime` changes before the next one, the longer time counts. */
@@ -54,6 +59,7 @@ export class KnownTerms {
   /** Returns what is wrong with the file. */
   #take(file: TermChanges, mayLag: boolean): string | undefined {
     this.learn(file)
+    this.isAccepted ||= startsWith(file, this.changes)
     if (!startsWith(this.changes, file)) return "terms.json alters an earlier change, but its list may only grow"
     const lacking = mayLag ? undefined : this.changes[file.length]
     return lacking && `terms.json is missing, or no longer has the change from batch ${lacking.fromBatch} on`

@@ -10,7 +10,7 @@ import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
-import { searched } from "./CreationSearch.ts"
+import { searched } from "../../chains/l1/contracts/CreationSearch.ts"
 import type { Contract, KnownMember, Lineage, Member, Verifier } from "./Lineage.ts"
 
 /** The worst first. */

@@ -247,6 +247,22 @@ export class BatchStore {
     return this.#sql`INSERT OR REPLACE INTO signing_trace VALUES (${signatory}, ${traces.encode(trace)})`
   }
 
+  /**
+   * Whether a mirror may have learnt `changes` from other validators. Versions up to 0.11.0 did not note that, so their
+   * database counts as a mirror's unless a key has signed from it.
+   */
+  mayHaveLearntTerms(): Stored<boolean> {
+    const rows = this.#sql<{ answer: number }>`SELECT coalesce(
+      (SELECT may_be_learnt FROM terms_origin),
+      NOT EXISTS (SELECT 1 FROM last_signed WHERE number NOTNULL)
+    ) AS answer`
+    return Effect.map(rows, ([row]) => row!.answer === 1)
+  }
+
+  noteTermsOrigin(origin: "accepted" | "learnt"): Stored<unknown> {
+    return this.#sql`INSERT OR REPLACE INTO terms_origin VALUES (0, ${Number(origin === "learnt")})`
+  }
+
   /** The number of a key's last signature. */
   lastSigned(signatory: string): Stored<number | undefined> {
     const rows = this.#sql<{ number: number | null }>`SELECT number FROM last_signed WHERE signatory = ${signatory}`

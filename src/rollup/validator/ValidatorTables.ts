@@ -64,7 +64,10 @@ const migrator = (table: string, migrations: Record<string, Migration>): Migrate
 export const migrateBatches: Migrate = migrator("batch_migrations", {
   "1_tables": create(batchTables),
   // Compressed witnesses have a column of their own, because `file` is served as plain bytes.
-  "2_gzip_file": addColumn("batch", "gzip_file", "TEXT")
+  "2_gzip_file": addColumn("batch", "gzip_file", "TEXT"),
+  "3_terms_origin": create([
+    "TABLE IF NOT EXISTS terms_origin (id INTEGER PRIMARY KEY, may_be_learnt INTEGER NOT NULL)"
+  ])
 })
 
 export const migrateRecord: Migrate = migrator("record_migrations", {

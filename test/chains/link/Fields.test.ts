@@ -1,7 +1,13 @@
 import { Option, Schema, type SchemaAST } from "effect"
 import { expect, it } from "vitest"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
-import { fieldClasses, fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
+import {
+  fieldClasses,
+  fingerprintOf,
+  matchFingerprint,
+  publicPart,
+  withEarlierValues
+} from "../../../src/chains/link/Fields.ts"
 import { isAmong } from "../../../src/platform/config/FollowedFile.ts"
 import { deriveLimits } from "../../../src/prover/node/NodeLimits.ts"
 import { linkOf, servedJoin } from "../../../src/rollup/link/Link.ts"
@@ -40,7 +46,8 @@ it("an altered field changes the fingerprint, or the served file, as its class s
   for (const { field, join } of altered.filter((each) => !ofGas.test(each.field))) {
     const [kind] = classesOf(field)
     expect(fingerprintOf(join) !== fingerprintOf(joinWith()), field).toBe(kind === "fingerprinted")
-    expect(servedJoin(join) === servedJoin(joinWith()), field).toBe(kind === "discarded")
+    const isUnserved = kind === "discarded" || field === "l1.confirmations"
+    expect(servedJoin(join) === servedJoin(joinWith()), field).toBe(isUnserved)
   }
 })
 
@@ -55,6 +62,26 @@ it("an upgrade of the refund leaves the link valid, and another name of a proof 
   expect(fingerprintOf(repriced)).toBe(fingerprintOf(joinWith()))
   const renamed = new JoinFile({ ...joinWith(), proofSystems: { groth16: joinWith().proofSystems["stand-in"] } })
   expect(fingerprintOf(renamed)).not.toBe(fingerprintOf(joinWith()))
+})
+
+it("a link stays valid through new paying accounts and promises, and gives its own values", () => {
+  const payers = Array.from({ length: 80 }, (_, i) => `0x${String(i).padStart(40, "0")}`)
+  const files = [joinWith()]
+  for (const changes of [{ settleWithin: "1 hour" }, ...payers.map((payer) => ({ payer }))]) {
+    files.push(withEarlierValues(joinWith(changes), files.at(-1)))
+  }
+  const served = Schema.decodeSync(Schema.fromJsonString(JoinFile))(servedJoin(files.at(-1)))
+  for (const file of [files[0], files.at(-60), files.at(-1)]) {
+    expect(matchFingerprint(served, fingerprintOf(file)).payer).toBe(file.payer)
+  }
+  expect(matchFingerprint(files[3], fingerprintOf(files[1])).settleWithin).toEqual(files[1].settleWithin)
+  expect(matchFingerprint(served, fingerprintOf(joinWith({ settling: { maxBlocks: 1 } })))).toBeUndefined()
+  expect(withEarlierValues(joinWith(), files[0])).toEqual(joinWith())
+})
+
+it("the team's confirmations are served if they exceed the default, up to a limit", () => {
+  const served = [1, 3, 32, 1e9].map((confirmations) => publicPart(joinWith({ l1: { confirmations } })).l1)
+  expect(served).toEqual([{}, {}, { confirmations: 32 }, { confirmations: 128 }])
 })
 
 it("no password is served, or printed in a link", () => {

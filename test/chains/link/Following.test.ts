@@ -9,14 +9,15 @@ import { isIP } from "node:net"
 import { afterEach, vi } from "vitest"
 import { JoinFile, readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
-import { mayFollow, mostAddresses, unknownUrl, withAddresses } from "../../../src/chains/link/Addresses.ts"
+import { mayFollow } from "../../../src/chains/link/Addresses.ts"
 import { askServer, provideCopy } from "../../../src/chains/link/Copy.ts"
 import { followLink, makeRefresh } from "../../../src/chains/link/Follower.ts"
-import { readOrigin, zonesOfLink } from "../../../src/chains/link/Origin.ts"
+import { isLink, parseLink, readOrigin, zonesOfLink } from "../../../src/chains/link/Origin.ts"
 import { complete } from "../../../src/platform/config/ConfigurationFields.ts"
 import { confinements } from "../../../src/platform/net/Confined.ts"
 import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
 import { takeAddresses } from "../../../src/prover/cluster/SharedConfig.ts"
+import { decodeNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { linkOf } from "../../../src/rollup/link/Link.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { until } from "../../support/until.ts"
@@ -34,7 +35,7 @@ afterEach(() => vi.restoreAllMocks())
 
 const test = (name, body) => it.effect(name, () => Effect.provide(Effect.gen(body), NodeServices.layer))
 
-const inPublic = { link: "http://team.example:4600/#1", zones: ["public"], isConfirmed: true }
+const inPublic = { link: "http://team.example:4600/#" + "1".repeat(32), zones: ["public"], isConfirmed: true }
 
 test("an address is public, or in the link's own private range", function*() {
   resolving({ "open.example": ["1.1.1.1"], "inner.example": ["10.0.0.1"], "both.example": ["1.1.1.1", "192.168.0.1"] })
@@ -42,12 +43,13 @@ test("an address is public, or in the link's own private range", function*() {
   const inner = [
     "http://10.1.1.1",
     "http://0xa.1",
+    "http://[::ffff:10.0.0.1]",
     "http://inner.example",
     "/ip4/10.0.0.1/tcp/1",
     "/dns4/10.0.0.1/tcp/1"
   ]
   const never = [
-    ["http://127.0.0.1", "http://[::1]", "http://[::ffff:10.0.0.1]", "http://169.254.169.254", "http://both.example"],
+    ["http://127.0.0.1", "http://[::1]", "http://169.254.169.254", "http://both.example"],
     ["http://nowhere.example", "http://1.1.1.1/,http://10.0.0.1", `http://1.1.1.1/${"a".repeat(400)}`],
     ["/dnsaddr/open.example", "/unix/a", "/ip4/1.1.1.1/tcp/1/ip4/10.0.0.1/tcp/1", "/ip4/1.1.1.1/tcp/99999"]
   ].flat()
@@ -59,23 +61,34 @@ test("an address is public, or in the link's own private range", function*() {
   expect(yield* zonesOfLink("http://both.example/#1")).toEqual(["public"])
 })
 
-test("new addresses are added up to a limit, and displace none", function*() {
-  resolving({})
-  const many = Array.from({ length: 100 }, (_, i) => `1.1.1.${i}`)
-  const served = joinWith({
-    ledger: { url: ["http://10.0.0.1", ...many.map((ip) => `http://${ip}`)] },
-    bootstrap: many.map((ip) => `/ip4/${ip}/tcp/9000`),
-    validators: keys.map((publicKey, i) => ({ publicKey, url: i === 1 ? "http://10.0.0.1" : "http://1.1.1.1" }))
+test("an IPv4 address inside an IPv6 one is judged as itself, and no reserved address opens a range", function*() {
+  resolving({
+    "dns64.example": ["64:ff9b::101:101", "1.1.1.1"],
+    "mapped.example": ["::ffff:1.1.1.1", "10.0.0.1"],
+    "tunnel.example": ["2002:101:101::1", "10.0.0.1"]
   })
-  const next = yield* withAddresses(joinWith(), {
-    origin: inPublic,
-    served,
-    seated: keys.slice(0, 2),
-    isKept: () => true
-  })
-  expect(next.bootstrap).toEqual([...whole.bootstrap, ...served.bootstrap].slice(0, mostAddresses))
-  expect(next.ledger.url.split(",").slice(0, 2)).toEqual([whole.ledger.url, "http://1.1.1.0"])
-  expect(next.validators.map(({ url }) => url)).toEqual([whole.validators[0].url, unknownUrl])
+  expect(yield* mayFollow("http://dns64.example", inPublic)).toBe(true)
+  expect(yield* mayFollow("http://[64:ff9b::a00:1]", { ...inPublic, zones: ["10.0.0.0/8"] })).toBe(false)
+  for (const host of ["mapped", "tunnel"]) expect(yield* zonesOfLink(`http://${host}.example`)).toEqual(["public"])
+  expect(yield* mayFollow("http://10.0.0.1", { ...inPublic, zones: ["reserved", "10.0.0.0/8"] })).toBe(false)
+})
+
+it("a link is found in the forms in which people paste it", () => {
+  const fingerprint = "ab".repeat(16)
+  const link = `https://team.example:4600/a/#${fingerprint}`
+  const forms = [
+    [`${link}\r\n`, ` ${link}.`, `<${link}>`, `"${link}"`, `“${link}”`, `\`${link}\`,`, `(${link})`, `<${link}|Join>`],
+    [`[Join us](${link})`, `\ufeff${link}\u200b`, link.replace("#", "%23"), link.replace("/#", "#")],
+    [link.replace("#", "?utm_source=chat#"), link.replace("#", "join.json#"), `${link}?utm_source=chat`],
+    [link.toUpperCase().replace("/A/", "/a/")]
+  ].flat()
+  for (const form of forms) {
+    expect([isLink(form), parseLink(form)], form).toEqual([true, { server: link.split("/#")[0], fingerprint, link }])
+  }
+  for (const cut of [link.slice(0, -1), `${link}0`, link.slice(8)]) {
+    expect([isLink(cut), parseLink(cut)], cut).toEqual([true, undefined])
+  }
+  expect(["join.json", "/srv/http/join.json", "C:\\rollup\\join.json"].filter(isLink)).toEqual([])
 })
 
 test("a name that turns private after its check is not called, also after a restart or on another host", function*() {
@@ -146,22 +159,45 @@ test("a file with a huge number is refused unread, and the warning says why", fu
   expect(lines).toEqual([expect.stringMatching(/cannot follow the rollup's link: .*more than 262144 bytes/)])
 })
 
-test("a copy outlives the link's server, and drops only silent addresses", function*() {
+test("each unsigned answer of the link's server replaces the last, and no other server's counts", function*() {
   const { ledgers, team } = yield* linked
-  const second = yield* serve({ "/genesis": {} })
-  const third = yield* serve({ "/genesis": {} })
+  const second = yield* serve()
+  second.answers["/join.json"] = fileAt([`${second.url}/own`])
   team.answers["/join.json"] = fileAt([second.url])
-  expect(yield* ledgers).toEqual([team.url, second.url])
+  expect([yield* ledgers, yield* ledgers]).toEqual([[second.url], [second.url]])
+  delete team.answers["/join.json"]
   yield* TestClock.adjust("1 hour")
-  expect(yield* ledgers).toEqual([team.url, second.url])
+  expect(yield* ledgers).toEqual([second.url])
+  team.answers["/join.json"] = fileAt([team.url])
+  expect(yield* ledgers).toEqual([team.url])
+})
 
-  yield* team.close
-  // As a follower of the link, the second server still lists the first.
-  second.answers["/join.json"] = third.answers["/join.json"] = fileAt([team.url, second.url, third.url])
-  yield* TestClock.adjust("4 minutes")
-  expect(yield* ledgers).toEqual([team.url, second.url, third.url])
-  yield* TestClock.adjust("1 minute")
-  expect([yield* ledgers, yield* ledgers]).toEqual([[second.url, third.url], [second.url, third.url]])
+test("no answer poisons a copy, and a copy that is damaged already is repaired", function*() {
+  const { link, path, refresh, team } = yield* linked
+  const text = readFileSync(path, "utf8")
+  team.answers["/join.json"] = fileAt([team.url], { bootstrap: [team.url, "/ip4/127.0.0.1/tcp/99999"] })
+  yield* refresh
+  expect(readFileSync(path, "utf8")).toBe(text)
+
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(text), bootstrap: [team.url] }))
+  const node = yield* decodeNodeConfig({ join: path, data: `${path}.data`, l1: { url: team.url } }, "the options")
+  expect(node.gossip.bootstrap).toEqual([])
+  yield* refresh
+  expect(readFileSync(path, "utf8")).toBe(text)
+
+  const withoutLedger = JSON.stringify({ ...JSON.parse(text), ledger: undefined })
+  for (const [file, damaged] of [[path, "{"], [path, withoutLedger], [path.replace(/json$/, "link"), ""]]) {
+    writeFileSync(file, damaged)
+    yield* provideCopy(link, path)
+    expect([readFileSync(path, "utf8"), (yield* readOrigin(path)).link]).toEqual([text, link])
+  }
+})
+
+test("a served duration beyond every calendar is refused in words", function*() {
+  const { link, team } = yield* linked
+  team.answers["/join.json"] = fileAt([team.url], { settleWithin: `${"9".repeat(300)} days` })
+  const { message } = yield* Effect.flip(provideCopy(link, `${yield* temporaryFolder}/join.json`))
+  expect(message).toMatch(/does not follow the protocol/)
 })
 
 test("a link that is cut, stale or silent writes nothing, and a newer one replaces the copy", function*() {

@@ -12,11 +12,11 @@ import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { until } from "../../support/until.ts"
 import { askedAmount, deployedRollup, newMachine, ok } from "./rollup.ts"
 
-/** A reverse proxy before a validator, which can withhold its `/join.json`. */
+/** A reverse proxy before a validator, which can withhold its `/join.json` and `/announcements`. */
 const proxyTo = Effect.fnUntraced(function*(port: number) {
   const proxy = { withholds: false }
   const server = createServer(({ headers, url: path }, response) => {
-    if (proxy.withholds && path === "/join.json") return response.destroy()
+    if (proxy.withholds && ["/join.json", "/announcements"].includes(path)) return response.destroy()
     const sent = request({ host: "127.0.0.1", port, path, headers }, (answer) => {
       response.writeHead(answer.statusCode, answer.headers).flushHeaders()
       answer.on("error", () => response.destroy()).pipe(response)

@@ -2,13 +2,25 @@
 /** Commands with a link, whose server is a stand-in on loopback. L1 and the contracts are real. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs"
+import { Duration, Effect, Layer, Schema } from "effect"
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
+import { pad } from "viem/utils"
 import { afterEach, vi } from "vitest"
+import { JoinFile } from "../../../src/chains/JoinFile.ts"
+import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
+import { signAnnouncement } from "../../../src/chains/link/Announcement.ts"
+import { provideCopy } from "../../../src/chains/link/Copy.ts"
 import { fieldClasses } from "../../../src/chains/link/Fields.ts"
+import { makeRefresh } from "../../../src/chains/link/Follower.ts"
+import { listingOf } from "../../../src/chains/link/Listing.ts"
+import { readOrigin } from "../../../src/chains/link/Origin.ts"
+import { TermChanges } from "../../../src/domain/source/Terms.ts"
 import { isAmong } from "../../../src/platform/config/FollowedFile.ts"
 import { followSettlements } from "../../../src/prover/followSettlements.ts"
 import { decodeNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { signTerms } from "../../../src/rollup/terms/ValidatorTerms.ts"
+import { readValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
 import { alterationsOf } from "../../chains/link/whole.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { bundledMain } from "../../support/command.ts"
@@ -115,6 +127,73 @@ test("commands and the library take a link, and a validator takes terms only wit
   server.answers["/offer"] = { terms: [{ ...change, floor: "0.001 gwei" }] }
   expect((yield* run(...accept, "--yes")).stderr).toMatch(/has other changes/)
   expect(JSON.parse(readFileSync(copy("terms.json"), "utf8")).changes).toEqual([change])
+})
+
+test("a published link survives a new paying account and a new promise, and replaces a copied file", function*() {
+  const { config, configure, fund, json, l1, link, server, team } = yield* servedRollup
+  const key = generatePrivateKey()
+  yield* fund(privateKeyToAddress(key), "100")
+  writeFileSync(team.at("l1.key"), key)
+  configure({ settleWithin: "2 hours" })
+  yield* ok("deploy", ...config, "--yes")
+  const served = server.answers["/join.json"] = team.json("join.json")
+  expect(served).toMatchObject({ payer: privateKeyToAddress(key), settleWithin: "2 hours" })
+
+  const path = `${yield* temporaryFolder}/join.json`
+  const copy = () => JSON.parse(readFileSync(path, "utf8"))
+  const handCopied = { ...json, l1: { confirmations: 32 }, proving: { keys: ["own"] } }
+  writeFileSync(path, JSON.stringify(handCopied))
+  yield* provideCopy(link, path, l1)
+  expect([copy(), (yield* readOrigin(path)).link], "no unsigned payer counts").toEqual([handCopied, link])
+
+  const validator = yield* readValidatorKey(team.at("a.key"))
+  const listing = listingOf(Schema.decodeSync(JoinFile)(served))
+  server.answers["/announcements"] = [signAnnouncement(json, validator, { time: Date.now(), listing })]
+  server.answers["/join.json"] = { ...served, ledger: { url: `${server.url}/unsigned` } }
+  rmSync(path)
+  yield* provideCopy(link, path, l1)
+  expect(copy()).toMatchObject({ payer: served.payer, settleWithin: "2 hours", ledger: json.ledger })
+
+  const before = team.read("join.json")
+  yield* provideCopy(link, team.at("join.json"), l1)
+  expect([team.read("join.json"), team.read("join.link")], "the team's own file stays").toEqual([before, ""])
+
+  // This link's validators sign, so unsigned terms are a forgery.
+  const changes = [{
+    fromBatch: 900,
+    floor: 2_000_000n,
+    ceiling: 8_000_000n,
+    blockGas: 30_000_000,
+    blockTime: Duration.seconds(6)
+  }]
+  const offer = { publicKey: validator.publicKey, terms: Schema.encodeSync(TermChanges)(changes) }
+  const accept = ["terms", "accept", "--join", path, "--yes"]
+  server.answers["/offer"] = offer
+  expect((yield* run(...accept)).stderr).toMatch(/no validator in .* has signed the terms/s)
+  server.answers["/offer"] = { ...offer, termsSignature: signTerms(json, validator, changes) }
+  expect(yield* ok(...accept)).toContain("One validator has signed")
+})
+
+test("no server can replace a verifier that is switched off, also in a first copy", function*() {
+  const { chain, config, json, l1, link, server, team } = yield* servedRollup
+  yield* ok("propose", "switch-off", "stand-in", ...config, "--out", team.at("off.json"))
+  const signer = ["--key-file", team.at("a.key"), "--join", team.at("join.json"), "--l1", l1, "--yes"]
+  writeFileSync(team.at("approval.json"), yield* ok("validator", "approve", team.at("off.json"), ...signer))
+  yield* ok("decide", team.at("approval.json"), ...config)
+
+  // Anyone's contract, which answers 2 to every call.
+  const verifier = `0x${"2".repeat(40)}`
+  yield* Effect.promise(() => chain.setCode({ address: verifier, bytecode: "0x600260005260206000f3" }))
+  const forged = { ...json, proofSystems: { "stand-in": { id: 1, verifier, verifyingKeys: pad("0x02") } } }
+  const path = `${yield* temporaryFolder}/join.json`
+  server.answers["/join.json"] = forged
+  expect((yield* Effect.flip(provideCopy(link, path, l1))).message).toMatch(/created with another verifier/)
+
+  server.answers["/join.json"] = json
+  yield* provideCopy(link, path, l1)
+  server.answers["/join.json"] = forged
+  yield* withL1Client(Effect.flatten(makeRefresh(path, yield* readOrigin(path))), { url: l1, deployment: json })
+  expect(JSON.parse(readFileSync(path, "utf8")).proofSystems).toEqual(json.proofSystems)
 })
 
 test("`join` asks first, waits for its amount, bonds once, and never bonds a prover that has left", function*() {

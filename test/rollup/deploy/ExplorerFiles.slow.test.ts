@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { resolve } from "node:path"
 import { runCompiler } from "../../../src/chains/l1/contracts/ContractBuild.ts"
-import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
+import { CreationSearch } from "../../../src/chains/l1/contracts/CreationSearch.ts"
 import { commandsIn } from "../deciding.ts"
 import { account, live } from "../deploying.ts"
 

@@ -3,7 +3,7 @@ import { getContractAddress, zeroAddress } from "viem"
 import { expect, it } from "vitest"
 import { HistoryMissing, ProvidersFail } from "../../../src/chains/l1/providers/Provider.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
-import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
+import { CreationSearch } from "../../../src/chains/l1/contracts/CreationSearch.ts"
 import { readVerifierOrigin } from "../../../src/rollup/trust/VerifierOrigin.ts"
 
 const noCode = () => undefined

@@ -8,7 +8,7 @@ import { concat, decodeDeployData, encodeDeployData, getAddress, getContractAddr
 import { stateUpdateAbi as abi } from "../../../src/chains/l1/contracts/abi.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { verifiersCheck } from "../../../src/prover/checks/VerifiersCheck.ts"
-import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
+import { CreationSearch } from "../../../src/chains/l1/contracts/CreationSearch.ts"
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { entries, word } from "../deciding.ts"
 import { deployed, team, withSource } from "../decisions/deployed.ts"

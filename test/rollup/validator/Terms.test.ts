@@ -1,7 +1,7 @@
 /** Validators and mirrors while the terms change. Each block of the model has 7 gas, and takes 10 seconds. */
 import { assert } from "@effect/vitest"
 import { Duration } from "effect"
-import { test, wait } from "./committee.ts"
+import { refusal, test, wait } from "./committee.ts"
 
 const change = (fromBatch, values) => ({
   fromBatch,
@@ -91,6 +91,31 @@ test(
   },
   { size: 4 }
 )
+
+test("a mirror that gets a key signs only once its operator has accepted the terms", function*(world, validator) {
+  validator.termsFile = dearer
+  yield* world.after(5, { final: 8 })
+  const mirror = world.mirror()
+  yield* mirror.start()
+  assert.deepStrictEqual(yield* fieldOf(mirror, "proverPrice", 4), [9_000])
+
+  yield* validator.stop()
+  mirror.key = validator.key
+  yield* mirror.start()
+  assert.include(yield* mirror.codes(), "TermsNotAccepted")
+  for (const asking of [mirror.offer, mirror.sign(world.tip.id, 4)]) {
+    assert.include(yield* refusal(asking), "has not accepted the terms")
+  }
+
+  mirror.termsFile = dearer
+  yield* wait(10)
+  assert.isEmpty(yield* mirror.codes())
+  yield* mirror.sign(world.tip.id, 4)
+  mirror.termsFile = []
+  yield* mirror.start()
+  yield* wait(5)
+  assert.deepStrictEqual(yield* mirror.codes(), ["TermsUnusable"], "a lost file takes no consent back")
+})
 
 test("a validator that took a change alone follows the others once the team takes it back", function*(world, ...all) {
   all[3].termsFile = dearer

@@ -106,8 +106,10 @@ class Member {
   }
 
   /** Starts the validator, or starts it again. */
-  *start({ confirmation, logsFrom = 0, old, restartAt, widestRange = Infinity } = {}) {
-    const { client, join, signal } = this.committee
+  *start(options = {}) {
+    const { client = this.committee.client, confirmation, logsFrom = 0, old, restartAt, running } = options
+    const { widestRange = Infinity } = options
+    const { join, signal } = this.committee
     yield* this.stop()
     const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
     const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
@@ -128,6 +130,7 @@ class Member {
       signal,
       signing,
       restartAt,
+      running,
       readTerms,
       source: sourceOf(this.node)
     })
@@ -189,6 +192,7 @@ class Committee {
     this.members = validatorKeys("tests", size).map((key) => new Member(this, key))
     this.join = {
       ...ModelChain.modelContracts,
+      chainId: Number(l1.chainId),
       genesis: root.id,
       rollup: { ...rules, parameters },
       settling: { maxBlocks },
@@ -224,6 +228,13 @@ class Committee {
   *call(event) {
     yield* this.l1.amend((state, at) => Result.getOrThrow(step(state, { ...event, sender, at })))
     yield* wait(15)
+  }
+
+  *handOver(publicKeys) {
+    const validators = publicKeys.map((key) => ({ key, possessionHolds: true }))
+    const certificate = { signers: 2n ** BigInt(this.members.length) - 1n }
+    const approved = { certificate, signatureHolds: true, validUntil: 2n ** 40n }
+    yield* this.call({ _tag: "HandOver", validators, ...approved })
   }
 
   /** Gathers signatures of a child of L1's head, by default from the first quorum. */
@@ -320,7 +331,7 @@ class Committee {
 export const test = (
   name,
   body,
-  { closeOnPause = false, maxBlocks = rules.maxBlocks, schedule = undefined, size = 1 } = {}
+  { closeOnPause = false, maxBlocks = rules.maxBlocks, schedule = undefined, size = 1, ...more } = {}
 ) =>
   it(name, async () => {
     const l1 = ModelChain.layer({ parameters, genesis: root, validators: modelValidators("tests", size) })
@@ -332,7 +343,7 @@ export const test = (
       Effect.scoped,
       Effect.timeout("1 hour"),
       Effect.provideService(CertificateCheck, verifyOnce),
-      Effect.provide([l1, Logger.layer([])])
+      Effect.provide([l1, Logger.layer([]), more.layer ?? Layer.empty])
     )
-    await Effect.runPromise(await runVirtual(program, { seed: name }))
+    await Effect.runPromise(await runVirtual(program, { seed: name, outside: more.outside }))
   })

@@ -17,7 +17,8 @@ function* watcherOf(world, { read = Effect.void, ...more } = {}) {
     shown: [],
     validatorCount: world.members.length
   }
-  const reader = { read: Effect.as(read, readingOf(onL1)) }
+  const validatorKeys = world.members.map(({ key }) => key.publicKey)
+  const reader = { read: Effect.as(read, { ...readingOf(onL1), validatorKeys }) }
   return new Watcher(
     { program: "watch", join, url: "", settleWithin: Duration.minutes(5), ...more },
     { reader, alarms, http: world.client }
@@ -87,6 +88,7 @@ test("without terms.json, it learns the terms that a quorum has accepted", funct
   const floorWith = function*(accepting) {
     for (const member of world.members.slice(0, accepting)) member.termsFile = dearer
     yield* wait(30)
+    yield* watcher.refresh
     yield* watcher.askValidators
     return terms.after(4).price.floor
   }

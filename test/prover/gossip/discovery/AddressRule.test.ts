@@ -24,13 +24,19 @@ describe("the addresses that a node dials for a peer", () => {
     }
   })
 
-  it("metadata services, special ranges and IPv4 within IPv6 are never allowed", () => {
+  it("metadata services, special ranges and other forms of IPv4 within IPv6 are never allowed", () => {
     const never = words(`
       169.254.169.254 100.100.100.200 168.63.129.16 fd00:ec2::254 0.0.0.0 0.1.2.3 224.0.0.1 255.255.255.255
-      198.18.0.1 :: fe80::1 fec0::1 ff02::1 ::ffff:127.0.0.1 ::ffff:7f00:1 ::ffff:1.2.3.4 ::10.0.0.1
+      198.18.0.1 :: fe80::1 fec0::1 ff02::1 ::ffff:169.254.169.254 ::ffff:0:0 64:ff9b:: 64:ff9b::1 ::10.0.0.1
       ::ffff:0:a00:1 64:ff9b::a00:1 64:ff9b:1::a00:1 2002:a00:1::1 2001:0:1:2::3 localhost 2130706433 0x7f.1 010.0.0.1
     `)
     for (const ip of never) assert.isFalse(mayDial(ip, new Set([...privateZones, zoneOf(ip)])), ip)
+  })
+
+  it("a mapped or NAT64 address counts as the IPv4 address inside it", () => {
+    const forms = words("::ffff:1.2.0.0 ::FFFF:102:0 0:0:0:0:0:ffff:0102:0000 64:ff9b::1.2.0.0 64:ff9b::102:0")
+    for (const ip of forms) assert.deepStrictEqual([zoneOf(ip), rangeOf(ip)], ["public", "1.2"], ip)
+    assert.deepStrictEqual(words("::ffff:127.0.0.1 ::ffff:a00:1").map(zoneOf), ["127.0.0.0/8", "10.0.0.0/8"])
   })
 
   it("only plain TCP counts", () => {

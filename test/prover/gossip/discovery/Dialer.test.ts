@@ -59,7 +59,7 @@ const start = Effect.fnUntraced(function*(bootstrap: ReadonlyArray<string> = [],
 })
 
 describe("a stranger's addresses", () => {
-  const hosts = ["/ip4/127.0.0.1", "/ip4/10.1.1.1", "/ip4/192.168.1.1", "/ip6/::ffff:a01:101", "/ip4/169.254.169.254"]
+  const hosts = ["/ip4/127.0.0.1", "/ip4/10.1.1.1", "/ip4/192.168.1.1", "/ip6/64:ff9b::a01:101", "/ip4/169.254.169.254"]
 
   for (
     const [bootstrap, expected] of [

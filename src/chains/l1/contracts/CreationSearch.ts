@@ -7,12 +7,11 @@
  */
 import { Array } from "effect"
 import { BlockNotFoundError, getContractAddress, type Hex, type PublicClient } from "viem"
-import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
-import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { hasAny, newestLogs } from "../../chains/l1/logs/Pages.ts"
-import { isTooLarge, lacksHistory } from "../../chains/l1/Providers.ts"
-import { type Address, toAddress } from "../../domain/Hash.ts"
-import type { Created } from "../decisions/Proposal.ts"
+import { type Address, toAddress } from "../../../domain/Hash.ts"
+import { hasAny, newestLogs } from "../logs/Pages.ts"
+import { isTooLarge, lacksHistory } from "../Providers.ts"
+import { checkpointRegistryAbi } from "./abi.ts"
+import type { Deployment } from "./Deployment.ts"
 
 /** The most blocks, or ranges of logs, that are read for one hint. */
 export const searched = 1_000
@@ -65,7 +64,7 @@ export class CreationSearch {
    */
   async anywhere(
     rollup: Pick<Deployment, "block" | "registry">,
-    recorded: ReadonlyArray<Created>,
+    recorded: ReadonlyArray<{ readonly contract: Address; readonly fromBlock: number }>,
     address: Address,
     successor: Address = address
   ): Found {

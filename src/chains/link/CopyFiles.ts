@@ -1,0 +1,69 @@
+/**
+ * Reads and writes the files of a link's copy: `join.json`, and `join.announcements` with what its reader has heard.
+ *
+ * Invariant: no `join.json` is written that a program would refuse to read.
+ */
+import { Effect, FileSystem, Schema } from "effect"
+import { resolve } from "node:path"
+import { keccak256, toHex } from "viem/utils"
+import {
+  ConfigurationUnusable,
+  decodeDocument,
+  parseDocument,
+  writeJson
+} from "../../platform/config/ConfigurationFile.ts"
+import { describeError } from "../../platform/errors/InnermostReason.ts"
+import { withMachineLock } from "../../platform/process/MachineLock.ts"
+import { JoinFile } from "../JoinFile.ts"
+import { WithBootstrap } from "../Multiaddress.ts"
+import { SignedAnnouncements } from "./Announcement.ts"
+import { announcementsPath } from "./Origin.ts"
+
+type Step<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
+
+/** It is stored, so that no replayed or unsigned answer counts after a restart. */
+const Heard = Schema.Struct({
+  announcements: SignedAnnouncements,
+  /** The link's server, once it has passed on a signed listing with addresses. */
+  signingServer: Schema.optional(Schema.String)
+})
+export type Heard = typeof Heard.Type
+
+/** Several programs may share a copy. */
+export const withCopyLock = (path: string): ReturnType<typeof withMachineLock> =>
+  withMachineLock(`link-${keccak256(toHex(resolve(path))).slice(2, 18)}`, true)
+
+export const writeCopyFile = (path: string, json: unknown, mode?: number): Effect.Effect<
+  void,
+  ConfigurationUnusable,
+  FileSystem.FileSystem
+> =>
+  Effect.mapError(
+    writeJson(path, json, mode),
+    (error) => new ConfigurationUnusable({ path, reason: describeError(error) })
+  )
+
+/** Encodes a copy, and checks the result as the programs that read it do. */
+export const encodeCopy = Effect.fnUntraced(function*(path: string, copy: JoinFile): Step<unknown> {
+  const json = Schema.encodeSync(JoinFile)(copy)
+  const document = yield* parseDocument(`the next ${path}`, Buffer.from(JSON.stringify(json)))
+  yield* decodeDocument(JoinFile, document)
+  yield* decodeDocument(WithBootstrap, document, "ignore")
+  return json
+})
+
+/** A missing or damaged file counts as an empty one, because the servers pass its content on again. */
+export const readHeard = (joinPath: string): Effect.Effect<Heard, never, FileSystem.FileSystem> =>
+  FileSystem.FileSystem.use((fs) => fs.readFileString(announcementsPath(joinPath))).pipe(
+    Effect.flatMap(Schema.decodeEffect(Schema.fromJsonString(Heard))),
+    Effect.orElseSucceed((): Heard => ({ announcements: [] }))
+  )
+
+const isSameHeard = Schema.toEquivalence(Heard)
+
+/** Writes the file, unless it has this content already. */
+export const storeHeard = Effect.fnUntraced(function*(joinPath: string, heard: Heard): Step<void> {
+  const { announcements, signingServer } = yield* readHeard(joinPath)
+  if (isSameHeard({ announcements, signingServer }, heard)) return
+  yield* writeCopyFile(announcementsPath(joinPath), Schema.encodeSync(Heard)(heard), 0o600)
+})

@@ -1,0 +1,53 @@
+/**
+ * Signs and verifies what a single validator states outside L1: its announcement of addresses, and its terms (LK-1,
+ * LK-6).
+ *
+ * Each kind has its own domain separation tag, and the digest has the rollup's identity. So a statement never verifies
+ * as another kind, as a checkpoint, or for another rollup.
+ */
+import { Result } from "effect"
+import { encodeAbiParameters, keccak256, parseAbiParameters } from "viem/utils"
+import type { Address, Bytes32, CheckpointId, HexBytes } from "./Hash.ts"
+import { decodeG1, decodeG2, signWith, type ValidatorKey, verifyWith } from "./QuorumCertificate.ts"
+import { remembered } from "./Remembered.ts"
+
+/** RFC 9380 domain separation tags. */
+const tags = {
+  announcement: "LIGNUM-ANNOUNCEMENT-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_",
+  terms: "LIGNUM-TERMS-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_"
+}
+
+export interface RollupIdentity {
+  readonly chainId: number
+  readonly registry: Address
+  readonly genesis: CheckpointId
+}
+
+export interface Statement {
+  readonly kind: keyof typeof tags
+  readonly rollup: RollupIdentity
+  readonly text: string
+}
+
+const digestFields = parseAbiParameters("uint256 chainId, address registry, bytes32 genesis, string text")
+
+const digestOf = ({ rollup: { chainId, genesis, registry }, text }: Statement): Bytes32 =>
+  keccak256(encodeAbiParameters(digestFields, [BigInt(chainId), registry, genesis, text]))
+
+export const signStatement = (secretKey: Uint8Array, statement: Statement): HexBytes =>
+  signWith(secretKey, digestOf(statement), tags[statement.kind])
+
+/** Decoding a key checks its subgroup, which is slow. */
+const decodeKey = remembered((publicKey: ValidatorKey) => decodeG2(publicKey), (publicKey) => publicKey, 256)
+
+/** Readers poll, and so meet the same signature many times. */
+const verify = remembered(
+  (publicKey: ValidatorKey, digest: Bytes32, tag: string, signature: HexBytes): boolean => {
+    const points = Result.all({ key: decodeKey(publicKey), point: decodeG1(signature) })
+    return Result.isSuccess(Result.flatMap(points, ({ key, point }) => verifyWith(point, digest, tag, key)))
+  },
+  (...parts) => parts.join()
+)
+
+export const isSignedStatement = (publicKey: ValidatorKey, statement: Statement, signature: HexBytes): boolean =>
+  verify(publicKey, digestOf(statement), tags[statement.kind], signature)

@@ -1,0 +1,116 @@
+/**
+ * Passes on the validators' announcements, and signs a validator's own (LK-1, LK-2).
+ *
+ * A server that follows the link collects announcements as any reader does. A server with its own `join.json` asks the
+ * validators in that file. A validator also sends its announcement to the others, which could not find it after a move.
+ */
+import { Clock, Effect, Equal, type FileSystem, Layer, Schema, type Scope, Semaphore } from "effect"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { L1Client, lastingClient } from "../../chains/l1/L1Client.ts"
+import type { ProviderUrls } from "../../chains/l1/Providers.ts"
+import { signAnnouncement, SignedAnnouncement, SignedAnnouncements } from "../../chains/link/Announcement.ts"
+import { AnnouncementBook, keysOf, roundPause, serversInTurn } from "../../chains/link/AnnouncementBook.ts"
+import { followLink } from "../../chains/link/Follower.ts"
+import { emptyListing, hasAddresses, type Listing, listingOf } from "../../chains/link/Listing.ts"
+import { readOrigin } from "../../chains/link/Origin.ts"
+import { askAnnouncements, postAnnouncement } from "../../chains/link/Requests.ts"
+import type { RunningJoin } from "../../chains/RunningJoin.ts"
+import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
+import { answer, refuse } from "../../platform/net/JsonAnswers.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
+import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+
+export interface RelayOptions {
+  /** The path of the program's `join.json`. */
+  readonly path: string
+  readonly running: RunningJoin
+  readonly l1: ProviderUrls
+  /** A mirror and `watch` have none, and announce nothing. */
+  readonly key?: ValidatorKeyPair | undefined
+}
+
+type Routes = Layer.Layer<never, never, HttpRouter.HttpRouter>
+
+const resignAfterMillis = 2 * 60_000
+
+const otherValidators = ({ key, running }: RelayOptions): ReadonlyArray<string> =>
+  (running.stated.validators ?? []).filter(({ publicKey }) => publicKey !== key?.publicKey).map(({ url }) => url)
+
+/** Asks the validators in the program's own file for their announcements, a few in each round. */
+const collect = Effect.fnUntraced(function*(
+  book: AnnouncementBook,
+  options: RelayOptions
+): Effect.fn.Return<never, never, L1Client> {
+  const askOne = (server: string): Effect.Effect<void> =>
+    Effect.ignore(Effect.flatMap(askAnnouncements(server), (offered) => book.add(offered)))
+  for (let round = 0;; round++) {
+    yield* book.updateSeats([keysOf(options.running.stated)])
+    yield* Effect.forEach(serversInTurn(otherValidators(options), round), askOne, { concurrency: "unbounded" })
+    yield* Effect.sleep(roundPause)
+  }
+})
+
+/** Signs the listing while the key is seated: at once after a change, and otherwise every two minutes. */
+const announce = Effect.fnUntraced(function*(
+  book: AnnouncementBook,
+  options: RelayOptions,
+  key: ValidatorKeyPair,
+  currentListing: () => Listing
+): Effect.fn.Return<never> {
+  let last: { readonly listing: Listing; readonly at: number } | undefined
+  for (;; yield* Effect.sleep("3 seconds")) {
+    const listing = currentListing()
+    const at = yield* uptime
+    const isDue = last === undefined || at - last.at >= resignAfterMillis || !Equal.equals(listing, last.listing)
+    if (!isDue || !book.seated.includes(key.publicKey)) continue
+    last = { listing, at }
+    const signed = signAnnouncement(options.running.join, key, { time: yield* Clock.currentTimeMillis, listing })
+    yield* book.add([signed])
+    const recipients = hasAddresses(listing) ? otherValidators(options) : []
+    yield* Effect.forEach(recipients, (url) => postAnnouncement(url, signed), { concurrency: "unbounded" })
+  }
+})
+
+const encodeAnnouncements = Schema.encodeSync(SignedAnnouncements)
+
+const passOnRoute = (book: AnnouncementBook): Routes =>
+  HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
+
+/** Anyone may send an announcement. A pause after each forgery limits the time that strangers can make it spend. */
+const receiveRoute = (book: AnnouncementBook): Routes => {
+  const checking = Semaphore.makeUnsafe(1)
+  const check = (signed: SignedAnnouncement): Effect.Effect<unknown> =>
+    book.add([signed]).pipe(
+      Effect.tap(({ hasForgery }) => hasForgery ? Effect.sleep("500 millis") : Effect.void),
+      Effect.uninterruptible,
+      checking.withPermit
+    )
+  const receive = HttpServerRequest.schemaBodyJson(SignedAnnouncement).pipe(
+    Effect.flatMap(check),
+    Effect.as(HttpServerResponse.empty()),
+    Effect.orElseSucceed(() => refuse(400, "the body must be one announcement, as GET /announcements lists them"))
+  )
+  return HttpRouter.add("POST", "/announcements", receive)
+}
+
+/** Follows the link, if the file has come from one, and relays until the scope closes. Returns the routes to serve. */
+export const startRelay = Effect.fnUntraced(function*(
+  options: RelayOptions
+): Effect.fn.Return<Routes, never, Alarms | FileSystem.FileSystem | Scope.Scope> {
+  const { key, l1, path, running } = options
+  const { join } = running
+  const book = new AnnouncementBook(join)
+  yield* followLink(path, join, l1, book)
+  if (join.source === undefined) return Layer.empty
+
+  // A follower's addresses are only learnt. If it signed them, it would keep dead ones alive.
+  const followsLink = yield* Effect.match(readOrigin(path), { onSuccess: Boolean, onFailure: () => true })
+  const currentListing = (): Listing => followsLink ? emptyListing : listingOf(running.stated)
+  const onL1 = Effect.provideService(L1Client, yield* lastingClient(l1, join))
+  yield* superviseLoops({
+    ...!followsLink && { "announcement-collector": onL1(collect(book, options)) },
+    ...key && { announcer: announce(book, options, key, currentListing) }
+  })
+  return key ? Layer.merge(passOnRoute(book), receiveRoute(book)) : passOnRoute(book)
+})

@@ -1,0 +1,153 @@
+/** What a reader makes of announcements, as tables. */
+import { Duration, Result } from "effect"
+import { encodeAbiParameters, keccak256, parseAbiParameters } from "viem/utils"
+import { describe, expect, it } from "vitest"
+import { unknownUrl } from "../../../src/chains/link/AddressForms.ts"
+import { isAuthentic, mergeAnnouncements, signAnnouncement } from "../../../src/chains/link/Announcement.ts"
+import { fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
+import { decideCopy } from "../../../src/chains/link/Following.ts"
+import { emptyListing, keyIdOf } from "../../../src/chains/link/Listing.ts"
+import { checkpointDst, decodeG1, decodeG2, verifyWith } from "../../../src/domain/QuorumCertificate.ts"
+import { isSignedStatement } from "../../../src/domain/ValidatorStatement.ts"
+import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
+import { agreedTerms, signTerms } from "../../../src/rollup/terms/ValidatorTerms.ts"
+import { joinWith, keys, whole } from "./whole.ts"
+
+const [a, b, c] = keys
+const pairs = validatorKeys("link", 3)
+const minute = 60_000
+const now = 100 * minute
+const url = (name) => `http://${name}.example`
+
+describe("the newest announcement of each seated key", () => {
+  const signed = (publicKey, time, listing = emptyListing) => {
+    return { publicKey, message: JSON.stringify({ time, listing }), signature: "0x01" }
+  }
+  const admission = { seated: [a, b], now, isAuthentic: ({ signature }) => signature === "0x01" }
+  const held = mergeAnnouncements([], [signed(a, now - minute)], admission).announcements
+  const many = Array.from({ length: 17 }, (_, i) => url(i))
+
+  it.each([
+    ["a newer one replaces", [signed(a, now)], [now]],
+    ["a replayed one does not", [signed(a, now - 2 * minute)], [now - minute]],
+    ["a clock may be two minutes ahead", [signed(a, now + 2 * minute)], [now + 2 * minute]],
+    ["a later time is refused", [signed(a, now + 2 * minute + 1)], [now - minute]],
+    ["an unseated key is ignored", [signed(c, now), signed(b, 5)], [now - minute, 5]],
+    ["a forgery ends the answer", [{ ...signed(a, now), signature: "0x02" }, signed(b, 5)], [now - minute]],
+    ["a list has at most 16 ledgers", [signed(a, now, { ...emptyListing, ledgers: many })], [now - minute]],
+    ["a URL is no peer", [signed(a, now, { ...emptyListing, peers: [url("a")] })], [now - minute]]
+  ])("%s", (_, offered, times) => {
+    expect(mergeAnnouncements(held, offered, admission).announcements.map(({ time }) => time)).toEqual(times)
+  })
+
+  it("forgets an unseated key, names a wrong clock, and recovers from its own", () => {
+    expect(mergeAnnouncements(held, [], { ...admission, seated: [b] }).announcements).toEqual([])
+    expect(mergeAnnouncements([], [signed(a, now)], { ...admission, now: 0 }).isClockBehind).toBe(true)
+    expect(mergeAnnouncements(held, [signed(a, 7)], { ...admission, now: 9 }).announcements[0].time).toBe(7)
+  })
+})
+
+it("a signature holds for one rollup, one key and one kind of message", () => {
+  const signed = signAnnouncement(whole, pairs[0], { time: 1, listing: emptyListing })
+  expect(isAuthentic(whole, signed)).toBe(true)
+  for (const other of [{ chainId: 1 }, { registry: whole.vault }, { genesis: whole.source.start.hash }]) {
+    expect(isAuthentic({ ...whole, ...other }, signed)).toBe(false)
+  }
+  expect(isAuthentic(whole, { ...signed, publicKey: b })).toBe(false)
+  expect(isSignedStatement(a, { kind: "terms", rollup: whole, text: signed.message }, signed.signature)).toBe(false)
+  const digest = keccak256(encodeAbiParameters(
+    parseAbiParameters("uint256, address, bytes32, string"),
+    [BigInt(whole.chainId), whole.registry, whole.genesis, signed.message]
+  ))
+  const holdsUnder = (tag) => {
+    return Result.isSuccess(verifyWith(decodeG1(signed.signature).success, digest, tag, decodeG2(a).success))
+  }
+  const tags = ["LIGNUM-ANNOUNCEMENT-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_", checkpointDst]
+  expect(tags.map(holdsUnder)).toEqual([true, false])
+})
+
+it("terms count once for each seated key that has signed them", () => {
+  const changes = [{ fromBatch: 3, floor: 9n, blockGas: 100, blockTime: Duration.seconds(10) }]
+  const [ofA, ofB, ofC] = pairs.map((key) => ({
+    changes,
+    publicKey: key.publicKey,
+    signature: signTerms(whole, key, changes)
+  }))
+  const altered = { ...ofB, changes: [{ ...changes[0], floor: 10n }] }
+  const short = [[ofA, ofA], [ofA, ofC], [ofA, { changes, publicKey: b }], [ofA, { ...ofC, publicKey: b }]]
+  for (const answers of [...short, [{ ...altered, ...ofA, changes: altered.changes }, altered]]) {
+    expect(agreedTerms(whole, [a, b], answers)).toEqual([])
+  }
+  expect(agreedTerms(whole, [a, b], [ofB, altered, ofA])).toEqual(changes)
+})
+
+describe("the copy", () => {
+  const copy = publicPart(joinWith({ ledger: { url: url("old") }, l1: { confirmations: 8 } }))
+  const listing = ({ ledgers = [], urls = {}, ...more }) => ({
+    ...emptyListing,
+    payer: copy.payer,
+    settleWithin: copy.settleWithin,
+    ledgers: ledgers.map(url),
+    validators: Object.entries(urls).map(([seat, name]) => ({ keyId: keyIdOf(keys[seat]), url: url(name) })),
+    ...more
+  })
+  const decide = (lists, { unsigned = {}, unsignedAt = now, from = copy, ...more } = {}) =>
+    decideCopy(from, {
+      announcements: lists.map((each, i) => ({ publicKey: keys[i], time: now, listing: listing(each) })),
+      unsigned: { listing: listing(unsigned), time: unsignedAt },
+      ...{ isLinkSigned: true, now, fingerprint: fingerprintOf(copy), seated: keys },
+      ...{ refused: new Set(), unreachable: new Set(), ...more }
+    })
+  const unsigned = { ledgers: ["unsigned"] }
+
+  it.each([
+    ["a list replaces the last", [{ ledgers: ["a"] }], {}, ["a"]],
+    ["lists take turns", [{ ledgers: ["a1", "a2"] }, { ledgers: ["b1", "a1"] }], {}, ["a1", "b1", "a2"]],
+    ["without a list, the last ones stay", [{}], {}, ["old"]],
+    ["so they do without a ledger in it", [{ urls: { 0: "a" } }], {}, ["old"]],
+    ["the dialling rule holds", [{ ledgers: ["a", "b"] }], { refused: new Set([url("a")]) }, ["b"]],
+    ["unsigned ones end with the first signed list", [{}], { unsigned }, ["old"]],
+    ["until then they count", [{ ledgers: ["a"] }], { unsigned, isLinkSigned: false }, ["unsigned", "a"]],
+    ["but only for ten minutes", [{ ledgers: ["a"] }], { unsigned, isLinkSigned: false, unsignedAt: 0 }, ["a"]]
+  ])("ledgers: %s", (_, lists, more, names) => {
+    expect(decide(lists, more).ledger.url).toBe(names.map(url).join())
+  })
+
+  const disputed = [{ urls: { 2: "x" } }, { urls: { 2: "y" } }]
+  it.each([
+    ["its own list decides", [...disputed, { urls: { 2: "z" } }], {}, url("z")],
+    ["the link's server chooses among the listed", disputed, { unsigned: { urls: { 2: "y" } } }, url("y")],
+    ["but adds none", disputed, { unsigned: { urls: { 2: "z" } } }, url("x")],
+    ["one that answers goes first", disputed, { unreachable: new Set([url("x")]) }, url("y")],
+    ["none is listed", [{}], {}, unknownUrl]
+  ])("a validator's URL: %s", (_, lists, more, expected) => {
+    expect(decide(lists, more).validators[2]).toEqual({ publicKey: c, url: expected })
+  })
+
+  it("takes a new payer only from signed lists that agree", () => {
+    const changed = { ledgers: ["a"], payer: whole.vault }
+    const agreed = decide([changed, changed, {}])
+    expect([agreed.payer, agreed.earlier[0].payer]).toEqual([whole.vault, copy.payer])
+    expect(decide([changed, { ledgers: ["b"] }], { from: agreed }).payer).toBe(copy.payer)
+    expect(decide([], { unsigned: changed, isLinkSigned: false }).payer).toBe(copy.payer)
+  })
+
+  it("raises its confirmations as far as all lists ask, and never lowers them", () => {
+    const after = (...depths) => decide(depths.map((confirmations) => ({ ledgers: ["a"], confirmations }))).l1
+    expect([after(32), after(128, 32), after(4), after(undefined)].map((l1) => l1.confirmations)).toEqual([
+      32,
+      32,
+      8,
+      8
+    ])
+  })
+
+  it("takes the highest limit for witness files", () => {
+    const after = (...limits) => decide(limits.map((maxWitnessFile) => ({ ledgers: ["a"], maxWitnessFile }))).ledger
+    expect([after(9), after(9, 9_000), after(9, undefined)].map((it) => it.maxWitnessFile)).toEqual([
+      9,
+      9_000,
+      undefined
+    ])
+  })
+})
