@@ -114,6 +114,14 @@ groups:
           summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, and for the role `node`, which serves a cluster's API. Settlement needs neither."
           description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProgramDown
+        expr: "lignum_condition{code=\"ProgramDown\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Under `lignum up`: the validator, `post` or the prover has ended, does not answer, or cannot start."
+          description: "Fix what the failure names. `lignum up` keeps trying, and has each program's log in its folder `logs`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStepFailing
         expr: "lignum_condition{code=\"StepFailing\",severity=\"warning\"} == 1"
         labels:

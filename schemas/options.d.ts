@@ -4,6 +4,8 @@ import type { Duration, Redacted } from "effect"
 export type NodeFields = {
   /** Take the shared values from the rollup's link or join.json. */
   readonly join?: string
+  /** Follow this rollup.json, as the team's own prover does. */
+  readonly rollupFile?: string
   /** Keep all persistent data in this folder. */
   readonly data: string
   /** Use the values that all provers of the rollup share; join.json has them. */

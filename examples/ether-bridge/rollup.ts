@@ -42,19 +42,9 @@ const writeFiles = async ({ keys: ownKeys, ports }: Settings, { host = "127.0.0.
   writeData("prover.json", { ...prover, l1: { keyFile: "prover.key", ...prover.l1, url: l1.url }, gossip })
 }
 
-/** Whether the published addresses are those of an earlier start. */
-const hasMoved = (): boolean => {
-  const published = readJson("join.json")
-  if (published === undefined) return false
-  const hasSamePeers = String(published.bootstrap) === String(readJson("rollup.json").bootstrap)
-  return !hasSamePeers || published.validators[0].url !== readJson("validator.json").url
-}
-
 /** Shows what `up` says, which includes the amount that it may wait for. Returns the rollup's link. */
 export const startRollup = async (settings: Settings, places: Places): Promise<string> => {
   await writeFiles(settings, places)
-  // `up` never deploys twice, and only `deploy` publishes new addresses.
-  if (hasMoved()) await run(lignum(`deploy --yes --source ${places.source}`))
   const up = lignum(`up --yes --source ${places.source} --host ${addressFor(places.host)}`)
   return new Promise((found) => {
     keep("rollup", up, (line) => {

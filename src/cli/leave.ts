@@ -4,6 +4,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { leaveRegistry } from "../chains/l1/account/Registration.ts"
+import { recordDeparture } from "./launch/BondFile.ts"
 import { withPlainLog } from "./support/log.ts"
 import { json, print } from "./support/output.ts"
 import { contractsOf, proverAccount } from "./support/proverAccount.ts"
@@ -15,6 +16,7 @@ export const leave = Command.make(
     const contracts = yield* contractsOf(given)
     const { account: { address } } = contracts
     const unlocks = yield* leaveRegistry(contracts)
+    if (unlocks !== undefined) yield* recordDeparture(given, contracts)
     yield* print(json, { prover: address, unlocksAt: unlocks ?? null }, [
       unlocks === undefined
         ? `prover ${address} is not registered, and has no bond`

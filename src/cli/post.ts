@@ -25,6 +25,18 @@ const warnOfUnread = Effect.fnUntraced(function*(config: string) {
   yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
 })
 
+/** `lignum up` passes them on. */
+export const installFlags = {
+  install: typedFlag("install", Address).pipe(
+    Flag.withDescription("Install this successor when its timelock has expired"),
+    Flag.withDefault(undefined)
+  ),
+  switchOn: typedFlag("switch-on", Consent).pipe(
+    Flag.withDescription("Let --install undo this switch-off, as SYSTEM@SUCCESSOR; repeatable"),
+    Flag.atLeast(0)
+  )
+}
+
 export const post = Command.make(
   "post",
   {
@@ -38,14 +50,7 @@ export const post = Command.make(
       Flag.optional,
       Flag.map(Option.getOrUndefined)
     ),
-    install: typedFlag("install", Address).pipe(
-      Flag.withDescription("Install this successor when its timelock has expired"),
-      Flag.withDefault(undefined)
-    ),
-    switchOn: typedFlag("switch-on", Consent).pipe(
-      Flag.withDescription("Let --install undo this switch-off, as SYSTEM@SUCCESSOR; repeatable"),
-      Flag.atLeast(0)
-    ),
+    ...installFlags,
     ...serverFlags(0),
     hostNames: hostNamesFlag
   },

@@ -44,3 +44,12 @@ export const peerCause = (text: string): string => {
   if (text.includes("://")) return ": provers connect over plain TCP, so leave out the scheme"
   return /^[\w.-]+$/.test(text) ? ": the port is missing" : ""
 }
+
+/** Returns where to listen for a server that others reach under this name. Only a name for loopback keeps it there. */
+export const listenerFor = (name: string): string => {
+  const bare = name.replace(/[[\]]/g, "").replace(/^localhost$/, "127.0.0.1")
+  if (/^(127\.[\d.]+|::1)$/.test(bare)) return bare
+  return bare.includes(":") ? "::" : "0.0.0.0"
+}
+
+export const withPort = (host: string, port: number): string => `${host.includes(":") ? `[${host}]` : host}:${port}`

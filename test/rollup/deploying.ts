@@ -16,7 +16,8 @@ import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
 import { writeDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { recordOf, withRecord } from "../../src/rollup/config/DeployedValues.ts"
 import { readDeployable } from "../../src/rollup/deploy/Deployable.ts"
-import { deployRollup, joinFileOf } from "../../src/rollup/deploy/DeployRollup.ts"
+import { joinFileOf } from "../../src/rollup/deploy/DeployedContracts.ts"
+import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 
 const ledger = new DevnetLedgerConfig({})

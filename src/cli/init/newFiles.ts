@@ -31,7 +31,7 @@ export const writeFiles = Effect.fnUntraced(function*(
   config: string,
   kind: "prover" | "rollup",
   json: object,
-  key: PreparedKey
+  key: PreparedKey | undefined
 ): Step<void> {
   const fs = yield* FileSystem.FileSystem
   // Lets editors complete and check the file. A URL stays right when the file is moved.
@@ -39,7 +39,7 @@ export const writeFiles = Effect.fnUntraced(function*(
   // Only its owner may read the file, because the provider's address may contain a key.
   const draft = `${config}.new`
   yield* writeJson(draft, { $schema, ...json }, 0o600)
-  const saveKey = key.content === undefined ? Effect.void : writePrivateFile(key.keyFile, key.content)
+  const saveKey = key?.content === undefined ? Effect.void : writePrivateFile(key.keyFile, key.content)
   yield* Effect.onError(saveKey, () => Effect.ignore(fs.remove(draft)))
   yield* fs.rename(draft, config)
   yield* Effect.promise(() => flushFolder(dirname(config)))

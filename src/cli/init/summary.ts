@@ -25,7 +25,9 @@ export interface NewNode {
   readonly config: string
   readonly node: NodeConfig
   readonly rollup: JoinFile
-  readonly key: PreparedKey
+  readonly address: string
+  /** Undefined with a remote signer. */
+  readonly key: PreparedKey | undefined
   readonly limits: Limits
 }
 
@@ -50,11 +52,15 @@ const fundingStep = (rollup: JoinFile): string => {
     `and gas for its first updates at ${gwei(assumedGasPrice)}.`
 }
 
-const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
-  `${config} is ready. The prover's account is ${key.address}.`,
+const keyAdvice = (key: PreparedKey, rollup: JoinFile): Lines => [
   `Back up ${key.keyFile}${key.isEncrypted ? " and its password" : ""} first: ` +
   "no one can restore the account, its bond or its rewards without it.",
-  ...key.isEncrypted || isDevelopmentChain(rollup.chainId) ? [] : [plainKeyWarning],
+  ...key.isEncrypted || isDevelopmentChain(rollup.chainId) ? [] : [plainKeyWarning]
+]
+
+const nextSteps = ({ address, config, key, node, rollup }: NewNode): Lines => [
+  `${config} is ready. The prover's account is ${address}.`,
+  ...key === undefined ? [] : keyAdvice(key, rollup),
   ...[
     ...node.flagging === undefined
       ? [`Find out whether proving covers your cost. ${costCure(["--config", config])}`]

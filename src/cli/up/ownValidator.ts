@@ -1,68 +1,101 @@
 /**
  * The validator that `lignum up` runs: the one whose key is in the rollup's folder.
  */
-import { Effect, Result } from "effect"
+import { Effect, Schema, type Scope } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
+import { randomUUID } from "node:crypto"
 import { existsSync } from "node:fs"
-import { askJoin } from "../../chains/link/Copy.ts"
+import { resolve } from "node:path"
+import { askServer } from "../../chains/link/Requests.ts"
 import { withoutPassword } from "../../chains/link/Fields.ts"
-import { fetchNearby } from "../../platform/net/OwnMachine.ts"
-import { NamedWaits, waitingFor } from "../../platform/telemetry/NamedWaits.ts"
-import type { DeployedRollup } from "../../rollup/config/DeployedRollup.ts"
+import { listenerFor, withPort } from "../../domain/HostAndPort.ts"
+import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
-import { listenerFor, withPort } from "./listeners.ts"
+import { Unavailable } from "../launch/keepTrying.ts"
+import { type Flags, passOn } from "./flags.ts"
 
-interface Listener {
+export interface OwnValidator {
+  /** Where others reach it. */
+  readonly url: string
   readonly host: string
   readonly port: number
 }
 
-interface Published extends Listener {
-  readonly url: string
+type Listener = Pick<Flags, "host" | "port">
+
+/** An https:// URL is that of a proxy on this machine, so nothing then listens unencrypted in public. */
+export const listenerOf = (url: string, chosen: Listener): OwnValidator => {
+  const { hostname, port, protocol } = new URL(url)
+  const isProxied = protocol === "https:"
+  return {
+    url,
+    host: chosen.host ?? (isProxied ? "127.0.0.1" : listenerFor(hostname)),
+    port: chosen.port ?? (isProxied || port === "" ? 4_600 : Number(port))
+  }
 }
 
-type Chosen = { readonly [Name in keyof Listener]: Listener[Name] | undefined }
-
-const isStranger = "no validator runs here, because join.json does not name that of validator.key"
-
-/** Undefined if the validators run on other machines. */
-export const ownValidator = Effect.fnUntraced(function*({ at, join }: DeployedRollup, chosen: Chosen) {
+/**
+ * Returns undefined if the validators run on other machines.
+ *
+ * @param validators the present ones first, and then those of a planned hand-over
+ */
+export const readOwnValidator = Effect.fnUntraced(function*(
+  at: (name: string) => string,
+  validators: ReadonlyArray<{ readonly publicKey: string; readonly url?: string }>,
+  chosen: Listener
+) {
   if (!existsSync(at("validator.key"))) return undefined
   const { publicKey } = yield* readValidatorKey(at("validator.key"))
-  const own = join.validators?.find((each) => each.publicKey === publicKey)
-  if (own === undefined) return yield* Effect.as(Effect.logWarning(isStranger), undefined)
-  const { hostname, port, protocol } = new URL(own.url)
-  // An https:// URL is that of a proxy.
-  const usualPort = protocol === "http:" && port !== "" ? Number(port) : 4_600
-  return { url: own.url, host: chosen.host ?? listenerFor(hostname), port: chosen.port ?? usualPort }
+  const own = validators.find((each) => each.publicKey === publicKey)
+  return own?.url === undefined ? undefined : listenerOf(own.url, chosen)
 })
 
-/** Another program may have the port, so the answer must be of this rollup. */
-const awaitListener = ({ host, port }: Listener, registry: string): Effect.Effect<unknown> => {
-  const nearby = host.replace(/^0\.0\.0\.0$/, "127.0.0.1").replace(/^::$/, "::1")
-  const url = new URL(`http://${withPort(nearby, port)}/join.json`)
-  return Effect.tryPromise(async (signal) => (await fetchNearby(url, { signal })).text()).pipe(
-    Effect.filterOrFail((text) => text.includes(registry)),
-    Effect.timeout("5 seconds"),
-    Effect.isSuccess,
-    Effect.delay("500 millis"),
-    Effect.repeat({ until: (serves) => serves }),
-    waitingFor("the validator to start"),
-    Effect.provideService(NamedWaits, new Set())
-  )
+export const validatorWords = (
+  at: (name: string) => string,
+  { host, port }: OwnValidator,
+  given: Flags
+): ReadonlyArray<string> => {
+  const files = ["--join", at("join.json"), "--key-file", at("validator.key"), "--data", at("validator-data")]
+  const recovery = [
+    ...passOn("confirm-record", given.confirmRecord),
+    ...passOn("import-from", given.importFrom && resolve(given.importFrom)),
+    ...passOn("restart-at", given.restartAt && `${given.restartAt.batch}:${given.restartAt.height}`),
+    ...given.unsafeWitnesses ? ["--unsafe-witnesses"] : []
+  ]
+  return ["validator", "run", ...files, "--host", host, "--port", `${port}`, ...recovery]
 }
 
-const unreachable = ({ host, port, url }: Published, reason: string): string =>
-  `the validator listens at ${withPort(host, port)}, but this machine does not reach it at ${withoutPassword(url)}: ` +
-  `${reason}. The link, \`post\` and the prover need that URL, so make it lead there. If it is wrong, correct it in ` +
-  "rollup.json, run `lignum deploy`, and start this command again. Waiting for it"
+const WithRegistry = Schema.Struct({ registry: Schema.String })
 
-/** Ends once the validator answers at its published URL, which a proxy, a firewall or DNS may prevent. */
-export const awaitValidator = Effect.fnUntraced(function*(validator: Published, registry: string) {
-  yield* awaitListener(validator, registry)
-  const foreign = () => ({ reason: "another rollup answers there" })
-  const reach = Effect.filterOrFail(askJoin(validator.url), (join) => join.registry === registry, foreign)
-  const first = yield* Effect.result(reach)
-  if (Result.isSuccess(first)) return
-  yield* Effect.logWarning(unreachable(validator, first.failure.reason))
-  yield* Effect.repeat(Effect.delay(Effect.isSuccess(reach), "1 second"), { until: (answers) => answers })
+/** Fails unless the validator's URL leads to a server whose `join.json` has this registry. */
+export const checkPublishedUrl = (
+  { host, port, url }: OwnValidator,
+  registry: string
+): Effect.Effect<void, Unavailable> =>
+  askServer(url, "join.json", WithRegistry).pipe(
+    Effect.filterOrFail((join) => join.registry === registry, () => ({ reason: "another server answers there" })),
+    Effect.mapError(({ reason }) => {
+      return new Unavailable({
+        reason: `the validator listens at ${withPort(host, port)}, but this machine does not reach it at ` +
+          `${
+            withoutPassword(url)
+          }: ${reason}. The link, \`post\` and the prover need that URL, so make it lead there. ` +
+          "If it is wrong, correct it in rollup.json, and start this command again"
+      })
+    }),
+    Effect.asVoid
+  )
+
+/** Listens in the validator's place until the scope closes, and checks that its URL leads there. */
+export const tryOutUrl = Effect.fnUntraced(function*(
+  validator: OwnValidator
+): Effect.fn.Return<void, Unavailable, Scope.Scope> {
+  const registry = randomUUID()
+  const answer = HttpServerResponse.jsonUnsafe({ registry }, { headers: { "cache-control": "no-store" } })
+  const { host, port } = validator
+  yield* Effect.mapError(
+    listenHttp(HttpRouter.add("GET", "/join.json", answer), { host, port }, { connections: 64 }),
+    ({ message }) => new Unavailable({ reason: `for the validator, ${message}` })
+  )
+  yield* checkPublishedUrl(validator, registry)
 })

@@ -19,6 +19,22 @@ export interface ShownAlarm<Code extends string = string> {
   readonly since: number
 }
 
+/** What `/readyz` depends on. */
+export interface Health {
+  /** What the program still waits for. Undefined once it has started. */
+  readonly starting: string | undefined
+  readonly alarms: ReadonlyArray<ShownAlarm>
+}
+
+/** Adds the health of a machine's other programs. An alarm that several of them raise appears once. */
+export const withOthers = (own: Health, others: Health): Health => {
+  const isKnown = ({ code, message }: ShownAlarm): boolean => {
+    return own.alarms.some((alarm) => alarm.code === code && message.endsWith(alarm.message))
+  }
+  const alarms = [...own.alarms, ...others.alarms.filter((alarm) => !isKnown(alarm))]
+  return { starting: own.starting ?? others.starting, alarms }
+}
+
 export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm): ShownAlarm<ConditionCode> => {
   return { code: cause._tag, severity, message, cure, since }
 }

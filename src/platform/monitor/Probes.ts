@@ -3,15 +3,9 @@
  */
 import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import type { ShownAlarm } from "./Health.ts"
+import { Launcher } from "../process/Launcher.ts"
+import { type Health, withOthers } from "./Health.ts"
 import { plainText } from "../errors/PlainText.ts"
-
-/** What `/readyz` depends on. */
-export interface Health {
-  /** What the program still waits for. Undefined once it has started. */
-  readonly starting: string | undefined
-  readonly alarms: ReadonlyArray<ShownAlarm>
-}
 
 /** A program is ready once it has started, unless a blocking alarm is on. */
 const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
@@ -29,9 +23,13 @@ const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
     )
 })
 
-/** The routes of both probes. */
+/** The routes of both probes. Under `lignum up`, the launcher gets this health, and `/readyz` adds that of the others. */
 export const probes = (health: Effect.Effect<Health>) =>
-  Layer.merge(
-    HttpRouter.add("GET", "/livez", Effect.succeed(HttpServerResponse.text("alive\n"))),
-    HttpRouter.add("GET", "/readyz", Effect.flatMap(health, ready))
-  )
+  Layer.unwrap(Launcher.useSync((launcher) => {
+    if (launcher !== undefined) launcher.own = health
+    const ofMachine = Effect.map(health, (own) => launcher === undefined ? own : withOthers(own, launcher.others))
+    return Layer.merge(
+      HttpRouter.add("GET", "/livez", Effect.succeed(HttpServerResponse.text("alive\n"))),
+      HttpRouter.add("GET", "/readyz", Effect.flatMap(ofMachine, ready))
+    )
+  }))

@@ -31,10 +31,14 @@ export interface WatchedOptions {
   readonly env?: NodeJS.ProcessEnv
   /** The program can read it from {@link secretDescriptor}. */
   readonly secret?: Redacted.Redacted<string> | undefined
+  /** Whether the program gets a socket to this process at {@link channelDescriptor}. */
+  readonly hasChannel?: boolean
 }
 
 /** The watchdog uses 3. */
 export const secretDescriptor = 4
+
+export const channelDescriptor = 5
 
 /**
  * Runs a program until the scope closes, then stops it and waits for its exit. It is detached, so Ctrl-C in a terminal
@@ -42,12 +46,19 @@ export const secretDescriptor = 4
  */
 export const runWatched = (
   [program, ...args]: readonly [string, ...Array<string>],
-  { env, secret, signal = "TERM", user }: WatchedOptions = {}
+  { env, hasChannel = false, secret, signal = "TERM", user }: WatchedOptions = {}
 ): Effect.Effect<ChildProcessWithoutNullStreams, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
       const child = spawn("sh", ["-c", watchdog(signal), "sh", program, ...args], {
-        stdio: ["pipe", "pipe", "pipe", "ignore", secret === undefined ? "ignore" : "pipe"],
+        stdio: [
+          "pipe",
+          "pipe",
+          "pipe",
+          "ignore",
+          secret === undefined ? "ignore" : "pipe",
+          hasChannel ? "pipe" : "ignore"
+        ],
         detached: true,
         ...user,
         env: env ?? process.env

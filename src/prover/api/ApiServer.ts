@@ -22,7 +22,8 @@ import { withDebugLog } from "./DebugLog.ts"
 import { nodeChanges } from "./nodeChanges.ts"
 import { metricsType } from "../../platform/monitor/Metrics.ts"
 import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
-import { type Health, probes } from "../../platform/monitor/Probes.ts"
+import type { Health } from "../../platform/monitor/Health.ts"
+import { probes } from "../../platform/monitor/Probes.ts"
 import { heartbeatInterval } from "../../platform/net/Silence.ts"
 
 /** Tells a quiet stream from a dead connection. */

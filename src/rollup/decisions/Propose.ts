@@ -27,7 +27,7 @@ import {
   joinFileOf,
   refuseUnsafeEdit,
   withVerifiersOf
-} from "../deploy/DeployRollup.ts"
+} from "../deploy/DeployedContracts.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/ExplorerFiles.ts"
 import { leadWarnings } from "../deploy/MarketSummary.ts"

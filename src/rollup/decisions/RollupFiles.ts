@@ -11,7 +11,7 @@ import { type Deployment, readDeployment, writeDeployment } from "../../chains/l
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readDeployedRollup } from "../config/DeployedRollup.ts"
-import { checkDeployed, joinFileOf } from "../deploy/DeployRollup.ts"
+import { checkDeployed, joinFileOf } from "../deploy/DeployedContracts.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { recordedBeside } from "./Journal.ts"

@@ -127,7 +127,9 @@ export const measureCost = Effect.fn("measureCost")(function*(
   const bid = bidFor(limits, funds, { gas, value: payments })
   if (Result.isFailure(bid)) {
     const hold = bid.failure
-    if (hold._tag !== "AccountEmpty") return yield* new DeploymentFailed({ step, reason: explainNoBid(hold, address) })
+    if (hold._tag !== "AccountEmpty") {
+      return yield* new DeploymentFailed({ step, reason: explainNoBid(hold, address), isPassing: true })
+    }
     const { needed } = hold
     const reason = `${address} has ${ether(balance)}, and needs ${roughEther(needed)}, with room for a rising gas ` +
       `price. At the present price, it pays ${roughEther(wei + payments)}. Send it ether, and run the command again`
@@ -137,7 +139,7 @@ export const measureCost = Effect.fn("measureCost")(function*(
   const cap = yield* exceededFeeCap(by, largest, baseFee + priorityFee)
   if (cap !== undefined) {
     const reason = explainFeeCap(cap, largest, baseFee + priorityFee)
-    return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason })
+    return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason, isPassing: true })
   }
   const doubled = 2n * bid.success.fees.maxFeePerGas
   const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas

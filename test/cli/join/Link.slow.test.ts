@@ -216,13 +216,15 @@ test("`join` asks first, waits for its amount, bonds once, and never bonds a pro
   expect(first.text().split("NodeRunning")[0].split(/\s+/).length).toBeLessThan(300)
   expect(yield* first.stop("SIGTERM")).toBe(0)
 
-  yield* server.close
   const runsOnly = Effect.gen(function*() {
     const again = yield* stranger.start(...join, "--yes")
     yield* again.says(/NodeRunning/)
     expect([again.text(), yield* bonds]).toEqual([expect.not.stringMatching(/Back up|send /), 1])
     return again.text()
   }).pipe(Effect.scoped)
+  rmSync(stranger.at("join.json"))
+  yield* runsOnly
+  yield* server.close
   yield* runsOnly
   yield* fund(account, "5")
   const config = ["--config", stranger.at("prover.json"), "--l1-confirmations", "1"]
@@ -230,7 +232,7 @@ test("`join` asks first, waits for its amount, bonds once, and never bonds a pro
   yield* Effect.promise(() => chain.increaseTime({ seconds: 86_401 }).then(() => chain.mine({ blocks: 1 })))
   yield* ok("withdraw", ...config)
   // L1 alone must show it.
-  rmSync(stranger.at("prover"), { recursive: true })
+  for (const name of ["prover", "bond.json"]) rmSync(stranger.at(name), { recursive: true })
   expect(yield* runsOnly).toContain("has left")
 })
 

@@ -1,23 +1,30 @@
 // @module-tag realtime
 import { expect, it } from "@effect/vitest"
-import { Effect, Fiber, Logger } from "effect"
-import { awaitValidator } from "../../../src/cli/up/ownValidator.ts"
+import { Effect } from "effect"
+import { listenerOf, tryOutUrl } from "../../../src/cli/up/ownValidator.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { serve } from "../../chains/link/servers.ts"
-import { joinWith, whole } from "../../chains/link/whole.ts"
-import { until } from "../../support/until.ts"
+import { whole } from "../../chains/link/whole.ts"
 
-it.live("`up` has no verdict until the validator's published URL leads to it, and says so", () =>
+it.for([
+  ["http://team.example:4700", {}, "0.0.0.0", 4700],
+  ["http://localhost:4700", {}, "127.0.0.1", 4700],
+  ["https://team.example", {}, "127.0.0.1", 4600],
+  ["https://team.example:8443/rollup", {}, "127.0.0.1", 4600],
+  ["https://team.example", { host: "10.0.0.2", port: 80 }, "10.0.0.2", 80]
+])("the validator of %s with the flags %j listens at %s:%i", ([url, chosen, host, port]) => {
+  expect(listenerOf(url, chosen)).toEqual({ url, host, port })
+})
+
+it.live("the validator's port and URL are tried out before it runs", () =>
   Effect.gen(function*() {
-    const { port } = yield* serve({ "/join.json": whole })
-    const proxy = yield* serve()
-    const lines = []
-    const logger = Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])
-    const validator = { host: "127.0.0.1", port, url: proxy.url.replace("//", "//team:secret@") }
-    const waiting = yield* Effect.forkScoped(Effect.provide(awaitValidator(validator, joinWith().registry), logger))
-    const warning = yield* until("a warning", () => lines.find((line) => line.includes("does not reach")))
-    expect(warning).toContain(`listens at 127.0.0.1:${port}, but this machine does not reach it at ${proxy.url}: `)
-    expect(warning).not.toContain("secret")
-    expect(waiting.pollUnsafe()).toBeUndefined()
-    proxy.answers["/join.json"] = whole
-    yield* Fiber.join(waiting)
+    const [port] = yield* freePorts(1)
+    const other = yield* serve({ "/join.json": whole })
+    const trial = (changes) =>
+      Effect.scoped(tryOutUrl({ host: "127.0.0.1", port, url: `http://127.0.0.1:${port}`, ...changes }))
+    yield* trial({})
+    expect((yield* Effect.flip(trial({ port: other.port }))).message).toContain(`port ${other.port}`)
+    const { message } = yield* Effect.flip(trial({ url: other.url.replace("//", "//team:secret@") }))
+    expect(message).toContain(`but this machine does not reach it at ${other.url}: another server answers there`)
+    expect(message).not.toContain("secret")
   }))

@@ -14,29 +14,34 @@ const withPasswordFile = (folder: string): ReadonlyArray<string> => {
   return ["--l1-password-file", "password"]
 }
 
-it.live("it waits for ether and for consent, deploys once, and keeps its programs running", () =>
+it.live("it waits for consent, for ether and for its bound, deploys once, and keeps its programs running", () =>
   Effect.gen(function*() {
     const { account, fund, l1, team, up } = yield* configuredTeam(withPasswordFile)
-    const unasked = yield* team.start(...up)
-    const [, amount] = yield* unasked.says(new RegExp(`Send ([\\d.]+) ETH to ${account}.*Waiting`))
-    yield* fund(parseEther(amount))
-    expect(yield* unasked.ended).toBe(2)
-    expect(unasked.text()).toMatch(
-      /anyone can forge[^]*never change[^]*cost a day[^]*cost to deploy[^]*your prover[^]*add --yes/
-    )
-    expect(yield* Effect.promise(() => l1.getTransactionCount({ address: account, blockTag: "pending" }))).toBe(0)
-
+    expect(yield* team.run(...up)).toEqual({
+      code: 2,
+      text: expect.stringMatching(/anyone can forge[^]*never change[^]*cost to deploy[^]*limit to deploy[^]*add --yes/)
+    })
     expect((yield* team.run(...up, "--port", "0")).text).toMatch(/--port.*validator's URL/)
     const astray = yield* team.start(...up, "--yes", "--host", "127.0.0.2")
     yield* astray.says(/listens at 127\.0\.0\.2:\d+, but this machine does not reach it/)
     expect(yield* astray.stop("SIGTERM")).toBe(0)
-    expect(astray.text()).not.toMatch(runsLine)
-    expect(team.json("prover.json").gossip.listen).toEqual(team.json("join.json").bootstrap)
 
-    const first = yield* team.start(...up)
+    const waiting = yield* team.start(...up, "--yes", "--max-deploy-cost", "0.05 ETH")
+    const [, amount] = yield* waiting.says(new RegExp(`Send ([\\d.]+) ETH to ${account}.*Waiting`))
+    waiting.child.kill("SIGHUP")
+    yield* fund(parseEther(amount))
+    yield* waiting.says(/Waiting for cheaper gas/)
+    yield* waiting.stop("SIGKILL")
+    const bounded = yield* team.start(...up, "--yes")
+    const [, sufficient] = yield* bounded.says(/start again with --max-deploy-cost "(.*)"/)
+    yield* bounded.stop("SIGTERM")
+    expect(yield* Effect.promise(() => l1.getTransactionCount({ address: account, blockTag: "pending" }))).toBe(0)
+
+    const first = yield* team.start(...up, "--max-deploy-cost", sufficient)
     const [, link] = yield* first.says(runsLine)
     expect((yield* Effect.promise(() => fetch(link))).status).toBe(200)
-    expect(yield* team.run(...up)).toMatchObject({ code: 2, text: expect.stringContaining("already runs") })
+    const service = machineIn(team.folder, undefined, { ...process.env, TMPDIR: yield* temporaryFolder })
+    expect(yield* service.run(...up)).toMatchObject({ code: 2, text: expect.stringContaining("already runs") })
     yield* team.programsRun
     expect(team.json("prover.key")).toHaveProperty("crypto")
     expect(team.pids().map(commandOf).join()).not.toContain("correct horse")
@@ -61,7 +66,7 @@ it.live("after `deploy` and `init`, it asks before it pays, and keeps their file
   Effect.gen(function*() {
     const { account, fund, l1, l2, team, up } = yield* configuredTeam()
     yield* fund()
-    const deployed = yield* team.run("deploy", "--source", l2, "--accept-unused", `0x${"5a".repeat(20)}`)
+    const deployed = yield* team.run("deploy", "--source", l2)
     const own = ["--l1-key-file", "own.key", "--keys", "mock", "--development-keys"]
     yield* team.run("init", "--join", "join.json", "--l1", l1.transport.url, ...own)
     writeFileSync(team.at("prover.json"), JSON.stringify({ ...team.json("prover.json"), api: { port: 0 } }))
@@ -75,6 +80,23 @@ it.live("after `deploy` and `init`, it asks before it pays, and keeps their file
     expect(files()).toEqual(before)
     expect(existsSync(team.at("prover.key"))).toBe(false)
     expect(yield* Effect.promise(() => paymentsOf(l1, account, team.json("join.json")))).toEqual(paidOnce)
+  }))
+
+it.live("an unfinished deployment of 0.11.0 has no bound, and `--yes` gives it none", () =>
+  Effect.gen(function*() {
+    const { account, fund, l1, team, up } = yield* configuredTeam()
+    yield* fund()
+    const sent = () => l1.getTransactionCount({ address: account, blockTag: "pending" })
+    const first = yield* team.start(...up, "--yes")
+    yield* until("a contract is sent", sent)
+    yield* first.stop("SIGKILL")
+    writeFileSync(team.at("up.json"), JSON.stringify({ prover: "0.38 ETH" }))
+    const before = yield* Effect.promise(sent)
+    const { code, text } = yield* team.run(...up, "--yes")
+    expect([code, yield* Effect.promise(sent)]).toEqual([2, before])
+    const named = yield* team.start(...up, "--max-deploy-cost", /add --max-deploy-cost "(.*)"/.exec(text)[1])
+    yield* until("the deployment goes on", async () => await sent() > before + 1)
+    expect(yield* named.stop("SIGTERM")).toBe(0)
   }))
 
 it.live("`configure --url` makes no validator for real money, and a refusal leaves no file", () =>

@@ -18,7 +18,9 @@ import { until } from "../../support/until.ts"
 
 export const hoodi = 560_048
 
-const anvilAt = (url: string) =>
+export const governor = `0x${"5a".repeat(20)}`
+
+export const anvilAt = (url: string) =>
   createTestClient({ mode: "anvil", transport: http(url), cacheTime: 0 }).extend(publicActions)
 
 export const startL2 = Effect.gen(function*() {
@@ -35,7 +37,7 @@ export const startL2 = Effect.gen(function*() {
 export const answersFor = (l1: string, l2: string): ReadonlyArray<string> =>
   [
     ["--recommended", "--source", l2, "--l1", l1, "--finality", "latest", "--keys", "mock", "--development-keys"],
-    ["--price", "0.001 gwei", "--governor", `0x${"5a".repeat(20)}`, "--settle-within", "5 minutes"],
+    ["--price", "0.001 gwei", "--governor", governor, "--settle-within", "5 minutes"],
     ["--traffic", "100000 gas every 2 seconds"]
   ].flat()
 
@@ -98,6 +100,8 @@ export const configuredTeam = Effect.fnUntraced(function*(prepare = (_folder: st
   const { url } = yield* Anvil.start({ port: 0, chainId: hoodi })
   const l1 = anvilAt(url)
   yield* Effect.promise(() => l1.setAutomine(false))
+  // A governor that has never been used needs a consent of its own.
+  yield* Effect.promise(() => l1.setNonce({ address: governor, nonce: 1 }))
   yield* Effect.forkScoped(mineEvery(url, "500 millis"))
   const l2 = yield* startL2
   const team = machineIn(yield* temporaryFolder)
@@ -110,13 +114,27 @@ export const configuredTeam = Effect.fnUntraced(function*(prepare = (_folder: st
   return { account, fund, l1, l2, team, up: ["up", "--source", l2] }
 })
 
-/** What L1 has seen of a folder's rollup. */
-export const paymentsOf = async (l1, account: string, { provers, vault }) => {
+const sentBy = async (l1, account: string) => {
   const numbers = Array.from({ length: Number(await l1.getBlockNumber()) + 1 }, (_, i) => BigInt(i))
   const blocks = await Promise.all(
     numbers.map((blockNumber) => l1.getBlock({ blockNumber, includeTransactions: true }))
   )
-  const sent = blocks.flatMap(({ transactions }) => transactions).filter(({ from }) => from === account.toLowerCase())
+  return blocks.flatMap(({ transactions }) => transactions).filter(({ from }) => from === account.toLowerCase())
+}
+
+/** The wei that the six contracts and the two payments into the funds have cost. */
+export const deploymentCostOf = async (l1, account: string): Promise<bigint> => {
+  let cost = 0n
+  for (const { hash, value } of (await sentBy(l1, account)).slice(0, 8)) {
+    const { effectiveGasPrice, gasUsed } = await l1.getTransactionReceipt({ hash })
+    cost += value + gasUsed * effectiveGasPrice
+  }
+  return cost
+}
+
+/** What L1 has seen of a folder's rollup. */
+export const paymentsOf = async (l1, account: string, { provers, vault }) => {
+  const sent = await sentBy(l1, account)
   const endow = toFunctionSelector("endow()")
   const bonds = await l1.getContractEvents({
     address: provers,

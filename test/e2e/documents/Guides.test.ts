@@ -17,6 +17,7 @@ const followed = {
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
   "docs/rollup/simulate.md": "test/e2e/documents/Simulations.slow.test.ts",
+  "docs/rollup/up.md": "test/cli/up/Runbooks.long.test.ts",
   "docs/rollup/testnet.md": "test/e2e/testnet/Page.long.test.ts",
   "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
   "examples/bls12-381/README.md": "test/e2e/examples/Bls.heavy.test.ts",

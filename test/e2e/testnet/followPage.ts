@@ -119,8 +119,10 @@ export const followPage = Effect.fnUntraced(
         assert.isNotEmpty(peers.connected, "the provers are connected")
       }
 
-      // The first prover is the next leader. `up` would restart it after a kill, so it freezes.
-      process.kill(Number(readFileSync(join(team.folder, "logs/prover.pid"), "utf8")), "SIGSTOP")
+      // The first prover is the next leader. `up` restarts it after a kill or a long silence, so each run freezes.
+      const freeze = () => process.kill(Number(readFileSync(join(team.folder, "logs/prover.pid"), "utf8")), "SIGSTOP")
+      freeze()
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(Effect.try(freeze)), "200 millis")))
       yield* settledBy(second, yield* Effect.promise(() => client.getBlockNumber()))
 
       const before = yield* Effect.promise(() => l1.balanceOf(second))

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
-import { showPreview, ShowPreview } from "../../../src/rollup/deploy/Preview.ts"
+import { makePreview } from "../../../src/rollup/deploy/Preview.ts"
 import { ultraHonkVerifier } from "../../../src/rollup/creation/VerifierCode.ts"
 import { live } from "../deploying.ts"
 
@@ -12,9 +12,8 @@ live("`deploy` warns of Barretenberg's fault if any proof system is UltraHonk", 
     // A stand-in, because real keys take minutes to build.
     const verifiers = [...rollup.options.verifiers, ultraHonkVerifier({ blockGates: 1 }, "0x")]
     const shown = []
-    const show = ({ warnings }) => Effect.sync(() => shown.push(warnings.join("\n")))
     for (const options of [rollup.options, { ...rollup.options, verifiers }]) {
-      yield* Effect.provideService(showPreview({ ...rollup, options }, []), ShowPreview, show)
+      shown.push((yield* makePreview({ ...rollup, options }, [])).warnings.join("\n"))
     }
     assert.notInclude(shown[0], "Barretenberg")
     assert.match(shown[1], /Barretenberg 5\.0\.0.*SECURITY\.md/)

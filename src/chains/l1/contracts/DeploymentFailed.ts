@@ -28,7 +28,9 @@ export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("De
   step: Schema.String,
   reason: Schema.String,
   /** Whether the contracts that exist can never be completed, so that only a new deployment helps. */
-  isFinal: defaulting(Schema.Boolean, false)
+  isFinal: defaulting(Schema.Boolean, false),
+  /** Set if waiting alone can cure it, as when gas is too expensive. */
+  isPassing: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message() {
     return `the deployment failed at ${this.step}: ${this.reason}. Fix that, then deploy again.`

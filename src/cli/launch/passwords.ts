@@ -1,5 +1,6 @@
 /**
- * The passwords of a folder's keys. `lignum up` asks for each once, because its programs restart without a person.
+ * The passwords of a folder's keys. `lignum up` and `lignum join` ask for each once, because their programs restart
+ * without a person.
  */
 import { Effect, type FileSystem, Option, type Redacted } from "effect"
 import { readAccountKey } from "../../chains/l1/account/AccountKey.ts"

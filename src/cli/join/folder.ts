@@ -1,0 +1,119 @@
+/**
+ * Opens a prover's folder for `lignum join`, or drafts a new one. It fetches again what the link or lignum can give.
+ */
+import { Effect, Exit, Record } from "effect"
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { relative, resolve } from "node:path"
+import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
+import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { joinPathOf, provideCopy } from "../../chains/link/Copy.ts"
+import { filesOfCopy, isLink } from "../../chains/link/Origin.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { toAddress } from "../../domain/Hash.ts"
+import { readTexts, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { flagNameOf } from "../../prover/node/ConfigFlags.ts"
+import {
+  keyFolders,
+  merged,
+  nodeFields,
+  readNodeConfig,
+  readOwnFile,
+  readOwnSources
+} from "../../prover/node/NodeConfig.ts"
+import { draftProver, type ProverDraft } from "../init.ts"
+import { provideMock } from "../init/keyConsent.ts"
+import { InitStopped, type ScopedStep, type Step } from "../init/questions.ts"
+import { plainKeyWarning } from "../init/summary.ts"
+import type { Prover } from "../launch/bond.ts"
+import { openBondFile } from "../launch/BondFile.ts"
+import { usualFile as config } from "../support/configuration.ts"
+import { fieldsOf, type Flags } from "./flags.ts"
+
+export interface JoiningProver extends Prover {
+  /** What the operator should know about a new key. */
+  readonly remarks: ReadonlyArray<string>
+  /** Writes a new prover's files. */
+  readonly write: ProverDraft["write"]
+}
+
+/** Returns the fields that the flags, the variables and `prover.json` state. It needs no `join.json`. */
+const readOwnFields = (given: Flags) =>
+  Effect.map(readOwnSources(existsSync(config) ? config : undefined, fieldsOf(given)), merged)
+
+/** Returns undefined if only a terminal, or a development chain's `join.json`, names the providers. */
+export const readProviders = Effect.fnUntraced(function*(given: Flags): Step<string | undefined> {
+  const url = valueAt(yield* readOwnFields(given), "l1.url")
+  return url === undefined ? undefined : yield* decodeConfiguration(HttpUrls, "`l1.url`")(url)
+})
+
+const newProver = Effect.fnUntraced(
+  function*({ fields, link, ...given }: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+    const texts = Record.getSomes(fields)
+    const own = yield* readTexts(nodeFields, ({ name }) => texts[name], flagNameOf)
+    const unset = { highestBaseFee: undefined, grossDailyBudget: undefined, provingCost: undefined }
+    const keyFile = texts["l1.keyFile"] ?? "l1.key"
+    const { address, key, ...draft } = yield* draftProver(
+      { ...given, ...unset, config, join: link, keyFile },
+      own as object
+    )
+    const isSafe = key === undefined || key.isEncrypted || isDevelopmentChain(draft.rollup.chainId)
+    return { ...draft, address: toAddress(address), remarks: isSafe ? [] : [plainKeyWarning] }
+  }
+)
+
+/** A link that turns out to be of another rollup must leave the folder as it was. */
+const restoreOnFailure = (paths: ReadonlyArray<string>) => {
+  const before = paths.map((path) => ({ path, bytes: existsSync(path) ? readFileSync(path) : undefined }))
+  const restore = (): void => {
+    for (const { bytes, path } of before) {
+      if (bytes === undefined) rmSync(path, { force: true })
+      else writeFileSync(path, bytes)
+    }
+  }
+  return Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : Effect.ignore(Effect.try(restore)))
+}
+
+/** Provides the copy of `join.json` that the configuration names, also if it is lost or damaged. */
+const provideKnownCopy = Effect.fnUntraced(function*(given: Flags): ScopedStep<void> {
+  const node = yield* Effect.orElseSucceed(readNodeConfig(config, fieldsOf(given)), () => undefined)
+  if (node !== undefined) return yield* provideCopy(given.link, node.l1.addressesFile, node.l1.url)
+  const path = valueAt(yield* readOwnFields(given), "join")
+  const l1 = yield* readProviders(given)
+  // The reading of the whole configuration then names its mistake.
+  if (typeof path !== "string" || l1 === undefined) return
+  if (isLink(path)) return yield* Effect.asVoid(joinPathOf(path, l1))
+  yield* restoreOnFailure(filesOfCopy(path))
+  yield* provideCopy(given.link, path, l1)
+})
+
+/** Other commands read only the file, so an operator who has changed providers must know of the old ones there. */
+const noteStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<void> {
+  const stated = valueAt((yield* readOwnFile(config)).json, "l1.url")
+  if (l1 === undefined || stated === undefined || urlsOf([stated].flat().join()).join() === urlsOf(l1).join()) return
+  yield* Effect.logWarning(`the node uses --l1, but other commands use the different \`l1.url\` in ${config}`)
+})
+
+const knownProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+  yield* provideKnownCopy(given)
+  const node = yield* readNodeConfig(config, fieldsOf(given))
+  yield* provideMock(keyFolders(node.proving).map((folder) => relative(".", folder)))
+  yield* noteStaleProviders(given)
+  const address = node.l1.prover?.account ?? (yield* accountOf(node.l1))
+  return { node, address, rollup: yield* readJoinFile(node.l1.addressesFile), remarks: [], write: Effect.void }
+})
+
+/** If the scope closes with a failure, it removes what it has fetched. */
+export const openProverFolder = Effect.fnUntraced(function*(given: Flags): ScopedStep<JoiningProver> {
+  const bondFile = yield* openBondFile(".")
+  if (!existsSync(config)) return { ...yield* newProver(given), bondFile }
+  const prover = yield* knownProver(given)
+  if (bondFile.value !== undefined && bondFile.value.provers !== prover.rollup.provers) {
+    const reason = `the prover in ${
+      resolve(".")
+    } belongs to another rollup, with its data and its bond. Use another folder`
+    return yield* new InitStopped({ reason })
+  }
+  return { ...prover, bondFile }
+})

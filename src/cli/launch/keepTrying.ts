@@ -1,0 +1,105 @@
+/**
+ * Repeats a step of `lignum up` or `lignum join` until it succeeds, and says what it waits for.
+ *
+ * Every step first compares what should be with what is, so it may run any number of times. After the consent, no
+ * failure ends a step. Before it, a failure ends the command if it is a refusal and not an outage: see `outages.ts`.
+ */
+import { Cause, Effect, Exit, Schema } from "effect"
+import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
+import { pauseAfter } from "../../platform/telemetry/Retry.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+import { printLines } from "../support/output.ts"
+
+/** Something that the programs need is not available now, such as a port. */
+export class Unavailable extends Schema.TaggedError<Unavailable>()("Unavailable", { reason: Schema.String }) {
+  override get message(): string {
+    return this.reason
+  }
+}
+
+/** In milliseconds. */
+const reminderInterval = 3_600_000
+
+/** Says what a step waits for: once for each cause, and again every hour. */
+export class WaitLog {
+  /** Undefined while the step does not wait. */
+  reason: string | undefined
+  #said = { key: "", at: 0 }
+
+  /**
+   * Prints a line about a wait that is part of the usual course.
+   *
+   * @param key tells a new cause from the last one. Default: the text without its figures
+   */
+  announce(line: string, key?: string): Effect.Effect<void> {
+    return this.#sayOnce(line, printLines([line]), key)
+  }
+
+  /** Logs a fault. */
+  warn(reason: string, line: string = reason): Effect.Effect<void> {
+    return this.#sayOnce(reason, Effect.logWarning(line))
+  }
+
+  /** Ends the wait, so that the same cause is reported again. */
+  clear(): void {
+    this.reason = undefined
+    this.#said = { key: "", at: 0 }
+  }
+
+  #sayOnce(reason: string, say: Effect.Effect<void>, key = reason.replace(/[\d.]+/g, "")): Effect.Effect<void> {
+    return Effect.flatMap(uptime, (now) => {
+      this.reason = reason
+      if (key === this.#said.key && now < this.#said.at + reminderInterval) return Effect.void
+      this.#said = { key, at: now }
+      return say
+    })
+  }
+}
+
+/** Returns an error's message in one line, without a full stop, and without the advice to run `deploy` again. */
+export const explainFailure = (error: unknown): string => {
+  if (error instanceof DeploymentFailed) return `${error.step}: ${error.reason}`
+  const fault = systemFault(error)
+  const message = error instanceof Error ? error.message : String(error)
+  const text = fault?.path === undefined ? message : `cannot use ${fault.path}: ${fault.reason}`
+  return text.replace(/\s*\n\s*/g, " ").replace(/\.( Nothing was written\.)?$/, "")
+}
+
+/** `suspect`: the failure is final if the next attempt fails in the same way. */
+export type Judgement = "final" | "suspect" | "passing"
+
+export interface StepOptions<R> {
+  /** Completes "cannot …", as "deploy the rollup" does. */
+  readonly what: string
+  /** Default: every failure passes. */
+  readonly judge?: (cause: Cause.Cause<unknown>) => Effect.Effect<Judgement, never, R>
+  readonly waits?: WaitLog
+}
+
+const backoff = { first: "500 millis", longest: "15 seconds" } as const
+
+/** In milliseconds. After an attempt that has lasted so long, the backoff begins anew. */
+const steadyAfter = 300_000
+
+export const keepTrying = Effect.fnUntraced(function*<A, E, R, R2 = never>(
+  attempt: Effect.Effect<A, E, R>,
+  { judge = () => Effect.succeed("passing"), waits = new WaitLog(), what }: StepOptions<R2>
+): Effect.fn.Return<A, E, R | R2> {
+  let previous: Judgement = "passing"
+  for (let failures = 1;; failures++) {
+    const began = yield* uptime
+    const exit = yield* Effect.exit(attempt)
+    if (Exit.isSuccess(exit)) return exit.value
+    const judgement = yield* judge(exit.cause)
+    if (judgement === "final" || (judgement === "suspect" && previous === "suspect")) return yield* exit
+    previous = judgement
+    const reason = explainFailure(Cause.squash(exit.cause))
+    if (judgement === "passing") yield* waits.warn(reason, `cannot ${what}, and keeps trying: ${reason}`)
+    if ((yield* uptime) - began > steadyAfter) failures = 1
+    yield* Effect.sleep(pauseAfter(backoff, failures))
+  }
+})
+
+/** How often a step that waits for ether or for cheaper gas asks L1. */
+export const pollInterval = "3 seconds"

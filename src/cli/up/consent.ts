@@ -1,0 +1,116 @@
+/**
+ * Gets the team's consent to the payments of `lignum up`, and stores it with its bounds.
+ * `domain/launch/Deploying.ts` decides what to ask.
+ */
+import { Effect, Struct } from "effect"
+import { existsSync } from "node:fs"
+import { keccak256, toHex } from "viem/utils"
+import { exactEther } from "../../domain/Ether.ts"
+import { chooseBound, proposeBound, type RemainingWork, requiredQuestion } from "../../domain/launch/Deploying.ts"
+import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
+import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
+import type { Fact } from "../../rollup/config/Fact.ts"
+import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
+import { advanceOf, reserveOf } from "../../rollup/config/RollupTerms.ts"
+import { type RollupPlan, startedFile } from "../../rollup/deploy/RollupPlan.ts"
+import { type FirstDay, firstDayOf } from "../../rollup/forecast/FirstDay.ts"
+import { hasMock } from "../configure/keyWarnings.ts"
+import type { Step } from "../init/questions.ts"
+import { confirmDanger, confirmGovernor } from "../support/dangers.ts"
+import { briefLines } from "../support/deployLines.ts"
+import { readOutlook } from "../support/deployOutlook.ts"
+import { expectYes } from "../support/goOn.ts"
+import { printLines } from "../support/output.ts"
+import type { Flags } from "./flags.ts"
+import type { TeamFolder } from "./folder.ts"
+import type { UpRecord } from "./UpFile.ts"
+
+/** A plan with the figures that the consent and the payments depend on. */
+export interface PricedPlan extends RollupPlan {
+  readonly stage: "new" | "begun" | "deployed"
+  readonly work: RemainingWork
+  readonly market: GasMarket
+  readonly firstDay: FirstDay
+  readonly isMock: boolean
+}
+
+export const priceOf = Effect.fnUntraced(function*(plan: RollupPlan): Step<PricedPlan> {
+  const { creation, preview, rollup: { at, file } } = plan
+  const isMock = yield* hasMock(preview.keys[0]!)
+  const stage = existsSync(at(startedFile)) ? "begun" : creation === undefined ? "deployed" : "new"
+  const work = { gas: creation?.cost.gas ?? 0n, funds: reserveOf(file) + advanceOf(file) }
+  return { ...plan, stage, work, market: preview.plan.gasPrice, firstDay: firstDayOf(preview.plan, isMock), isMock }
+})
+
+/** Hashes what a new deployment follows from: the file's stated values, and the account's first nonce. */
+const hashValues = Effect.fnUntraced(function*(config: string, { creation, preview }: PricedPlan): Step<string> {
+  const { json } = yield* readRollupDocument(config)
+  const stated = Struct.omit(json as Record<string, unknown>, ["l1", "bootstrap", "ledger"])
+  return keccak256(toHex(JSON.stringify([stated, preview.l1.chainId, preview.payer, creation?.started.nonce])))
+})
+
+/** Returns the record of a first consent, or of one to other values. It keeps the bounds that `--yes` must not raise. */
+const proposeRecord = (plan: PricedPlan, stored: UpRecord | undefined, given: Flags): UpRecord => {
+  const isTyped = !given.yes
+  const { bond } = plan.rollup.file.parameters
+  const maxBond = chooseBound({ named: given.maxBond, stored: stored?.maxBond, proposed: bond, isTyped })
+  const storedGas = stored?.maxBond === undefined ? undefined : stored.prover - stored.maxBond
+  const gas = chooseBound({ named: undefined, stored: storedGas, proposed: plan.firstDay.prover - bond, isTyped })
+  const record = { format: 2, prover: maxBond + gas, maxBond } as const
+  if (plan.stage === "deployed") return record
+  const proposed = proposeBound(plan.work, plan.market).maxCost
+  const maxCost = chooseBound({ named: given.maxDeployCost, stored: stored?.deployment?.maxCost, proposed, isTyped })
+  return { ...record, deployment: { maxCost, gas: plan.work.gas } }
+}
+
+const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpRecord, given: Flags): Step<void> {
+  const warnings = [...plan.isMock ? [`${mockDanger}. ${mockCure}`] : [], ...plan.preview.warnings]
+  const preview = { ...plan.preview, warnings }
+  const limit = record.deployment && exactEther(record.deployment.maxCost)
+  const payments: ReadonlyArray<Fact> = [
+    ...limit ? [["limit to deploy", limit, "if gas gets more expensive. Above that, `up` waits"] as const] : [],
+    ["your prover", exactEther(record.prover), "at most, once, for its bond and its gas"],
+    ...preview.facts.filter(([name]) => name === "l1.dailyPayments")
+  ]
+  yield* printLines(briefLines(preview, yield* readOutlook(preview), payments))
+  const text = `${preview.isDeployed ? "Run the rollup" : "Deploy"} and pay this?`
+  yield* expectYes({ text, otherwise: "nothing was sent" }, given)
+  if (preview.unusedGovernor !== undefined) yield* confirmGovernor(preview.unusedGovernor, given)
+})
+
+export const boundFlag = (maxCost: bigint): string => `--max-deploy-cost "${exactEther(maxCost)}"`
+
+/** Returns the stored consent, after it has asked for what that lacks. */
+export const obtainConsent = Effect.fnUntraced(function*(
+  { config, record: file }: TeamFolder,
+  plan: PricedPlan,
+  given: Flags
+): Step<UpRecord> {
+  const values = yield* hashValues(config, plan)
+  let record = file.value
+  const question = requiredQuestion({
+    stage: plan.stage,
+    stored: record && { hasBound: record.deployment !== undefined, isForSameValues: record.values === values },
+    isBoundNamed: given.maxDeployCost !== undefined
+  })
+  if (question === "values") {
+    record = { ...proposeRecord(plan, record, given), values }
+    yield* askAboutValues(plan, record, given)
+  }
+  if (question === "bound") {
+    const deployment = proposeBound(plan.work, plan.market)
+    const text = `Finish the deployment that has begun, for at most ${exactEther(deployment.maxCost)}?`
+    yield* confirmDanger({
+      text,
+      otherwise: "nothing was sent",
+      flag: boundFlag(deployment.maxCost),
+      isAccepted: false
+    })
+    record = { ...record!, deployment }
+  }
+  if (given.maxDeployCost !== undefined && plan.stage !== "deployed") {
+    const gas = record!.deployment?.gas ?? plan.work.gas
+    record = { ...record!, deployment: { maxCost: given.maxDeployCost, gas } }
+  }
+  return yield* Effect.as(file.set(record!), record!)
+})
