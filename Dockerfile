@@ -30,7 +30,7 @@ RUN ln -s ../lib/node_modules/lignum/dist/main.js /usr/local/bin/lignum \
   && install -d -o 10001 -g 0 -m 770 /var/lib/lignum
 # Any user id works. Compiled code is kept with the data.
 ENV XDG_CACHE_HOME=/var/lib/lignum/.cache
-# SP1's prover for GPUs installs its server in the home folder.
+# A user id without a name has no home folder.
 ENV HOME=/var/lib/lignum
 # Without this, Node ignores HTTP_PROXY and HTTPS_PROXY.
 ENV NODE_USE_ENV_PROXY=1

@@ -93,7 +93,8 @@ const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: V
 
 const replay = Effect.fnUntraced(function*(inputs: string, progress: (line: string) => void) {
   const rig = yield* startRig({ prover: yield* makeKeys(inputs) })
-  const [receiver] = yield* rig.startNodes(2, { config: { work: { strategy: "greedy" } } })
+  const proving = { allowRead: [import.meta.dirname, resolve(inputs)], allowWrite: [rig.keys] }
+  const [receiver] = yield* rig.startNodes(2, { config: { work: { strategy: "greedy" }, proving } })
   yield* rig.until(
     "the nodes are connected",
     Effect.sync(() => receiver!.log.some(({ code }) => code === "PeersFound"))

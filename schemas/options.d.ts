@@ -150,6 +150,12 @@ export type NodeFields = {
     readonly command?: string
     /** Run a key folder's new command; the refusal names the code. */
     readonly acceptCommand?: string
+    /** Let a key folder's confined program read these paths, too. */
+    readonly allowRead?: ReadonlyArray<string>
+    /** Let that program write to these paths, too. */
+    readonly allowWrite?: ReadonlyArray<string>
+    /** Pass these variables to that program, too. */
+    readonly allowVariables?: ReadonlyArray<string>
   }
   readonly work?: {
     /** Skip work that pays less wei per prover gas. Default: "0". */
@@ -329,6 +335,12 @@ export type HostFields = {
     readonly command?: string
     /** Run a key folder's new command; the refusal names the code. */
     readonly acceptCommand?: string
+    /** Let a key folder's confined program read these paths, too. */
+    readonly allowRead?: ReadonlyArray<string>
+    /** Let that program write to these paths, too. */
+    readonly allowWrite?: ReadonlyArray<string>
+    /** Pass these variables to that program, too. */
+    readonly allowVariables?: ReadonlyArray<string>
   }
   readonly l1?: {
     /** Send transactions with the private key in this file of mode 600. */

@@ -147,7 +147,11 @@ export const prepareProver = Effect.fnUntraced(
         join: "join.json",
         data,
         l1: { url: rig.url, keyFile: at(".key") },
-        proving: { keys: rig.keys },
+        // An earlier release confines no program, and would refuse the field.
+        proving: {
+          keys: rig.keys,
+          ...options.checkout === undefined && options.main === undefined && { allowVariables: ["RIG_NODE"] }
+        },
         gossip: { listen: [multiaddress], bootstrap, startedWithin: "2 minutes" },
         api: api.listen,
         ...(database === undefined

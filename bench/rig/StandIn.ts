@@ -2,7 +2,9 @@
  * The key folder of the STAND-IN prover in `stand-in/`, and its log. Its proofs are hashes that anyone can
  * make, so its verifiers deploy only on development chains, Sepolia and Hoodi.
  */
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { randomUUID } from "node:crypto"
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { toHex32 } from "../../src/domain/Hash.ts"
 
@@ -56,6 +58,23 @@ const sources = join(import.meta.dirname, "stand-in")
 /** The size that a manifest allows by default. */
 const usualProofLimit = 60_000
 
+let sharedFolder: string | undefined
+
+/**
+ * Makes an empty file that a confined program can read and write without any setting. The file is a link into /dev/shm,
+ * which is open to such programs for the sake of GPUs.
+ */
+export const shareWithProgram = (file: string): void => {
+  if (sharedFolder === undefined) {
+    sharedFolder = mkdtempSync(join(process.platform === "linux" ? "/dev/shm" : tmpdir(), "lignum-stand-in-"))
+    process.once("exit", () => rmSync(sharedFolder!, { recursive: true, force: true }))
+  }
+  const target = join(sharedFolder, randomUUID())
+  writeFileSync(target, "")
+  rmSync(file, { force: true })
+  symlinkSync(target, file)
+}
+
 /** Writes the key folder. With protocol 1 and small proofs, nodes that know no other protocol can read it. */
 export const writeStandIn = (folder: string, options: StandInOptions = {}): void => {
   const { merges = false, proofBytes = 256, protocol = 2 } = options
@@ -64,7 +83,7 @@ export const writeStandIn = (folder: string, options: StandInOptions = {}): void
   const verifier = merges ? "MergedHashVerifier.sol" : "HashVerifier.sol"
   const manifest = {
     system: "stand-in",
-    command: [process.execPath, join(sources, "prover.ts")],
+    command: [process.execPath, "prover.mts"],
     verifier,
     verifyingKeys: toHex32(1n),
     developmentOnly: true,
@@ -76,7 +95,8 @@ export const writeStandIn = (folder: string, options: StandInOptions = {}): void
   copyFileSync(join(sources, verifier), join(folder, verifier))
   writeFileSync(join(folder, "manifest.json"), JSON.stringify(manifest))
   writeFileSync(join(folder, "stand-in.json"), JSON.stringify(settings))
-  writeFileSync(join(folder, "requests.log"), "")
+  copyFileSync(join(sources, "prover.ts"), join(folder, "prover.mts"))
+  shareWithProgram(join(folder, "requests.log"))
 }
 
 /** All starts and requests of the stand-ins of a key folder, in the order of their beginning. */

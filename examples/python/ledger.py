@@ -18,6 +18,8 @@ import urllib.parse
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+# The rollup's rules are in the key folder, which is all that a prover's confined program can read.
+sys.path.insert(0, str(pathlib.Path(__file__).parent / "keys"))
 from prove import Invalid, hash_of, prove, state_root, to_hex, words_of
 
 UNREACHABLE = (OSError, http.client.HTTPException)

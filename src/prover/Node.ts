@@ -90,6 +90,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
     contracts: l1.addressesFile,
     data,
     proving,
+    places: config,
     signer,
     sharesAccount: false
   }

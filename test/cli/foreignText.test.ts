@@ -14,6 +14,7 @@ import { renderFrame } from "../../src/devnet/demo/LiveView.ts"
 import { plainText } from "../../src/platform/errors/PlainText.ts"
 import { withPlainOutput } from "../../src/platform/process/PlainOutput.ts"
 import { reportFailure } from "../../src/platform/process/RunMain.ts"
+import { openSandbox } from "../../src/platform/process/confinement/Confinement.ts"
 import { oneShotProver } from "../../src/proofs/command/OneShotProver.ts"
 import { state } from "../prover/api/states.ts"
 import { statusOf } from "../rollup/watch/readings.ts"
@@ -86,10 +87,12 @@ describe("foreign text stays text", () => {
     const settings = { keys: tmpdir(), maxProofBytes: 100, niceness: 0, timeouts: { encode: Duration.minutes(1) } }
     const lines = []
     await Effect.gen(function*() {
-      const prover = yield* oneShotProver({ ...settings, system: "test", command: [process.execPath, "-e", script] })
+      const command = [process.execPath, "-e", script]
+      const sandbox = yield* openSandbox({ command, program: process.execPath, folder: tmpdir() })
+      const prover = yield* oneShotProver({ ...settings, system: "test", sandbox })
       const { message } = yield* Effect.flip(prover.encode({ parts: [], submitter: account, ancestry: [] }))
       yield* Effect.logWarning(message)
-    }).pipe(withLog("Info", (line) => lines.push(plainLine(line))), Effect.runPromise)
+    }).pipe(Effect.scoped, withLog("Info", (line) => lines.push(plainLine(line))), Effect.runPromise)
     expectText(lines.join("\n"))
     expect(lines.at(-1)).toMatch(/WARN .*said.* FORGED/)
   })

@@ -4,7 +4,7 @@
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Context, Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import { createReadStream, statSync } from "node:fs"
+import { createReadStream, existsSync, statSync } from "node:fs"
 import { buffer } from "node:stream/consumers"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
@@ -21,6 +21,13 @@ import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
+import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { findObstacle } from "../../platform/process/confinement/Confinement.ts"
+import { readNodeConfig } from "../../prover/node/NodeConfig.ts"
+import { expectSafeProgram, surroundingsOf } from "../../prover/node/ProgramSafety.ts"
+import { type Allowed, allowFlags } from "../support/allowFlags.ts"
+import { usualFile } from "../support/configuration.ts"
+import { toStderr } from "../support/log.ts"
 import { urlList } from "../support/urlFlags.ts"
 import * as Shared from "../support/sharedFlags.ts"
 
@@ -93,6 +100,24 @@ const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<Block
   )
 })
 
+/** In a node's folder, the program runs as it would for that node, with the same refusal. The flags allow more. */
+const readConfinement = Effect.fnUntraced(function*(keys: string, allowed: Allowed) {
+  if (!existsSync(usualFile)) {
+    const obstacle = yield* findObstacle
+    if (obstacle !== undefined) toStderr(`warning: the program runs unconfined, and can read your files: ${obstacle}`)
+    return allowed
+  }
+  const node = yield* readNodeConfig(usualFile)
+  yield* expectSafeProgram({ ...node, proving: { keys } }, (yield* readDeployment(node.l1.addressesFile)).chainId)
+  const { allowRead = [], allowVariables = [], allowWrite = [] } = node.proving
+  return {
+    secrets: [node.data, ...surroundingsOf(node).secrets ?? []],
+    allowRead: [...allowRead, ...allowed.allowRead],
+    allowWrite: [...allowWrite, ...allowed.allowWrite],
+    allowVariables: [...allowVariables, ...allowed.allowVariables]
+  }
+})
+
 export const checkProver = Command.make(
   "prover",
   {
@@ -120,13 +145,14 @@ export const checkProver = Command.make(
       Flag.withDescription("The most to spend, if the command buys its proofs from a service"),
       Flag.optional
     ),
+    allowed: allowFlags,
     json
   },
   Effect.fn(
-    function*({ budget, file, json, keys, unbound, ...given }) {
+    function*({ allowed, budget, file, json, keys, unbound, ...given }) {
       const l1 = Option.getOrUndefined(given.l1) ?? (yield* l1Variable)
       const ledger = Option.isSome(given.ledger) ? given.ledger : Option.fromUndefinedOr(yield* ledgerVariable)
-      const command = yield* openCommand({ keys, workers: 1 })
+      const command = yield* openCommand({ ...yield* readConfinement(keys, allowed), keys, workers: 1 })
       const witnesses = Option.isSome(file)
         ? yield* readWitnesses(file.value)
         : Option.isSome(ledger)

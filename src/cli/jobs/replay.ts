@@ -7,6 +7,8 @@ import type { ProofId } from "../../domain/Hash.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
+import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { expectSafeProgram, surroundingsOf } from "../../prover/node/ProgramSafety.ts"
 import { expectAcceptedCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
@@ -72,7 +74,14 @@ export const jobsReplay = Command.make(
     const settings = { niceness: 0, ...node?.proving, workers: 1 }
     // The other commands of `jobs` load this module, too, and need neither provers nor gossip.
     const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/ProofPorts.ts"))
-    const systems = yield* Effect.forEach(folders, (folder) => provingSystem(folder, settings))
+    if (node !== undefined) {
+      const { chainId } = yield* readDeployment(node.l1.addressesFile)
+      yield* expectSafeProgram({ ...node, proving: { keys: folders } }, chainId)
+    }
+    const systems = yield* Effect.forEach(
+      folders,
+      (folder) => provingSystem(folder, settings, surroundingsOf(node ?? {}))
+    )
     const files = yield* Option.match(yield* ledger, {
       onNone: () => Effect.succeed(Context.empty()),
       onSome: (ledger) => witnessFilesFrom({ ledger, data: node?.data }, fetchOnce)

@@ -12,6 +12,7 @@ import { zeroAddress } from "../../domain/Hash.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { expectSafeProgram, surroundingsOf } from "../../prover/node/ProgramSafety.ts"
 import { expectAcceptedCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { inRollupsOrder, provingSystems } from "../../prover/node/ProofPorts.ts"
@@ -82,13 +83,16 @@ const anyProver = zeroAddress
 
 /** Proves the first blocks as the node would, several at once if it does. */
 const measure = Effect.fnUntraced(function*(
-  { data, proving }: NodeConfig,
+  node: NodeConfig,
   deployment: Deployment,
   headers: ReadonlyArray<Header>,
   { isQuiet, runs }: SpeedOptions
 ) {
+  const { data, proving } = node
   yield* expectAcceptedCommands(data, keyFolders(proving), proving.acceptCommand)
-  const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), deployment), ProofSystem)
+  yield* expectSafeProgram(node, deployment.chainId)
+  const systems = yield* provingSystems(proving, surroundingsOf(node))
+  const system = Context.get(yield* inRollupsOrder(systems, deployment), ProofSystem)
   const ledger = yield* LedgerSource
   const progress = keyProgress(isQuiet)
   progress({ step: 1, steps: 2, stage: "warming up" })

@@ -1,7 +1,7 @@
 /**
  * Flags of a host that joins an operator. They replace a configuration file.
  */
-import { Duration, Effect, Option, Record, Schema } from "effect"
+import { Duration, Effect, Option, Record, Schema, Struct } from "effect"
 import { Flag } from "effect/cli"
 import { hostname } from "node:os"
 import { resolve } from "node:path"
@@ -10,6 +10,7 @@ import { HostUnfit, type HostSettings } from "../../prover/cluster/HostSettings.
 import { devnetKeysDirectory } from "../../proofs/keys/CircuitManifest.ts"
 import { readDatabaseFile } from "../../prover/store/DatabaseUrl.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
+import { type Allowed, allowFlags } from "./allowFlags.ts"
 import * as Shared from "./sharedFlags.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -39,6 +40,7 @@ export const joining = {
     Flag.withDescription("Run a key folder's new command; the refusal names the code"),
     Flag.optional
   ),
+  ...allowFlags,
   workers: Flag.Int("workers").pipe(
     Flag.withSchema(count),
     Flag.withDescription("Concurrent proofs (default 1)"),
@@ -76,7 +78,7 @@ export const joining = {
 }
 
 /** The parsed flags. Those that were not given are `None`. */
-export interface Joining {
+export interface Joining extends Allowed {
   readonly joinFile: Option.Option<string>
   readonly role: ReadonlyArray<"prover" | "control">
   readonly name: Option.Option<string>
@@ -101,8 +103,8 @@ const placeOf = (text: string): Address => {
 }
 
 /** Whether any of the flags was given. */
-export const isJoining = ({ keys, role, ...flags }: Omit<Joining, "data">): boolean =>
-  keys.length + role.length > 0 || Object.values(flags).some((flag) => Option.isSome<unknown>(flag))
+export const isJoining = (flags: Omit<Joining, "data">): boolean =>
+  Object.values(flags).some((flag) => Option.isOption(flag) ? Option.isSome<unknown>(flag) : flag.length > 0)
 
 /** The fields of a node's configuration that the flags stand for, as texts. */
 export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Record<string, string>> => {
@@ -112,6 +114,9 @@ export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Re
   return Record.getSomes({
     "proving.keys": list(flags.keys),
     "proving.acceptCommand": flags.acceptCommand,
+    "proving.allowRead": list(flags.allowRead),
+    "proving.allowWrite": list(flags.allowWrite),
+    "proving.allowVariables": list(flags.allowVariables),
     "proving.workers": Option.map(flags.workers, String),
     "proving.niceness": Option.map(flags.niceness, String),
     "l1.keyFile": flags.l1Key,
@@ -143,6 +148,7 @@ export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
     proving: {
       keys: [resolve(folder), ...folders.map((each) => resolve(each))],
       ...Option.isSome(given.acceptCommand) && { acceptCommand: given.acceptCommand.value },
+      ...Struct.pick(given, ["allowRead", "allowWrite", "allowVariables"]),
       workers: Option.getOrElse(given.workers, () => 1),
       niceness: Option.getOrElse(given.niceness, () => 0)
     },

@@ -71,28 +71,40 @@ const watchedFolder = Effect.fnUntraced(function*(parent: string) {
   return folder
 })
 
-/** Returns a maker of many short-lived folders. They share one scratch folder, which is made when it is needed. */
-export const scratchFolders = Effect.fnUntraced(function*(
+/** Returns the way to one scratch folder, which is made when it is first needed, and again if it was deleted. */
+export const lastingScratchFolder = Effect.fnUntraced(function*(
   parent: string
-): Effect.fn.Return<Effect.Effect<string, WriteFailed, Scope.Scope>, never, Scope.Scope> {
+): Effect.fn.Return<Effect.Effect<string, WriteFailed>, never, Scope.Scope> {
   yield* removeAbandoned(parent)
   // It closes after all that the caller starts later, however late the root is made.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const oneAtATime = yield* Semaphore.make(1)
   let root = ""
-  let count = 0
-  const make = Effect.gen(function*() {
+  return oneAtATime.withPermit(Effect.gen(function*() {
     // The system may have deleted a root that was not used for days.
     if (root === "" || !existsSync(join(root, lockName))) root = yield* Scope.provide(watchedFolder(parent), scope)
-    const folder = join(root, "files", String(++count))
+    return root
+  }))
+})
+
+/** Returns a maker of many short-lived folders, which lie in `files` of a scratch folder. */
+export const foldersIn = (
+  scratch: Effect.Effect<string, WriteFailed>
+): Effect.Effect<string, WriteFailed, Scope.Scope> => {
+  let count = 0
+  const make = Effect.gen(function*() {
+    const folder = join(yield* scratch, "files", String(++count))
     yield* writing(folder, () => mkdir(folder, { recursive: true, mode: 0o700 }))
     return folder
   })
-  return Effect.acquireRelease(
-    oneAtATime.withPermit(make),
-    (folder) => Effect.ignore(writing(folder, () => remove(folder)))
-  )
-})
+  return Effect.acquireRelease(make, (folder) => Effect.ignore(writing(folder, () => remove(folder))))
+}
+
+/** Returns a maker of many short-lived folders. They share one scratch folder in `parent`. */
+export const scratchFolders = (
+  parent: string
+): Effect.Effect<Effect.Effect<string, WriteFailed, Scope.Scope>, never, Scope.Scope> =>
+  Effect.map(lastingScratchFolder(parent), foldersIn)
 
 /** Deletes the folders in `parent` whose processes have ended. */
 export const removeAbandoned = (parent: string): Effect.Effect<void> =>

@@ -70,6 +70,8 @@ export interface ProgramOptions {
   readonly input?: string
   /** The folder that it runs in. Default: this process's. */
   readonly folder?: string
+  /** Its whole environment. Default: this process's. */
+  readonly variables?: Readonly<Record<string, string>>
   /** Niceness, 0 to 19. */
   readonly niceness?: number
   /** The longest standard output of a program that runs to its end, in characters. */
@@ -108,10 +110,11 @@ const guarded = [
 /** Starts a program in a process group of its own, which ends when this process does. */
 export const spawnGuarded = (
   command: readonly [string, ...ReadonlyArray<string>],
-  { folder, niceness = 0 }: Pick<ProgramOptions, "folder" | "niceness">
+  { folder, niceness = 0, variables }: Pick<ProgramOptions, "folder" | "niceness" | "variables">
 ): ChildProcessWithoutNullStreams =>
   spawn("sh", ["-c", guarded, "sh", "nice", "-n", String(niceness), ...command], {
     cwd: folder,
+    env: variables,
     detached: true,
     stdio: ["pipe", "pipe", "pipe", "pipe"]
   })

@@ -73,7 +73,7 @@ const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress
 
 /** Starts the command, and waits until it is ready. It ends with the scope. */
 export const startProcess = Effect.fnUntraced(function*(
-  { command, keys, niceness, onUnreadCost, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
+  { keys, niceness, onUnreadCost, recycleAfter = Infinity, role, sandbox, system, timeouts, workers }: ProcessOptions
 ): Effect.fn.Return<CommandProcess, ProcessLost, Scope.Scope> {
   const { now } = yield* SteadyTime.make
   const conversation = new Conversation({ keys, timeouts }, now())
@@ -113,9 +113,12 @@ export const startProcess = Effect.fnUntraced(function*(
   yield* Effect.addFinalizer(() =>
     Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined))
   )
-  const program = yield* Effect.mapError(
-    startProgram(command, { folder: keys, niceness, onOutput, onLine: (line) => Effect.logInfo(`${system}: ${line}`) }),
-    ({ reason }) => new ProcessLost({ reason, crashed: false })
+  const onLine = (line: string) => Effect.logInfo(`${system}: ${line}`)
+  const program = yield* sandbox.launch.pipe(
+    Effect.flatMap(({ command, variables }) =>
+      startProgram(command, { folder: keys, niceness, onLine, onOutput, variables })
+    ),
+    Effect.mapError(({ message }) => new ProcessLost({ reason: message, crashed: false }))
   )
   yield* Effect.addFinalizer(() =>
     Deferred.isDoneUnsafe(lost) ? Effect.void : Effect.timeoutOption(Effect.interruptible(program.finish), timeToEnd)
@@ -208,7 +211,9 @@ export const startProcess = Effect.fnUntraced(function*(
       })
     )
 
-  yield* Effect.forkScoped(Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(reason))))
+  yield* Effect.forkScoped(
+    Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(sandbox.explain(reason))))
+  )
   yield* Effect.forkScoped(watchDeadlines)
   send(startLine(role, workers))
   const tellWaiting = Effect.logInfo(

@@ -2,8 +2,11 @@
  * A witness as a command gets it: with the path of its file, in place of the file's size and hash.
  */
 import { Effect, Schema, type Scope } from "effect"
+import { constants, copyFile, link } from "node:fs/promises"
+import { join } from "node:path"
 import { Header } from "../../domain/Block.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
+import { type WriteFailed, writing } from "../../platform/files/HashedFile.ts"
 import type { ProvingFailed } from "../ProofSystem.ts"
 import { witnessFile } from "../WitnessFile.ts"
 
@@ -17,8 +20,22 @@ export const LocalWitness = Schema.Struct({
 })
 export type LocalWitness = typeof LocalWitness.Type
 
-/** Fetches the witness's file, if it has one. The file is deleted with the scope. */
-export const localWitness = (witness: BlockWitness): Effect.Effect<LocalWitness, ProvingFailed, Scope.Scope> => {
+/** Gives a file a second name. Only a file on another file system is copied. */
+const linkOrCopy = (from: string, to: string): Effect.Effect<void, WriteFailed> =>
+  writing(to, () => link(from, to).catch(() => copyFile(from, to, constants.COPYFILE_FICLONE)))
+
+/**
+ * Fetches the witness's file, if it has one, and puts it into a folder that the command can read. The file is deleted
+ * with the scope.
+ */
+export const localWitness = Effect.fnUntraced(function*(
+  witness: BlockWitness,
+  makeFolder: Effect.Effect<string, WriteFailed, Scope.Scope>
+): Effect.fn.Return<LocalWitness, ProvingFailed | WriteFailed, Scope.Scope> {
   const { data, header, parent } = witness
-  return Effect.map(witnessFile(witness), (file) => ({ parent, header, data, ...file === undefined ? {} : { file } }))
-}
+  const fetched = yield* witnessFile(witness)
+  if (fetched === undefined) return { parent, header, data }
+  const file = join(yield* makeFolder, "witness")
+  yield* linkOrCopy(fetched, file)
+  return { parent, header, data, file }
+})

@@ -5,6 +5,7 @@ import { type Redacted, Runtime, Schema } from "effect"
 import type { KeyFile } from "../../chains/l1/account/AccountKey.ts"
 import type { ClusterConfig } from "../node/NodeConfig.ts"
 import type { MachineProving } from "../node/OperatorSettings.ts"
+import type { KeyPlaces } from "../node/ProgramSafety.ts"
 
 /** Settings that differ between hosts. */
 export interface HostSettings
@@ -22,6 +23,8 @@ export interface HostSettings
    * The key of the operator's L1 account. A control host that joins needs it, unless the operator has a remote signer.
    */
   readonly l1?: KeyFile | undefined
+  /** Where a host with a configuration has its secrets. Default: `data` and `l1`. */
+  readonly places?: KeyPlaces
 }
 
 /** The host cannot run with these settings. Nothing was changed. The message says how to fix it. */

@@ -1,6 +1,6 @@
 /**
- * Finds the programs that key folders start. Such a program runs as the node's user, so it can read the L1 key. The
- * rollup's team wrote it, and `join.json` too. So only the operator's own `proving.keys` can allow it.
+ * Finds the programs that key folders start. The rollup's team wrote such a program, and `join.json` too. Not every
+ * machine can confine it, and even a confined one reaches the network. So only the operator's own `proving.keys` can allow it.
  *
  * The team may send a folder with another command later. So a node records the commands of its first start.
  */
@@ -47,7 +47,12 @@ const readCommands = Effect.fnUntraced(function*(folders: ReadonlyArray<string>)
 })
 
 const describe = ({ command, folder }: KeyCommand): string =>
-  visible(`${folder} starts the program ${shellCommand(...command)}, which can read your keys.`)
+  visible(
+    `${folder} starts the program ${shellCommand(...command)}, which can read your keys unless Linux confines it.`
+  )
+
+export const hasCommand = (folders: ReadonlyArray<string>): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
+  Effect.map(readCommands(folders), ({ found }) => found.length > 0)
 
 /** Returns a sentence for each folder whose manifest has a command. */
 export const describeCommands = (

@@ -10,7 +10,17 @@ import { ApiConfig, L1Config, NodeConfig, ProvingConfig } from "./NodeConfig.ts"
 
 const Bytes = Schema.Uint8ArrayFromHex
 
-const machineProving = ["keys", "setup", "command", "acceptCommand", "workers", "niceness"] as const
+const machineProving = [
+  "keys",
+  "setup",
+  "command",
+  "acceptCommand",
+  "workers",
+  "niceness",
+  "allowRead",
+  "allowWrite",
+  "allowVariables"
+] as const
 
 /** How one machine proves. */
 export type MachineProving = Pick<typeof ProvingConfig.Type, typeof machineProving[number]>

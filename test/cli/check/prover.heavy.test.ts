@@ -37,8 +37,7 @@ const check = async (
   ...flags
 ) => {
   const keys = fs.mkdtempSync(join(folder, "keys-"))
-  writeStandIn(keys, { ...options, manifest: { command: [process.execPath, "prover.mts"], ...options.manifest } })
-  fs.copyFileSync(join(root, "bench/rig/stand-in/prover.ts"), join(keys, "prover.mts"))
+  writeStandIn(keys, options)
   if (fault !== undefined) {
     const [file, right, wrong] = fault
     const text = fs.readFileSync(join(keys, file), "utf8")

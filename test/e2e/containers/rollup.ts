@@ -14,9 +14,10 @@ import { setting } from "../../rollup/deploying.ts"
 const L1_URL = "http://l1.example"
 
 const writeKeys = (folder) => {
-  const manifest = { command: ["node", "prover.mts"], memory: { prove: 64 } }
-  writeStandIn(folder, { seconds: { prove: 0.5 }, manifest })
-  cpSync(join(packageRoot, "bench/rig/stand-in/prover.ts"), join(folder, "prover.mts"))
+  writeStandIn(folder, {
+    seconds: { prove: 0.5 },
+    manifest: { command: ["node", "prover.mts"], memory: { prove: 64 } }
+  })
 }
 
 /** The key folder will be read-only, so the stand-in logs to the container's /tmp. */
@@ -53,7 +54,7 @@ export const deployed = Effect.gen(function*() {
     join: "join.json",
     data: "prover",
     l1: { url: L1_URL, keyFile: "l1.key" },
-    proving: { keys: "keys" },
+    proving: { keys: "keys", allowWrite: ["/tmp"] },
     settling: { patience: "1 second" }
   }
   return {

@@ -63,17 +63,15 @@ const mined = Effect.fnUntraced(function*(client, sending) {
 /** The mock key folder, whose prover asks the program `evm` about each batch. */
 const writeJudgedKeys = (at) => {
   cpSync(join(packageRoot, "examples/evm/keys"), at("judged"), { recursive: true })
-  const judging = [
-    join(import.meta.dirname, "../evm/nativeProver.ts"),
-    buildSlowJudge(),
-    at("bin/prover"),
-    at("data/genesis.json")
-  ]
+  const files = [buildSlowJudge(), at("bin/prover"), at("data/genesis.json")]
+  const sources = join(import.meta.dirname, "../evm")
+  const judging = [join(sources, "nativeProver.ts"), ...files]
   const command = [process.execPath, ...judging, "--withdrawals=refuse"]
   writeFileSync(
     at("judged/manifest.json"),
     JSON.stringify({ ...JSON.parse(readFileSync(at("judged/manifest.json"), "utf8")), command })
   )
+  return `env LIGNUM_PROVING_ALLOW_READ=${[sources, ...files].join()}`
 }
 
 it.live.skipIf(!hasGo)(
@@ -101,7 +99,7 @@ it.live.skipIf(!hasGo || !hasRust)(
     mkdirSync(at("bin"))
     symlinkSync(buildGeth(), at("bin/geth"))
     symlinkSync(buildGo("prover", "./prover"), at("bin/prover"))
-    writeJudgedKeys(at)
+    const allowing = writeJudgedKeys(at)
     const read = (name) => readFileSync(at(`data/${name}`), "utf8").trim()
     const says = (text) => until(`a program says "${text}"`, () => said().includes(text), { within: "10 minutes" })
     const refusalOf = (command) => Effect.map(run(`${command} 2>&1 && echo accepted || true`), ({ stdout }) => stdout)
@@ -110,7 +108,7 @@ it.live.skipIf(!hasGo || !hasRust)(
     const url = `http://127.0.0.1:${port}`
     yield* keep(`anvil --port ${port} --block-time 1 --slots-in-an-epoch 4 --prune-history 256 --silent`)
     yield* until("anvil answers", () => fetch(url))
-    yield* keep(`${start} --l1 ${url} --keys judged --l2-port 0`)
+    yield* keep(`${allowing} ${start} --l1 ${url} --keys judged --l2-port 0`)
 
     yield* Effect.gen(function*() {
       const faucet = walletOf(url, pad("0x01"))

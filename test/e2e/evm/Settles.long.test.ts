@@ -38,7 +38,12 @@ const settle = async (rollup, source) => {
   await makeAwkwardBlocks(geth)
   await moveOn(geth, 200)
   const last = await moveOn(geth, 12)
-  await rollup.start({ l1BlockSeconds: 1, settling: { patience: "2 seconds" }, source })
+  await rollup.start({
+    allowRead: [import.meta.dirname, ...command.slice(2, 4)],
+    l1BlockSeconds: 1,
+    settling: { patience: "2 seconds" },
+    source
+  })
   await rollup.awaitSettled(last)
 
   const { gasLimit } = await geth.client.getBlock()

@@ -16,7 +16,7 @@ import { hasPython } from "../../support/python.ts"
 
 const copied = copyExample({
   folder: "python",
-  files: ["README.md", "keys", "ledger.py", "node.json", "poseidon2.py", "prove.py", "rollup.json"],
+  files: ["README.md", "keys", "ledger.py", "node.json", "rollup.json"],
   ports: [8545, 4600, 4601],
   changes: { "6 seconds": "500 millis", "10 seconds": "1 second" }
 })

@@ -47,7 +47,7 @@ const fund = (url, address) => {
 const startRollup = Effect.fnUntraced(function*(l1) {
   const root = yield* temporaryFolder
   const folder = join(root, "examples", "python")
-  for (const name of ["keys", "ledger.py", "poseidon2.py", "prove.py", "rollup.json"]) {
+  for (const name of ["keys", "ledger.py", "rollup.json"]) {
     cpSync(join(packageRoot, "examples", "python", name), join(folder, name), { recursive: true })
   }
   for (const name of ["contracts", "node_modules"]) symlinkSync(join(packageRoot, name), join(root, name))
@@ -77,7 +77,7 @@ const followGuide = Effect.gen(function*() {
   const { url } = yield* Anvil.start({ port: 0, chainId: 31_337 })
   const team = yield* startRollup(url)
   const folder = yield* temporaryFolder
-  const sent = ["join.json", "keys", "poseidon2.py", "prove.py"]
+  const sent = ["join.json", "keys"]
   for (const name of sent) cpSync(join(team, name), join(folder, name), { recursive: true })
   yield* enter(folder)
   const guide = stepByStep().replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
@@ -86,7 +86,7 @@ const followGuide = Effect.gen(function*() {
   const [[check, init], price, register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
 
   yield* run(check)
-  assert.include((yield* attempt(init)).stderr, "starts the program `python3 ../prove.py`")
+  assert.include((yield* attempt(init)).stderr, "starts the program `python3 prove.py`")
   assert.sameMembers(readdirSync(folder), sent)
   const [trusting] = /--keys \w+/.exec(guide)
   yield* fund(url, /account is (0x\w{40})/.exec(yield* run(`${init} ${trusting}`))[1])

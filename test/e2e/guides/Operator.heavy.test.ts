@@ -4,13 +4,12 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, beforeAll, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { once } from "node:events"
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { createServer } from "node:http"
 import { join } from "node:path"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { postgresPrograms } from "../../../src/devnet/PostgresServer.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
-import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
@@ -104,8 +103,7 @@ live("the check of docs/rollup/proof-systems.md proves a ledger's blocks with a 
   const own = yield* temporaryFolder
   const keys = join(own, "keys")
   mkdirSync(keys)
-  writeStandIn(keys, { protocol: 1, manifest: { command: [process.execPath, "prover.mts"] } })
-  copyFileSync(join(packageRoot, "bench/rig/stand-in/prover.ts"), join(keys, "prover.mts"))
+  writeStandIn(keys, { protocol: 1 })
   const { text } = blocksIn(textOf("docs/rollup/proof-systems.md")).find(({ text }) =>
     text.startsWith("lignum check prover")
   )

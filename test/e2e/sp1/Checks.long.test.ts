@@ -6,12 +6,13 @@ import { spawnSync } from "node:child_process"
 import fs from "node:fs"
 import { lignum } from "../../../bench/chain/Programs.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
-import { buildEngines, openStage, setVariables, standIn, startService } from "./engines.ts"
+import { allowStage, buildEngines, openStage, setVariables, standIn, startService } from "./engines.ts"
 import { counterChain } from "./headers.ts"
 
 const check = ({ at, keys }, ...flags) => {
   fs.writeFileSync(at("witnesses.json"), JSON.stringify(counterChain([1, 2, 3].map((byte) => Uint8Array.of(byte)))))
-  const [program, ...words] = lignum("check prover")
+  const [program, ...words] = lignum("check prover --allow-variable STAND_IN")
+  words.push(...allowStage(keys).allowWrite.flatMap((path) => ["--allow-write", path]))
   const { status, stderr, stdout } = spawnSync(
     program,
     [...words, keys, "--witnesses", at("witnesses.json"), ...flags],

@@ -8,7 +8,7 @@ import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { alice, quiet } from "../../proofs/fixture.ts"
 import { isRunning } from "../../support/processes.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
-import { buildEngines, openStage, setVariables, standIn, startCounter } from "./engines.ts"
+import { allowStage, buildEngines, openStage, setVariables, standIn, startCounter } from "./engines.ts"
 import { counterChain } from "./headers.ts"
 
 /** SP1 names a server's socket by its card alone, so the tests use cards that no machine has. */
@@ -17,7 +17,7 @@ const useCards = (list) => setVariables({ SP1_GPU: list, SP1_GPU_SERVER: standIn
 const [witness] = counterChain([Uint8Array.of(1)]).map(Schema.decodeUnknownSync(Schema.toCodecJson(BlockWitness)))
 const openProver = ({ keys }) =>
   Effect.map(
-    Layer.build(CommandProofs.layer({ keys, workers: 1 })),
+    Layer.build(CommandProofs.layer({ keys, workers: 1, ...allowStage(keys) })),
     (built) => Context.get(built, ProofSystem).proveBlock(witness, alice, quiet)
   )
 

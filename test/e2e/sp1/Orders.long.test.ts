@@ -19,7 +19,7 @@ import { openPurchases } from "../../../src/prover/store/Purchases.ts"
 import { alice, quiet } from "../../proofs/fixture.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
 import { until } from "../../support/until.ts"
-import { buildEngines, openStage, setVariables, standIn, startService } from "./engines.ts"
+import { allowStage, buildEngines, openStage, setVariables, standIn, startService } from "./engines.ts"
 import { counterChain } from "./headers.ts"
 import { configuration, opStackChain } from "./opStack.ts"
 import { bin, makeKeys } from "./tools.ts"
@@ -34,7 +34,7 @@ const openBuyer = Effect.fnUntraced(function*({ at, keys }) {
   const command = ["sh", "-c", `echo $$ >> '${at("pids")}'; exec lignum-sp1 serve`]
   fs.writeFileSync(join(keys, "manifest.json"), JSON.stringify({ ...manifest, command }))
   const built = yield* Layer.build(
-    Layer.provideMerge(embeddedStore(":memory:"), CommandProofs.layer({ keys, workers: 1 }))
+    Layer.provideMerge(embeddedStore(":memory:"), CommandProofs.layer({ keys, workers: 1, ...allowStage(keys) }))
   )
   const system = Context.get(built, ProofSystem)
   const book = yield* Effect.provideContext(openPurchases({ dailyBudget, atLoss: true }), built)

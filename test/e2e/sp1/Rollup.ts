@@ -77,7 +77,7 @@ class Rollup {
   }
 
   /** Starts the validator, the poster and the provers, and waits until the provers know each other. */
-  async start({ l1BlockSeconds, settling, source = this.geth.url }) {
+  async start({ allowRead = [], l1BlockSeconds, settling, source = this.geth.url }) {
     const { nodes, programs } = this
     await Promise.all(nodes.map(({ account, address, name }, i) => {
       programs.write(`${name}.key`, toHex(account.getHdKey().privateKey))
@@ -85,7 +85,7 @@ class Rollup {
         join: "join.json",
         data: name,
         l1: { url: this.url, keyFile: `${name}.key` },
-        proving: { keys: "keys" },
+        proving: { keys: "keys", allowRead },
         gossip: {
           listen: [address],
           bootstrap: nodes.slice(0, i).map((other) => other.address),

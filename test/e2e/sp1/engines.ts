@@ -56,6 +56,12 @@ export const openStage = Effect.fnUntraced(function*(...options) {
   }
 })
 
+/** What a confined stand-in needs to reach its stage. */
+export const allowStage = (keys) => ({
+  allowWrite: [join(keys, ".."), join(build, "stand-in-proofs")],
+  allowVariables: ["STAND_IN"]
+})
+
 /** Gives the next command a new key at the service. */
 export const newKey = ({ at }) => {
   const key = generatePrivateKey()
@@ -90,7 +96,9 @@ export const startService = Effect.fnUntraced(function*(stage, kind, variables =
 export const startCounter = Effect.fnUntraced(function*({ keys }, checkpointInterval) {
   const genesis = { hashing: "keccak256", stateRoot: toHex32(0n), transactionsRoot: keccak256("0x01") }
   const rig = yield* startRig({ prover: keys, rollup: { genesis, checkpointInterval } })
-  return { ...rig, addBlocks: (count) => rig.addBlocks(count, () => ({ gas: 1n, data: "0x01" })) }
+  const startNodes = (count, { config = {}, ...options } = {}) =>
+    rig.startNodes(count, { ...options, config: { ...config, proving: { ...config.proving, ...allowStage(keys) } } })
+  return { ...rig, startNodes, addBlocks: (count) => rig.addBlocks(count, () => ({ gas: 1n, data: "0x01" })) }
 })
 
 export const alarmsOf = (node) => Effect.map(node.state, (state) => state.node.alarms)

@@ -50,7 +50,7 @@ esac
 )
 
 const shellProofs = (options: Partial<CommandProofs.CommandOptions> = {}) =>
-  CommandProofs.layer({ keys, workers: 1, ...options })
+  CommandProofs.layer({ keys, workers: 1, allowWrite: [keys], ...options })
 const witness = (number: number, data: string) =>
   new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
 

@@ -43,12 +43,12 @@ const writeKeyFolder = Effect.gen(function*() {
     maxHeaders
   }
   yield* fs.writeFileString(join(folder, "manifest.json"), JSON.stringify(manifest))
-  return folder
+  return { keys: folder, allowRead: [sources, keys, setup] }
 })
 
 it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, and refuses a changed one", () =>
   Effect.gen(function*() {
-    const keys = yield* writeKeyFolder
+    const { allowRead, keys } = yield* writeKeyFolder
     const world = yield* freshWorld("test", headers[0]!, 4, undefined, undefined, yield* readVerifierCode(keys))
     yield* send(world, {
       address: world.deployment.vault,
@@ -59,7 +59,7 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const { checkpoints } = yield* registerChain(world, headers[0]!, [headers[4]!])
 
     const startProver = Effect.suspend(() =>
-      Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1 })), Context.get(ProofSystem))
+      Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1, allowRead })), Context.get(ProofSystem))
     )
     const ofAlice = yield* startProver
     const ofBob = yield* startProver

@@ -276,13 +276,13 @@ describe("a command that stays running", () => {
       const source = (file: string) => JSON.stringify(path.resolve(import.meta.dirname, "../../../src", file))
       const script = `
         import { Effect } from "effect"
-        import { readCommandManifest } from ${source("proofs/command/CommandManifest.ts")}
-        import { residentProver } from ${source("proofs/command/ResidentProver.ts")}
+        import { openCommand } from ${source("proofs/command/CommandProofs.ts")}
         import { rangeClaim } from ${source("proofs/MergedProofs.ts")}
         const keys = ${JSON.stringify(keys)}
         const leaf = { blockHash: "${headers[1]!.hash}", prover: "${alice}", proverFees: 1n, proverGas: 1n }
         await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
-          const { verify } = yield* residentProver({ ...yield* readCommandManifest(keys), keys, workers: 1, niceness: 0 })
+          const allowed = { allowRead: [${JSON.stringify(import.meta.dirname)}], allowWrite: [keys] }
+          const { prover: { verify } } = yield* openCommand({ keys, workers: 1, ...allowed })
           yield* verify({ statement: rangeClaim(leaf.blockHash, [leaf]), proof: Buffer.from("hang") })
         })))`
       const node = yield* Effect.acquireRelease(

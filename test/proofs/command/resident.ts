@@ -42,7 +42,12 @@ export const start = Effect.fnUntraced(function*(fields: object = {}, workers = 
     Logger.make(({ logLevel, message }) => void (logLevel === "Warn" ? warnings : notes).push(String(message)))
   ])
   const system = Context.get(
-    yield* Layer.build(Layer.provide(CommandProofs.layer({ keys, workers }), logger)),
+    yield* Layer.build(
+      Layer.provide(
+        CommandProofs.layer({ keys, workers, allowRead: [import.meta.dirname], allowWrite: [keys] }),
+        logger
+      )
+    ),
     ProofSystem
   )
   const events = (kind: string) =>

@@ -4,7 +4,8 @@
  */
 import { Cause, Effect } from "effect"
 import assert from "node:assert/strict"
-import { join } from "node:path"
+import { writeFileSync } from "node:fs"
+import { shareWithProgram } from "../../../../bench/rig/StandIn.ts"
 import { setTimeout as sleep } from "node:timers/promises"
 import { toHex } from "viem/utils"
 import { findBinary } from "../../../../src/devnet/anvil/Anvil.ts"
@@ -78,20 +79,22 @@ export class Rollup extends Machines {
     const manifest = {
       ...JSON.parse(example("manifest.json")),
       system: "stand-in",
-      command: [process.execPath, join(import.meta.dirname, "prover.mjs"), this.path(".")],
+      command: [process.execPath, "prover.mjs", this.path(`refusals-of-${folder}.json`)],
       verifyingKeys: toHex(this.program, { size: 32 }),
       witnesses: false
     }
     const verifier = example(manifest.verifier).replace("uint256(1)", `uint256(${this.program})`)
     this.write(`team/${folder}/manifest.json`, JSON.stringify(manifest))
     this.write(`team/${folder}/${manifest.verifier}`, verifier)
+    this.write(`team/${folder}/prover.mjs`, textOf("test/e2e/guides/lifecycle/prover.mjs"))
+    shareWithProgram(this.path(`refusals-of-${folder}.json`))
     this.refuse({})
     return folder
   }
 
   /** Makes the newest program fail: see `prover.mjs`. */
   refuse(rule) {
-    this.write(`refusals-of-keys-${this.program}.json`, JSON.stringify(rule))
+    writeFileSync(this.path(`refusals-of-keys-${this.program}.json`), JSON.stringify(rule))
   }
 
   async newValidator(name) {

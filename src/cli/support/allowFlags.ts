@@ -1,0 +1,20 @@
+/**
+ * Flags that allow a confined proving program more, for commands that can run one without a `prover.json`.
+ */
+import { Flag } from "effect/cli"
+import { resolve } from "node:path"
+
+type List = Flag.Flag<ReadonlyArray<string>>
+
+const list = (name: string, description: string): List =>
+  Flag.String(name).pipe(Flag.withDescription(`${description}; repeatable`), Flag.atLeast(0))
+
+const paths = (flag: List): List => Flag.map(flag, (given) => given.map((path) => resolve(path)))
+
+export const allowFlags = {
+  allowRead: paths(list("allow-read", "Let the proving program read this path")),
+  allowWrite: paths(list("allow-write", "Let the proving program write to this path")),
+  allowVariables: list("allow-variable", "Pass this variable to the proving program")
+}
+
+export type Allowed = Readonly<Record<keyof typeof allowFlags, ReadonlyArray<string>>>

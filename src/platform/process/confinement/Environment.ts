@@ -1,0 +1,33 @@
+/**
+ * Chooses the variables that a confined program gets. All others may hold a secret, such as a provider's API key.
+ */
+import { delimiter, isAbsolute } from "node:path"
+
+export type Variables = Readonly<Record<string, string>>
+
+const usualNames = [
+  /^(PATH|LD_LIBRARY_PATH|LANG|LC_\w+|TZ|PYENV_VERSION)$/,
+  /^(SSL_CERT_(FILE|DIR)|NODE_EXTRA_CA_CERTS|NODE_USE_ENV_PROXY)$/,
+  /^(HTTPS?|NO)_PROXY$/i,
+  /^(GOMAXPROCS|GOMEMLIMIT|GOGC|OMP_NUM_THREADS)$/,
+  /^(SP1|RUST|RAYON|CUDA|NVIDIA)_(?!\w*(PRIVATE_KEY|SECRET|PASSWORD|TOKEN|API_KEY))/
+]
+
+export const isUsualVariable = (name: string): boolean => usualNames.some((pattern) => pattern.test(name))
+
+/** The absolute paths in a value such as that of PATH. */
+export const pathsIn = (value: string = ""): ReadonlyArray<string> => value.split(delimiter).filter(isAbsolute)
+
+/**
+ * The launcher starts in the program's folder, before it is confined. With an empty or relative entry in one of these
+ * variables, it would load a shell or a library from that folder.
+ */
+const searchPaths: ReadonlyArray<string> = ["PATH", "LD_LIBRARY_PATH"]
+
+/** Returns the usual variables, and those that the operator has named. */
+export const chooseVariables = (all: NodeJS.ProcessEnv, allowed: ReadonlyArray<string>): Variables =>
+  Object.fromEntries(
+    Object.entries(all)
+      .filter(([name]) => isUsualVariable(name) || allowed.includes(name))
+      .map(([name, value = ""]) => [name, searchPaths.includes(name) ? pathsIn(value).join(delimiter) : value])
+  )

@@ -1,0 +1,144 @@
+/**
+ * Lists the paths that a confined program may use.
+ *
+ * Landlock can only allow a whole tree. So a folder with a secret is replaced by its other entries. Example: with the
+ * key /etc/prover/l1.key, the program may read /etc/hosts and /etc/ssl, but not /etc as a whole.
+ */
+import { readdirSync, realpathSync } from "node:fs"
+import { basename, dirname, join, sep } from "node:path"
+import { homeFolder, packageRoot } from "../Folders.ts"
+import { isUsualVariable, pathsIn, type Variables } from "./Environment.ts"
+
+/**
+ * - `read`: read and execute.
+ * - `overwrite`: also change existing files.
+ * - `makeFiles`: also make and delete regular files, but no link and no folder.
+ * - `makeSockets`: only make sockets, and delete files.
+ * - `write`: everything.
+ */
+export type Access = "read" | "overwrite" | "makeFiles" | "makeSockets" | "write"
+
+type Paths = ReadonlyArray<string>
+
+export type PathRules = Readonly<Record<Access, Paths>>
+
+export interface Needs {
+  /** The program's executable file. */
+  readonly program: string
+  /** Whether the operator's PATH has led to that file. Only then may the program read the files beside it. */
+  readonly isInstalled: boolean
+  /** The folder that it runs in, and may read. */
+  readonly folder: string
+  /** Its home and temporary folder. */
+  readonly work: string
+  /** Where it exchanges files with this process. It can plant no link there for this process to follow. */
+  readonly exchange: string
+  readonly variables: Variables
+  readonly allowRead: Paths
+  readonly allowWrite: Paths
+  /** Files and folders that stay closed, even inside an allowed folder. */
+  readonly secrets: Paths
+}
+
+/** The last one is often a link to a file in /run. */
+const system = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/sys", "/nix/store", "/etc/resolv.conf"]
+
+/** The folders in which the shipped units keep passwords and providers' URLs. */
+const systemSecrets = ["/etc/lignum", "/etc/credstore", "/etc/credstore.encrypted"]
+
+const devices = /^(null|zero|full|u?random|shm|nvidia.*|dri|kfd|dxg)$/
+
+/** The files that lignum's commands write into their working directory, and that have a secret. */
+const ownSecret = /^(prover\.json|rollup\.json|\.env|(l1|validator|account|prover)\.key|.*password.*)$/
+
+/** Resolves links, and leaves out the paths that do not exist. */
+const realPaths = (paths: Paths): Paths =>
+  paths.flatMap((path) => {
+    try {
+      return [realpathSync.native(path)]
+    } catch {
+      return []
+    }
+  })
+
+/** The entries of a folder, without links, which could lead anywhere. */
+const entriesIn = (folder: string): Paths => {
+  try {
+    const entries = readdirSync(folder, { withFileTypes: true })
+    return entries.filter((entry) => !entry.isSymbolicLink()).map(({ name }) => join(folder, name))
+  } catch {
+    return []
+  }
+}
+
+const isInside = (path: string, folder: string): boolean => path !== folder && path.startsWith(join(folder, sep))
+
+/** Returns paths that cover a tree, except for the closed paths inside it. */
+const leaveOut = (closed: Paths) => (tree: string): Paths => {
+  if (!closed.some((path) => isInside(path, tree))) return [tree]
+  return entriesIn(tree).filter((entry) => !closed.includes(entry)).flatMap(leaveOut(closed))
+}
+
+/** What a folder of programs needs beside itself: its libraries, or the versions of a tool such as pyenv. */
+const withInstallation = (programs: string): Paths => {
+  const prefix = dirname(programs)
+  if (basename(programs) === "shims") return [prefix]
+  const parts = basename(programs) === "bin" ? ["lib", "lib64", "libexec", "pyvenv.cfg"] : []
+  return [programs, ...parts.map((part) => join(prefix, part))]
+}
+
+const ancestorsOf = (path: string): Paths => path === sep ? [] : [dirname(path), ...ancestorsOf(dirname(path))]
+
+/** The packages that Node finds from a folder, and lignum's own, which a project may have as a link. */
+const listPackages = (folder: string): Paths => {
+  const above = ancestorsOf(folder).flatMap((each) => [join(each, "node_modules"), join(each, "package.json")])
+  const own = ["dist", "src", "node_modules", "package.json"].map((part) => join(packageRoot, part))
+  // An archive of the team may have put a link beside the folder.
+  return [...above.filter((path) => realPaths([path])[0] === path), ...own]
+}
+
+/** The tools and files that the operator's usual variables name, such as PATH and SP1_CIRCUIT. */
+const listNamedPaths = (variables: Variables): Paths => {
+  const values = Object.entries(variables).flatMap(([name, value]) => isUsualVariable(name) ? pathsIn(value) : [])
+  const tools = [...pathsIn(variables["PATH"]), dirname(process.execPath)]
+  return [...values, ...tools.flatMap(withInstallation)]
+}
+
+export const listPathRules = (needs: Needs): PathRules => {
+  const [folder = needs.folder] = realPaths([needs.folder])
+  const here = realPaths(["."])
+  const named = realPaths(needs.secrets)
+  const nearby = here.flatMap(entriesIn).filter((path) => ownSecret.test(basename(path)))
+  const secrets = [...named, ...nearby, ...realPaths(systemSecrets)]
+  // These folders may have secrets of which this process knows nothing.
+  const personal = [...here, ...realPaths([homeFolder()]), ...named.map((path) => dirname(path))]
+
+  /** For paths that the operator has chosen for the program. */
+  const chosen = (paths: Paths): Paths =>
+    realPaths(paths).filter((path) => !secrets.includes(path)).flatMap(leaveOut(secrets))
+  /** For paths that are merely likely to be needed. */
+  const guessed = (paths: Paths): Paths =>
+    realPaths(paths).filter((path) => ![...secrets, ...personal].some((own) => own === path || isInside(own, path)))
+
+  const beside = needs.isInstalled ? realPaths([needs.program]).flatMap((file) => withInstallation(dirname(file))) : []
+
+  return {
+    read: [
+      ...realPaths(system).flatMap(leaveOut([...secrets, ...personal.filter((path) => !system.includes(path))])),
+      ...guessed([needs.program, ...beside, ...listNamedPaths(needs.variables), ...listPackages(folder)]),
+      ...leaveOut(secrets)(folder),
+      ...chosen(needs.allowRead)
+    ],
+    // CUDA names its threads in /proc. Landlock keeps other processes' memory, files and variables closed all the same.
+    overwrite: ["/proc"],
+    makeFiles: [needs.exchange],
+    // SP1's GPU server has its socket in /tmp, whatever TMPDIR says. The right to delete it covers all of /tmp.
+    makeSockets: named.some((path) => isInside(path, "/tmp")) ? [] : ["/tmp"],
+    write: [
+      needs.work,
+      ...entriesIn("/dev").filter((path) => devices.test(basename(path))).flatMap(leaveOut(secrets)),
+      ...guessed(pathsIn(needs.variables["SP1_CACHE"])),
+      ...chosen(needs.allowWrite)
+    ]
+  }
+}

@@ -1,0 +1,208 @@
+// @module-tag realtime
+/** What a key folder's program can and cannot do. All files, sockets and processes are the test's own. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { spawnSync } from "node:child_process"
+import fs from "node:fs"
+import { createServer } from "node:net"
+import { release, tmpdir } from "node:os"
+import { dirname, join } from "node:path"
+import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
+import { afterEach, onTestFinished, vi } from "vitest"
+import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { findObstacle } from "../../../src/platform/process/confinement/Confinement.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { openCommand } from "../../../src/proofs/command/CommandProofs.ts"
+import { rangeClaim } from "../../../src/proofs/MergedProofs.ts"
+import { WitnessFiles } from "../../../src/proofs/WitnessFile.ts"
+import { surroundingsOf } from "../../../src/prover/node/ProgramSafety.ts"
+import { alice, headers, quiet } from "../fixture.ts"
+
+const obstacle = await Effect.runPromise(findObstacle)
+if (obstacle !== undefined) console.warn(`Confinement is not tested: ${obstacle}`)
+const [major, minor] = release().split(".").map(Number)
+const isLinuxFrom = (wantedMajor, wantedMinor) => major > wantedMajor || (major === wantedMajor && minor >= wantedMinor)
+
+afterEach(() => void vi.unstubAllEnvs())
+
+/** It speaks both protocols. Its "proof" says what each expression in the witness gave. */
+const program = `
+  const fs = require("node:fs")
+  const connect = (...to) => new Promise((done, fail) => require("node:net").connect(...to, () => done(true)).on("error", fail).unref())
+  const attempt = async (code, request) => { try { return await eval(code) ?? "nothing" } catch (error) { return error.code } }
+  require("node:readline").createInterface({ input: process.stdin }).on("line", async (line) => {
+    const request = JSON.parse(line)
+    if (request.request === "start") return console.log(JSON.stringify({ ready: true }))
+    const results = []
+    for (const code of request.witness.data) results.push(await attempt(code, request))
+    const proof = Buffer.from(JSON.stringify(results))
+    if (request.output === undefined) return console.log(JSON.stringify({ proof: "0x" + proof.toString("hex") }))
+    fs.writeFileSync(request.output, proof)
+    console.log(JSON.stringify({ id: request.id, done: true }))
+  })`
+
+const nodeFolder = (manifest = {}) => {
+  const top = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "lignum-confined-")))
+  onTestFinished(() => fs.rmSync(top, { recursive: true, force: true }))
+  const at = (name) => join(top, name)
+  const write = (name, text = "secret", mode = 0o600) => {
+    fs.mkdirSync(dirname(at(name)), { recursive: true })
+    fs.writeFileSync(at(name), text, { mode })
+  }
+  const command = [process.execPath, "program.cjs"]
+  const fields = { system: "probe", command, verifier: "none", verifyingKeys: toHex32(7n), developmentOnly: true }
+  write("node/keys/manifest.json", JSON.stringify({ ...fields, ...manifest }))
+  write("node/keys/program.cjs", program)
+  for (const name of ["node/l1.key", "node/data/peer.key", "other/l1.key"]) write(name)
+  const surroundings = surroundingsOf({ data: at("node/data"), l1: { keyFile: at("node/l1.key") } })
+  /** Starts the program. Returns a function that has it evaluate expressions. */
+  const open = Effect.fnUntraced(function*(options = {}) {
+    const { prover } = yield* openCommand({ keys: at("node/keys"), workers: 1, ...surroundings, ...options })
+    const leaf = { blockHash: headers[1].hash, prover: alice, proverFees: 0n, proverGas: 0n }
+    const statement = rangeClaim(headers[0].hash, [leaf])
+    return (data, more = {}) => {
+      const witness = new BlockWitness({ parent: headers[0], header: headers[1], data, ...more })
+      return Effect.map(prover.prove(statement, witness, quiet), (proof) => JSON.parse(Buffer.from(proof).toString()))
+    }
+  })
+  return { at, write, open, read: (name) => `fs.readFileSync("${at(name)}", "utf8")` }
+}
+
+describe.skipIf(obstacle !== undefined)("a confined program", () => {
+  for (const protocol of [1, 2]) {
+    it.live(`of protocol ${protocol} gets its keys, its witness and a scratch folder, and nothing else`, () =>
+      Effect.gen(function*() {
+        const { at, open, read, write } = nodeFolder({ protocol })
+        for (const name of ["PRIVATE_KEY", "LIGNUM_L1_URL", "SP1_PRIVATE_KEY"]) vi.stubEnv(name, "secret")
+        fs.symlinkSync(at("node/l1.key"), at("node/keys/link"))
+        write("node/data/witness", "the witness")
+        const run = yield* open()
+        const denied = [
+          ...["node/l1.key", "node/data/peer.key", "other/l1.key", "node/keys/link"].map(read),
+          `fs.readdirSync("${at("node")}")`,
+          `fs.rmSync("${at("node/l1.key")}")`,
+          `fs.writeFileSync("manifest.json", "")`,
+          `fs.readFileSync("/proc/${process.pid}/environ")`,
+          `fs.openSync("/proc/${process.pid}/mem")`
+        ]
+        expect(yield* run(denied)).toEqual(denied.map(() => "EACCES"))
+        const allowed = [
+          `Object.values(process.env).includes("secret")`,
+          `fs.readFileSync(request.witness.file, "utf8")`,
+          `fs.mkdirSync(require("node:os").tmpdir() + "/own")`
+        ]
+        const withFile = run(allowed, { file: { size: 11, sha256: toHex32(0n) } })
+        expect(yield* Effect.provideService(withFile, WitnessFiles, () => Effect.succeed(at("node/data/witness"))))
+          .toEqual([false, "the witness", "nothing"])
+      }))
+  }
+
+  it.live("cannot make the node read or write a key through a link", () =>
+    Effect.gen(function*() {
+      const { at, open } = nodeFolder({ protocol: 2 })
+      const key = at("node/l1.key")
+      const own = `process.env.TMPDIR + "/link"`
+      const results = yield* (yield* open())([
+        `fs.symlinkSync("${key}", request.output)`,
+        `fs.linkSync("${key}", request.output)`,
+        `fs.symlinkSync("${key}", ${own}), fs.renameSync(${own}, request.output)`,
+        `fs.renameSync(require("node:path").dirname(request.output), process.env.TMPDIR + "/moved")`
+      ])
+      expect(results).toEqual(results.map(() => expect.stringMatching(/EACCES|EXDEV/)))
+    }))
+
+  it.live("gets what the operator allows, but no secret inside it", () =>
+    Effect.gen(function*() {
+      const { at, open, read, write } = nodeFolder()
+      for (const name of ["node/params", "circuit/key", "cache/file"]) write(name, "public")
+      vi.stubEnv("SP1_CIRCUIT", at("circuit"))
+      vi.stubEnv("MY_SERVICE", "url")
+      // An entry of PATH that contains the node's folder opens nothing.
+      vi.stubEnv("PATH", `${process.env.PATH}:${at(".")}`)
+      const run = yield* open({ allowRead: [at("node")], allowWrite: [at("cache")], allowVariables: ["MY_SERVICE"] })
+      const writing = `fs.writeFileSync("${at("cache/new")}", "")`
+      expect(yield* run([...["node/params", "circuit/key"].map(read), writing, "process.env.MY_SERVICE"]))
+        .toEqual(["public", "public", "nothing", "url"])
+      expect(yield* run(["node/l1.key", "node/data/peer.key", "other/l1.key"].map(read))).toEqual(
+        Array(3).fill("EACCES")
+      )
+    }))
+
+  it.live("cannot replace the shell that starts it", () =>
+    Effect.gen(function*() {
+      const { at, open, write } = nodeFolder()
+      for (const name of ["sh", "nice"]) write(`node/keys/${name}`, `#!/bin/sh\n: > ${at("escaped")}`, 0o700)
+      vi.stubEnv("PATH", `.::${process.env.PATH}`)
+      expect(yield* (yield* open())(["1"])).toEqual([1])
+      expect(fs.existsSync(at("escaped"))).toBe(false)
+    }))
+
+  it.live("goes on if its scratch folder is deleted", () =>
+    Effect.gen(function*() {
+      const run = yield* nodeFolder({ protocol: 2 }).open()
+      const [work] = yield* run(["process.env.TMPDIR"])
+      fs.rmSync(dirname(work), { recursive: true })
+      expect(yield* run(["1"])).toEqual([1])
+    }))
+
+  it.live.skipIf(!isLinuxFrom(6, 12))(
+    "can neither signal the node, nor reach an abstract socket",
+    () =>
+      Effect.gen(function*() {
+        const { at, open } = nodeFolder()
+        const server = createServer().listen(`\0${at("socket")}`)
+        onTestFinished(() => void server.close())
+        const attempts = [`process.kill(${process.pid}, 0)`, `connect("\\0${at("socket")}")`]
+        expect(yield* (yield* open())(attempts)).toEqual(["EPERM", "EPERM"])
+      })
+  )
+
+  it.live("that fails is explained with the way to allow a path", () =>
+    Effect.gen(function*() {
+      for (const protocol of [1, 2]) {
+        const { open, write } = nodeFolder({ protocol, command: ["sh", "../prove.sh"] })
+        write("node/prove.sh", "")
+        const { message } = yield* Effect.flip((yield* open())([]))
+        expect(message).toMatch(/Permission denied.*confined.*`proving\.allowRead`/)
+      }
+    }))
+})
+
+/** Makes Landlock's first call fail in this process and its children, as an older systemd unit does. */
+const withoutLandlock = `
+  const { functions: { prctl } } = (await import("node:ffi")).dlopen(null, {
+    prctl: { arguments: ["i32", "i64", "pointer", "i64", "i64"], return: "i32" }
+  })
+  // The filter loads the call's number, returns EPERM for 444, and allows all others.
+  const filter = new Uint32Array([0x20, 0, 0x01000015, 444, 6, 0x50001, 6, 0x7fff0000])
+  prctl(38, 1n, null, 0n, 0n)
+  prctl(22, 2n, new BigUint64Array([4n, (await import("node:ffi")).getRawPointer(filter)]), 0n, 0n)`
+
+it.skipIf(process.platform !== "linux")("without Landlock, real money needs an offline bond and no other key", () => {
+  const { at, write } = nodeFolder()
+  const key = generatePrivateKey()
+  write("node/l1.key", key)
+  const verdictsOf = (...cases) => {
+    const script = `${withoutLandlock}
+      const { Effect } = await import("${packageRoot}node_modules/effect/dist/index.js")
+      const NodeServices = await import("${packageRoot}node_modules/@effect/platform-node/dist/NodeServices.js")
+      const { expectSafeProgram } = await import("${packageRoot}src/prover/node/ProgramSafety.ts")
+      for (const [chainId, account] of ${JSON.stringify(cases)}) {
+        const node = { l1: { keyFile: "l1.key", ...account && { prover: { account } } }, proving: { keys: "keys" } }
+        const verdict = Effect.match(expectSafeProgram(node, chainId), { onSuccess: () => "runs", onFailure: String })
+        console.error(await Effect.runPromise(Effect.provide(verdict, NodeServices.layer)))
+      }`
+    const words = ["--no-warnings", "--input-type=module", "--eval", script]
+    return spawnSync(process.execPath, words, { cwd: at("node"), encoding: "utf8" }).stderr.trim().split("\n")
+  }
+  const forBond = expect.stringMatching(/cannot confine.*error 1\).*could take the bond.*lignum authorise/)
+  expect(verdictsOf([1], [1, privateKeyToAddress(key)], [1, alice], [560_048])).toEqual([
+    forBond,
+    forBond,
+    "runs",
+    "runs"
+  ])
+  write("node/validator.key")
+  expect(verdictsOf([1, alice])).toEqual([expect.stringContaining(`could take ${at("node/validator.key")}`)])
+})
