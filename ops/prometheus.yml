@@ -2,7 +2,8 @@
 rule_files:
   - alerts.yml
 
-# Keep the jobs of the programs that you run.
+# Keep the jobs of the programs that you run. `lignum join` needs the job lignum. `lignum up` needs lignum, lignum-post
+# and lignum-validator.
 scrape_configs:
   - job_name: lignum
     scrape_interval: 15s

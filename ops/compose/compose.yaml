@@ -18,9 +18,21 @@ x-lignum: &lignum
   tmpfs: ["/tmp:mode=1777"]
   mem_limit: 1g
 
+x-proving: &proving
+  <<: *lignum
+  # The node takes no job that needs more memory than this.
+  mem_limit: ${NODE_MEMORY:-8g}
+  # SP1 keeps its traces in /dev/shm, for which Docker's 64 MB are too few.
+  shm_size: ${NODE_MEMORY:-8g}
+  # A host of several finishes its proofs first.
+  stop_grace_period: 90s
+
+# Adds the words in OPTIONS to a service's command.
+x-with-options: &with-options [sh, -c, 'exec lignum "$$@" $$OPTIONS', lignum]
+
 services:
   node:
-    <<: *lignum
+    <<: *proving
     profiles: [node]
     command: [node, --config=prover.json]
     environment:
@@ -29,12 +41,34 @@ services:
       LIGNUM_GOSSIP_LISTEN: /ip4/0.0.0.0/tcp/9000
     volumes: ["./node:/var/lib/lignum"]
     ports: ["127.0.0.1:7710:7710", "9000:9000"]
-    # The node takes no job that needs more memory than this.
-    mem_limit: ${NODE_MEMORY:-8g}
-    # SP1 keeps its traces in /dev/shm, for which Docker's 64 MB are too few.
-    shm_size: ${NODE_MEMORY:-8g}
-    # A host of several finishes its proofs first.
-    stop_grace_period: 90s
+
+  join:
+    <<: *proving
+    profiles: [join]
+    entrypoint: *with-options
+    command: [join, "${LINK:-}", --yes, "--gossip-listen=0.0.0.0:7720"]
+    environment:
+      OPTIONS: ${OPTIONS:-}
+      LIGNUM_L1_URL: ${L1_URL:-}
+      LIGNUM_API_HOST: 0.0.0.0
+      LIGNUM_API_HOST_NAMES: node
+    volumes: ["./join:/var/lib/lignum"]
+    # Prometheus finds it as the node.
+    networks: { default: { aliases: [node] } }
+    ports: ["127.0.0.1:7710:7710", "7720:7720"]
+
+  up:
+    <<: *proving
+    profiles: [up]
+    entrypoint: *with-options
+    command: [up, --yes, --host=0.0.0.0]
+    environment:
+      OPTIONS: ${OPTIONS:-}
+      LIGNUM_SOURCE_URL: ${SOURCE_URL:-}
+    volumes: ["./up:/var/lib/lignum"]
+    # Prometheus finds it as the validator, whose metrics have the alarms of all three programs.
+    networks: { default: { aliases: [validator] } }
+    ports: ["4600:4600", "7720:7720"]
 
   post:
     <<: *lignum

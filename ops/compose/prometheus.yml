@@ -5,7 +5,8 @@ global:
 rule_files:
   - ../alerts.yml
 
-# Delete the jobs of the programs that you do not run, or Prometheus reports them as down.
+# Delete the jobs of the programs that you do not run, or Prometheus reports them as down. The service `join` needs
+# only the job lignum, and `up` only lignum-validator.
 scrape_configs:
   - job_name: lignum
     static_configs: [{ targets: ["node:7710"] }]

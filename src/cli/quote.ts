@@ -70,7 +70,7 @@ export const quote = Command.make(
   "quote",
   {
     rpc: typedFlag("rpc", HttpUrl).pipe(
-      Flag.withDescription("URL of a running node, as `devnet --rpc-port` prints it"),
+      Flag.withDescription("URL of a running node, as `lignum devnet --rpc-port` prints it"),
       Flag.withDefault(undefined),
       (flag) => required(flag, quoteVariable, "--rpc, or set LIGNUM_RPC_URL")
     ),

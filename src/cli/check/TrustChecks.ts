@@ -10,7 +10,7 @@ import { type LineageOptions, readLineage } from "../../rollup/trust/Lineage.ts"
 import { type Check, Finding, type Result, Unchecked } from "./Findings.ts"
 
 const cure = "Audit that contract before you trust the rollup. " +
-  "An upgrade with --resume-at disowns all earlier contracts."
+  "`lignum propose upgrade --resume-at` disowns all earlier contracts."
 
 const unverified: Readonly<Record<Doubt["about"], string>> = {
   creation: "whether a contract was created with an invented block or a hidden verifier",

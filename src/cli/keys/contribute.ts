@@ -38,7 +38,7 @@ export const keysContribute = Command.make(
     yield* report(record, given.output, json, [
       `Checked ${given.file} and added the contribution of ${given.name}: ${given.output}.`,
       `The hash of your contribution is ${hash}`,
-      "Keep it and publish it. `keys check` and `keys verify` find your contribution by it (--contribution)."
+      "Keep it and publish it. `lignum keys check` and `lignum keys verify` find it with --contribution."
     ])
   })
 ).pipe(

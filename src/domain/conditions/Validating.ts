@@ -70,7 +70,7 @@ const disputedFrom = Schema.optional(Schema.Int)
 
 const recordCure = (code: string): string =>
   "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. " +
-  "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that " +
+  "Check that the validator has the right data folder, and that the key runs nowhere else. If the file is gone, check that " +
   `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`. ` +
   "If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
 
@@ -203,7 +203,7 @@ export const validatingConditions = {
         spanText(age)
       } old, as the provider tells it, and the next batch needs a later one`,
     cure: () =>
-      "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes."
+      "If another provider has a later finalized block, make it this validator's L1 provider. Otherwise wait: batches resume when L1 finalizes."
   }),
   SourceRestarted: kind({
     severity: "blocking",
@@ -285,7 +285,7 @@ export const validatingConditions = {
       }`,
     cure: () =>
       "Run `lignum check source`, which says what the node lacks. " +
-      "Keep 1 GB and twice the largest witness free on the disk of `--data`. " +
+      "Keep 1 GB and twice the largest witness free on the disk of the data folder. " +
       "If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
   }),
   ValidatorFailing: kind({

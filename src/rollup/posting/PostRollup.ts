@@ -60,7 +60,9 @@ const prepareDataFolder = Effect.fnUntraced(
   (preparing, folder) =>
     Effect.catch(preparing, (error) => {
       const reason = systemFault(error)?.reason ?? error.message
-      return Effect.logWarning(`cannot record the day's costs in ${folder}: ${reason}. Name another folder with --data`)
+      return Effect.logWarning(
+        `cannot record the day's costs in ${folder}: ${reason}. Make it writable, or name another with \`lignum post --data\``
+      )
     })
 )
 

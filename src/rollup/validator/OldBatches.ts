@@ -34,11 +34,11 @@ export const openOldBatches = Effect.fnUntraced(function*(
   const path = resolve(folder, "batches.db")
   const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--import-from", reason })
   if (!existsSync(path)) {
-    return yield* refuse(`${path} does not exist. Name the old folder of --data, or remove the option after the import`)
+    return yield* refuse(`${path} does not exist. Name the old data folder, or remove the option after the import`)
   }
   if (existsSync(data) && realpathSync(data) === realpathSync(folder)) {
     return yield* refuse(
-      "--data names the same folder, and a validator trusts all that is in it. Give --data a new one"
+      "it is the validator's own data folder, all of which the validator trusts. Move it away, and name the new place"
     )
   }
   const between = (first: number, last: number): Effect.Effect<ReadonlyArray<Batch>, ConfigurationUnusable> =>

@@ -1,7 +1,7 @@
 // @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -54,9 +54,16 @@ describe("ops/", () => {
   )
 
   it.skipIf(!hasSystemd)("has units that systemd takes", () => {
-    const units = ["lignum", "lignum-watch", "lignum-post", "lignum-validator"].map((name) => at(`${name}.service`))
+    const units = readdirSync(at(".")).filter((name) => name.endsWith(".service")).map(at)
     const { status, stderr } = spawnSync("systemd-analyze", ["verify", ...units], { encoding: "utf8" })
     assert.deepStrictEqual([status, stderr], [0, ""])
+  })
+
+  it.for(["lignum", "lignum-join", "lignum-up"])("lets %s.service confine its proving program", (name) => {
+    const allowed = readFileSync(at(`${name}.service`), "utf8").match(/(?<=^SystemCallFilter=).*/gm).join(" ").split(
+      " "
+    )
+    assert.includeMembers(allowed, ["landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_self"])
   })
 
   it.skipIf(!hasSystemd)("stops the node before its provers, and gives them devices only with the drop-in", (test) => {

@@ -34,7 +34,7 @@ it.effect("--import-from refuses a folder without a database of batches, and the
     database.exec("CREATE VIEW batch AS SELECT 0 AS number, '' AS json")
     database.close()
     assert.include(yield* refusal(), "no table of batches")
-    assert.include(yield* refusal(`${folder}/.`), "names the same folder")
+    assert.include(yield* refusal(`${folder}/.`), "own data folder")
     writeFileSync(join(folder, "batches.db"), "text")
     assert.include(yield* refusal(), "not a database")
   }))

@@ -4,7 +4,7 @@
  * Landlock can only allow a whole tree. So a folder with a secret is replaced by its other entries. Example: with the
  * key /etc/prover/l1.key, the program may read /etc/hosts and /etc/ssl, but not /etc as a whole.
  */
-import { readdirSync, realpathSync } from "node:fs"
+import { globSync, readdirSync, realpathSync } from "node:fs"
 import { basename, dirname, join, sep } from "node:path"
 import { homeFolder, packageRoot } from "../Folders.ts"
 import { isUsualVariable, pathsIn, type Variables } from "./Environment.ts"
@@ -82,7 +82,8 @@ const leaveOut = (closed: Paths) => (tree: string): Paths => {
 /** What a folder of programs needs beside itself: its libraries, or the versions of a tool such as pyenv. */
 const withInstallation = (programs: string): Paths => {
   const prefix = dirname(programs)
-  if (basename(programs) === "shims") return [prefix]
+  // A version is often a link to an installation elsewhere.
+  if (basename(programs) === "shims") return [prefix, ...globSync(join(prefix, "versions", "*"))]
   const parts = basename(programs) === "bin" ? ["lib", "lib64", "libexec", "pyvenv.cfg"] : []
   return [programs, ...parts.map((part) => join(prefix, part))]
 }
