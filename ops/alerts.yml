@@ -776,7 +776,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing."
-          description: "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`. If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md. Runbook: docs/rollup/recovery.md#a-lost-signing-record"
+          description: "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. Check that the validator has the right data folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`. If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md. Runbook: docs/rollup/recovery.md#a-lost-signing-record"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClientUnsafe
         expr: "lignum_condition{code=\"ClientUnsafe\"} == 1"
@@ -800,7 +800,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
-          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of `--data`. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
+          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of the data folder. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\",severity=\"blocking\"} == 1"
@@ -808,7 +808,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
-          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of `--data`. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
+          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of the data folder. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
         expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"

@@ -203,7 +203,7 @@ export const validatingConditions = {
         spanText(age)
       } old, as the provider tells it, and the next batch needs a later one`,
     cure: () =>
-      "If another provider has a later finalized block, make it this validator's L1 provider. Otherwise wait: batches resume when L1 finalizes."
+      "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes."
   }),
   SourceRestarted: kind({
     severity: "blocking",

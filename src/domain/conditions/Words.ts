@@ -22,8 +22,7 @@ export interface Words extends Unit {
 const programs = {
   node: { self: "node", l1Setting: "`l1.url`" },
   post: { self: "poster", l1Setting: "`l1.url` of rollup.json" },
-  // It has them from `--l1`, or from rollup.json under `lignum up`.
-  validator: { self: "validator", l1Setting: "the validator's list of L1 providers" },
+  validator: { self: "validator", l1Setting: "`--l1`" },
   watch: { self: "watcher", l1Setting: "`--l1`" }
 } as const
 

@@ -71,7 +71,8 @@ const writeJudgedKeys = (at) => {
     at("judged/manifest.json"),
     JSON.stringify({ ...JSON.parse(readFileSync(at("judged/manifest.json"), "utf8")), command })
   )
-  return `env LIGNUM_PROVING_ALLOW_READ=${[sources, ...files].join()}`
+  // A confined program may read the paths in Rust's variables.
+  return `env RUST_JUDGE_FILES=${[sources, ...files].join(":")}`
 }
 
 it.live.skipIf(!hasGo)(

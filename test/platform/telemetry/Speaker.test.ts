@@ -62,7 +62,7 @@ it.effect.each([
   Effect.gen(function*() {
     const settings = []
     for (const speaker of [{}, { program: "post" }, { program: "validator" }, { program: "watch" }]) {
-      settings.push((yield* alarmOf(condition, speaker)).cure.match(/`.*?`|list of L1 providers/g).join())
+      settings.push((yield* alarmOf(condition, speaker)).cure.match(/`.*?`/g).join())
     }
-    assert.deepStrictEqual(settings, ["`l1.url`", "`l1.url`", "list of L1 providers", "`--l1`"])
+    assert.deepStrictEqual(settings, ["`l1.url`", "`l1.url`", "`--l1`", "`--l1`"])
   }))
