@@ -67,7 +67,8 @@ pub fn convert(file: &mut dyn Read) -> Result<Vec<u8>> {
 fn unhex(text: &str) -> Result<Vec<u8>> {
     let decode = |digits: &str| {
         let mut bytes = vec![0; digits.len() / 2];
-        faster_hex::hex_decode(digits.as_bytes(), &mut bytes).ok().map(|()| bytes)
+        faster_hex::hex_decode(digits.as_bytes(), &mut bytes).ok()?;
+        Some(bytes)
     };
     text.strip_prefix("0x").and_then(decode).context("expected 0x and pairs of hexadecimal digits")
 }
