@@ -23,6 +23,7 @@ import { defaultParameters } from "../src/domain/contracts/ProtocolParameters.ts
 import { checkpointRegistryAbi, proverRegistryAbi } from "../src/chains/l1/contracts/abi.ts"
 import * as Anvil from "../src/devnet/anvil/Anvil.ts"
 import { buildContracts } from "../src/chains/l1/contracts/ContractBuild.ts"
+import type { Deployment } from "../src/chains/l1/contracts/Deployment.ts"
 import { deploy } from "../src/rollup/creation/Deploy.ts"
 import { L1, type Update } from "../src/chains/l1/L1.ts"
 import { readVerifierCode, type VerifierCode } from "../src/rollup/creation/VerifierCode.ts"
@@ -33,6 +34,26 @@ import { devnetKeysDirectory } from "../src/proofs/keys/CircuitManifest.ts"
 import type { ProofSystem } from "../src/proofs/ProofSystem.ts"
 
 const refOf = (header: Header) => new BlockRef({ number: header.number, hash: header.hash })
+
+/** L1 as the first operator's node sees it. */
+export const connectL1 = Effect.fnUntraced(function*(url: string, deployment: Deployment) {
+  const l1 = yield* Layer.build(Layer.provide(
+    ViemL1.layer,
+    Layer.succeed(ViemL1.ViemL1Options, {
+      url,
+      chainId: deployment.chainId,
+      signer: operatorAccount(0).account,
+      deployedAt: deployment.block,
+      registry: deployment.registry,
+      stateUpdate: deployment.stateUpdate,
+      vault: deployment.vault,
+      provers: deployment.provers,
+      feeSignal: deployment.feeSignal,
+      proofSystems: deployment.proofSystems
+    })
+  ))
+  return Context.get(l1, L1)
+})
 
 /** A fresh chain with the contracts on it, and L1 as a node sees it. */
 export const freshWorld = Effect.fnUntraced(function*(
@@ -56,22 +77,7 @@ export const freshWorld = Effect.fnUntraced(function*(
     verifiers: [verifier ?? (yield* readVerifierCode(devnetKeysDirectory))],
     parameters
   })
-  const l1 = yield* Layer.build(Layer.provide(
-    ViemL1.layer,
-    Layer.succeed(ViemL1.ViemL1Options, {
-      url,
-      chainId,
-      signer: operatorAccount(0).account,
-      deployedAt: deployment.block,
-      registry: deployment.registry,
-      stateUpdate: deployment.stateUpdate,
-      vault: deployment.vault,
-      provers: deployment.provers,
-      feeSignal: deployment.feeSignal,
-      proofSystems: deployment.proofSystems
-    })
-  ))
-  return { url, deployment, config, l1: Context.get(l1, L1) }
+  return { url, deployment, config, l1: yield* connectL1(url, deployment) }
 })
 
 export type World = Effect.Success<ReturnType<typeof freshWorld>>

@@ -15,3 +15,9 @@ const publicTestnets: ReadonlyArray<number> = [11_155_111, 560_048]
 export const isPublicTestnet = (chainId: number): boolean => publicTestnets.includes(chainId)
 
 export const hasRealMoney = (chainId: number): boolean => !isDevelopmentChain(chainId) && !isPublicTestnet(chainId)
+
+const l1Names: Readonly<Record<number, string>> = { 1: "Ethereum", 11_155_111: "Sepolia", 560_048: "Hoodi" }
+
+/** Names an L1 for people, as in "settled on Sepolia". */
+export const l1NameOf = (chainId: number): string =>
+  l1Names[chainId] ?? `${isDevelopmentChain(chainId) ? "development chain" : "chain"} ${chainId}`

@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { fromNoun, lignum } from "../../src/cli/lignum.ts"
 import { runsUntilStopped } from "../../src/cli/support/stopping.ts"
 
-const daemons = ["devnet", "join", "node", "post", "status", "up", "validator run", "watch"]
+const daemons = ["devnet", "join", "node", "post", "rpc", "status", "up", "validator run", "watch"]
 
 const withResult =
   `authorise, balance, check deployment, check ledger, check prover, check source, claim, config fields,

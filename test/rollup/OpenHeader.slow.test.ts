@@ -16,7 +16,8 @@ import { digestWork, encodeMerges, unmerged } from "../../src/proofs/WorkTree.ts
 import { readVerifierCode } from "../../src/rollup/creation/VerifierCode.ts"
 import { HeaderUnavailable, newestOpenHeader } from "../../src/rollup/index.ts"
 import { routesOf } from "../../src/rollup/ledger/LedgerServer.ts"
-import { answerOpenHeader, watchRoutes } from "../../src/rollup/watch/WatchRoutes.ts"
+import { makeVisitorRoutes } from "../../src/rollup/locate/VisitorRoutes.ts"
+import { watchRoutes } from "../../src/rollup/watch/WatchRoutes.ts"
 import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
 import { standInKeys } from "../e2e/op-stack/tools.ts"
 
@@ -104,7 +105,7 @@ it.live("ST-9: it is the newest one with a checkpoint as of the block tag, whate
 
     const options = { program: "watch", url: provider.url, join: { chainId, registry, ledger: { url: honest } } }
     const watch = yield* listen(
-      watchRoutes(options, Effect.never, Effect.never, yield* answerOpenHeader(options, 600_000))
+      watchRoutes(options, Effect.never, Effect.never, yield* makeVisitorRoutes(options, Effect.never, 600_000))
     )
     const get = (query) =>
       Effect.promise(() =>

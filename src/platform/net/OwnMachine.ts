@@ -9,7 +9,7 @@ import { networkInterfaces } from "node:os"
 import { limitBody } from "./AnswerLimit.ts"
 import { gzipFetch, proxyEnv } from "./GzipFetch.ts"
 
-const isOwn = (hostname: string): boolean => {
+export const isOwnHost = (hostname: string): boolean => {
   const addresses = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
   return ["localhost", "0.0.0.0", "::", ...addresses].includes(hostname.replace(/^\[|\]$/g, ""))
 }
@@ -25,7 +25,7 @@ const isEventStream = (init: RequestInit | undefined, { status }: Response): boo
  * Like `fetch`, but the answer's size is limited, and a request over plain HTTP to this machine never goes to a proxy.
  */
 export const fetchNearby = async (url: URL, init?: RequestInit): Promise<Response> => {
-  const isDirect = proxyEnv !== undefined && isOwn(url.hostname)
+  const isDirect = proxyEnv !== undefined && isOwnHost(url.hostname)
   const response = await gzipFetch(url, init, isDirect)
   return isEventStream(init, response) ? response : limitBody(response, answerLimit)
 }

@@ -32,10 +32,20 @@ const EvmBlock = Schema.NullOr(Schema.Struct({
 
 const Hashes = Schema.NullOr(Schema.Struct({ hash: Hash, parentHash: Hash }))
 
+const Numbered = Schema.NullOr(Schema.Struct({ number: Schema.NullOr(Quantity) }))
+
+/** The receipt of a preconfirmed transaction names no block. */
+const Receipt = Schema.NullOr(Schema.Struct({
+  blockNumber: Schema.optionalKey(Schema.NullOr(Quantity)),
+  blockHash: Schema.optionalKey(Schema.NullOr(Hash))
+}))
+
 /** What Besu, geth and older clients say in the place of null. */
 const unknownTag = /unknown block|block not found|tag not supported|invalid (argument|param)/i
 
-const finalOf = (call: Call, { finality = "finalized" }: SourceRules): Effect.Effect<NamedFinal, SourceFault> =>
+type Finality = Pick<SourceRules, "finality">
+
+const finalOf = (call: Call, { finality = "finalized" }: Finality): Effect.Effect<NamedFinal, SourceFault> =>
   Effect.gen(function*() {
     const [tag, depth] = typeof finality === "number" ? ["latest", finality] : [finality, 0]
     const block = yield* call(EvmBlock, "eth_getBlockByNumber", [tag, false]).pipe(
@@ -50,7 +60,7 @@ const finalOf = (call: Call, { finality = "finalized" }: SourceRules): Effect.Ef
   })
 
 /** @param folder for temporary files */
-export const evmSource = (call: Call, rules: SourceRules, folder: string = temporaryDisk()): Source => ({
+export const evmSource = (call: Call, rules: Finality, folder: string = temporaryDisk()): Source => ({
   final: finalOf(call, rules),
   finalHeight: Effect.map(finalOf(call, rules), ({ height }) => height),
 
@@ -76,6 +86,17 @@ export const evmSource = (call: Call, rules: SourceRules, folder: string = tempo
     const block = yield* call(Hashes, "eth_getBlockByNumber", [toHex(height), false])
     if (block === null) return yield* pruned(`the node lacks block ${height}`)
     return { height, hash: wordOf(block.hash), parentHash: wordOf(block.parentHash) }
+  }),
+
+  findBlock: Effect.fnUntraced(function*(hash) {
+    const block = yield* call(Numbered, "eth_getBlockByHash", [hash, false], { once: true })
+    return block?.number ? Number(block.number) : undefined
+  }),
+
+  findTransaction: Effect.fnUntraced(function*(hash) {
+    const receipt = yield* call(Receipt, "eth_getTransactionReceipt", [hash], { once: true })
+    if (!receipt?.blockNumber || !receipt.blockHash) return undefined
+    return { height: Number(receipt.blockNumber), hash: wordOf(receipt.blockHash) }
   }),
 
   usage: usageCounter(call),

@@ -47,3 +47,12 @@ export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: 
   const source = yield* openNode(rules, node, folder)
   return rules.witnesses === false ? Struct.omit(source, ["part", "witness"]) : source
 })
+
+/**
+ * Opens the node of someone who only compares the hashes of blocks. Validators may need a program to read an EVM
+ * chain, as for its inbox, but such a reader can name the node's own URL.
+ */
+export const openNodeForHashes = (rules: SourceRules, node: string): ReturnType<typeof openSource> => {
+  const isEvmNode = rules.kind !== "cometbft" && /^https?:/i.test(node)
+  return openSource(isEvmNode ? { kind: "evm", signalDelay: rules.signalDelay } : rules, node)
+}

@@ -20,7 +20,7 @@ export interface Whereabouts {
 }
 
 /** A validator's batches from a number on. */
-type Ask<E, R> = (from: number) => Effect.Effect<ReadonlyArray<Batch>, E, R>
+export type Ask<E, R> = (from: number) => Effect.Effect<ReadonlyArray<Batch>, E, R>
 
 /**
  * The first number whose batch passes a test, or does not exist yet. It searches outwards from a recent batch, so it
@@ -51,13 +51,22 @@ const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): { time: num
 
 const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step
 
+/** The newest batch that L1 can open, and the height of its last block. */
+export interface SettledPart {
+  readonly batch: number
+  readonly height: number
+}
+
+/** @param settled alone decides whether the block is settled. Undefined if L1 can open no batch */
 export const locateBlock = Effect.fnUntraced(function*<E, R>(
   block: number,
   join: JoinFile,
   { l1, progress, settling }: Summary,
-  ask: Ask<E, R>
+  ask: Ask<E, R>,
+  settled: SettledPart | undefined
 ): Effect.fn.Return<Whereabouts, E, R> {
-  const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, settledBlock: tip, usualDelay } = settling
+  const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, settledBlock, usualDelay } = settling
+  const tip = Math.max(settledBlock, settled?.batch ?? 0)
   const newest = Math.max((yield* firstWhere(ask, head, () => false)) - 1, 0)
   const recent = (yield* ask(Math.max(newest - 63, 0))).filter(({ header }) => header.number <= newest)
   const batchedHeight = recent.at(-1)?.height ?? join.source!.start.height
@@ -66,7 +75,7 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
     ? newest + Math.max(Math.ceil((block - batchedHeight) / pace.blocks), 1)
     : yield* firstWhere(ask, newest, ({ height }) => height >= block)
   const place = { block, batch: number === 0 || number > newest ? null : number, batchedHeight }
-  if (number <= tip) {
+  if (block <= (settled?.height ?? -1)) {
     const stage = number === 0 && block <= join.source!.start.height ? "start" : "settled"
     return { ...place, stage, checkpointIn: null, settledIn: null }
   }
@@ -77,7 +86,7 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
     if (checkpoint > newest) return Math.round((checkpoint - newest) * pace.time - (progress.quietFor ?? 0))
     return Math.round(Math.min(lastCheckpointAt - l1.time + (checkpoint - head) * pace.time, 0))
   }
-  const end = tip + roundUp(number - tip, join.settling.blocksPerUpdate)
+  const end = tip + roundUp(Math.max(number - tip, 1), join.settling.blocksPerUpdate)
   const onTime = usualDelay === null ? null : checkpointIn(end) + usualDelay
   // While the backlog grows, the provers' pace decides, and not the chain's.
   const perMillisecond = growth && 1 / pace.time - growth.blocks / (l1.time - growth.since)

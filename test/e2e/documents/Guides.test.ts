@@ -47,6 +47,16 @@ const listed = {
     "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"],
     "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean} ${testTools.join(" ")}`, "npx vitest run"]
   },
+  "docs/start/applications.md": {
+    "run by test/e2e/ether-bridge/proveAtFinalized.ts, with that rollup's URLs": [
+      "lignum rpc --join LINK --l1 https://l1.example --source http://127.0.0.1:9545",
+      "lignum locate HASH --join LINK --l1 https://l1.example --source http://127.0.0.1:9545"
+    ],
+    "asked by test/rollup/locate/LinkPage.slow.test.ts, in a browser": [
+      "curl 'http://team.example:4600/locate?block=HASH'"
+    ],
+    "not run, because lignum does not install cast": ["cast block finalized --rpc-url http://127.0.0.1:4545"]
+  },
   "docs/start/install.md": {
     "run by test/e2e/install/npm.heavy.test.ts": [
       "npm init --yes",

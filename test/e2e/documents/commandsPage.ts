@@ -23,7 +23,8 @@ const guides = [
     "[Bring a proof system](../rollup/proof-systems.md), [Bring your prover](../prover/your-prover.md)"
   ],
   [["keys"], "[Bring a proof system](../rollup/proof-systems.md), [Hold a key ceremony](../rollup/ceremony.md)"],
-  [["watch", "locate"], "[Operate a rollup](../rollup/watch.md)"],
+  [["watch"], "[Operate a rollup](../rollup/watch.md)"],
+  [["locate", "rpc"], "[Is my transaction settled?](../start/applications.md)"],
   [["terms"], "[Change the price and the size of batches](../rollup/terms.md)"],
   [["propose", "review", "validator approve", "decide"], "[Runbooks: governance and upgrades](../rollup/decisions.md)"]
 ]

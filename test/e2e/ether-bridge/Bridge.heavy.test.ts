@@ -28,6 +28,7 @@ import { hasRust } from "../../support/rust.ts"
 import { until } from "../../support/until.ts"
 import { buildGeth, buildGo, buildSlowJudge } from "../evm/builds.ts"
 import { copyExample } from "../examples/copyExample.ts"
+import { isFinalByManual, proveAtFinalized } from "./proveAtFinalized.ts"
 
 const files = readdirSync(join(packageRoot, "examples/ether-bridge")).filter((name) => !["bin", "data"].includes(name))
 const copied = copyExample({ folder: "ether-bridge", files, ports: [8545], changes: {} })
@@ -174,19 +175,16 @@ it.live.skipIf(!hasGo || !hasRust)(
             value: parseEther(ether)
           })
         )
-      const { blockNumber, transactionHash } = yield* leave("1.5")
-      const finish = withdraw.replace("HASH", transactionHash)
+      const withdrawal = yield* leave("1.5")
+      const finish = withdraw.replace("HASH", withdrawal.transactionHash)
+      const clients = { l1, l2, registry: file.registry, server: file.ledger }
+      const isFinal = () => wait(isFinalByManual({ at }, clients, withdrawal.transactionHash))
+      assert.isFalse(yield* isFinal())
       kill("sequencer-geth", "follower-geth")
-      const locate = Effect.map(
-        run(`lignum locate ${blockNumber} --join data/join.json --l1 ${file.l1} --json || echo {}`),
-        ({ stdout }) => JSON.parse(stdout)
-      )
-      const { batch } = yield* until("the withdrawal is final", locate, {
-        holds: ({ isFinal }) => isFinal,
-        within: "10 minutes"
-      })
+      const batch = yield* Effect.scoped(proveAtFinalized({ run, start: keep }, file, l1, withdrawal))
       const open = async () => (await (await fetch(`${file.ledger}/open-header`)).json()).header.number >= batch
       yield* until("the validator serves that batch as open", open)
+      assert.isTrue(yield* isFinal())
 
       // L1 drops the payment, and the command is killed as well.
       const dropPayment = yield* Effect.scoped(Effect.tap(dropAfter(keep(finish), 83), says("L1 has paid. Waiting")))

@@ -75,7 +75,9 @@ describe("a block's place", () => {
   }))
   const locate = (block, settles = (n) => 4 * n + 5, oldest = 0) => {
     const ask = (from) => Effect.succeed(batches.slice(Math.max(from, oldest)).slice(0, 64))
-    return Effect.runSync(locateBlock(block, join, summaryAt(402, settles), ask))
+    const summary = summaryAt(402, settles)
+    const batch = summary.settling.settledBlock
+    return Effect.runSync(locateBlock(block, join, summary, ask, { batch, height: batches[batch].height }))
   }
 
   it.for([

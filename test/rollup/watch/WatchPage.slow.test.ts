@@ -1,6 +1,7 @@
 // @module-tag realtime
 // @module-tag browser
 import { Effect, Exit, Scope } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest"
 import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
 import { withWait } from "../../../src/rollup/watch/WaitHistory.ts"
@@ -16,7 +17,9 @@ afterAll(() => browser?.close())
 const open = async (status, options = {}) => {
   const scope = Scope.makeUnsafe()
   const stop = () => Effect.runPromise(Scope.close(scope, Exit.void))
-  const routes = watchRoutes({ program: "watch" }, Effect.sync(status), Effect.never)
+  const about = { l2: null, bond: "1", leaveDelay: hour, fingerprint: "ab", isFingerprintValid: null, locates: null }
+  const visitorRoutes = HttpRouter.add("GET", "/about", HttpServerResponse.jsonUnsafe(about))
+  const routes = watchRoutes({ program: "watch" }, Effect.sync(status), Effect.never, visitorRoutes)
   const url = await Effect.runPromise(
     Scope.provide(listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 16 }), scope)
   )
@@ -66,7 +69,9 @@ it("says what is unknown, when L1 is gone, and when its program is", async () =>
   status = statusOf({}, true)
   await says("L1 cannot be read")
   expect(await page.locator(".summary").innerText()).toContain("unknown")
-  expect(await page.locator(".panel:not(:has(.old))").count()).toBe(0)
+  expect(await page.locator(".panel:not(:has(.old))").allInnerTexts()).toEqual([
+    expect.stringContaining("What a prover earns is unknown")
+  ])
   await stop()
   await says("has not answered")
   expect(await page.title()).toMatch(/^\(!\)/)

@@ -1,0 +1,86 @@
+/**
+ * `lignum rpc`: passes JSON-RPC on to an EVM node, so that a client which waits for `finalized` waits for L1.
+ */
+import { Effect, Schema } from "effect"
+import { Command, Flag } from "effect/cli"
+import { readJoinFile } from "../chains/JoinFile.ts"
+import { L1Client, lastingClient } from "../chains/l1/L1Client.ts"
+import { serversOf } from "../chains/ledger/Heights.ts"
+import { joinPathOf } from "../chains/link/Copy.ts"
+import { followLink } from "../chains/link/Follower.ts"
+import { RunningJoin } from "../chains/RunningJoin.ts"
+import { mockWarning } from "../domain/MockProofs.ts"
+import { tellServiceManager } from "../platform/process/ServiceManager.ts"
+import { readOpenHeader } from "../rollup/rpc/OpenHeaderFollower.ts"
+import { healthOf } from "../rollup/rpc/RpcMonitor.ts"
+import { type RpcOptions, startRpc } from "../rollup/rpc/StartRpc.ts"
+import { warnOfVariables } from "./support/ignoredVariables.ts"
+import { withServerLog } from "./support/log.ts"
+import { hostNamesFlag, serverFlags } from "./support/serverFlags.ts"
+import * as Shared from "./support/sharedFlags.ts"
+import { required, requiredL1Flag, sourceFlag, sourceVariable } from "./support/urlFlags.ts"
+
+class CannotServe extends Schema.TaggedError<CannotServe>()("CannotServe", { message: Schema.String }) {}
+
+const flags = {
+  join: Shared.join,
+  l1: requiredL1Flag,
+  source: required(
+    Flag.withDescription(sourceFlag, "HTTP URL of your own L2 node (or set LIGNUM_SOURCE_URL)"),
+    sourceVariable,
+    "--source, or set LIGNUM_SOURCE_URL"
+  ),
+  ...serverFlags(4545),
+  hostNames: hostNamesFlag
+}
+type Flags = Command.Command.Config.Infer<typeof flags>
+
+const notEvm =
+  "this rollup's L2 is no EVM chain, so it has no JSON-RPC to pass on. docs/start/applications.md has the other ways to ask."
+const notHttp = "--source must be the node's http:// or https:// URL, because `lignum rpc` passes requests on to it."
+const passwordNote = "uses the password in --source only for its own checks. Each client must send the node's password"
+
+const serve = Effect.fnUntraced(function*({ host, hostNames, l1, port, ...given }: Flags) {
+  yield* warnOfVariables("rpc", ["LIGNUM_L1_URL", "LIGNUM_SOURCE_URL"])
+  const path = yield* joinPathOf(given.join, l1)
+  const join = yield* readJoinFile(path)
+  if (join.source === undefined || join.source.kind === "cometbft") return yield* new CannotServe({ message: notEvm })
+  const nodeUrl = URL.parse(given.source)
+  if (nodeUrl === null || !/^https?:$/.test(nodeUrl.protocol)) return yield* new CannotServe({ message: notHttp })
+  if (join.mockProofs) yield* Effect.logWarning(mockWarning)
+  if (nodeUrl.username + nodeUrl.password !== "") yield* Effect.logInfo(passwordNote)
+
+  const running = yield* RunningJoin.follow(path, join, {
+    unused: ["bootstrap", "payer", "settleWithin", "l1.confirmations", "ledger.maxWitnessFile"]
+  })
+  yield* followLink(path, join, l1)
+  const withL1 = Effect.provideService(L1Client, yield* lastingClient(l1, join))
+  const read: RpcOptions["readOpenHeader"] = (blockTag, previous) => {
+    const { chainId, registry } = join
+    // No server is trusted, so former and future validators may supply a header too.
+    const ledger = [...new Set([running.join, running.stated].flatMap(serversOf))]
+    return withL1(readOpenHeader({ url: l1, chainId, registry, ledger, blockTag }, previous))
+  }
+
+  const listen = { host, port }
+  const { state, url } = yield* startRpc({
+    nodeUrl,
+    readOpenHeader: read,
+    listen,
+    hostNames: [host, ...hostNames]
+  })
+  yield* Effect.logInfo(`serves the L2's JSON-RPC at ${url}. Give your clients this URL instead of the node's`)
+  const { starting: problem } = healthOf(yield* state)
+  yield* problem === undefined
+    ? Effect.logInfo("`finalized` and `safe` now name blocks that L1 has settled")
+    : Effect.logWarning(`${problem}. Calls without a tag work meanwhile`)
+  yield* tellServiceManager
+  return yield* Effect.never
+}, Effect.scoped)
+
+export const rpc = Command.make("rpc", flags, (given) => withServerLog(given.json)(serve(given))).pipe(
+  Command.withExamples([{
+    command: "lignum rpc --join LINK --l1 https://l1.example --source http://127.0.0.1:9545",
+    description: "Then point an exchange or an indexer at http://127.0.0.1:4545"
+  }])
+)

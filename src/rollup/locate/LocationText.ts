@@ -1,0 +1,75 @@
+/**
+ * Puts a block's location into sentences, the same for the terminal and the page. Pure.
+ */
+import { spanText } from "../../domain/SpanText.ts"
+import type { Whereabouts } from "../watch/Locate.ts"
+
+interface Facts extends Whereabouts {
+  readonly isFinal: boolean | null
+  readonly settledHeight: number | null
+  readonly alarms: ReadonlyArray<string>
+  readonly wait: number | null
+  readonly plannedWait: number
+}
+
+interface Circumstances {
+  /** Whether a node of the L2 has confirmed the hashes. */
+  readonly hasNode: boolean
+  /** Whether a validator reports a fork. */
+  readonly hasFork: boolean
+  /** The message of the alarm `SettlementOverdue`, if that is on. */
+  readonly overdue: string | undefined
+}
+
+const placeText = ({ batch, batchedHeight, block, settledHeight, stage }: Facts, hasNode: boolean): string => {
+  const inBatch = batch === null ? "" : `, in batch ${batch}`
+  if (stage === "settled" && !hasNode) return `L1 has settled a block with the number ${block}${inBatch}.`
+  const checkpointed = settledHeight === null || batch === null
+    ? "is not settled, because L1 can open no batch until the next update"
+    : `is in batch ${batch}, which has a checkpoint on L1, and waits for the provers`
+  const places = {
+    start: "is not after the rollup's start, whose state L1 took without a proof",
+    settled: `is settled on L1${inBatch}`,
+    checkpointed,
+    batched: `is in batch ${batch}, which waits for a checkpoint`,
+    unbatched: `is in no batch yet. Batches take only final blocks, and reach block ${batchedHeight}`
+  }
+  return `Block ${block} ${places[stage]}.`
+}
+
+const outlookText = ({ checkpointIn, plannedWait, settledIn, wait }: Facts): string => {
+  if (settledIn !== null && settledIn >= 0) return `It should settle in about ${spanText(settledIn)}.`
+  if (settledIn !== null) return `At the pace of the last updates, it would have settled ${spanText(-settledIn)} ago.`
+  if (wait !== null && wait > plannedWait) {
+    return `Nothing tells when it settles: the oldest unsettled block has waited for ${spanText(wait)}, and ${
+      spanText(plannedWait)
+    } are planned.`
+  }
+  const checkpoint = checkpointIn !== null && checkpointIn > 0
+    ? `Its checkpoint is due in about ${spanText(checkpointIn)}. `
+    : ""
+  return `${checkpoint}L1 shows too few recent updates to tell when it settles.`
+}
+
+const finalityText = ({ isFinal }: Facts, { hasFork, hasNode }: Circumstances): string => {
+  if (isFinal === true) return "It is final: L1 has finalized the update that settled it."
+  if (isFinal === false) return "It is not final yet: L1 must first finalize the update that settled it."
+  if (!hasNode)
+    return "Whether that is your block, and whether it is final, is unknown. Add --source with your node's URL."
+  return hasFork
+    ? "It does not count as final, until the fork is resolved."
+    : "Whether it is final is unknown, because L1's finalized block cannot be read. Ask again later."
+}
+
+export const explainLocation = (facts: Facts, circumstances: Circumstances): ReadonlyArray<string> => {
+  const { hasFork, hasNode, overdue } = circumstances
+  const isSettled = facts.stage === "start" || facts.stage === "settled"
+  const delays = facts.alarms.filter((code) => code !== "SourceForked")
+  return [
+    placeText(facts, hasNode),
+    ...hasFork ? ["A validator reports that the L2 has forked."] : [],
+    isSettled ? finalityText(facts, circumstances) : outlookText(facts),
+    ...overdue === undefined ? [] : [`Settlement is overdue: ${overdue}.`],
+    ...delays.length === 0 ? [] : [`It may take much longer: the rollup has the alarm ${delays.join(" and ")}.`]
+  ]
+}

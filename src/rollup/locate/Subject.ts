@@ -1,0 +1,21 @@
+/**
+ * Reads what a person asks about: the hash of a transaction or of a block, or a block's number. Pure.
+ */
+export type Subject = { readonly hash: string } | { readonly height: number }
+
+export const subjectForms = "the hash of a transaction or a block, or a block's number such as 217"
+
+/** A hash may lack its `0x`, or end an explorer's URL. */
+const hashForm = /^(?:https?:\/\/\S*\/)?(?:0x)?([\da-f]{64})\/?$/i
+
+/** As a receipt or an explorer writes it. */
+const heightForm = /^#?(\d+|\d{1,3}(?:[,_]\d{3})+|0x[\da-f]+)$/i
+
+/** Returns undefined if the text has none of the forms. */
+export const parseSubject = (given: string): Subject | undefined => {
+  const text = given.trim()
+  const [, digits] = hashForm.exec(text) ?? []
+  if (digits !== undefined) return { hash: `0x${digits.toLowerCase()}` }
+  const height = Number(heightForm.exec(text)?.[1]?.replace(/[,_]/g, ""))
+  return Number.isSafeInteger(height) ? { height } : undefined
+}

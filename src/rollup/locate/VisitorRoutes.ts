@@ -1,0 +1,105 @@
+/**
+ * Serves what applications and strangers ask of a rollup's server: `/open-header`, `/locate` and `/about`.
+ *
+ * Anyone can ask, from any web site. So all visitors share one reading of L1 for each block tag, whether it succeeds or
+ * fails, and they take turns at the validator's L2 node.
+ */
+import { Cache, Effect, Fiber, Layer, Schema, type Scope, Semaphore } from "effect"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { serversOf } from "../../chains/ledger/Heights.ts"
+import { blockTags, type HeaderUnavailable, newestOpenHeader } from "../../chains/OpenHeader.ts"
+import { Header } from "../../domain/Block.ts"
+import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
+import { encoderOf, refuse } from "../../platform/net/JsonAnswers.ts"
+import { requestTurn } from "../../platform/net/UrgentFirst.ts"
+import type { Status } from "../watch/Status.ts"
+import type { WatchOptions } from "../watch/Watcher.ts"
+import { makeAbout } from "./DescribeRollup.ts"
+import { CannotLocate, locate } from "./Location.ts"
+import { parseSubject, subjectForms } from "./Subject.ts"
+
+type BlockTag = typeof blockTags[number]
+type OpenHeaders = (blockTag: BlockTag) => Effect.Effect<Header | undefined, HeaderUnavailable>
+type Answer = Effect.Effect<HttpServerResponse.HttpServerResponse, never, HttpServerRequest.ParsedSearchParams>
+
+/** The most visitors whose questions the validator works on at once. Signing and witnesses need the same node. */
+const maxLocating = 4
+
+const isBlockTag = Schema.is(Schema.Literals(blockTags))
+const encodeHeader = encoderOf(Header)
+
+const answerJson = (json: unknown): HttpServerResponse.HttpServerResponse =>
+  HttpServerResponse.jsonUnsafe(json, { headers: { "cache-control": "no-store" } })
+
+const shareOpenHeaders = Effect.fnUntraced(function*(
+  { join, running, url }: WatchOptions,
+  timeToLive: number
+): Effect.fn.Return<OpenHeaders, never, Scope.Scope> {
+  const { chainId, registry } = join
+  const lookup = (blockTag: BlockTag): ReturnType<OpenHeaders> =>
+    newestOpenHeader({ url, chainId, registry, ledger: serversOf(running?.join ?? join), blockTag })
+  const readings = yield* Cache.make({ lookup, capacity: blockTags.length, timeToLive })
+  const scope = yield* Effect.scope
+  // A client that hangs up must not end the shared reading, or each of its requests would start another.
+  return (blockTag) => Effect.flatMap(Effect.forkIn(Cache.get(readings, blockTag), scope), Fiber.join)
+})
+
+const answerOpenHeader = ({ url }: WatchOptions, openHeader: OpenHeaders): Answer =>
+  Effect.gen(function*() {
+    const { blockTag = "finalized" } = yield* HttpServerRequest.ParsedSearchParams
+    if (!isBlockTag(blockTag)) return refuse(400, "the parameter `blockTag` must be latest, safe or finalized")
+    const header = yield* openHeader(blockTag)
+    return answerJson({ blockTag, hash: header?.hash ?? null, header: header ? encodeHeader(header) : null })
+  }).pipe(Effect.catch(({ message }) => Effect.succeed(refuse(503, withoutSecrets(message, urlsOf(url))))))
+
+const answerLocate = (options: WatchOptions, openHeader: OpenHeaders, status: Effect.Effect<Status>): Answer => {
+  const { join, own, url } = options
+  if (own === undefined) {
+    return Effect.succeed(refuse(404, "only a validator can locate a block. Ask one of those in /join.json"))
+  }
+  const turns = Semaphore.makeUnsafe(maxLocating)
+  const fetchBatches = (from: number) =>
+    Effect.mapError(own.batchesFrom(from), () => new CannotLocate({ message: "the validator cannot read its batches" }))
+  const busy = new CannotLocate({ message: "the validator or its L2 node is too busy. Ask again in a minute" })
+  return Effect.gen(function*() {
+    const { block } = yield* HttpServerRequest.ParsedSearchParams
+    const subject = typeof block === "string" ? parseSubject(block) : undefined
+    if (subject === undefined) return refuse(400, `the parameter \`block\` must be ${subjectForms}`)
+    if ("hash" in subject && own.source.findBlock === undefined) {
+      return refuse(400, "this L2 is no EVM chain, so the parameter `block` must be a block's number")
+    }
+    yield* requestTurn
+    const { alarms, isStale, rollup: summary } = yield* status
+    if (summary === null || isStale) return refuse(503, "the validator cannot read L1 at the moment. Ask again later")
+    const sources = { join, summary, alarms, fetchBatches, openHeader, source: own.source }
+    return answerJson(yield* turns.withPermit(locate(subject, sources)))
+  }).pipe(
+    Effect.timeoutOrElse({ duration: "20 seconds", orElse: () => Effect.fail(busy) }),
+    Effect.catch(({ isNotFound, message }) => {
+      return Effect.succeed(refuse(isNotFound ? 404 : 503, withoutSecrets(message, urlsOf(url))))
+    })
+  )
+}
+
+export const visitorPaths: ReadonlyArray<string> = ["/open-header", "/locate", "/about"]
+
+const allowEveryOrigin = Effect.map(HttpServerResponse.setHeader("access-control-allow-origin", "*"))
+
+/** @param timeToLive how many milliseconds a reading of L1 is used for */
+export const makeVisitorRoutes = Effect.fnUntraced(function*(
+  options: WatchOptions,
+  status: Effect.Effect<Status>,
+  timeToLive: number
+): Effect.fn.Return<Layer.Layer<never, never, HttpRouter.HttpRouter>, never, Scope.Scope> {
+  const openHeader = yield* shareOpenHeaders(options, timeToLive)
+  const about = yield* makeAbout(options)
+  const answerAbout = Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ fingerprint }) => {
+    return Effect.map(about(fingerprint?.toString()), answerJson)
+  })
+  return Layer.mergeAll(
+    HttpRouter.add("GET", "/open-header", allowEveryOrigin(answerOpenHeader(options, openHeader))),
+    HttpRouter.add("GET", "/locate", allowEveryOrigin(answerLocate(options, openHeader, status))),
+    HttpRouter.add("GET", "/about", allowEveryOrigin(answerAbout))
+  )
+})

@@ -1,0 +1,114 @@
+/**
+ * Receives one answer of the L2 node, and holds it until the proxy has decided where it goes.
+ *
+ * This is a handler of undici and no stream, because a stream for each call would cost a third of the throughput.
+ */
+import type { OutgoingHttpHeaders, ServerResponse } from "node:http"
+import type { Dispatcher } from "undici"
+import { tooLarge } from "../../platform/net/AnswerLimit.ts"
+
+/** `location` stays behind, because a client that followed a redirect would get the node's own tags. */
+const passedHeaders = /^(content-(type|length|encoding)|vary|www-authenticate|retry-after|access-control-.*)$/
+
+/** The node waits while so many bytes have no receiver. */
+const maxHeldBytes = 2 ** 16
+
+interface Receiver {
+  /** Returns false if the node must wait. */
+  readonly write: (chunk: Buffer) => boolean
+  readonly end: () => void
+  readonly fail: (error: Error) => void
+}
+
+export class NodeAnswer implements Dispatcher.DispatchHandler {
+  status = 0
+  /** The headers that the client may see. */
+  readonly headers: OutgoingHttpHeaders = {}
+  readonly #start = Promise.withResolvers<NodeAnswer>()
+  #controller: Dispatcher.DispatchController | undefined
+  #receiver: Receiver | undefined
+  #held: Array<Buffer> = []
+  #heldBytes = 0
+  #end: "complete" | Error | undefined
+
+  /** Resolves once the status and the headers have arrived. */
+  get started(): Promise<NodeAnswer> {
+    return this.#start.promise
+  }
+
+  onRequestStart(controller: Dispatcher.DispatchController): void {
+    this.#controller = controller
+    if (this.#end instanceof Error) controller.abort(this.#end)
+  }
+
+  onResponseStart(_: unknown, status: number, headers: Record<string, string | Array<string> | undefined>): void {
+    if (status < 200) return
+    this.status = status
+    for (const name in headers) if (passedHeaders.test(name)) this.headers[name] = headers[name]
+    this.#start.resolve(this)
+  }
+
+  onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
+    if (this.#receiver === undefined) {
+      this.#held.push(chunk)
+      this.#heldBytes += chunk.length
+    }
+    const hasRoom = this.#receiver?.write(chunk) ?? this.#heldBytes <= maxHeldBytes
+    if (!hasRoom) controller.pause()
+  }
+
+  onResponseEnd(): void {
+    this.#end = "complete"
+    this.#receiver?.end()
+  }
+
+  onResponseError(_: unknown, error: Error): void {
+    this.#end = error
+    this.#start.reject(error)
+    this.#receiver?.fail(error)
+  }
+
+  /** Ends the request to the node, unless it has ended. */
+  cancel(): void {
+    if (this.#end !== undefined) return
+    this.#end = new Error("the answer is no longer needed")
+    this.#controller?.abort(this.#end)
+  }
+
+  /** Sends the answer at the client's pace. If the node breaks off, the client's connection breaks too. */
+  streamTo(response: ServerResponse): void {
+    response.writeHead(this.status, this.headers)
+    if (this.#end === "complete") return void response.end(Buffer.concat(this.#held))
+    response.on("drain", () => this.#controller?.resume())
+    this.#deliverTo({
+      write: (chunk) => response.write(chunk),
+      end: () => response.end(),
+      fail: () => response.destroy()
+    })
+  }
+
+  /** Resolves to the whole body. Rejects if it exceeds the limit, or breaks off. */
+  read(maxBytes: number): Promise<Buffer> {
+    return new Promise((resolve, reject) => {
+      const chunks: Array<Buffer> = []
+      let size = 0
+      const write = (chunk: Buffer): boolean => {
+        chunks.push(chunk)
+        size += chunk.length
+        if (size <= maxBytes) return true
+        reject(new Error(tooLarge(maxBytes)))
+        this.cancel()
+        return false
+      }
+      this.#deliverTo({ write, end: () => resolve(Buffer.concat(chunks)), fail: reject })
+    })
+  }
+
+  #deliverTo(receiver: Receiver): void {
+    this.#receiver = receiver
+    for (const chunk of this.#held.splice(0)) receiver.write(chunk)
+    if (this.#end === undefined) this.#controller?.resume()
+    else if (this.#end === "complete") receiver.end()
+    else receiver.fail(this.#end)
+  }
+}

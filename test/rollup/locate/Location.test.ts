@@ -1,0 +1,101 @@
+// @module-tag realtime
+/** The L2 node and the readings of L1 are STAND-INS. `Histories.slow.test.ts` has the real contracts. */
+import { assert, it } from "@effect/vitest"
+import { Effect, Struct } from "effect"
+import { HeaderUnavailable } from "../../../src/chains/OpenHeader.ts"
+import { locate } from "../../../src/rollup/locate/Location.ts"
+import { parseSubject } from "../../../src/rollup/locate/Subject.ts"
+import { batches, forkOf, startModelNode, trueChain } from "../rpc/modelNode.ts"
+import { config, summaryOf } from "../watch/readings.ts"
+
+const hash = `0x${"ab".repeat(32)}`
+
+it.each([
+  ...["217", " #217\r\n", "0xd9"].map((text) => [text, { height: 217 }]),
+  ["1,217", { height: 1_217 }],
+  ...[hash, hash.slice(2).toUpperCase(), `https://explorer.example/tx/${hash}`].map((text) => [text, { hash }]),
+  ...["", "soon", "-1", "1.5", "1,21", hash.slice(0, -1), `${hash}0`].map((text) => [text, undefined])
+])("reads %j", (text, subject) => assert.deepStrictEqual(parseSubject(text), subject))
+
+/** Batches of three blocks. L1 has finalized batch 2, settled batch 4, and a checkpoint of batch 8. Batch 10 is the newest. */
+const ask = (subject, { claimed = batches, open = { latest: 4, finalized: 2 }, ...changes }) =>
+  locate(subject, {
+    join: { rollup: config, settling: { blocksPerUpdate: 4 }, source: { start: { height: 0 } } },
+    summary: summaryOf(),
+    alarms: [],
+    fetchBatches: (from) => Effect.succeed(claimed.slice(from, 11)),
+    openHeader: (tag) =>
+      open[tag] === "down"
+        ? Effect.fail(new HeaderUnavailable({ reason: "down" }))
+        : Effect.succeed(batches[open[tag]]?.header),
+    ...changes
+  }).pipe(
+    Effect.match({
+      onSuccess: ({ isFinal, stage }) => `${stage} ${isFinal}`,
+      onFailure: ({ isNotFound, message }) => `${isNotFound ? "not found: " : ""}${message}`
+    })
+  )
+
+const forkReport = { alarms: [{ code: "SourceForked", message: "" }] }
+const inflated = { claimed: batches.map((batch) => ({ ...batch, height: 10 * batch.height })) }
+
+it.live.each([
+  [0, {}, "start true"],
+  [6, {}, "settled true"],
+  [7, {}, "settled false"],
+  [12, {}, "settled false"],
+  [13, {}, "checkpointed false"],
+  [25, {}, "batched false"],
+  [31, {}, "unbatched false"],
+  [6, forkReport, "settled null"],
+  [6, { open: { latest: 4, finalized: "down" } }, "settled null"],
+  [6, { open: { latest: 4 } }, "settled false"],
+  [12, { open: { latest: 2, finalized: 2 } }, "checkpointed false"],
+  [6, { open: { finalized: 2 } }, "checkpointed false"],
+  [6, inflated, "settled true"]
+])(
+  "block %j is the same by its number, its hash and its transaction",
+  ([height, changes, expected]) =>
+    Effect.gen(function*() {
+      const { source } = yield* startModelNode
+      const subjects = [{ height }, { hash: trueChain[height].hash }, { hash: trueChain[height].transaction }]
+      for (const subject of subjects) assert.strictEqual(yield* ask(subject, { source, ...changes }), expected)
+    })
+)
+
+it.live("without a node nothing is final, and a node without hashes still has its block compared", () =>
+  Effect.gen(function*() {
+    assert.strictEqual(yield* ask({ height: 6 }, {}), "settled null")
+    assert.strictEqual(yield* ask({ height: 13 }, {}), "checkpointed false")
+    assert.include(yield* ask({ height: 6 }, forkReport), "has forked")
+    assert.include(yield* ask({ hash }, {}), "Add --source")
+
+    const node = yield* startModelNode
+    const source = Struct.omit(node.source, ["findBlock", "findTransaction"])
+    assert.strictEqual(yield* ask({ height: 6 }, { source }), "settled true")
+    assert.include(yield* ask({ hash }, { source }), "only an EVM node")
+    assert.include(yield* ask({ height: 50 }, { source, ...inflated }), "another fork")
+    assert.notMatch(yield* ask({ height: 50 }, { source: node.source, ...inflated }), /^settled/)
+  }))
+
+it.live("no block of another fork is settled, whenever the node changes forks", () =>
+  Effect.gen(function*() {
+    const node = yield* startModelNode
+    const { source } = node
+    const late = forkOf("late", trueChain, 13, 100)
+    node.follow(late)
+    assert.strictEqual(yield* ask({ hash: late[6].hash }, { source }), "settled true")
+    assert.match(yield* ask({ hash: trueChain[14].transaction }, { source }), /^not found: .*dropped/)
+    assert.match(yield* ask({ hash }, { source }), /^not found: /)
+    assert.include(yield* ask({ height: 14 }, { source }), "another fork than the validators' batch 5")
+
+    const early = forkOf("early", trueChain, 2, 100)
+    for (const chains of [[trueChain, early], [early, trueChain]]) {
+      for (let changeAt = 0; changeAt < 12; changeAt++) {
+        for (const chain of chains.toReversed()) node.follow(chain)
+        let calls = 0
+        node.onCall = () => calls++ === changeAt && node.follow(chains[1])
+        assert.notMatch(yield* ask({ hash: early[4].transaction }, { source }), /^settled/)
+      }
+    }
+  }))

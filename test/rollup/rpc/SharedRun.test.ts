@@ -1,0 +1,15 @@
+import { expect, it, vi } from "vitest"
+import { shareRuns } from "../../../src/rollup/rpc/SharedRun.ts"
+
+it("callers who arrive during a run share the next one, also after a failure", async () => {
+  const runs = []
+  const shared = shareRuns(() => runs[runs.push(Promise.withResolvers()) - 1].promise)
+  const early = [shared(), shared()]
+  await vi.waitUntil(() => runs.length === 1)
+  const late = [shared(), shared()]
+  runs[0].reject("first")
+  expect((await Promise.allSettled(early)).map(({ reason }) => reason)).toEqual(["first", "first"])
+  await vi.waitUntil(() => runs.length === 2)
+  runs[1].resolve("second")
+  expect([await Promise.all(late), runs.length]).toEqual([["second", "second"], 2])
+})

@@ -1,0 +1,60 @@
+import { Result } from "effect"
+import { expect, it } from "vitest"
+import { repliesWithFailures } from "../../../src/rollup/rpc/FailedCalls.ts"
+import { bodyWithHeights, parseTaggedRequest } from "../../../src/rollup/rpc/TaggedRequest.ts"
+
+const parse = (text) => Result.getOrThrow(parseTaggedRequest(Buffer.from(text)))
+const heights = { finalized: 10, safe: 11 }
+const rewritten = (text) => bodyWithHeights(parse(text), (tag) => heights[tag])
+
+it.each([
+  [`{"method":"eth_getBalance","params":["0x1","finalized"]}`, `"0x1","0xa"]`],
+  [`{"method":"eth_call","params":[{},{"blockNumber":"safe"}]}`, `{"blockNumber":"0xb"}`],
+  [`{"method":"eth_getLogs","params":[{"fromBlock":"finalized","toBlock":"safe"}]}`, `"0xa","toBlock":"0xb"`],
+  [`{"method":"eth_getLogs","params":{"filter":{"toBlock":"FINALIZED"}}}`, `"toBlock":"0xa"`],
+  [`{"method":"a_newMethod","PARAMS":[[{"at":"safe"}]]}`, `[[{"at":"0xb"}]]`],
+  [String.raw`{"method":"eth_getCode","params":["\u0073afe"]}`, `["0xb"]`],
+  [`[1,null,{"method":"m","params":["safe"]}]`, `[1,null,{"method":"m","params":["0xb"]}]`],
+  [`{"id":"safe","method":"m","params":["safe"]}`, `{"id":"safe","method":"m","params":["0xb"]}`],
+  [
+    `{"id":18446744073709551615,"method":"m","params":[1.50,"safe"]}`,
+    `18446744073709551615,"method":"m","params":[1.50,`
+  ]
+])("replaces the tags of %s", (text, expected) => expect(rewritten(text)).toContain(expected))
+
+it.each([
+  `{"method":"eth_blockNumber"}`,
+  `no JSON, and no tag`,
+  `{"id":"finalized","method":"eth_getBalance","params":["0x1","latest"]}`,
+  `{"method":"personal_unlockAccount","params":["0x1","safe"]}`,
+  `{"method":"eth_signTypedData_v4","params":["0x1",{"message":{"status":"finalized"}}]}`,
+  `{"method":"m","params":["unsafe"]}`
+])("leaves %s alone", (text) => expect(parse(text)).toBeUndefined())
+
+it.each([
+  Buffer.from(`{"method":"m","params":['finalized'],}`),
+  Buffer.from(`{"method":"m","params":["safe"]}`, "utf16le")
+])("refuses a body that only a lenient node could read: %#", (body) => {
+  expect(Result.isFailure(parseTaggedRequest(body))).toBe(true)
+})
+
+it("passes on only the replies that are certainly of good calls", () => {
+  const calls = [
+    [1, "finalized"],
+    [2, "safe"],
+    [3, "latest"],
+    [3, "finalized"],
+    [undefined, "finalized"],
+    [4, "latest"]
+  ]
+  const request = parse(JSON.stringify(calls.map(([id, tag]) => ({ id, method: "m", params: [tag] }))))
+  const nodeReplies = ["1", 3, 3, 2, 1].map((id) => ({ id, result: "of the node" }))
+  const replies = repliesWithFailures(request, new Map([["finalized", "a fork"]]), nodeReplies)
+  expect(replies.map(({ error, id, result }) => [id, result ?? error.message.slice(0, 11)])).toEqual([
+    [1, "a fork"],
+    [2, "of the node"],
+    [3, "a fork"],
+    [3, "a fork"],
+    [4, "the L2 node"]
+  ])
+})
