@@ -32,7 +32,7 @@ const Message = Schema.fromJsonString(Schema.Struct({
 export type Announcement = SignedAnnouncement & typeof Message.Type
 
 /** How far an announcement's time may be ahead of the reader's clock. */
-export const maxClockLeadMillis = 2 * 60_000
+const maxClockLeadMillis = 2 * 60_000
 
 export const signAnnouncement = (
   rollup: RollupIdentity,
@@ -52,48 +52,34 @@ export const decodeAnnouncement = (signed: SignedAnnouncement): Announcement | u
   Option.getOrUndefined(Option.map(Schema.decodeOption(Message)(signed.message), (it) => ({ ...signed, ...it })))
 
 export interface Admission {
-  /** The keys in L1's validator set, in L1's order. */
+  /** The announcement that the reader has of the same key. */
+  readonly held: Announcement | undefined
+  /** The keys in L1's validator set. */
   readonly seated: ReadonlyArray<ValidatorKey>
   /** The reader's clock, in milliseconds since 1970. */
   readonly now: number
+  /** It is slow, and is called only for an announcement that would be the newest. */
   readonly isAuthentic: (signed: SignedAnnouncement) => boolean
 }
 
-export interface Merged {
-  /** At most one for each seated key, in L1's order. */
-  readonly announcements: ReadonlyArray<Announcement>
-  /** Whether an authentic announcement was refused because its time is ahead of the reader's clock. */
-  readonly isClockBehind: boolean
-  readonly hasForgery: boolean
-}
-
 /**
- * Adds one server's answer to the held announcements, and returns the newest authentic one of each seated key.
- *
- * A signature check takes tens of milliseconds. So the answer gets one check for each key, and is dropped from its
- * first forgery on, which no honest server passes on.
+ * - `newest`: it replaces the held one
+ * - `ignored`: it is malformed, not newer, or of a key that is not seated
+ * - `early`: it is authentic, but its time is ahead of the reader's clock
  */
-export const mergeAnnouncements = (
-  held: ReadonlyArray<Announcement>,
-  offered: ReadonlyArray<SignedAnnouncement>,
-  { isAuthentic, now, seated }: Admission
-): Merged => {
+export type Verdict = "newest" | "ignored" | "early" | "forged"
+
+/** Decides whether a reader takes an announcement (LK-2). */
+export const judgeAnnouncement = (
+  signed: SignedAnnouncement,
+  { held, isAuthentic, now, seated }: Admission
+): Verdict => {
+  if (!seated.includes(signed.publicKey) || signed.message === held?.message) return "ignored"
+  const offered = decodeAnnouncement(signed)
+  if (offered === undefined) return "ignored"
   const isEarly = ({ time }: Announcement): boolean => time > now + maxClockLeadMillis
-  const newest = new Map(held.map((each) => [each.publicKey, each]))
-  let isClockBehind = false
-  let hasForgery = false
-  for (const publicKey of seated) {
-    const known = newest.get(publicKey)
-    const signed = offered.find((each) => each.publicKey === publicKey)
-    if (signed === undefined || signed.message === known?.message) continue
-    const next = decodeAnnouncement(signed)
-    if (next === undefined) continue
-    // A held announcement is early if the reader's clock was wrong when it came. It must not block later ones.
-    if (known !== undefined && !isEarly(known) && next.time <= known.time) continue
-    hasForgery = !isAuthentic(signed)
-    if (hasForgery) break
-    if (isEarly(next)) isClockBehind = true
-    else newest.set(publicKey, next)
-  }
-  return { announcements: seated.flatMap((publicKey) => newest.get(publicKey) ?? []), isClockBehind, hasForgery }
+  // A held announcement is early if the reader's clock was wrong when it came. It must not block later ones.
+  if (held !== undefined && !isEarly(held) && offered.time <= held.time) return "ignored"
+  if (!isAuthentic(signed)) return "forged"
+  return isEarly(offered) ? "early" : "newest"
 }

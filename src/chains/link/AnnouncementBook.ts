@@ -8,10 +8,11 @@ import type { JoinFile } from "../JoinFile.ts"
 import type { L1Client } from "../l1/L1Client.ts"
 import {
   type Announcement,
+  decodeAnnouncement,
   isAuthentic,
-  mergeAnnouncements,
-  type Merged,
-  type SignedAnnouncement
+  judgeAnnouncement,
+  type SignedAnnouncement,
+  type Verdict
 } from "./Announcement.ts"
 import { readSeated } from "./Confirm.ts"
 
@@ -35,7 +36,7 @@ export const keysOf = ({ validators = [] }: Pick<JoinFile, "validators">): Reado
 
 export class AnnouncementBook {
   readonly #join: JoinFile
-  #announcements: ReadonlyArray<Announcement> = []
+  readonly #newest = new Map<ValidatorKey, Announcement>()
   #seated: ReadonlyArray<ValidatorKey>
   #seatsReadAt = -Infinity
 
@@ -45,26 +46,41 @@ export class AnnouncementBook {
     this.#seated = keysOf(join)
   }
 
+  /** At most one for each seated key, in L1's order. */
   get announcements(): ReadonlyArray<Announcement> {
-    return this.#announcements
+    return this.#seated.flatMap((publicKey) => this.#newest.get(publicKey) ?? [])
   }
 
   get seated(): ReadonlyArray<ValidatorKey> {
     return this.#seated
   }
 
-  /** Keeps the authentic announcements of seated keys that are newer than the held ones. */
-  add(offered: ReadonlyArray<SignedAnnouncement>): Effect.Effect<Merged> {
-    return Effect.map(Clock.currentTimeMillis, (now) => {
-      const merged = mergeAnnouncements(this.#announcements, offered, {
+  /**
+   * Keeps the authentic announcements of seated keys that are newer than the held ones.
+   *
+   * A signature check takes tens of milliseconds. So other work runs between two checks, each key gets one check, and
+   * an answer is dropped from its first forgery on, which no honest server passes on.
+   */
+  readonly add = Effect.fnUntraced(function*(
+    this: AnnouncementBook,
+    offered: ReadonlyArray<SignedAnnouncement>
+  ): Effect.fn.Return<ReadonlySet<Verdict>> {
+    const verdicts = new Set<Verdict>()
+    for (const signed of new Map(offered.map((each) => [each.publicKey, each])).values()) {
+      const now = yield* Clock.currentTimeMillis
+      const verdict = judgeAnnouncement(signed, {
+        held: this.#newest.get(signed.publicKey),
         seated: this.#seated,
         now,
-        isAuthentic: (signed) => isAuthentic(this.#join, signed)
+        isAuthentic: (each) => isAuthentic(this.#join, each)
       })
-      this.#announcements = merged.announcements
-      return merged
-    })
-  }
+      verdicts.add(verdict)
+      if (verdict === "forged") break
+      if (verdict === "newest") this.#newest.set(signed.publicKey, decodeAnnouncement(signed)!)
+      if (verdict !== "ignored") yield* Effect.yieldNow
+    }
+    return verdicts
+  })
 
   /**
    * Reads L1's validator set if it is due, and forgets the announcements of unseated keys. The known set stays if L1
@@ -84,6 +100,6 @@ export class AnnouncementBook {
     if (seated === undefined) return
     this.#seated = seated
     this.#seatsReadAt = now
-    yield* this.add([])
+    for (const publicKey of this.#newest.keys()) if (!seated.includes(publicKey)) this.#newest.delete(publicKey)
   })
 }

@@ -77,12 +77,14 @@ const encodeAnnouncements = Schema.encodeSync(SignedAnnouncements)
 const passOnRoute = (book: AnnouncementBook): Routes =>
   HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
 
-/** Anyone may send an announcement. A pause after each forgery limits the time that strangers can make it spend. */
+/** Anyone may send an announcement. A pause after each refused one limits the time that strangers can make it spend. */
 const receiveRoute = (book: AnnouncementBook): Routes => {
   const checking = Semaphore.makeUnsafe(1)
   const check = (signed: SignedAnnouncement): Effect.Effect<unknown> =>
     book.add([signed]).pipe(
-      Effect.tap(({ hasForgery }) => hasForgery ? Effect.sleep("500 millis") : Effect.void),
+      Effect.tap((verdicts) =>
+        verdicts.has("forged") || verdicts.has("early") ? Effect.sleep("500 millis") : Effect.void
+      ),
       Effect.uninterruptible,
       checking.withPermit
     )

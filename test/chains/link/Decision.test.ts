@@ -3,7 +3,12 @@ import { Duration, Result } from "effect"
 import { encodeAbiParameters, keccak256, parseAbiParameters } from "viem/utils"
 import { describe, expect, it } from "vitest"
 import { unknownUrl } from "../../../src/chains/link/AddressForms.ts"
-import { isAuthentic, mergeAnnouncements, signAnnouncement } from "../../../src/chains/link/Announcement.ts"
+import {
+  decodeAnnouncement,
+  isAuthentic,
+  judgeAnnouncement,
+  signAnnouncement
+} from "../../../src/chains/link/Announcement.ts"
 import { fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
 import { decideCopy } from "../../../src/chains/link/Following.ts"
 import { emptyListing, keyIdOf } from "../../../src/chains/link/Listing.ts"
@@ -19,31 +24,26 @@ const minute = 60_000
 const now = 100 * minute
 const url = (name) => `http://${name}.example`
 
-describe("the newest announcement of each seated key", () => {
+describe("an announcement", () => {
   const signed = (publicKey, time, listing = emptyListing) => {
     return { publicKey, message: JSON.stringify({ time, listing }), signature: "0x01" }
   }
-  const admission = { seated: [a, b], now, isAuthentic: ({ signature }) => signature === "0x01" }
-  const held = mergeAnnouncements([], [signed(a, now - minute)], admission).announcements
+  const held = decodeAnnouncement(signed(a, now - minute))
+  const admission = { held, seated: [a, b], now, isAuthentic: ({ signature }) => signature === "0x01" }
   const many = Array.from({ length: 17 }, (_, i) => url(i))
 
   it.each([
-    ["a newer one replaces", [signed(a, now)], [now]],
-    ["a replayed one does not", [signed(a, now - 2 * minute)], [now - minute]],
-    ["a clock may be two minutes ahead", [signed(a, now + 2 * minute)], [now + 2 * minute]],
-    ["a later time is refused", [signed(a, now + 2 * minute + 1)], [now - minute]],
-    ["an unseated key is ignored", [signed(c, now), signed(b, 5)], [now - minute, 5]],
-    ["a forgery ends the answer", [{ ...signed(a, now), signature: "0x02" }, signed(b, 5)], [now - minute]],
-    ["a list has at most 16 ledgers", [signed(a, now, { ...emptyListing, ledgers: many })], [now - minute]],
-    ["a URL is no peer", [signed(a, now, { ...emptyListing, peers: [url("a")] })], [now - minute]]
-  ])("%s", (_, offered, times) => {
-    expect(mergeAnnouncements(held, offered, admission).announcements.map(({ time }) => time)).toEqual(times)
-  })
-
-  it("forgets an unseated key, names a wrong clock, and recovers from its own", () => {
-    expect(mergeAnnouncements(held, [], { ...admission, seated: [b] }).announcements).toEqual([])
-    expect(mergeAnnouncements([], [signed(a, now)], { ...admission, now: 0 }).isClockBehind).toBe(true)
-    expect(mergeAnnouncements(held, [signed(a, 7)], { ...admission, now: 9 }).announcements[0].time).toBe(7)
+    ["that is newer", "newest", signed(a, now)],
+    ["that is replayed", "ignored", signed(a, now - 2 * minute)],
+    ["two minutes ahead", "newest", signed(a, now + 2 * minute)],
+    ["further ahead", "early", signed(a, now + 2 * minute + 1)],
+    ["of an unseated key", "ignored", signed(c, now)],
+    ["with a false signature", "forged", { ...signed(a, now), signature: "0x02" }],
+    ["with 17 ledgers", "ignored", signed(a, now, { ...emptyListing, ledgers: many })],
+    ["with a URL as a peer", "ignored", signed(a, now, { ...emptyListing, peers: [url("a")] })],
+    ["after the reader's clock was set back", "newest", signed(a, 7), { now: 9 }]
+  ])("%s is %s", (_, verdict, offered, more = {}) => {
+    expect(judgeAnnouncement(offered, { ...admission, ...more })).toBe(verdict)
   })
 })
 
