@@ -6,7 +6,7 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { keysOf } from "../../chains/link/AnnouncementBook.ts"
 import { readHeard } from "../../chains/link/CopyFiles.ts"
-import { parseLink, readOrigin } from "../../chains/link/Origin.ts"
+import { linkIn, parseLink, readOrigin } from "../../chains/link/Origin.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { askTerms, hasSeatedSignature } from "../../rollup/terms/ValidatorTerms.ts"
@@ -26,7 +26,7 @@ export interface FetchedChanges {
   readonly changes: TermChanges
   /** The number of the validator's newest batch. */
   readonly newest: number
-  /** False for a validator up to 0.11.0. */
+  /** False for a validator up to 0.11.0, and if L1 has not confirmed the copy's keys yet. */
   readonly isSigned: boolean
 }
 
@@ -36,7 +36,8 @@ const refuse = (reason: string): TermsUnchanged => new TermsUnchanged({ reason }
 export const fetchChanges = Effect.fnUntraced(function*(
   { from, given, join, joinPath }: Sources
 ): Effect.fn.Return<FetchedChanges, ConfigurationUnusable | TermsUnchanged, FileSystem.FileSystem> {
-  const link = parseLink(given) ?? parseLink((yield* readOrigin(joinPath))?.link ?? "")
+  const origin = yield* readOrigin(joinPath)
+  const link = parseLink(given) ?? (origin && linkIn(origin))
   const known = new Set([...link ? [link.server] : [], ...(join.validators ?? []).map(({ url }) => url)])
   const answers = yield* Effect.provide(askTerms(from === undefined ? [...known] : [from]), layerHttp)
   const answer = answers.find(({ changes }) => changes !== undefined) ?? answers[0]
@@ -56,5 +57,5 @@ export const fetchChanges = Effect.fnUntraced(function*(
         "that validator runs lignum 0.11.0 or older. Try again, or name another validator with --from"
     )
   }
-  return { host, changes, newest, isSigned }
+  return { host, changes, newest, isSigned: isSigned && origin?.isConfirmed !== false }
 })

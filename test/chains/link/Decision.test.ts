@@ -95,8 +95,13 @@ describe("the copy", () => {
     decideCopy(from, {
       announcements: lists.map((each, i) => ({ publicKey: keys[i], time: now, listing: listing(each) })),
       unsigned: { listing: listing(unsigned), time: unsignedAt },
-      ...{ isLinkSigned: true, now, fingerprint: fingerprintOf(copy), seated: keys },
-      ...{ refused: new Set(), unreachable: new Set(), ...more }
+      isLinkSigned: true,
+      now,
+      fingerprint: fingerprintOf(copy),
+      seated: keys,
+      refused: new Set(),
+      unreachable: new Set(),
+      ...more
     })
   const unsigned = { ledgers: ["unsigned"] }
 

@@ -43,7 +43,10 @@ const play = (name, body, size = 4) =>
     const { chainId, genesis, registry } = world.join
     const fileNow = () => ({
       ...whole,
-      ...{ chainId, genesis, registry, payer: team.payer },
+      chainId,
+      genesis,
+      registry,
+      payer: team.payer,
       validators: team.seats.map((member) => ({ publicKey: member.key.publicKey, url: urlAt(ports.get(member)) })),
       ledger: { url: urlAt(ports.get(members[0])) },
       bootstrap: [`/dns4/validator/tcp/${9_000 + ports.get(members[0])}`]
