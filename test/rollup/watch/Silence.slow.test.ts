@@ -79,11 +79,10 @@ test("a wait beyond the target is a warning, long before it is overdue", functio
 })
 
 test("without terms.json, it learns the terms that a quorum has accepted", function*(world) {
-  const terms = yield* KnownTerms.follow(world.join.rollup, Effect.succeed([]), { mayLag: true }).pipe(
+  const terms = yield* KnownTerms.follow(config, Effect.succeed([]), { mayLag: true }).pipe(
     Effect.provide(Alarms.layer)
   )
   const watcher = yield* watcherOf(world, { terms })
-  const rules = world.join.rollup
   const dearer = [{ fromBatch: 3, floor: 9_000n, blockGas: 100, blockTime: Duration.seconds(10) }]
   const floorWith = function*(accepting) {
     for (const member of world.members.slice(0, accepting)) member.termsFile = dearer
@@ -92,5 +91,5 @@ test("without terms.json, it learns the terms that a quorum has accepted", funct
     yield* watcher.askValidators
     return terms.after(4).price.floor
   }
-  assert.deepStrictEqual([yield* floorWith(2), yield* floorWith(3)], [rules.price.floor, 9_000n])
+  assert.deepStrictEqual([yield* floorWith(2), yield* floorWith(3)], [config.price.floor, 9_000n])
 }, { size: 4 })
