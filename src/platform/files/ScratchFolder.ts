@@ -35,7 +35,7 @@ export const temporaryDisk = (): string => {
 export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed, Scope.Scope> =>
   Effect.acquireRelease(
     writing(parent, async () => {
-      await mkdir(parent, { recursive: true })
+      await mkdir(parent, { recursive: true, mode: 0o700 })
       // It gets its name only when it is locked. Otherwise it would look abandoned.
       const unnamed = await mkdtemp(join(parent, `.${prefix}`))
       const folder = join(parent, basename(unnamed).slice(1))

@@ -12,8 +12,10 @@ import { accountOf } from "../../chains/l1/account/Signer.ts"
 import { watchNeeds } from "../../chains/l1/providers/ProviderNeeds.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
-import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
+import { keyFolders, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { isFileLocked } from "../../platform/files/FileLock.ts"
+import { hasCommand } from "../node/KeyCommands.ts"
+import { expectSafeProgram } from "../node/ProgramSafety.ts"
 import { identityFile, RpcFile, rpcFile, storeFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { addressChecks } from "./AddressCheck.ts"
@@ -149,6 +151,9 @@ export const allChecks = Effect.fnUntraced(
       ...reading,
       ...signerChecks(config, contracts),
       ...fileChecks(config, contracts),
+      ...(yield* hasCommand(keyFolders(proving)))
+        ? [attemptCheck("the proving program's access", expectSafeProgram(config, contracts.chainId))]
+        : [],
       ...yield* hostChecks(config),
       ...identityChecks(config, contracts),
       requestsCheck(l1.url, {

@@ -81,7 +81,7 @@ describe.skipIf(obstacle !== undefined)("a confined program", () => {
         const denied = [
           ...["node/l1.key", "node/data/peer.key", "other/l1.key", "node/keys/link"].map(read),
           `fs.readdirSync("${at("node")}")`,
-          `fs.rmSync("${at("node/l1.key")}")`,
+          `fs.writeFileSync("${at("node/l1.key")}", "")`,
           `fs.writeFileSync("manifest.json", "")`,
           `fs.readFileSync("/proc/${process.pid}/environ")`,
           `fs.openSync("/proc/${process.pid}/mem")`

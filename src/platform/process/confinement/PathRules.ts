@@ -134,7 +134,7 @@ export const listPathRules = (needs: Needs): PathRules => {
     overwrite: ["/proc"],
     makeFiles: [needs.exchange],
     // SP1's GPU server has its socket in /tmp, whatever TMPDIR says. The right to delete it covers all of /tmp.
-    makeSockets: named.some((path) => isInside(path, "/tmp")) ? [] : ["/tmp"],
+    makeSockets: ["/tmp"],
     write: [
       needs.work,
       ...entriesIn("/dev").filter((path) => devices.test(basename(path))).flatMap(leaveOut(secrets)),
