@@ -1,10 +1,10 @@
 /** A shell for the commands of a guide, which notices those that a test leaves out. */
 import { Effect, Exit } from "effect"
 import { execFile } from "node:child_process"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { delimiter, join } from "node:path"
-import { fileURLToPath } from "node:url"
+import { fileURLToPath, pathToFileURL } from "node:url"
 import { promisify } from "node:util"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { runWatched } from "../../../src/platform/process/Watched.ts"
@@ -21,7 +21,10 @@ export const temporaryFolder = Effect.acquireRelease(
 
 /** Variables with which `lignum` and `node` run this checkout. */
 const environment = Effect.map(temporaryFolder, (bin) => {
-  const programs = { lignum: `"${bundledMain()}"`, node: `--import "${entryPoints}"` }
+  // A confined proving program runs this `node` too, and may read the folders in PATH, but not that of the tests.
+  const hook = readFileSync(entryPoints, "utf8").replace("import.meta.url", `"${pathToFileURL(entryPoints)}"`)
+  writeFileSync(join(bin, "entryPoints.mts"), hook)
+  const programs = { lignum: `"${bundledMain()}"`, node: `--import "${join(bin, "entryPoints.mts")}"` }
   for (const [name, words] of Object.entries(programs)) {
     writeFileSync(join(bin, name), `#!/bin/sh\nexec "${process.execPath}" --no-warnings ${words} "$@"\n`, {
       mode: 0o755
