@@ -5,10 +5,12 @@ import { Effect, FileSystem, Schema } from "effect"
 import { join } from "node:path"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { openSigner } from "../../chains/l1/account/Signer.ts"
-import { withL1Client } from "../../chains/l1/L1Client.ts"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import type { DeployedRollup } from "../../rollup/config/DeployedRollup.ts"
+import type { DeployOptions } from "../../rollup/creation/Deploy.ts"
 import { joinFileOf } from "../../rollup/deploy/DeployedContracts.ts"
 import { hasContracts, type RollupPlan } from "../../rollup/deploy/RollupPlan.ts"
 import { openSource } from "../../rollup/sources/openSource.ts"
@@ -46,6 +48,12 @@ export const probeSource = (folder: TeamFolder, given: Flags) =>
     Effect.catchIf(checkSource(folder, given), (error) => error instanceof ConfigurationUnusable, () => Effect.void)
   )
 
+/** A validator prices its batches by L1's finalized blocks, which a development chain may lack at first. */
+const checkFinality = (l1: Pick<DeployOptions, "chainId" | "url">): Effect.Effect<unknown, Error> => {
+  const finalized = readL1("reading the finalized block", (client) => client.getBlock({ blockTag: "finalized" }))
+  return isDevelopmentChain(l1.chainId) ? Effect.void : withL1Client(finalized, l1)
+}
+
 /** Fails unless the validator, `post` and the prover could run for a rollup that is not deployed yet. */
 export const checkPlannedPrograms = Effect.fnUntraced(function*(
   folder: TeamFolder,
@@ -60,8 +68,8 @@ export const checkPlannedPrograms = Effect.fnUntraced(function*(
   yield* checkRemoteSigner(rollup.file.l1)
   yield* checkSource(folder, given)
   const validator = yield* readOwnValidator(folder.at, rollup.file.validators, given)
-  // Its port stays taken meanwhile, so the prover's check also finds a clash between the two.
-  if (validator !== undefined) yield* tryOutUrl(validator)
+  // The validator's port stays taken meanwhile, so the prover's check also finds a clash between the two.
+  if (validator !== undefined) yield* Effect.andThen(checkFinality(rollup.options), tryOutUrl(validator))
   yield* checkNode({ node, rollup: planned, address: toAddress(account.address) })
 }, Effect.scoped)
 

@@ -100,7 +100,7 @@ it.live(
         await l1.waitForTransactionReceipt({ hash: await l1.sendUnsignedTransaction({ from: governor, to, data }) })
       })
 
-      edit((file) => Object.assign(file, { parameters: { successionDelay: "1 minute" }, settleWithin: "2 minutes" }))
+      edit((file) => file.parameters = { successionDelay: "1 minute" })
       yield* restart([...wordsOf(start), "--yes"])
       const [, firstLink] = yield* up.says(runsLine)
       const backup = yield* temporaryFolder
