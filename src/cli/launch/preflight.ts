@@ -62,3 +62,10 @@ export const checkNode = Effect.fnUntraced(function*({ address, node, rollup }: 
   yield* checkRemoteSigner(node.l1)
   yield* checkProviders(node, rollup)
 })
+
+/** Fails if the node would refuse the rollup's ledger. A ledger that is down is no obstacle, because the node waits. */
+export const checkLedger = Effect.fnUntraced(function*({ node, rollup }: PlannedNode): Check {
+  const { ledgerCheck } = yield* Effect.promise(() => import("../../prover/checks/NetworkChecks.ts"))
+  const condition = yield* ledgerCheck(node.ledger.url, rollup).look
+  if (condition !== undefined && condition._tag !== "LedgerUnavailable") return yield* new NodeUnfit({ condition })
+})

@@ -5,8 +5,10 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs"
 import { parseEther } from "viem"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
-import { commandOf, isRunning } from "../../support/processes.ts"
+import { bundledMain } from "../../support/command.ts"
+import { childrenOf, commandOf, isRunning } from "../../support/processes.ts"
 import { until } from "../../support/until.ts"
+import { hasScript } from "../terminal.ts"
 import { answersFor, configuredTeam, machineIn, paidOnce, paymentsOf, runsLine, startL2 } from "./team.ts"
 
 const withPasswordFile = (folder: string): ReadonlyArray<string> => {
@@ -98,6 +100,37 @@ it.live("an unfinished deployment of 0.11.0 has no bound, and `--yes` gives it n
     yield* until("the deployment goes on", async () => await sent() > before + 1)
     expect(yield* named.stop("SIGTERM")).toBe(0)
   }))
+
+it.live.skipIf(!hasScript)(
+  "a typed yes raises the bound, and a closed terminal ends only a question",
+  () =>
+    Effect.gen(function*() {
+      const { account, fund, l1, team, up } = yield* configuredTeam()
+      yield* fund()
+      const inTerminal = Effect.fnUntraced(function*(question: RegExp) {
+        const command = `stty cols 200; exec "${process.execPath}" "${bundledMain()}" ${up.join(" ")}`
+        const terminal = yield* machineIn(team.folder, ["script"]).start("-qec", command, "/dev/null")
+        yield* terminal.says(question)
+        const [{ pid }] = childrenOf(terminal.child.pid)
+        yield* Effect.addFinalizer(() =>
+          until("`up` has ended", () => !isRunning(pid) || !process.kill(pid, "SIGKILL"))
+        )
+        return { ...terminal, pid }
+      })
+      const abandoned = yield* inTerminal(/Deploy and pay this\? Type yes/)
+      yield* abandoned.stop("SIGKILL")
+      yield* until("`up` has ended with its terminal", () => !isRunning(abandoned.pid), { within: "1 minute" })
+
+      const bounded = yield* team.start(...up, "--yes", "--max-deploy-cost", "0.05 ETH")
+      yield* bounded.says(/Waiting for cheaper gas/)
+      yield* bounded.stop("SIGTERM")
+      const asked = yield* inTerminal(/Pay up to [\d.]+ ETH for the deployment instead\? Type yes/)
+      asked.child.stdin.write("yes\r")
+      yield* until("the bound is stored", () => team.json("up.json").deployment.maxCost !== "0.05 ETH")
+      yield* asked.stop("SIGKILL")
+      yield* until("the deployment goes on", async () => await l1.getTransactionCount({ address: account }) >= 2)
+    })
+)
 
 it.live("`configure --url` makes no validator for real money, and a refusal leaves no file", () =>
   Effect.gen(function*() {
