@@ -4,7 +4,7 @@
  * One program serves the machine's page. It gets the health of all others, and adds that to its page, its `/readyz` and
  * its metrics.
  */
-import { Clock, Effect, type Scope } from "effect"
+import { Clock, Effect, Schedule, type Scope } from "effect"
 import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { type Health, isBlocking, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import type { Programs, RunningProgram, Secrets } from "../../platform/process/Programs.ts"
@@ -67,6 +67,13 @@ export class Machine {
       )
       yield* Effect.forkScoped(Effect.forever(keepTrying(attempt, { what: `run \`${name}\``, waits })))
     })
+  }
+
+  /** Waits until a program has started, for at most half a minute. It ends at once for a program that is not here. */
+  awaitStart(name: string): Effect.Effect<void> {
+    const isStarted = Effect.sync(() => this.#slots.every((slot) => slot.name !== name || hasStarted(slot)))
+    const polling = Effect.repeat(isStarted, { until: (is) => is, schedule: Schedule.spaced("200 millis") })
+    return Effect.asVoid(Effect.timeoutOption(polling, "30 seconds"))
   }
 
   /**

@@ -3,7 +3,7 @@
  */
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Schema, Struct } from "effect"
-import { applyEdits, modify } from "jsonc-parser"
+import { applyEdits, modify, parse } from "jsonc-parser"
 import { existsSync } from "node:fs"
 import { basename, dirname, relative, resolve } from "node:path"
 import { isDeepStrictEqual } from "node:util"
@@ -83,6 +83,9 @@ const removeCopiedValues = Effect.fnUntraced(function*(folder: TeamFolder): Step
   }
   edit("rollupFile", basename(folder.config))
   for (const name of copied) if (valueAt(json, name) !== undefined) edit(name)
+  for (const section of new Set(copied.map((name) => name.split(".")[0]!))) {
+    if (isDeepStrictEqual(valueAt(parse(text), section), {})) edit(section)
+  }
   yield* writeDurably(path, text, (yield* fs.stat(path)).mode)
   if (same.length > 0) yield* Effect.logInfo(`the prover now takes ${same.join(", ")} from ${basename(folder.config)}`)
 })

@@ -53,7 +53,7 @@ it.live("a folder of 0.11.0 loses its copied values once, and then follows rollu
     yield* open
     const text = readFileSync(at("prover.json"), "utf8")
     expect(text).toContain("// We have four cards.")
-    expect(text).not.toMatch(/old\.example|9000|"keys"|"port"/)
+    expect(text).not.toMatch(/old\.example|"gossip"|"keys"|"api"/)
     expect(statSync(at("prover.json")).mode & 0o777).toBe(0o600)
 
     write("rollup.json", rollupWith("https://new.example", "127.0.0.1:7720"))

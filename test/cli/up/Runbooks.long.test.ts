@@ -56,50 +56,56 @@ const proxyTo = Effect.fnUntraced(function*(port: number) {
   return { url: `https://127.0.0.1:${server.address().port}`, certificate: `${folder}/cert` }
 })
 
+const fundedTeam = Effect.fnUntraced(function*(env = process.env) {
+  const [hiddenPort, peerPort] = yield* freePorts(2)
+  const proxy = yield* proxyTo(hiddenPort)
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: proxy.certificate }
+  const { account, fund, l1, l2, team: { folder } } = yield* configuredTeam()
+  const team = machineIn(folder, undefined, env)
+  yield* fund(parseEther("100"))
+  const edit = (change): void => {
+    const file = team.json("rollup.json")
+    change(file)
+    writeFileSync(team.at("rollup.json"), JSON.stringify(file))
+  }
+  const wordsOf = (command: string, code = "") =>
+    command.replace(/ > .*/, "").replace("\"$L2\"", l2).replace("CODE", code).split(" ").slice(1)
+  const succeed = Effect.fnUntraced(function*(words: ReadonlyArray<string>) {
+    const { code, text } = yield* team.run(...words)
+    expect(code, text).toBe(0)
+    return text
+  })
+  let running
+  const up = { says: (pattern) => running.says(pattern), text: () => running.text() }
+  const restart = Effect.fnUntraced(function*(words: ReadonlyArray<string>, meanwhile = () => {}) {
+    if (running !== undefined) expect(yield* running.stop("SIGTERM")).toBe(0)
+    meanwhile()
+    running = yield* team.start(...words)
+  })
+  const tip = async (): Promise<number> => {
+    const office = await activeStateUpdate(l1, team.json("join.json"))
+    return (await readOne(l1, "latest", stateUpdateGetters(office).tip)).number
+  }
+  const settles = Effect.gen(function*() {
+    const [, link] = yield* up.says(runsLine)
+    const before = yield* Effect.promise(tip)
+    yield* until("a further batch has settled", async () => await tip() > before, { every: "1 second" })
+    return link
+  })
+  const executeProposal = Effect.promise(async () => {
+    const [{ data, to }] = team.json("proposal.json").transactions
+    await l1.setBalance({ address: governor, value: parseEther("1") })
+    await l1.waitForTransactionReceipt({ hash: await l1.sendUnsignedTransaction({ from: governor, to, data }) })
+  })
+
+  return { account, edit, executeProposal, l1, restart, settles, succeed, team, up, wordsOf }
+})
+
 it.live(
-  "a team follows each runbook of `up`, and a stranger joins through HTTPS with a remote signer",
+  "a team survives a frozen program, changes its provider and signer, restores a backup, and upgrades",
   () =>
     Effect.gen(function*() {
-      const [hiddenPort, peerPort] = yield* freePorts(2)
-      const proxy = yield* proxyTo(hiddenPort)
-      const env = { ...process.env, NODE_EXTRA_CA_CERTS: proxy.certificate }
-      const { account, fund, l1, l2, team: { folder } } = yield* configuredTeam()
-      const team = machineIn(folder, undefined, env)
-      yield* fund(parseEther("100"))
-      const edit = (change): void => {
-        const file = team.json("rollup.json")
-        change(file)
-        writeFileSync(team.at("rollup.json"), JSON.stringify(file))
-      }
-      const wordsOf = (command: string, code = "") =>
-        command.replace(/ > .*/, "").replace("\"$L2\"", l2).replace("CODE", code).split(" ").slice(1)
-      const succeed = Effect.fnUntraced(function*(words: ReadonlyArray<string>) {
-        const { code, text } = yield* team.run(...words)
-        expect(code, text).toBe(0)
-        return text
-      })
-      let up
-      const restart = Effect.fnUntraced(function*(words: ReadonlyArray<string>, meanwhile = () => {}) {
-        if (up !== undefined) expect(yield* up.stop("SIGTERM")).toBe(0)
-        meanwhile()
-        up = yield* team.start(...words)
-      })
-      const tip = async (): Promise<number> => {
-        const office = await activeStateUpdate(l1, team.json("join.json"))
-        return (await readOne(l1, "latest", stateUpdateGetters(office).tip)).number
-      }
-      const settles = Effect.gen(function*() {
-        const [, link] = yield* up.says(runsLine)
-        const before = yield* Effect.promise(tip)
-        yield* until("a further batch has settled", async () => await tip() > before, { every: "1 second" })
-        return link
-      })
-      const executeProposal = Effect.promise(async () => {
-        const [{ data, to }] = team.json("proposal.json").transactions
-        await l1.setBalance({ address: governor, value: parseEther("1") })
-        await l1.waitForTransactionReceipt({ hash: await l1.sendUnsignedTransaction({ from: governor, to, data }) })
-      })
-
+      const { account, edit, executeProposal, l1, restart, settles, succeed, team, up, wordsOf } = yield* fundedTeam()
       edit((file) => file.parameters = { successionDelay: "1 minute" })
       yield* restart([...wordsOf(start), "--yes"])
       const [, firstLink] = yield* up.says(runsLine)
@@ -169,31 +175,53 @@ it.live(
         { every: "10 seconds" }
       )
       yield* settles
+      const payments = yield* Effect.promise(() => paymentsOf(l1, account, team.json("join.json")))
+      expect(payments).toEqual({ ...paidOnce, creations: 8 })
+    }),
+  1_800_000
+)
 
-      // A new key, at another address, behind HTTPS.
-      const entry = yield* succeed(wordsOf(create.replace("http://team.example:4600", firstLink.split("/#")[0])))
-      edit((file) => file.validators = [JSON.parse(entry)])
+it.live(
+  "a team replaces its validator's key and moves behind HTTPS, and a stranger joins with a remote signer",
+  () =>
+    Effect.gen(function*() {
+      const [hiddenPort, peerPort] = yield* freePorts(2)
+      const proxy = yield* proxyTo(hiddenPort)
+      const env = { ...process.env, NODE_EXTRA_CA_CERTS: proxy.certificate }
+      const { account, edit, executeProposal, l1, restart, settles, succeed, team, up, wordsOf } = yield* fundedTeam(
+        env
+      )
+      yield* restart([...wordsOf(start), "--yes"])
+      const firstLink = yield* settles
+
+      const entry = JSON.parse(
+        yield* succeed(wordsOf(create.replace("http://team.example:4600", firstLink.split("/#")[0])))
+      )
+      edit((file) => file.validators = [entry])
       yield* succeed(["propose", "hand-over"])
+      yield* restart(wordsOf(start), () => renameSync(team.at("new.key"), team.at("validator.key")))
+      yield* until("the page shows the new key", async () => {
+        return (await (await fetch(new URL("status", firstLink))).json()).validator.publicKey === entry.publicKey
+      })
       yield* executeProposal
       yield* succeed(wordsOf(decide))
+
       yield* restart([...wordsOf(start), "--port", `${hiddenPort}`], () => {
-        renameSync(team.at("new.key"), team.at("validator.key"))
-        rmSync(team.at("mock"), { recursive: true })
         edit((file) => Object.assign(file, { bootstrap: [`127.0.0.1:${peerPort}`] }).validators[0].url = proxy.url)
       })
       const link = yield* settles
       expect(link).toBe(`${proxy.url}/#${firstLink.slice(-32)}`)
+      expect(up.text()).not.toContain("SigningRecordIncomplete")
 
       const remote = yield* signerOf(generatePrivateKey())
       const stranger = machineIn(yield* temporaryFolder, undefined, env)
-      cpSync(team.at("keys-2"), stranger.at("keys"), { recursive: true })
-      const own = ["--signer", remote.url, "--signer-account", remote.account, "--api-port", "0", "--keys", "keys"]
+      const own = ["--signer", remote.url, "--signer-account", remote.account, "--api-port", "0"]
       const listen = ["--gossip-listen", "127.0.0.1:0"]
       const joining = yield* stranger.start(
         "join",
         link,
         "--l1",
-        provider,
+        l1.transport.url,
         "--development-keys",
         "--yes",
         ...own,
@@ -204,7 +232,7 @@ it.live(
       yield* joining.says(/Registered[^]*PeersFound/)
       expect([address, stranger.read("l1.key")]).toEqual([remote.account, ""])
       const payments = yield* Effect.promise(() => paymentsOf(l1, account, team.json("join.json")))
-      expect(payments).toEqual({ ...paidOnce, creations: 8, bonds: 2 })
+      expect(payments).toEqual({ ...paidOnce, bonds: 2 })
     }),
   1_800_000
 )
