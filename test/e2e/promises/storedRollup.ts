@@ -9,6 +9,7 @@ import { dirname, join } from "node:path"
 import { brotliCompressSync, brotliDecompressSync, gunzipSync } from "node:zlib"
 import { createTestClient, hexToBytes, http, publicActions } from "viem"
 import { mnemonicToAccount } from "viem/accounts"
+import { shareWithProgram } from "../../../bench/rig/StandIn.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -81,7 +82,7 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
 export const addBuyer = ({ at }) => {
   renameSync(at("keys/prover.mjs"), at("keys/seller.mjs"))
   cpSync(join(import.meta.dirname, "buyer.mjs"), at("keys/prover.mjs"))
-  writeFileSync(at("keys/orders.txt"), "")
+  shareWithProgram(at("keys/orders.txt"))
   return () => readFileSync(at("keys/orders.txt"), "utf8").split("\n").slice(0, -1)
 }
 

@@ -16,10 +16,10 @@ it("a ceiling that limits no vote is refused, also beside smaller batches, unles
   const first = termsAt(joinFile.rollup, [], 0)
   const safe = { ...first, ceiling: 4n * first.floor }
   const open = { ...safe, ceiling: 8n * first.floor, blockGas: first.blockGas - 1 }
-  const judge = (before, after) => run(refusalOf("missing.json", joinFile, before, after))
-  expect(await judge(safe, open)).toMatch(/limits no vote.*A safe value is `price.ceiling`/)
-  expect(await judge(open, open)).toBeUndefined()
-  expect(await judge(open, { ...open, ceiling: safe.ceiling })).toBeUndefined()
+  const judge = (before, after) => refusalOf(joinFile, before, after)
+  expect(judge(safe, open)).toMatch(/limits no vote.*A safe value is `price.ceiling`/)
+  expect(judge(open, open)).toBeUndefined()
+  expect(judge(open, { ...open, ceiling: safe.ceiling })).toBeUndefined()
 })
 
 it.each([
