@@ -16,7 +16,7 @@ import { hasGo } from "../../support/go.ts"
 import { openInternet } from "../../support/internet/Internet.ts"
 import { isRunning } from "../../support/processes.ts"
 import { until } from "../../support/until.ts"
-import { answersFor, askedIn, hoodi, machineIn, paidOnce, paymentsOf, runsLine, startL2 } from "./team.ts"
+import { answersFor, askedIn, governor, hoodi, machineIn, paidOnce, paymentsOf, runsLine, startL2 } from "./team.ts"
 
 const portOf = (url: string): number => Number(new URL(url).port)
 
@@ -39,7 +39,7 @@ const journey = Effect.gen(function*() {
   const url = `http://${team.host.address}:4600`
   const { account, value } = askedIn((yield* team.run("configure", "--url", url, ...answersFor(geth.url, l2))).text)
   const up = ["up", "--source", l2]
-  const first = yield* team.start(...up, "--yes")
+  const first = yield* team.start(...up, "--yes", "--accept-unused", governor)
   yield* first.says(/Waiting for it/)
   yield* geth.fund(account, value)
   const [, link] = yield* first.says(runsLine)

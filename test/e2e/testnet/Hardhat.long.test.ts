@@ -64,7 +64,7 @@ it.live("a batch settles, and `doctor` passes", () =>
         "team.example:4600": `127.0.0.1:${ledgerPort}`,
         "--recommended": `--recommended --first-peer 127.0.0.1:${peerPort}`,
         "1 million gas": "21000 gas",
-        "lignum up": "lignum up --yes"
+        "lignum up": `lignum up --yes --accept-unused 0x${"7".repeat(40)}`
       }
       const placeholders = new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g")
       const amend = (command) => command.replace(placeholders, (text) => values[text])

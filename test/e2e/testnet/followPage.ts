@@ -45,7 +45,7 @@ export const followPage = Effect.fnUntraced(
           "WALLET": `0x${"7".repeat(40)}`,
           "LINK": `'${link}'`,
           "team.example:4600": `127.0.0.1:${ledgerPort} --first-peer 127.0.0.1:${peerPort}`,
-          "lignum up": "lignum up --yes",
+          "lignum up": `lignum up --yes --accept-unused 0x${"7".repeat(40)}`,
           "lignum join": "lignum join --yes --gossip-listen /ip4/127.0.0.1/tcp/0"
         }
         const amended = command.replace(
