@@ -97,7 +97,7 @@ export class Machine {
   readonly #run = Effect.fnUntraced(
     function*(this: Machine, slot: Slot, words: ReadonlyArray<string>, secrets: Secrets) {
       if (slot.failure === undefined) slot.waits.clear()
-      const program = yield* this.#options.programs.start(slot.name, words, secrets)
+      const program = yield* this.#options.programs.start(slot.name, words, { ...secrets, isSupervised: true })
       yield* Effect.addFinalizer(() => this.#record(slot, undefined))
       const asking = Effect.forever(Effect.andThen(this.#ask(slot, program), Effect.sleep(askInterval)))
       return yield* Effect.raceFirst(Effect.flatMap(program.ended, Effect.fail), asking)
