@@ -8,7 +8,7 @@ import { once } from "node:events"
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import { request } from "node:http"
 import { createServer } from "node:https"
-import { parseEther } from "viem"
+import { parseEther, toHex } from "viem"
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts"
 import { activeStateUpdate, readOne, stateUpdateGetters } from "../../../src/chains/l1/contracts/Getters.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
@@ -57,9 +57,6 @@ const proxyTo = Effect.fnUntraced(function*(port: number) {
 })
 
 const fundedTeam = Effect.fnUntraced(function*(env = process.env) {
-  const [hiddenPort, peerPort] = yield* freePorts(2)
-  const proxy = yield* proxyTo(hiddenPort)
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: proxy.certificate }
   const { account, fund, l1, l2, team: { folder } } = yield* configuredTeam()
   const team = machineIn(folder, undefined, env)
   yield* fund(parseEther("100"))
@@ -126,6 +123,7 @@ it.live(
       ])
       expect(yield* Effect.promise(async () => (await get("metrics")).text())).toMatch(/code="ProgramDown".*} 1/)
       yield* up.says(/no longer ready[^]*has not answered[^]*The rollup runs/)
+      yield* settles
 
       // Another provider, a signer, and the validator's data from the backup.
       const signer = yield* signerOf(team.read("l1.key").trim())
@@ -146,17 +144,11 @@ it.live(
 
       // A new program.
       cpSync(team.at("mock"), team.at("keys-2"), { recursive: true })
-      const [oldKeys, newKeys] = [1, 2].map((number) => `${number}`.padStart(64, "0"))
       const manifest = team.json("mock/manifest.json")
-      const next = { ...manifest, verifyingKeys: `0x${newKeys}`, command: [...manifest.command, "0"] }
+      const next = { ...manifest, verifyingKeys: toHex(2, { size: 32 }), command: [...manifest.command, "0"] }
       writeFileSync(team.at("keys-2/manifest.json"), JSON.stringify(next))
-      for (const name of ["StandInVerifier.sol", "prover.mjs"]) {
-        const text = team.read(`mock/${name}`).replaceAll(oldKeys, newKeys).replace(
-          "bytes32(uint256(1))",
-          "bytes32(uint256(2))"
-        )
-        writeFileSync(team.at(`keys-2/${name}`), text)
-      }
+      const verifier = team.read("mock/StandInVerifier.sol").replace("uint256(1)", "uint256(2)")
+      writeFileSync(team.at("keys-2/StandInVerifier.sol"), verifier)
       edit((file) => file.proofSystems = [{ keys: "keys-2" }])
       yield* succeed(wordsOf(propose))
       yield* executeProposal
