@@ -112,6 +112,22 @@ live("a script proposes a wind-down to an unused address only if it names it", (
     assert.strictEqual((yield* run(...proposing, ...accepting)).code, 0)
   }))
 
+live("a validator's --yes does not sign a wind-down to an unused address", (its) =>
+  Effect.gen(function*() {
+    const { at, configuration, configure, url } = its
+    const [, ...config] = yield* onSepolia(its)
+    writeFileSync(at("a.json"), (yield* run("validator", "create", "--key-file", at("a.key"))).stdout)
+    const l1 = { ...configuration.l1, chainId: 11_155_111, confirmations: 1 }
+    configure({ l1, governor: "none", developmentKeys: true, validators: ["a.json"] })
+    yield* run("deploy", ...config)
+    yield* run("propose", "wind-down", "--to", governor, ...accepting, ...config, "--out", at("proposal.json"))
+    const own = ["--key-file", at("a.key"), "--join", at("join.json"), "--l1", url]
+    const approve = (...consent) => run("validator", "approve", at("proposal.json"), ...own, ...consent)
+    const { contract } = JSON.parse(readFileSync(at("proposal.json"), "utf8")).decision
+    assert.include((yield* approve("--yes")).stderr, `add --accept-successor ${contract}`)
+    assert.strictEqual((yield* approve("--accept-successor", contract)).code, 0)
+  }))
+
 live(
   "a deployed sequencer cannot take up the backlog term, also with --yes",
   ({ at, configuration, configure, deploy }) =>

@@ -3,6 +3,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer } from "effect"
+import { onTestFinished, vi } from "vitest"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { bytesToHex, concat, encodeAbiParameters, parseEther } from "viem"
 import { freshWorld, registerChain, send, settle, updateOf } from "../../../bench/L1World.ts"
@@ -43,12 +45,15 @@ const writeKeyFolder = Effect.gen(function*() {
     maxHeaders
   }
   yield* fs.writeFileString(join(folder, "manifest.json"), JSON.stringify(manifest))
-  return { keys: folder, allowRead: [sources, keys, setup] }
+  // The two provers take turns by a lock in the machine's temporary folder.
+  vi.stubEnv("TMPDIR", tmpdir())
+  onTestFinished(() => void vi.unstubAllEnvs())
+  return { keys: folder, allowRead: [sources, keys], allowWrite: [setup, tmpdir()], allowVariables: ["TMPDIR"] }
 })
 
 it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, and refuses a changed one", () =>
   Effect.gen(function*() {
-    const { allowRead, keys } = yield* writeKeyFolder
+    const { keys, ...allowed } = yield* writeKeyFolder
     const world = yield* freshWorld("test", headers[0]!, 4, undefined, undefined, yield* readVerifierCode(keys))
     yield* send(world, {
       address: world.deployment.vault,
@@ -59,7 +64,7 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const { checkpoints } = yield* registerChain(world, headers[0]!, [headers[4]!])
 
     const startProver = Effect.suspend(() =>
-      Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1, allowRead })), Context.get(ProofSystem))
+      Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1, ...allowed })), Context.get(ProofSystem))
     )
     const ofAlice = yield* startProver
     const ofBob = yield* startProver
