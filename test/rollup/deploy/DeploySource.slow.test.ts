@@ -53,7 +53,7 @@ live(
       assert.deepStrictEqual(yield* deployed, old)
 
       configureSource(its, { closeOnPause: true })
-      assert.deepStrictEqual(yield* deployed, fresh)
+      assert.deepStrictEqual(yield* deployed, { ...fresh, earlier: [{ payer: old.payer }] })
 
       configureSource(its, { closeOnPause: false })
       const warned = Effect.provideService(ShowPreview, ({ warnings }) => Effect.die(warnings.join()))
