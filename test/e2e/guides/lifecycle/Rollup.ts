@@ -79,7 +79,7 @@ export class Rollup extends Machines {
     const manifest = {
       ...JSON.parse(example("manifest.json")),
       system: "stand-in",
-      command: [process.execPath, "prover.mjs", this.path(`refusals-of-${folder}.json`)],
+      command: [process.execPath, "prover.mjs", this.path(".")],
       verifyingKeys: toHex(this.program, { size: 32 }),
       witnesses: false
     }

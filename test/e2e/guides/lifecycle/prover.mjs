@@ -11,7 +11,7 @@ const answer = ({ output, parts, proof, request, statement, submitter, witness }
   if (request === "start") return { ready: true }
   if (request === "verify") return readFileSync(proof).equals(proofOf(statement)) ? { valid: true } : { invalid: "it differs" }
   if (request === "prove") {
-    const { from = Infinity, gas = 0 } = JSON.parse(readFileSync(process.argv[2], "utf8"))
+    const { from = Infinity, gas = 0 } = JSON.parse(readFileSync(`${process.argv[2]}/refusals-of-${process.cwd().split("/").at(-1)}.json`, "utf8"))
     if (witness.header.number >= from && witness.header.proverGasUsed > gas) return { invalid: "the program refuses it" }
   }
   writeFileSync(output, request === "encode" ? proofOf(parts[0].statement, submitter) : proofOf(statement))
