@@ -49,27 +49,41 @@ const within = (page: ProvenPage, range: BlockRange, prover: Address): AccountPa
   }
 }
 
-/** @param others filters for further events of the prover, besides its credits, claims and paid debts */
+/** The logs that hold a prover's credits, claims and paid debts, and perhaps further events. */
+export interface EventSelection {
+  readonly filters: ReadonlyArray<LogFilter>
+  /** Whether an event of those filters is wanted. */
+  readonly isWanted: (event: L1Event) => boolean
+}
+
+const claimsOf = ({ deployment }: History, prover: Address): LogFilter => {
+  return { address: [deployment.vault], topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
+}
+
+const selectCredits = (history: History, prover: Address): EventSelection => {
+  const credits = {
+    address: [history.deployment.vault],
+    topics: [topicsOf(["Credited", "DebtPaid"]), null, pad(prover)]
+  }
+  return { filters: [credits, claimsOf(history, prover)], isWanted: () => true }
+}
+
 export const accountPages = (
   history: History,
   prover: Address,
   period: BlockRange,
-  others: ReadonlyArray<LogFilter> = []
+  { filters, isWanted }: EventSelection = selectCredits(history, prover)
 ): Stream.Stream<AccountPage, HistoryFailure> => {
   const { client, deployment, filtered, latest, registry, sources } = history
   const range = { from: Math.max(period.from, deployment.block), to: period.to }
   if (range.from > range.to) return Stream.empty
-  const address = [deployment.vault]
-  const claims: LogFilter = { address, topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
-  const filters = [
-    ...topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] })),
-    claims,
-    ...others
-  ]
+  const claims = claimsOf(history, prover)
 
   // The scarce kinds are asked for only to see whether the providers have a block that they refuse.
   const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds) =>
-    kinds === undefined ? filtered(source, filters, { from, to }) : registry.events(from, to, kinds)
+    kinds === undefined
+      ? Effect.map(filtered(source, filters, { from, to }), (events) => events.filter(isWanted))
+      : registry.events(from, to, kinds)
   const together = passingRefusals({ block: (number) => blockAt(client, number), events: eventsIn(client) })
 
   const storedAt = (block: number): Effect.Effect<Tally> => {

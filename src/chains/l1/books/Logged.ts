@@ -4,16 +4,19 @@
 import { Effect } from "effect"
 import { pad } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
+import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import { nothing, type StatementEntry } from "../../../domain/Statement.ts"
-import { proverGetters, readAt, readEach, readOne, vaultGetters } from "../contracts/Getters.ts"
+import { proverGetters, readAt, readEach, vaultGetters } from "../contracts/Getters.ts"
 import { topicsOf } from "../logs/EventDecoder.ts"
-import type { Claimed, L1Event } from "../logs/Events.ts"
+import type { L1Event } from "../logs/Events.ts"
 import type { History } from "../logs/Commands.ts"
-import { filtersFor, type LogFilter } from "../logs/Filters.ts"
+import { filtersFor } from "../logs/Filters.ts"
 import { makeOffice } from "../office/Office.ts"
 import { ask } from "../viem/Clients.ts"
+import type { EventSelection } from "./AccountPages.ts"
 import type { Gaps } from "./Gaps.ts"
 import { accountsOf, ifAnswered, type Owner } from "./Holdings.ts"
+import { openPayoutReceivers } from "./PayoutReceivers.ts"
 import { countLacking, readPayments } from "./Receipts.ts"
 import { bondEntry, gasEntry } from "./Unlogged.ts"
 
@@ -21,9 +24,34 @@ type Entries = ReadonlyArray<StatementEntry>
 
 const positionOf = ({ at }: L1Event) => ({ time: at.timestamp, l1Block: at.block, transaction: at.transaction })
 
-export const openLogged = Effect.fnUntraced(function*(history: History, owner: Owner, gaps: Gaps) {
+/** Whether an event names the prover, or the account that votes for it. Only the vault's state says whose a debt is. */
+const isOwnEvent = ({ payer, prover }: Owner) => (event: L1Event): boolean => {
+  if (event._tag === "Flagged") return event.prover === payer
+  if (event._tag === "RunBooked") return event.booking.leader === prover
+  if ("prover" in event) return event.prover === prover
+  return !("account" in event) || event.account === prover
+}
+
+/**
+ * Selects the owner's events with two filters, because each filter costs a request for every page.
+ *
+ * The frequent events have the account in their second topic. The others are so rare, and so costly to cause, that
+ * those of all provers are read.
+ */
+const selectEvents = ({ deployment }: History, owner: Owner, stateUpdates: Iterable<Address>): EventSelection => {
+  const { feeSignal, provers, vault } = deployment
+  const frequent = [topicsOf(["Credited", "DebtPaid", "Flagged"]), null, accountsOf(owner).map((each) => pad(each))]
+  const rare = topicsOf(["Claimed", "PotShort", "ProverRegistered", "ProverLeft", "BondReturned", "RunBooked"])
+  const filters = [
+    ...filtersFor([vault, feeSignal], frequent),
+    ...filtersFor([vault, provers, ...stateUpdates], [rare])
+  ]
+  return { filters, isWanted: isOwnEvent(owner) }
+}
+
+export const openLogged = Effect.fnUntraced(function*(history: History, owner: Owner, period: BlockRange, gaps: Gaps) {
   const { client, deployment } = history
-  const { payer, prover } = owner
+  const { prover } = owner
   const accounts = accountsOf(owner)
   const vault = vaultGetters(deployment)
   const office = makeOffice(client, deployment, ask)
@@ -34,13 +62,7 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
   if (terms === undefined) gaps.note("bonds and debts: the provider does not give the contracts' terms")
   const { bond = 0n, debtShare = 0n } = terms ?? {}
 
-  const named = topicsOf(["ProverRegistered", "ProverLeft", "BondReturned", "RunBooked"])
-  const filters: ReadonlyArray<LogFilter> = [
-    ...filtersFor([deployment.provers, ...office.known], [named, pad(prover)]),
-    { address: [deployment.feeSignal], topics: [topicsOf(["Flagged"]), null, pad(payer)] },
-    // Only the vault's state says whose debt it is.
-    { address: [deployment.vault], topics: [topicsOf(["PotShort"])] }
-  ]
+  const receiverOf = yield* openPayoutReceivers(history, prover, period)
 
   const withoutForeignDebts = Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
     const blocks = events.flatMap((event) => event._tag === "PotShort" ? [event.block] : [])
@@ -54,14 +76,7 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
     return events.filter((event) => event._tag !== "PotShort" || own.has(event.block))
   })
 
-  const payeeOf = Effect.fnUntraced(function*({ at }: Claimed): Effect.fn.Return<Address> {
-    const readAtBlock = (block: number | "latest") => {
-      return ifAnswered("the payee", () => readOne(client, block, vault.payeeOf(prover)))
-    }
-    return (yield* readAtBlock(at.block)) ?? (yield* readAtBlock("latest")) ?? prover
-  })
-
-  const entriesOf = (event: L1Event, payees: ReadonlyMap<L1Event, Address>): Entries => {
+  const entriesOf = (event: L1Event, payees: ReadonlyMap<L1Event, Address | undefined>): Entries => {
     const position = positionOf(event)
     const debt = (kind: string, block: number, fees: bigint): Entries => {
       return [{ ...position, type: "debt", kind, block, change: { ...nothing, owed: fees * debtShare / 10_000n } }]
@@ -80,7 +95,16 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
       case "DebtPaid":
         return debt("paid", event.block, -event.amount)
       case "Claimed": {
-        const address = payees.get(event)!
+        const address = payees.get(event)
+        if (address === undefined) {
+          gaps.note("the receiver of some payouts: the provider has neither the state nor the older logs that name it")
+          return [{
+            ...position,
+            type: "payout",
+            kind: "to an unknown address",
+            change: { ...nothing, vault: -event.amount }
+          }]
+        }
         const isOwn = accounts.includes(address)
         const change = { ...nothing, vault: -event.amount, account: isOwn ? event.amount : 0n }
         return [{ ...position, type: "payout", kind: isOwn ? "to the account" : "to another address", address, change }]
@@ -96,8 +120,8 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
 
   const read = Effect.fnUntraced(function*(all: ReadonlyArray<L1Event>) {
     const events = (yield* withoutForeignDebts(all)).filter(({ _tag }) => _tag !== "LogsSkipped")
-    const payees = new Map<L1Event, Address>()
-    for (const event of events) if (event._tag === "Claimed") payees.set(event, yield* payeeOf(event))
+    const payees = new Map<L1Event, Address | undefined>()
+    for (const event of events) if (event._tag === "Claimed") payees.set(event, yield* receiverOf(event))
     const transactions = Map.groupBy(events, ({ at }) => at.transaction)
     const payments = yield* readPayments(history, transactions.keys())
     const entries: Entries = [...transactions].flatMap(([hash, ofTransaction]) => {
@@ -108,5 +132,5 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
     return { entries, lackingReceipts: countLacking(payments) }
   })
 
-  return { filters, read }
+  return { selection: selectEvents(history, owner, office.known), read }
 })

@@ -11,7 +11,7 @@ import { type Balances, nothing, places, type StatementEntry, Sums } from "../..
 import type { L1Event } from "../logs/Events.ts"
 import type { History, HistoryFailure } from "../logs/Commands.ts"
 import { type AccountPage, accountPages } from "./AccountPages.ts"
-import { Gaps } from "./Gaps.ts"
+import { Gaps, unloggedEntries } from "./Gaps.ts"
 import { depositsAt, type Holdings, holdingsAt, ifAnswered, owedAt, type Owner } from "./Holdings.ts"
 import { openLogged } from "./Logged.ts"
 import { Unlogged } from "./Unlogged.ts"
@@ -79,7 +79,7 @@ export const readStatement = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Closing, HistoryFailure> {
   const gaps = new Gaps()
   const sums = new Sums()
-  const logged = yield* openLogged(history, owner, gaps)
+  const logged = yield* openLogged(history, owner, period, gaps)
   const unlogged = new Unlogged(history, owner, gaps)
   // The newest state may be pruned while a long period is read.
   const end = yield* balancesAt(history, owner, period.to)
@@ -104,10 +104,12 @@ export const readStatement = Effect.fnUntraced(function*(
     gaps.notePage(page)
     credit = page.creditAfter
     const { entries, lackingReceipts } = yield* logged.read(page.events)
-    const after = to === period.to ? end.holdings : before && (yield* holdingsAt(history, owner, to))
+    // A provider that has shown the first state is an archive, so a later gap ends nothing.
+    const after = to === period.to ? end.holdings : start.holdings && (yield* holdingsAt(history, owner, to))
     const stretch = before && after && { from, to, entries, before, after }
     if (stretch === undefined) {
-      gaps.note(`transfers, and the gas of reverts, lost races and cancellations: ${withoutArchive}`)
+      if (start.holdings === undefined) gaps.note(`${unloggedEntries}: ${withoutArchive}`)
+      else gaps.noteStatesMissing(page)
       gaps.receipts += lackingReceipts
     }
     before = after
@@ -117,7 +119,7 @@ export const readStatement = Effect.fnUntraced(function*(
 
   const undeployed = { from: period.from, to: Math.min(period.to, history.deployment.block - 1) }
   const first = undeployed.from <= undeployed.to ? [emptyPage(undeployed)] : []
-  const pages = accountPages(history, owner.prover, period, logged.filters)
+  const pages = accountPages(history, owner.prover, period, logged.selection)
   yield* Stream.runForEach(pages, (page) => Effect.forEach([...first.splice(0), page], addPage, { discard: true }))
   yield* Effect.forEach(first, addPage, { discard: true })
 

@@ -12,6 +12,7 @@ import { proverRegistryAbi } from "../../../../src/chains/l1/contracts/abi.ts"
 import { l1Accounts } from "../../../../src/devnet/Chain.ts"
 import { lastLine, lignumHere } from "../../../cli/lignum.ts"
 import { RpcRefusal, startHostileProvider } from "../../../e2e/attacks/hostileProvider.ts"
+import { clients } from "../clients/profiles.ts"
 import { playedRollup } from "../../../rollup/watch/playedRollup.ts"
 
 const day = 86_400
@@ -146,8 +147,36 @@ const story = async (rollup, provider) => {
   )
   assert.match(await lineOf("1"), / 2$/, "a late payment is no update")
 
+  const payoutBlock = books.entries.find(({ type }) => type === "payout").l1Block
+  const statementFrom = async (...urls) => lastLine(await run("statement", ...period, "--json", "--l1", urls.join()))
+  let calls = 0
+  provider.lie("eth_call", ([, block], ask) => {
+    const isFailing = Number(block) < payoutBlock && ++calls === 2
+    return isFailing ? Promise.reject(new RpcRefusal("execution aborted (timeout = 5s)")) : ask()
+  })
+  assert.deepStrictEqual((await statementFrom(provider.url)).entries, books.entries, "one timeout spoils nothing")
+  assert.isAbove(calls, 2)
+
+  // The payee of today is not the receiver of the old payout.
+  await send(vault, "payOutTo", [prover, rival], { account: prover })
   const oldest = Number(await chain.getBlockNumber({ cacheTime: 0 })) - 63
-  for (const method of ["eth_call", "eth_getBalance", "eth_getCode", "eth_getTransactionCount"]) {
+  const stateMethods = ["eth_call", "eth_getBalance", "eth_getCode", "eth_getTransactionCount"]
+  for (const [name, { logs, states }] of Object.entries(clients)) {
+    for (const method of stateMethods) {
+      const { code, reason, value } = states.older[method] ?? states.older.any
+      const pruned = async () => reason === undefined ? value : Promise.reject(new RpcRefusal(reason, code))
+      provider.lie(method, ([, block], ask) => Number(block) < oldest ? pruned() : ask())
+    }
+    provider.lie("eth_getTransactionReceipt", async (_, ask) => {
+      const receipt = await ask()
+      return logs !== undefined && Number(receipt?.blockNumber) < oldest ? null : receipt
+    })
+    const beside = await statementFrom(provider.url, l1)
+    assert.deepStrictEqual([beside.missing, beside.entries], [[], books.entries], `${name} beside an archive`)
+  }
+
+  provider.lie("eth_getTransactionReceipt", (_, ask) => ask())
+  for (const method of stateMethods) {
     provider.lie(
       method,
       ([, block], ask) => Number(block) < oldest ? Promise.reject(new RpcRefusal("missing trie node")) : ask()
@@ -155,6 +184,7 @@ const story = async (rollup, provider) => {
   }
   const partial = lastLine(await run("statement", ...period, "--json", "--l1", provider.url))
   assert.deepInclude(partial, { reconciles: false, credited: books.credited })
+  assert.deepStrictEqual(...[partial, books].map(({ entries }) => entries.filter(({ type }) => type === "payout")))
   assert.deepStrictEqual(
     [partial.opening.vault, partial.opening.account, partial.closing.vault],
     [opening.vault, null, closing.vault]

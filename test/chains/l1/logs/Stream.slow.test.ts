@@ -3,6 +3,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { toAddress } from "../../../../src/domain/Hash.ts"
 import { behind, creditLog, finalIn, PlayedChain } from "./playedHistory.ts"
 import { contracts, hashOf, logOf, updateLog } from "./standInL1.ts"
 
@@ -177,3 +178,17 @@ for (const [when, updates] of Object.entries({ "before the first update": 0, "be
     })
   })
 }
+
+away("a reader follows an upgrade at once", function*({ chain, cursor, listen }) {
+  const { alarms, error, events } = yield* listen(
+    cursor,
+    "30 seconds",
+    Effect.fnUntraced(function*() {
+      yield* Effect.sleep("30 seconds")
+      chain.upgrade(toAddress(`0x${"b5".repeat(20)}`))
+      chain.settle()
+    })
+  )
+  assert.deepStrictEqual([alarms, error], [[], undefined])
+  assert.deepInclude(events.findLast(({ _tag }) => _tag === "Settlement"), { status: "new", lastBlock: 16 })
+})

@@ -21,6 +21,7 @@ export const creditLog = (amount, to = account) =>
 
 export class PlayedChain {
   blocks = []
+  stateUpdate = contracts.stateUpdate
   #made = 0
 
   constructor() {
@@ -51,11 +52,17 @@ export class PlayedChain {
   settle(earned = 7) {
     const { credit, tip } = this.blocks.at(-1)
     const logs = [
-      updateLog(contracts.stateUpdate, tip, tip + 4),
+      updateLog(this.stateUpdate, tip, tip + 4),
       creditLog(3, rival),
       ...earned > 0 ? [creditLog(earned)] : []
     ]
     return this.add(logs, { tip: tip + 4, credit: credit + earned, settled: tip + 4, earned })
+  }
+
+  upgrade(successor) {
+    const predecessor = this.stateUpdate
+    this.stateUpdate = successor
+    return this.add([logOf("SuccessorInstalled", contracts.registry, { predecessor, successor })])
   }
 
   credit(earned) {
@@ -109,7 +116,7 @@ export const providerOf = (chain, faults = {}) => (request) =>
       width = Infinity
     } = faults
     const head = chain.head - lag()
-    const answers = answersOf(Object.create(chain, { head: { value: head } }))
+    const answers = answersOf(Object.create(chain, { head: { value: head } }), { stateUpdate: chain.stateUpdate })
     const { method, params = [] } = request
     const { from = head, to = head } = blocksOf(request) ?? {}
     if (readsState(request) && from > head) return refuse("header not found")

@@ -1,0 +1,36 @@
+/**
+ * Remembers what a long proof of the logs has shown L1 to hold at final blocks.
+ *
+ * Without an archive, only the next claim or L1's newest state proves an account's credits. A reader that is months
+ * behind gets its history in many pages, and each would otherwise read all logs up to that proof again.
+ */
+import type { Tally } from "../../../chains/l1/logs/Completeness.ts"
+
+/** The L1 blocks between two milestones, and so about the most that a later page reads. */
+const spacing = 10_000
+
+export class Milestones {
+  /** Oldest first. A year of L1 has 263. */
+  #known: Array<{ readonly block: number; readonly tally: Tally }> = []
+
+  /** Returns a function that records the ends of a proof's pages, up to the last final block. */
+  recorder(from: number, final: number): (block: number, tally: Tally) => void {
+    let next = from + spacing
+    return (block, tally) => {
+      if (block < next || block > final) return
+      next = block + spacing
+      const isNear = this.#known.some((known) => Math.abs(known.block - block) < spacing)
+      if (!isNear) this.#known = [...this.#known, { block, tally }].toSorted((one, other) => one.block - other.block)
+    }
+  }
+
+  /** Returns the first milestone from a block on. */
+  firstFrom(block: number): { readonly block: number; readonly tally: Tally } | undefined {
+    return this.#known.find((known) => known.block >= block)
+  }
+
+  /** Forgets all, because logs that contradict a milestone may be the true ones. */
+  clear(): void {
+    this.#known = []
+  }
+}
