@@ -36,8 +36,8 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
 export const runbookOf = (code: Code): string | undefined =>
   Object.keys(runbooks).find((link) => runbooks[link]!.includes(code))
 
-/** Adds the link to a cure, unless the cure already leads to that page. */
+/** Adds the link to a cure, unless the cure already leads to that section. */
 export const withRunbook = (code: Code, cure: string): string => {
   const link = runbookOf(code)
-  return link === undefined || cure.includes(link.replace(/#.*/, "")) ? cure : `${cure} Runbook: ${link}`
+  return link === undefined || cure.includes(link) ? cure : `${cure} Runbook: ${link}`
 }

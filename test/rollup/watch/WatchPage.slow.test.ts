@@ -86,7 +86,11 @@ it("links an alarm to its runbook, and shows all figures of a prover on a phone"
     page.waitForEvent("popup"),
     page.getByRole("link", { name: /checkpoints-do-not-settle/ }).tap()
   ])
-  expect(await runbook.locator(":target").innerText()).toBe("### Checkpoints do not settle")
+  expect(await runbook.locator(":target").innerText()).toBe("Checkpoints do not settle")
+  await runbook.setViewportSize({ width: 320, height: 900 })
+  expect(await runbook.evaluate(() => document.documentElement.scrollWidth)).toBe(320)
+  expect((await page.request.get(new URL("/docs/images/roles.svg", page.url()).href)).headers()["content-type"])
+    .toBe("image/svg+xml")
   expect((await page.request.get(new URL("/docs/..%2F/README.md", page.url()).href)).status()).toBe(404)
   expect(await page.locator("tbody tr").first().locator("td:visible").count()).toBe(5)
 })

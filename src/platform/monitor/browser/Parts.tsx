@@ -39,7 +39,8 @@ export const AlarmList = ({ alarms, blocking }: AlarmListProps): VNode => (
     {gravestFirst(alarms).map((alarm) => (
       <li key={`${alarm.code} ${alarm.message}`} class={isBlocking(alarm) ? "blocked" : "warning"}>
         <p class="note">
-          <b>{isBlocking(alarm) ? blocking : "Warning"}</b> since {clockTime(alarm.since)} · {alarm.code}
+          <b>{isBlocking(alarm) ? blocking : "Warning"}</b> since {clockTime(alarm.since)} ·{" "}
+          <a href={`docs/reference/conditions.md#${alarm.code.toLowerCase()}`} target="_blank">{alarm.code}</a>
         </p>
         <strong>
           <Prose text={sentence(alarm.message)} />
