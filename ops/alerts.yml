@@ -634,6 +634,14 @@ groups:
           summary: "Each block that a sequencer's `execute` returns exceeds `blockGas`, and no single input is to blame."
           description: "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumBackupSkipped
+        expr: "lignum_condition{code=\"BackupSkipped\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A sequencer could not make the regular copy of its ledger. Its blocks go on, and its older copies stay."
+          description: "Make room for one more copy in the folder `backups`, or correct its permissions. The sequencer tries again every minute."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingPaused
         expr: "lignum_condition{code=\"PostingPaused\"} == 1"
         labels:
@@ -656,7 +664,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch."
-          description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+          description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#a-block-that-cannot-be-read"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceBehind
         expr: "lignum_condition{code=\"SourceBehind\"} == 1"
@@ -696,7 +704,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
-          description: "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+          description: "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#a-block-that-cannot-be-read"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSurchargeUnknown
         expr: "lignum_condition{code=\"SurchargeUnknown\"} == 1"
@@ -720,7 +728,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
+          description: "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. Runbook: docs/rollup/recovery.md#the-chain-rolls-back"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNotFinal
         expr: "lignum_condition{code=\"RevertNotFinal\"} == 1"
@@ -744,7 +752,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's chain has restarted from a new genesis, so no block continues the last batch. The message names BATCH, the first batch that L1 lacks."
-          description: "Tell the team, and follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
+          description: "Tell the team, and follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. Runbook: docs/rollup/recovery.md#restart-the-ledger"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRestartIgnored
         expr: "lignum_condition{code=\"RestartIgnored\"} == 1"
@@ -752,7 +760,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's `--restart-at` names another batch than the first that L1 lacks, or L1 contradicts it."
-          description: "Check BATCH:HEIGHT with the team, or remove the option if checkpoints go on. To restart now, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
+          description: "Check BATCH:HEIGHT with the team, or remove the option if checkpoints go on. To restart now, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. Runbook: docs/rollup/recovery.md#restart-the-ledger"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointDiffers
         expr: "lignum_condition{code=\"CheckpointDiffers\"} == 1"
@@ -768,7 +776,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. The validator signs nothing."
-          description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. The totals then go on from L1's."
+          description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. The totals then go on from L1's. Runbook: docs/rollup/recovery.md#restart-the-ledger"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSigningRecordIncomplete
         expr: "lignum_condition{code=\"SigningRecordIncomplete\"} == 1"
@@ -872,7 +880,7 @@ groups:
           severity: warning
         annotations:
           summary: "The oldest unsettled block has been final for longer than the latency target. At twice that time, `SettlementOverdue` takes over."
-          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#troubleshooting"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementOverdue
         expr: "lignum_condition{code=\"SettlementOverdue\"} == 1"
@@ -880,7 +888,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The oldest unsettled block has been final for over twice the time in which it should settle, usually `settleWithin` of rollup.json. The message says which step that block has reached, and what the validators and L1 show of the cause."
-          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#troubleshooting"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFinalityStalled
         expr: "lignum_condition{code=\"FinalityStalled\"} == 1"
@@ -952,7 +960,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Nothing has settled for so long, 14.5 hours by default, that L1 may soon drop the unsettled checkpoints. Or such a revert is announced."
-          description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock. If the provers fail at the next batch, follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
+          description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock. If the provers fail at the next batch, follow \"A batch that cannot be proven\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#a-batch-that-cannot-be-proven"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumVerifiersOff
         expr: "lignum_condition{code=\"VerifiersOff\"} == 1"
@@ -960,7 +968,7 @@ groups:
           severity: blocking
         annotations:
           summary: "All verifiers are switched off. L1 settles nothing and reverts nothing."
-          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md. If one is named already, read `SuccessorPending` first."
+          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md. If one is named already, read `SuccessorPending` first. Runbook: docs/rollup/decisions.md#install-a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\",severity=\"warning\"} == 1"
@@ -968,7 +976,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\",severity=\"blocking\"} == 1"
@@ -976,7 +984,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"warning\"} == 1"

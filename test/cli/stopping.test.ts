@@ -6,7 +6,7 @@ import { runsUntilStopped } from "../../src/cli/support/stopping.ts"
 const daemons = ["devnet", "join", "node", "post", "rpc", "status", "up", "validator run", "watch"]
 
 const withResult =
-  `authorise, balance, check deployment, check ledger, check prover, check source, claim, config fields,
+  `authorise, backup, balance, check deployment, check ledger, check prover, check source, claim, config fields,
   config show, configure, crs fetch, decide, deploy, doctor, init, jobs forget, jobs list, jobs replay, jobs retry, jobs show,
   keys beacon, keys build, keys check, keys contribute, keys finish, keys start, keys verify, leave, locate, price,
   propose governor, propose hand-over, propose revert, propose switch-off, propose upgrade, propose wind-down,

@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Layer, Logger, Schedule, Schema, Stream } from "effect"
-import { rmSync } from "node:fs"
+import { copyFileSync, readdirSync, rmSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
@@ -16,6 +16,8 @@ import { connectToL1 } from "../../src/rollup/sequencer/L1Connection.ts"
 import { makePriceSignals } from "../../src/rollup/sequencer/PriceSignals.ts"
 import { type SequencerOptions, startSequencer } from "../../src/rollup/sequencer/Sequencer.ts"
 import { sumOf } from "../../src/domain/index.ts"
+import { listCopies } from "../../src/platform/sql/backup/Copies.ts"
+import { backUpDatabase } from "../../src/platform/sql/backup/Requests.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { querySqlite } from "../e2e/promises/stored.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "./counter.ts"
@@ -167,6 +169,45 @@ describe("a rollup with a single sequencer", () => {
       const fund = { address: deployment.vault, abi: rewardVaultAbi, functionName: "settlementFund" }
       assert.isTrue((yield* Effect.promise(() => chain.readContract(fund))) >= number * topUp)
     }).pipe(Effect.scoped))
+
+  live(
+    "goes on from a backup that is not behind L1, and from an older one only after a revert",
+    () =>
+      Effect.gen(function*() {
+        const { config, registers, revert } = yield* deployCounter("http://ledger.example")
+        const at = (name) => join(dirname(config), name)
+        const execute = (state, inputs, header) =>
+          inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
+        const start = startSequencer(config, { ...counter, execute, isProvable: () => Effect.succeed(true) })
+        /** Runs the sequencer until L1 has the counter, and keeps a backup of that moment. */
+        const run = Effect.fnUntraced(function*(inputs, counted, name, after = 0) {
+          yield* Effect.forEach(inputs, (yield* start).submit)
+          const { length } = yield* registers(counted, { after })
+          copyFileSync(yield* backUpDatabase(at("ledger.db")), at(name))
+          return length
+        }, Effect.scoped)
+
+        yield* Effect.scoped(Effect.gen(function*() {
+          yield* start
+          const made = Effect.promise(() => listCopies(at("ledger.db")))
+          yield* Effect.repeat(made, { until: ({ length }) => length > 0, schedule: Schedule.spaced(50) })
+        }))
+        yield* run([1n, 2n], 3n, "older.db")
+        yield* run([3n, 4n], 10n, "newer.db")
+        assert.lengthOf(readdirSync(at("backups")), 2)
+
+        copyFileSync(at("newer.db"), at("ledger.db"))
+        const checkpoints = yield* run([5n, 6n], 21n, "newest.db")
+
+        copyFileSync(at("older.db"), at("ledger.db"))
+        const { message } = yield* Effect.flip(Effect.scoped(start))
+        assert.match(message, /ends at block 2, but L1 has block 6.*docs\/rollup\/sequencer.md#restore-a-backup/)
+        assert.deepEqual(querySqlite(at("ledger.db"), "SELECT max(number) AS n FROM block").map(({ n }) => n), [2])
+
+        yield* revert
+        yield* run([7n, 8n], 18n, "last.db", checkpoints)
+      }).pipe(Effect.scoped)
+  )
 
   live("makes no block in a slot in which the rollup has nothing to execute", () =>
     Effect.gen(function*() {

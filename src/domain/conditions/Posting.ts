@@ -49,6 +49,14 @@ export const postingConditions = {
     message: ({ blockGas, gas }) => `the smallest next block has ${gas} prover gas, and \`blockGas\` is ${blockGas}`,
     cure: () => "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
   }),
+  BackupSkipped: kind({
+    severity: "warning",
+    meaning: "A sequencer could not make the regular copy of its ledger. Its blocks go on, and its older copies stay.",
+    facts: { file: Schema.String, reason: Schema.String },
+    message: ({ file, reason }) => `no new backup of ${file} was made: ${reason}`,
+    cure: () =>
+      "Make room for one more copy in the folder `backups`, or correct its permissions. The sequencer tries again every minute."
+  }),
   PostingPaused: kind({
     severity: "warning",
     expires: "11 minutes",

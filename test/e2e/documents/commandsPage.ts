@@ -14,6 +14,7 @@ const guides = [
   [["quote", "prover-gas"], "[The price of proving](../spec/prices.md)"],
   [["configure", "up"], "[Deploy to a testnet](../rollup/testnet.md)"],
   [["validator", "post"], "[Go live](../rollup/deployment.md), [Write a sequencer](../rollup/sequencer.md)"],
+  [["backup"], "[What needs a backup](../rollup/recovery.md#what-needs-a-backup)"],
   [["simulate"], "[Simulate your rollup](../rollup/simulate.md)"],
   [["deploy", "check deployment"], "[Go live](../rollup/deployment.md)"],
   [["check source"], "[L2 nodes and batches](../rollup/sources.md#check-a-node)"],

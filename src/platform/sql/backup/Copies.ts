@@ -1,0 +1,37 @@
+/**
+ * Names the backups of a database. They are in the folder `backups` beside it, and their names sort by age.
+ *
+ * Example: a copy of `rollup/ledger.db` is `rollup/backups/ledger-2027-01-08T11-20-00.000Z.db`.
+ */
+import { Schema } from "effect"
+import { glob } from "node:fs/promises"
+import { dirname, join, parse } from "node:path"
+
+/** No copy was made. The database and its earlier copies are unchanged. */
+export class BackupFailed extends Schema.TaggedError<BackupFailed>()("BackupFailed", {
+  file: Schema.String,
+  reason: Schema.String
+}) {
+  override get message(): string {
+    return `cannot back up ${this.file}: ${this.reason}`
+  }
+}
+
+/** A table that only a copy has. It tells a program that its database was restored. */
+export const copyMark = "lignum_backup"
+
+export const backupFolderOf = (file: string): string => join(dirname(file), "backups")
+
+/** @param time in milliseconds since 1970 */
+export const copyPathAt = (file: string, time: number): string => {
+  const stamp = new Date(time).toISOString().replaceAll(":", "-")
+  return join(backupFolderOf(file), `${parse(file).name}-${stamp}.db`)
+}
+
+/** Returns the paths of a database's copies, oldest first. */
+export const listCopies = async (file: string): Promise<ReadonlyArray<string>> => {
+  const folder = backupFolderOf(file)
+  const isCopy = new RegExp(`^${RegExp.escape(parse(file).name)}-[\\d-]+T[\\d.-]+Z\\.db$`)
+  const names = await Array.fromAsync(glob("*.db", { cwd: folder }))
+  return names.filter((name) => isCopy.test(name)).toSorted().map((name) => join(folder, name))
+}

@@ -1,0 +1,88 @@
+/**
+ * Copies an open database while its connection goes on writing. A copy gets its name only when it is checked and on the
+ * disk. Then all older ones but one are deleted.
+ */
+import { Clock, Effect } from "effect"
+import { once } from "node:events"
+import { fdatasyncSync } from "node:fs"
+import { mkdir, open, rm, stat } from "node:fs/promises"
+import { basename, join } from "node:path"
+import { backup, type DatabaseSync } from "node:sqlite"
+import { Worker } from "node:worker_threads"
+import { reasonOf } from "../../errors/SystemFault.ts"
+import { publishFile } from "../../files/DurableFile.ts"
+import { expectFree, leastFree } from "../../files/FreeSpace.ts"
+import { moduleUrl } from "../../process/ModuleUrl.ts"
+import { BackupFailed, backupFolderOf, copyMark, copyPathAt, listCopies } from "./Copies.ts"
+
+/** 2 MB. The connection waits while a step runs. */
+const pagesPerStep = 500
+
+/** Node gives up if the first step meets an open transaction. Later steps wait for it. */
+const maxStarts = 100
+
+const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
+  await using target = await open(path, "wx", (await stat(file)).mode)
+  let hasBegun = false
+  const progress = (): void => {
+    hasBegun = true
+    signal.throwIfAborted()
+    // Otherwise the last step would flush the whole copy, and the connection would wait for that.
+    fdatasyncSync(target.fd)
+  }
+  for (let starts = 1;; starts++) {
+    try {
+      return void await backup(database, path, { rate: pagesPerStep, progress })
+    } catch (error) {
+      if (hasBegun || starts === maxStarts) throw error
+    }
+  }
+}
+
+const checkCopy = async (path: string, signal: AbortSignal): Promise<void> => {
+  const script = moduleUrl("./CopyCheckWorker.ts", import.meta.url)
+  await using checker = new Worker(script, { workerData: { path, mark: copyMark } })
+  const [finding] = await once(checker, "message", { signal })
+  if (finding !== "ok") throw new Error(`its copy is damaged, and so may the file be (${finding})`)
+}
+
+const deleteOlderCopies = async (file: string, newest: string): Promise<void> => {
+  const others = (await listCopies(file)).filter((copy) => copy !== newest)
+  for (const copy of others.slice(0, -1)) await rm(copy)
+}
+
+/** Returns the path of the new copy. Only one call for a file may run at a time. */
+export const copyDatabase = Effect.fnUntraced(function*(
+  database: DatabaseSync,
+  file: string
+): Effect.fn.Return<string, BackupFailed> {
+  // An interrupt waits for the step, because closing a connection in the middle of its backup would crash Node.
+  const step = <A>(work: (signal: AbortSignal) => Promise<A>): Effect.Effect<A, BackupFailed> =>
+    Effect.callback((resume, signal) => {
+      const ended = work(signal).then(
+        (result) => resume(Effect.succeed(result)),
+        (error) => resume(Effect.fail(new BackupFailed({ file, reason: reasonOf(error) })))
+      )
+      return Effect.promise(() => ended)
+    })
+  const folder = backupFolderOf(file)
+  const unfinished = join(folder, `${basename(file)}.partial`)
+  const removeUnfinished = step(() => {
+    return Promise.all([unfinished, `${unfinished}-journal`].map((path) => rm(path, { force: true })))
+  })
+
+  yield* step(() => mkdir(folder, { recursive: true }))
+  yield* removeUnfinished
+  const { size } = yield* step(() => stat(file))
+  yield* Effect.mapError(expectFree(folder, size + leastFree), ({ reason }) => new BackupFailed({ file, reason }))
+
+  const copy = copyPathAt(file, yield* Clock.currentTimeMillis)
+  const write = step(async (signal) => {
+    await copyPages(database, file, unfinished, signal)
+    await checkCopy(unfinished, signal)
+    await publishFile(unfinished, copy)
+    await deleteOlderCopies(file, copy)
+  })
+  yield* Effect.onError(write, () => Effect.ignore(removeUnfinished))
+  return copy
+})

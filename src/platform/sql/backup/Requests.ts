@@ -1,0 +1,109 @@
+/**
+ * Lets anyone who may write to a database's folder get a backup, also while another process has locked the database.
+ *
+ * Only the holder of the lock can read the database. So the asker creates `ledger.db.backup-request`. The holder deletes
+ * that file, makes the copy, and writes the outcome to `ledger.db.backup-reply`.
+ */
+import { Effect, Queue, Schema, type Scope } from "effect"
+import { existsSync, unwatchFile, watchFile } from "node:fs"
+import { readFile, rename, rm, writeFile } from "node:fs/promises"
+import { basename, join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+import { reasonOf } from "../../errors/SystemFault.ts"
+import { type FileLock, isFileLocked, tryLockFile } from "../../files/FileLock.ts"
+import { hasForeignLog } from "../Leftovers.ts"
+import { BackupFailed, backupFolderOf } from "./Copies.ts"
+import { copyDatabase } from "./Copying.ts"
+
+const Reply = Schema.fromJsonString(
+  Schema.Union([Schema.Struct({ copy: Schema.String }), Schema.Struct({ reason: Schema.String })])
+)
+
+const pollMillis = 250
+
+/** After so many polls, a holder that has not taken the request will not take it. */
+const maxPolls = 120
+
+const requestOf = (file: string): string => `${file}.backup-request`
+const replyOf = (file: string): string => `${file}.backup-reply`
+
+const attempt = <A>(file: string, work: () => A | Promise<A>): Effect.Effect<A, BackupFailed> =>
+  Effect.tryPromise({ try: async () => work(), catch: (error) => new BackupFailed({ file, reason: reasonOf(error) }) })
+
+/** Answers requests for backups of a locked database, until the scope closes. */
+export const answerBackupRequests = Effect.fnUntraced(function*(
+  database: DatabaseSync,
+  file: string
+): Effect.fn.Return<void, never, Scope.Scope> {
+  const request = requestOf(file)
+  const changes = yield* Queue.sliding<void>(1)
+  const onChange = (): void => void Queue.offerUnsafe(changes, undefined)
+  yield* Effect.acquireRelease(
+    Effect.sync(() => watchFile(request, { interval: pollMillis, persistent: false }, onChange)),
+    () => Effect.sync(() => unwatchFile(request, onChange))
+  )
+
+  const answer = Effect.gen(function*() {
+    yield* attempt(file, () => rm(request))
+    const reply = yield* Effect.match(copyDatabase(database, file), {
+      onSuccess: (copy) => ({ copy: basename(copy) }),
+      onFailure: ({ reason }) => ({ reason })
+    })
+    // The asker must not read half a reply.
+    yield* attempt(file, () => writeFile(`${replyOf(file)}.tmp`, Schema.encodeSync(Reply)(reply)))
+    yield* attempt(file, () => rename(`${replyOf(file)}.tmp`, replyOf(file)))
+  })
+  const answerIfAsked = Effect.suspend(() => existsSync(request) ? Effect.ignore(answer) : Effect.void)
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(answerIfAsked, Queue.take(changes))))
+})
+
+const openUnlocked = (file: string): DatabaseSync => {
+  // SQLite would write that log into the file.
+  if (hasForeignLog(file))
+    throw new Error("the log beside it is left over from another copy of the file. Remove that log")
+  return new DatabaseSync(file, { timeout: 5_000 })
+}
+
+const copyHere = (file: string): Effect.Effect<string, BackupFailed> =>
+  Effect.acquireUseRelease(
+    attempt(file, () => openUnlocked(file)),
+    (database) => copyDatabase(database, file),
+    (database) => Effect.sync(() => database.close())
+  )
+
+const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, BackupFailed> {
+  yield* attempt(file, () => rm(replyOf(file), { force: true }))
+  yield* attempt(file, () => writeFile(requestOf(file), ""))
+  for (let polls = 0; !existsSync(replyOf(file)); polls++) {
+    if (!isFileLocked(file)) return yield* copyHere(file)
+    if (polls >= maxPolls && existsSync(requestOf(file))) {
+      const reason = "the program that has locked it does not answer. Stop that program, and try again"
+      return yield* new BackupFailed({ file, reason })
+    }
+    yield* Effect.sleep(pollMillis)
+  }
+  const reply = yield* attempt(file, async () => Schema.decodeSync(Reply)(await readFile(replyOf(file), "utf8")))
+  return "copy" in reply ? join(backupFolderOf(file), reply.copy) : yield* new BackupFailed({ file, ...reply })
+})
+
+/** Waits until no other backup of the file is under way. */
+const awaitTurn = Effect.fnUntraced(function*(file: string): Effect.fn.Return<FileLock, BackupFailed> {
+  while (true) {
+    const lock = yield* attempt(file, () => tryLockFile(`${file}.backup-lock`))
+    if (lock !== undefined) return lock
+    yield* Effect.sleep(pollMillis)
+  }
+})
+
+/** Makes a checked copy of a database, whether or not a program uses it. Returns the copy's path. */
+export const backUpDatabase = Effect.fnUntraced(
+  function*(file: string): Effect.fn.Return<string, BackupFailed, Scope.Scope> {
+    if (!existsSync(file)) return yield* new BackupFailed({ file, reason: "it does not exist" })
+    yield* Effect.acquireRelease(awaitTurn(file), (lock) => Effect.sync(() => lock.close()), { interruptible: true })
+    const messages = [requestOf(file), replyOf(file)]
+    const removeMessages = attempt(file, () => Promise.all(messages.map((path) => rm(path, { force: true }))))
+    yield* Effect.addFinalizer(() => Effect.ignore(removeMessages))
+    return yield* isFileLocked(file) ? askHolder(file) : copyHere(file)
+  },
+  Effect.scoped
+)
