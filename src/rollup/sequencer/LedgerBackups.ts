@@ -63,8 +63,8 @@ export const keepBackups = Effect.fnUntraced(function*(file: string): Effect.fn.
   while (true) {
     const now = yield* Clock.currentTimeMillis
     const copies = yield* Effect.promise(() => listCopies(file))
-    const [from, to] = [copyPathAt(file, now - Duration.toMillis(backupInterval)), copyPathAt(file, now)]
-    const hasRecentCopy = copies.some((copy) => from < copy && copy <= to)
+    const oldestRecent = copyPathAt(file, now - Duration.toMillis(backupInterval))
+    const hasRecentCopy = copies.some((copy) => oldestRecent < copy && copy <= copyPathAt(file, now))
     const failure = hasRecentCopy ? undefined : yield* Effect.match(backUpDatabase(file), {
       onSuccess: () => undefined,
       onFailure: ({ reason }) => ({ _tag: "BackupSkipped" as const, file, reason })

@@ -34,7 +34,8 @@ it.live("gets every settlement, and L1's logs are read less than three times", (
     let updatesRead = 0
     const events = (from, to) =>
       Effect.sync(() => {
-        const [first, last] = [Math.ceil(from / blocksPerUpdate), Math.floor(to / blocksPerUpdate)]
+        const first = Math.ceil(from / blocksPerUpdate)
+        const last = Math.floor(to / blocksPerUpdate)
         updatesRead += last - first + 1
         return Array.from({ length: last - first + 1 }, (_, index) => eventsOfUpdate(first + index)).flat()
       })
