@@ -21,11 +21,26 @@ const isRefusal = (error: unknown): boolean => revertOf(error) !== undefined || 
 
 type Question = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>
 
-/** True if the call still fails with its limit, and succeeds without it. False also if the provider cannot tell. */
+type Terms = { readonly gas?: bigint; readonly maxFeePerGas?: bigint }
+
+/**
+ * True if the call still fails with its limit, and succeeds with more gas. False also if the provider cannot tell.
+ *
+ * geth runs a call without fees at a base fee of 0, where the vault skips its refund and so needs less gas. So the call
+ * is also tried with fees. That alone would not do, because the account may no longer afford it.
+ */
 export const ranOutOfGas: Question = Effect.fnUntraced(function*(client, { gas, ...call }) {
-  const attempt = (limit: { readonly gas?: bigint }) => {
-    return Effect.result(Effect.tryPromise({ try: () => client.call({ ...call, ...limit }), catch: isRefusal }))
+  const attempt = (terms: Terms) => {
+    return Effect.result(Effect.tryPromise({ try: () => client.call({ ...call, ...terms }), catch: isRefusal }))
   }
-  const limited = yield* attempt({ gas })
-  return Result.isFailure(limited) && limited.failure && Result.isSuccess(yield* attempt({}))
+  const needsMoreGas = Effect.fnUntraced(function*(scarce: Terms, ample: Terms) {
+    const limited = yield* attempt(scarce)
+    return Result.isFailure(limited) && limited.failure && Result.isSuccess(yield* attempt(ample))
+  })
+  if (yield* needsMoreGas({ gas }, {})) return true
+
+  const block = yield* Effect.result(Effect.tryPromise(() => client.getBlock()))
+  if (Result.isFailure(block)) return false
+  const maxFeePerGas = 2n * (block.success.baseFeePerGas ?? 0n)
+  return yield* needsMoreGas({ gas, maxFeePerGas }, { gas: gas * 5n / 4n, maxFeePerGas })
 })
