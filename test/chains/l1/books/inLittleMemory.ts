@@ -32,7 +32,9 @@ const chainOf = ({ block: deployedAt, registry, vault }, { days, every }) => {
     timeOf: (number) => 1_800_000_000 - 12 * (head - number),
     logsOf: (number, filter) => {
       if (number === deployedAt) return [genesisLog(registry)]
-      return isRun(number) && (filter === undefined || filter.topics[0] === credits[0].topics[0]) ? credits : []
+      return isRun(number) && (filter === undefined || [filter.topics[0]].flat().includes(credits[0].topics[0]))
+        ? credits
+        : []
     },
     stateAt: (number) => {
       const runs = BigInt(runsUpTo(number))
