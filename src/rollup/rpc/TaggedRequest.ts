@@ -47,10 +47,15 @@ const replaceInValue = (value: unknown, replace: Replace, depth: number): unknow
   return Array.isArray(value) ? value.map(replaceInMember) : Record.map(value, replaceInMember)
 }
 
-/** Searches all fields but `id`, because geth also accepts `params` in capital letters. */
+/** Some forks of geth accept `method` in capital letters, so every such field must name a method that takes text. */
+const takesText = (call: Readonly<Record<string, unknown>>): boolean => {
+  const methods = Object.entries(call).filter(([name]) => name.toLowerCase() === "method")
+  return methods.length > 0 && methods.every(([, method]) => typeof method === "string" && textMethods.test(method))
+}
+
+/** Searches all fields but `id`, because those forks also accept `params` in capital letters. */
 const replaceTags = (call: unknown, replace: Replace): unknown => {
-  if (!Predicate.isObject(call)) return call
-  if (typeof call["method"] === "string" && textMethods.test(call["method"])) return call
+  if (!Predicate.isObject(call) || takesText(call)) return call
   return Record.map(call, (value, name) => name === "id" ? value : replaceInValue(value, replace, 1))
 }
 

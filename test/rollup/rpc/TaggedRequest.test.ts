@@ -13,6 +13,7 @@ it.each([
   [`{"method":"eth_getLogs","params":[{"fromBlock":"finalized","toBlock":"safe"}]}`, `"0xa","toBlock":"0xb"`],
   [`{"method":"eth_getLogs","params":{"filter":{"toBlock":"FINALIZED"}}}`, `"toBlock":"0xa"`],
   [`{"method":"a_newMethod","PARAMS":[[{"at":"safe"}]]}`, `[[{"at":"0xb"}]]`],
+  [`{"method":"web3_sha3","METHOD":"eth_getBalance","params":["0x1","safe"]}`, `"0x1","0xb"]`],
   [String.raw`{"method":"eth_getCode","params":["\u0073afe"]}`, `["0xb"]`],
   [`[1,null,{"method":"m","params":["safe"]}]`, `[1,null,{"method":"m","params":["0xb"]}]`],
   [`{"id":"safe","method":"m","params":["safe"]}`, `{"id":"safe","method":"m","params":["0xb"]}`],
