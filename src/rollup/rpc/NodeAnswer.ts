@@ -20,6 +20,24 @@ interface Receiver {
   readonly fail: (error: Error) => void
 }
 
+/** Holds back an answer's last byte, and sends it only if a check passes. Otherwise the client's connection breaks. */
+const checkingReceiver = (response: ServerResponse, check: () => Promise<boolean>): Receiver => {
+  let lastByte = Buffer.alloc(0)
+  return {
+    write: (chunk) => {
+      const bytes = Buffer.concat([lastByte, chunk])
+      lastByte = bytes.subarray(-1)
+      return response.write(bytes.subarray(0, -1))
+    },
+    end: async () => {
+      const hasPassed = await check().catch(() => false)
+      if (hasPassed) response.end(lastByte)
+      else response.destroy()
+    },
+    fail: () => response.destroy()
+  }
+}
+
 export class NodeAnswer implements Dispatcher.DispatchHandler {
   status = 0
   /** The headers that the client may see. */
@@ -34,6 +52,11 @@ export class NodeAnswer implements Dispatcher.DispatchHandler {
   /** Resolves once the status and the headers have arrived. */
   get started(): Promise<NodeAnswer> {
     return this.#start.promise
+  }
+
+  /** Whether the whole body has arrived. */
+  get isComplete(): boolean {
+    return this.#end === "complete"
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
@@ -85,6 +108,13 @@ export class NodeAnswer implements Dispatcher.DispatchHandler {
       end: () => response.end(),
       fail: () => response.destroy()
     })
+  }
+
+  /** Like `streamTo`, but the client gets a whole answer only if a check passes after the node has finished. */
+  streamChecked(response: ServerResponse, check: () => Promise<boolean>): void {
+    response.writeHead(this.status, this.headers)
+    response.on("drain", () => this.#controller?.resume())
+    this.#deliverTo(checkingReceiver(response, check))
   }
 
   /** Resolves to the whole body. Rejects if it exceeds the limit, or breaks off. */

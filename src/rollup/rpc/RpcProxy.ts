@@ -104,16 +104,23 @@ export class RpcProxy {
 
     const body = bodyWithHeights(request, (tag) => blocks.get(tag)?.height)
     const answer = await this.#node.send(response, body, !request.isBatch)
-    for (const [tag, { confirm }] of blocks) {
-      const confirmed = await confirm()
-      if (Result.isFailure(confirmed)) reasons.set(tag, confirmed.failure)
+    const confirmBlocks = async (): Promise<boolean> => {
+      for (const [tag, { confirm }] of blocks) {
+        const confirmed = await confirm()
+        if (Result.isFailure(confirmed)) reasons.set(tag, confirmed.failure)
+      }
+      return reasons.size === 0
     }
-    if (reasons.size === 0) {
-      answer.streamTo(response)
+    // A node may still read its chain while it writes, so only a check after the last byte covers the whole answer.
+    const wasComplete = answer.isComplete
+    if (await confirmBlocks()) {
+      if (wasComplete) answer.streamTo(response)
+      else answer.streamChecked(response, confirmBlocks)
       return "replaced"
     }
 
     const nodeReplies = request.isBatch ? await readReplies(answer) : []
+    if (!wasComplete) await confirmBlocks()
     const status = answer.status < 400 ? 200 : answer.status
     sendJson(response, status, repliesWithFailures(request, reasons, nodeReplies), answer.headers)
     return "tag_unknown"

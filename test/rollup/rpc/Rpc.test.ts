@@ -98,6 +98,49 @@ test("a rollback or a lag fails only the calls with a tag, also if it happens du
   assert.strictEqual(yield* blockAt("finalized"), trueChain[6].hash)
 })
 
+test("an answer that the node still writes breaks off if the node changes forks meanwhile", function*() {
+  const { node, url } = yield* start()
+  const first = `{"id":1,`
+  const rest = `"result":"late"}`
+  const ask = (headers, chainAtEnd) =>
+    Effect.promise(async () => {
+      node.follow(trueChain)
+      let nodeResponse
+      node.intercept = (_, response, body) => {
+        if (!body.includes("trace_")) return false
+        nodeResponse = response.writeHead(200, headers)
+        return nodeResponse.write(first)
+      }
+      const answer = await fetch(url, { method: "POST", body: JSON.stringify(call("trace_block", "finalized")) })
+      node.follow(chainAtEnd)
+      nodeResponse.end(rest)
+      return answer.text().catch(() => "broken off")
+    })
+  for (const headers of [{}, { "content-length": first.length + rest.length }]) {
+    assert.strictEqual(yield* ask(headers, trueChain), first + rest)
+    assert.strictEqual(yield* ask(headers, rolledBack), "broken off")
+  }
+})
+
+test("a batch with one unknown tag has its other tag checked after the node's last byte", function*() {
+  const { advance, blockAt, node, url } = yield* start()
+  yield* blockAt("safe")
+  yield* advance({ safe: 2 })
+  let nodeResponse
+  node.intercept = (_, response, body) => body.includes("trace_") && (nodeResponse = response).write("[")
+  node.onCall = () => {
+    const begun = nodeResponse
+    nodeResponse = undefined
+    if (begun === undefined) return
+    setImmediate(() => {
+      node.follow(rolledBack)
+      begun.end(`{"id":1,"result":"of the rollback"}]`)
+    })
+  }
+  const { json } = yield* post(url, [call("trace_block", "finalized"), { ...call("trace_block", "safe"), id: 2 }])
+  assert.include(json[0].error?.message, "on another fork")
+})
+
 test("it opens no more of the node than the node does", function*() {
   const { node, url } = yield* start("user:secret@")
   node.intercept = ({ headers, url }, response) => {
