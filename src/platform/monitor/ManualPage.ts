@@ -4,7 +4,7 @@
  * The server gives out only the manual and the package's other pages. A checkout may have a user's files beside the
  * examples, so a link to any other file becomes text that names it.
  *
- * Example: `docs/prover/keys.md` is at `/docs/prover/keys.md`, and `SECURITY.md` at `/docs/-/SECURITY.md`.
+ * Example: `docs/prover/keys.md` is at `/docs/prover/keys.md`, and `SECURITY.md` is under `/docs/-/`.
  */
 import { Marked, type Token, type Tokens } from "marked"
 import { gfmHeadingId } from "marked-gfm-heading-id"
