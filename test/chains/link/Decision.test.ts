@@ -24,7 +24,7 @@ const minute = 60_000
 const now = 100 * minute
 const url = (name) => `http://${name}.example`
 
-describe("an announcement", () => {
+describe("LK-2: an announcement", () => {
   const signed = (publicKey, time, listing = emptyListing) => {
     return { publicKey, message: JSON.stringify({ time, listing }), signature: "0x01" }
   }
@@ -47,7 +47,7 @@ describe("an announcement", () => {
   })
 })
 
-it("a signature holds for one rollup, one key and one kind of message", () => {
+it("LK-1: a signature holds for one rollup, one key and one kind of message", () => {
   const signed = signAnnouncement(whole, pairs[0], { time: 1, listing: emptyListing })
   expect(isAuthentic(whole, signed)).toBe(true)
   for (const other of [{ chainId: 1 }, { registry: whole.vault }, { genesis: whole.source.start.hash }]) {
@@ -66,7 +66,7 @@ it("a signature holds for one rollup, one key and one kind of message", () => {
   expect(tags.map(holdsUnder)).toEqual([true, false])
 })
 
-it("terms count once for each seated key that has signed them", () => {
+it("LK-6: terms count once for each seated key that has signed them", () => {
   const changes = [{ fromBatch: 3, floor: 9n, blockGas: 100, blockTime: Duration.seconds(10) }]
   const [ofA, ofB, ofC] = pairs.map((key) => ({
     changes,
@@ -81,7 +81,7 @@ it("terms count once for each seated key that has signed them", () => {
   expect(agreedTerms(whole, [a, b], [ofB, altered, ofA])).toEqual(changes)
 })
 
-describe("the copy", () => {
+describe("LK-3, LK-5: the copy", () => {
   const copy = publicPart(joinWith({ ledger: { url: url("old") }, l1: { confirmations: 8 } }))
   const listing = ({ ledgers = [], urls = {}, ...more }) => ({
     ...emptyListing,

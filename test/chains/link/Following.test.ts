@@ -159,7 +159,7 @@ test("a file with a huge number is refused unread, and the warning says why", fu
   expect(lines).toEqual([expect.stringMatching(/cannot follow the rollup's link: .*more than 262144 bytes/)])
 })
 
-test("each unsigned answer of the link's server replaces the last, and no other server's counts", function*() {
+test("LK-4: each unsigned answer of the link's server replaces the last, and no other server's counts", function*() {
   const { ledgers, team } = yield* linked
   const second = yield* serve()
   second.answers["/join.json"] = fileAt([`${second.url}/own`])

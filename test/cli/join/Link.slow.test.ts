@@ -174,7 +174,7 @@ test("a published link survives a new paying account and a new promise, and repl
   expect(yield* ok(...accept)).toContain("One validator has signed")
 })
 
-test("no server can replace a verifier that is switched off, also in a first copy", function*() {
+test("LK-8: no server can replace a verifier that is switched off, also in a first copy", function*() {
   const { chain, config, json, l1, link, server, team } = yield* servedRollup
   yield* ok("propose", "switch-off", "stand-in", ...config, "--out", team.at("off.json"))
   const signer = ["--key-file", team.at("a.key"), "--join", team.at("join.json"), "--l1", l1, "--yes"]

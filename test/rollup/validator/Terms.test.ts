@@ -92,7 +92,7 @@ test(
   { size: 4 }
 )
 
-test("a mirror that gets a key signs only once its operator has accepted the terms", function*(world, validator) {
+test("LK-7: a mirror that gets a key signs only once its operator has accepted the terms", function*(world, validator) {
   validator.termsFile = dearer
   yield* world.after(5, { final: 8 })
   const mirror = world.mirror()
