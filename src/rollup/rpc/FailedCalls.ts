@@ -1,5 +1,5 @@
 /**
- * Writes the replies to a request in which some calls must fail, because their tag is unknown. Pure.
+ * Writes the replies to a request in which some calls must fail, because their tag is unknown or would be stored. Pure.
  */
 import { idOf, type RpcCall, type SettledTag, type TaggedRequest } from "./TaggedRequest.ts"
 
@@ -9,6 +9,9 @@ export const errorCodes = { parse: -32_700, invalidRequest: -32_600, unavailable
 export const errorReply = (id: unknown, code: number, message: string): object => {
   return { jsonrpc: "2.0", id: id ?? null, error: { code, message } }
 }
+
+const storedTagReason = "eth_newFilter takes no `finalized` or `safe`, because a stored filter cannot follow them. " +
+  "Poll eth_getLogs instead"
 
 const keyOf = (id: unknown): string | undefined => JSON.stringify(id)
 
@@ -26,7 +29,8 @@ export const repliesWithFailures = (
   reasons: ReadonlyMap<SettledTag, string>,
   nodeReplies: ReadonlyArray<unknown>
 ): unknown => {
-  const reasonOf = ({ tags }: RpcCall): string | undefined => tags.map((tag) => reasons.get(tag)).find(Boolean)
+  const reasonOf = ({ storesTag, tags }: RpcCall): string | undefined =>
+    storesTag ? storedTagReason : tags.map((tag) => reasons.get(tag)).find(Boolean)
   const failures = new Map(calls.filter(reasonOf).map((call) => [keyOf(call.id), reasonOf(call)]))
   const repliesById = Map.groupBy(nodeReplies, (reply) => keyOf(idOf(reply)))
   const replyTo = ({ id }: RpcCall): unknown => {

@@ -113,7 +113,8 @@ export class RpcProxy {
     }
     // A node may still read its chain while it writes, so only a check after the last byte covers the whole answer.
     const wasComplete = answer.isComplete
-    if (await confirmBlocks()) {
+    const hasRefusedCall = request.calls.some(({ storesTag }) => storesTag)
+    if ((await confirmBlocks()) && !hasRefusedCall) {
       if (wasComplete) answer.streamTo(response)
       else answer.streamChecked(response, confirmBlocks)
       return "replaced"

@@ -16,6 +16,8 @@ export interface RpcCall {
   /** Undefined for a notification, which gets no reply. */
   readonly id: unknown
   readonly tags: ReadonlyArray<SettledTag>
+  /** Whether it would store a tag in the node, where the tag's block could neither advance nor be checked again. */
+  readonly storesTag: boolean
 }
 
 export interface TaggedRequest {
@@ -47,10 +49,13 @@ const replaceInValue = (value: unknown, replace: Replace, depth: number): unknow
   return Array.isArray(value) ? value.map(replaceInMember) : Record.map(value, replaceInMember)
 }
 
-/** Some forks of geth accept `method` in capital letters, so every such field must name a method that takes text. */
+/** Some forks of geth accept `method` in capital letters, so a call may name several. */
+const methodsOf = (call: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> =>
+  Object.entries(call).filter(([name]) => name.toLowerCase() === "method").map(([, method]) => method)
+
 const takesText = (call: Readonly<Record<string, unknown>>): boolean => {
-  const methods = Object.entries(call).filter(([name]) => name.toLowerCase() === "method")
-  return methods.length > 0 && methods.every(([, method]) => typeof method === "string" && textMethods.test(method))
+  const methods = methodsOf(call)
+  return methods.length > 0 && methods.every((method) => typeof method === "string" && textMethods.test(method))
 }
 
 /** Searches all fields but `id`, because those forks also accept `params` in capital letters. */
@@ -64,7 +69,8 @@ export const idOf = (message: unknown): unknown => Predicate.isObject(message) ?
 const describeCall = (json: unknown): RpcCall => {
   const tags: Array<SettledTag> = []
   replaceTags(json, (tag) => tags.push(tag))
-  return { json, id: idOf(json), tags }
+  const storesTag = tags.length > 0 && Predicate.isObject(json) && methodsOf(json).includes("eth_newFilter")
+  return { json, id: idOf(json), tags, storesTag }
 }
 
 /** Matches every number that is no safe integer. */
@@ -92,15 +98,15 @@ export const parseTaggedRequest = (body: Buffer): Result.Result<TaggedRequest | 
 /**
  * Returns the body for the node, with block numbers in the place of tags.
  *
- * A call with an unknown tag becomes a harmless call, and is not left out. The node then still judges the request's
+ * A call with an unknown or a stored tag becomes a harmless call, and is not left out. The node then still judges the request's
  * password, origin and length.
  */
 export const bodyWithHeights = (
   { calls, isBatch }: TaggedRequest,
   heightOf: (tag: SettledTag) => number | undefined
 ): string => {
-  const rewritten = calls.map(({ id, json, tags }) => {
-    if (tags.some((tag) => heightOf(tag) === undefined))
+  const rewritten = calls.map(({ id, json, storesTag, tags }) => {
+    if (storesTag || tags.some((tag) => heightOf(tag) === undefined))
       return { jsonrpc: "2.0", id, method: "eth_chainId", params: [] }
     return tags.length === 0 ? json : replaceTags(json, (tag) => numberToHex(heightOf(tag)!))
   })

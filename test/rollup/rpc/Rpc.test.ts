@@ -141,6 +141,15 @@ test("a batch with one unknown tag has its other tag checked after the node's la
   assert.include(json[0].error?.message, "on another fork")
 })
 
+test("a filter that would store a tag is refused, and the other calls of its batch go on", function*() {
+  const { url } = yield* start()
+  const filter = call("eth_newFilter", { fromBlock: "0x0", toBlock: "finalized" })
+  const { json } = yield* post(url, [filter, { ...call("eth_getBlockByNumber", "finalized", false), id: 2 }])
+  assert.include(json[0].error?.message, "Poll eth_getLogs")
+  assert.isDefined(json[1].result.hash)
+  assert.include((yield* post(url, filter)).json.error?.message, "Poll eth_getLogs")
+})
+
 test("it opens no more of the node than the node does", function*() {
   const { node, url } = yield* start("user:secret@")
   node.intercept = ({ headers, url }, response) => {
