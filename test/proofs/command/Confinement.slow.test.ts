@@ -154,9 +154,29 @@ describe.skipIf(obstacle !== undefined)("a confined program", () => {
         const server = createServer().listen(`\0${at("socket")}`)
         onTestFinished(() => void server.close())
         const attempts = [`process.kill(${process.pid}, 0)`, `connect("\\0${at("socket")}")`]
+        vi.stubEnv("SP1_GPU", "0")
         expect(yield* (yield* open())(attempts)).toEqual(["EPERM", "EPERM"])
       })
   )
+
+  it.live("reaches a Unix socket only if the operator allows it, and can still start programs", () =>
+    Effect.gen(function*() {
+      const { at, open } = nodeFolder()
+      const server = createServer((socket) => socket.destroy()).listen(at("session"))
+      onTestFinished(() => void server.close())
+      const attempts = [`connect("${at("session")}")`, `require("node:child_process").execSync("echo 1").length`]
+      expect(yield* (yield* open())(attempts)).toEqual(["EACCES", 2])
+      expect(yield* (yield* open({ allowWrite: [at("session")] }))(attempts)).toEqual([true, 2])
+    }))
+
+  it.live("can use a socket of its own with a GPU", () =>
+    Effect.gen(function*() {
+      vi.stubEnv("SP1_GPU", "0")
+      const own =
+        `require("node:net").createServer((it) => it.destroy()).listen("/proc/self/cwd/s").unref(), connect("s")`
+      const run = yield* nodeFolder().open()
+      expect(yield* run([`process.chdir(process.env.TMPDIR), ${own}`])).toEqual([true])
+    }))
 
   it.live("that fails is explained with the way to allow a path", () =>
     Effect.gen(function*() {

@@ -81,7 +81,8 @@ export const findObstacle: Effect.Effect<string | undefined> = Effect.gen(functi
 })
 
 const howToAllow = "The program is confined. If it lacks a path or a variable, add that to `proving.allowRead`, " +
-  "`proving.allowWrite` or `proving.allowVariables` in prover.json. Without that file, see docs/prover/confinement.md"
+  "`proving.allowWrite` or `proving.allowVariables` in prover.json. Without that file, or for a Unix socket or a GPU, " +
+  "see docs/prover/confinement.md"
 
 /**
  * Prepares the starts of a program. Its scratch folder is deleted with the scope. Where confinement is impossible, the

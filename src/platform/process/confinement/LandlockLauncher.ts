@@ -3,12 +3,13 @@
  * then becomes the command. Landlock needs no privilege and no namespace, so it also works in a container and under
  * systemd.
  *
- * It runs at each start of a proving program, so it imports nothing of lignum. The numbers are those of Linux's
+ * It runs at each start of a proving program, so it imports next to nothing. The numbers are those of Linux's
  * `landlock.h`, and are the same on x64 and arm64.
  */
-import { dlopen, getInt32 } from "node:ffi"
+import { dlopen, getInt32, getRawPointer } from "node:ffi"
 import { closeSync, fstatSync, openSync, writeSync } from "node:fs"
 import type { Access, PathRules } from "./PathRules.ts"
+import { socketFilter } from "./SocketFilter.ts"
 
 const right = {
   execute: 1 << 0,
@@ -50,12 +51,14 @@ const askVersion = 1n
 const pathBeneath = 1n
 const openPathOnly = 0o10000000
 const noNewPrivileges = 38
+const setSeccomp = 22
+const filterMode = 2n
 const capabilitiesVersion = 0x20080522
 const signalsThatNodeIgnores = { SIGPIPE: 13, SIGXFSZ: 25 }
 
 const { functions: libc } = dlopen(null, {
   syscall: { arguments: ["i64", "pointer", "pointer", "pointer", "i64"], return: "i64" },
-  prctl: { arguments: ["i32", "i64", "i64", "i64", "i64"], return: "i32" },
+  prctl: { arguments: ["i32", "i64", "pointer", "i64", "i64"], return: "i32" },
   capset: { arguments: ["pointer", "pointer"], return: "i32" },
   signal: { arguments: ["i32", "pointer"], return: "pointer" },
   __errno_location: { return: "pointer" }
@@ -81,7 +84,13 @@ const openPath = (path: string): number | undefined => {
   }
 }
 
-const restrictTo = (rules: PathRules): void => {
+/** Refuses all Unix sockets, for a Landlock that cannot tell the program's own from tmux's. */
+const closeSockets = (): void => {
+  const program = struct(socketFilter.length, Number(getRawPointer(socketFilter)))
+  expectSuccess("its filter for sockets", libc.prctl(setSeccomp, filterMode, program, 0n, 0n))
+}
+
+const restrictTo = ({ needsSockets, ...rules }: PathRules): void => {
   const version = expectSuccess("its first call", libc.syscall(call.createRuleset, null, 0n, askVersion, 0n), 125)
   const known = addedIn.reduce((rights, [since, added]) => version >= since ? rights | added : rights, firstRights)
   const handled = struct(known, 0, version >= scopesSince ? allScopes : 0)
@@ -98,6 +107,7 @@ const restrictTo = (rules: PathRules): void => {
   expectSuccess("capset", libc.capset(struct(capabilitiesVersion), struct(0, 0, 0)))
   expectSuccess("prctl", libc.prctl(noNewPrivileges, 1n, 0n, 0n, 0n))
   expectSuccess("landlock_restrict_self", libc.syscall(call.restrictSelf, ruleset, 0n, 0n, 0n))
+  if (!needsSockets && (known & right.connectSocket) === 0) closeSockets()
 }
 
 const [rules, ...command] = process.argv.slice(2)

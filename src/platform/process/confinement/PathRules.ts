@@ -4,7 +4,8 @@
  * Landlock can only allow a whole tree. So a folder with a secret is replaced by its other entries. Example: with the
  * key /etc/prover/l1.key, the program may read /etc/hosts and /etc/ssl, but not /etc as a whole.
  */
-import { globSync, readdirSync, realpathSync } from "node:fs"
+import { globSync, readdirSync, realpathSync, statSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { basename, dirname, join, sep } from "node:path"
 import { homeFolder, packageRoot } from "../Folders.ts"
 import { isUsualVariable, pathsIn, type Variables } from "./Environment.ts"
@@ -20,7 +21,10 @@ export type Access = "read" | "overwrite" | "makeFiles" | "makeSockets" | "write
 
 type Paths = ReadonlyArray<string>
 
-export type PathRules = Readonly<Record<Access, Paths>>
+export interface PathRules extends Readonly<Record<Access, Paths>> {
+  /** Whether the program may make Unix sockets, even if the kernel then lets it reach all of its user's. */
+  readonly needsSockets: boolean
+}
 
 export interface Needs {
   /** The program's executable file. */
@@ -105,6 +109,13 @@ const listNamedPaths = (variables: Variables): Paths => {
   return [...values, ...tools.flatMap(withInstallation)]
 }
 
+/** CUDA and SP1's GPU server need sockets. So may a program that is allowed a socket, or the usual folder of sockets. */
+const needsSockets = ({ allowWrite, variables }: Needs): boolean => {
+  const usesGpu = Boolean(variables["SP1_GPU"] || variables["CUDA_VISIBLE_DEVICES"])
+  const temporary = realPaths(["/tmp", tmpdir()])
+  return usesGpu || realPaths(allowWrite).some((path) => temporary.includes(path) || statSync(path).isSocket())
+}
+
 export const listPathRules = (needs: Needs): PathRules => {
   const [folder = needs.folder] = realPaths([needs.folder])
   const here = realPaths(["."])
@@ -124,6 +135,7 @@ export const listPathRules = (needs: Needs): PathRules => {
   const beside = needs.isInstalled ? realPaths([needs.program]).flatMap((file) => withInstallation(dirname(file))) : []
 
   return {
+    needsSockets: needsSockets(needs),
     read: [
       ...realPaths(system).flatMap(leaveOut([...secrets, ...personal.filter((path) => !system.includes(path))])),
       ...guessed([needs.program, ...beside, ...listNamedPaths(needs.variables), ...listPackages(folder)]),
