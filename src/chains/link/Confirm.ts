@@ -36,6 +36,7 @@ export interface ConfirmOptions {
  *
  * L1 deletes the address of a verifier that is switched off, but reviews need its keys. So the address must be among
  * the arguments with which the state update was created. If the provider lacks that block, the trusted entry stays.
+ * Without one, this fails, because no later answer could replace a forged entry.
  */
 const confirmSwitchedOff = Effect.fnUntraced(function*(
   join: JoinFile,
@@ -61,11 +62,17 @@ const confirmSwitchedOff = Effect.fnUntraced(function*(
     if (creation.data.includes(words)) return Result.succeed(join.proofSystems)
     return Result.fail(`StateUpdate was created with another verifier for ${names}, which is switched off`)
   }
+  const unconfirmed =
+    `cannot confirm the switched-off verifier for ${names}, because the L1 provider lacks the block ` +
+    "that created StateUpdate"
+  if (switchedOff.some(([name]) => known[name] === undefined)) {
+    const reason = `${unconfirmed}. For this first fetch, name a provider that has old blocks with --l1`
+    return yield* new L1StepFailed({ step, reason })
+  }
   yield* Effect.logWarning(
-    `cannot confirm the switched-off verifier for ${names}, because the L1 provider lacks the block that created ` +
-      "StateUpdate. Before you review an upgrade, fetch the link with a provider that has old blocks"
+    `${unconfirmed}. Before you review an upgrade, fetch the link with a provider that has old blocks`
   )
-  const kept = switchedOff.map(([name, served]) => [name, known[name] ?? served])
+  const kept = switchedOff.map(([name]) => [name, known[name]])
   return Result.succeed({ ...join.proofSystems, ...Object.fromEntries(kept) })
 })
 

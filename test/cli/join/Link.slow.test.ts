@@ -10,6 +10,7 @@ import { afterEach, vi } from "vitest"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { signAnnouncement } from "../../../src/chains/link/Announcement.ts"
+import { confirm } from "../../../src/chains/link/Confirm.ts"
 import { provideCopy } from "../../../src/chains/link/Copy.ts"
 import { fieldClasses } from "../../../src/chains/link/Fields.ts"
 import { makeRefresh } from "../../../src/chains/link/Follower.ts"
@@ -194,6 +195,13 @@ test("LK-8: no server can replace a verifier that is switched off, also in a fir
   server.answers["/join.json"] = forged
   yield* withL1Client(Effect.flatten(makeRefresh(path, yield* readOrigin(path))), { url: l1, deployment: json })
   expect(JSON.parse(readFileSync(path, "utf8")).proofSystems).toEqual(json.proofSystems)
+
+  // The search is a stand-in for one with a provider that lacks old blocks.
+  const creations = { anywhere: async () => undefined }
+  const [served, trusted] = [forged, json].map((each) => Schema.decodeSync(JoinFile)(each))
+  const pruned = (options) => withL1Client(confirm(served, { creations, ...options }), { url: l1, deployment: json })
+  expect((yield* Effect.flip(pruned({}))).message).toMatch(/first fetch, name a provider that has old blocks/)
+  expect((yield* pruned({ trusted })).success.proofSystems).toEqual(trusted.proofSystems)
 })
 
 test("`join` asks first, waits for its amount, bonds once, and never bonds a prover that has left", function*() {
