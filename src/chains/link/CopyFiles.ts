@@ -25,7 +25,9 @@ type Step<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 const Heard = Schema.Struct({
   announcements: SignedAnnouncements,
   /** The link's server, once it has passed on a signed listing with addresses. */
-  signingServer: Schema.optional(Schema.String)
+  signingServer: Schema.optional(Schema.String),
+  /** The confirmations that the file had before it followed the link, or 0. If absent, they are the file's present ones. */
+  ownConfirmations: Schema.optional(Schema.Int)
 })
 export type Heard = typeof Heard.Type
 
@@ -63,7 +65,7 @@ const isSameHeard = Schema.toEquivalence(Heard)
 
 /** Writes the file, unless it has this content already. */
 export const storeHeard = Effect.fnUntraced(function*(joinPath: string, heard: Heard): Step<void> {
-  const { announcements, signingServer } = yield* readHeard(joinPath)
-  if (isSameHeard({ announcements, signingServer }, heard)) return
+  const { announcements, ownConfirmations, signingServer } = yield* readHeard(joinPath)
+  if (isSameHeard({ announcements, ownConfirmations, signingServer }, heard)) return
   yield* writeCopyFile(announcementsPath(joinPath), Schema.encodeSync(Heard)(heard), 0o600)
 })

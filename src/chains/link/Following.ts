@@ -5,12 +5,12 @@
  * announces nothing. A moves, and announces `new.example`. B passes that on, and `new.example` replaces `a.example` in
  * the copy. If B announced `b.example`, the copy would have both, until L1 unseats B.
  */
-import { Equal } from "effect"
+import { Equal, Struct } from "effect"
 import { maxValidators, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { defaultMaxWitnessFile, JoinFile } from "../JoinFile.ts"
 import { unknownUrl } from "./AddressForms.ts"
 import type { Announcement, SignedAnnouncement } from "./Announcement.ts"
-import { matchFingerprint, replaceableValuesOf, withReplaceableValues } from "./Fields.ts"
+import { matchFingerprint, replaceableValuesOf, safeConfirmations, withReplaceableValues } from "./Fields.ts"
 import { hasAddresses, keyIdOf, type Listing } from "./Listing.ts"
 
 /** How long a listing shows that the reader is still in touch with the team. */
@@ -36,6 +36,8 @@ export interface Facts extends Knowledge {
   readonly refused: ReadonlySet<string>
   /** The servers whose last request has failed. */
   readonly unreachable: ReadonlySet<string>
+  /** The confirmations that the file had before it followed the link, or 0. */
+  readonly ownConfirmations: number
 }
 
 const signedListings = ({ announcements }: Knowledge): ReadonlyArray<Announcement> =>
@@ -91,10 +93,17 @@ const withSignedValues = (copy: JoinFile, facts: Facts): JoinFile => {
   return withReplaceableValues(copy, agreed, Equal.equals(agreed, published) ? [] : [published])
 }
 
-/** Raises the confirmations as far as all listings ask, and never lowers them. */
-const withConfirmations = (l1: JoinFile["l1"], listings: ReadonlyArray<Listing>): JoinFile["l1"] => {
-  const confirmations = Math.min(...listings.map((listing) => listing.confirmations ?? 0))
-  return confirmations > (l1.confirmations ?? 0) ? { ...l1, confirmations } : l1
+/**
+ * Moves the confirmations as far as all signed listings ask, so that no single validator chooses them. Without such a
+ * listing, each unsigned answer replaces the last. They never fall below the default, or below the operator's own.
+ */
+const withConfirmations = ({ chainId, l1 }: JoinFile, facts: Facts): JoinFile["l1"] => {
+  const signed = signedListings(facts)
+  const asked = (signed.length > 0 ? signed : [facts.unsigned]).map(({ listing }) => listing.confirmations ?? 1)
+  const nearest = Math.min(Math.max(l1.confirmations ?? 1, Math.min(...asked)), Math.max(...asked))
+  const ofTeam = safeConfirmations({ chainId, l1: { confirmations: nearest } }).confirmations ?? 0
+  const confirmations = Math.max(ofTeam, facts.ownConfirmations)
+  return { ...Struct.omit(l1, ["confirmations"]), ...confirmations > 0 && { confirmations } }
 }
 
 /** Takes the highest limit for witness files, so that no single validator can stop the proving of large blocks. */
@@ -121,6 +130,6 @@ export const decideCopy = (copy: JoinFile, facts: Facts): JoinFile => {
     ...seatedCopy,
     ...url !== undefined && { ledger: { url, ...witnessLimitOf(listings) } },
     bootstrap: unionOf("peers"),
-    l1: withConfirmations(copy.l1, listings)
+    l1: withConfirmations(copy, facts)
   })
 }

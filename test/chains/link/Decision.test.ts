@@ -101,6 +101,7 @@ describe("LK-3, LK-5: the copy", () => {
       seated: keys,
       refused: new Set(),
       unreachable: new Set(),
+      ownConfirmations: 0,
       ...more
     })
   const unsigned = { ledgers: ["unsigned"] }
@@ -137,14 +138,18 @@ describe("LK-3, LK-5: the copy", () => {
     expect(decide([], { unsigned: changed, isLinkSigned: false }).payer).toBe(copy.payer)
   })
 
-  it("raises its confirmations as far as all lists ask, and never lowers them", () => {
-    const after = (...depths) => decide(depths.map((confirmations) => ({ ledgers: ["a"], confirmations }))).l1
-    expect([after(32), after(128, 32), after(4), after(undefined)].map((l1) => l1.confirmations)).toEqual([
-      32,
-      32,
-      8,
-      8
-    ])
+  const forged = { unsigned: { confirmations: 128 }, isLinkSigned: false }
+  it.each([
+    ["rise as far as all lists ask", [128, 32], {}, 32],
+    ["fall as far as all lists ask", [4, 6], {}, 6],
+    ["stay if the lists disagree", [undefined, 128], {}, 8],
+    ["never fall below the default", [1], {}, undefined],
+    ["nor below the operator's own", [4], { ownConfirmations: 8 }, 8],
+    ["follow an unsigned answer", [], forged, 128],
+    ["but not beside a signed list", [32], { ...forged, unsigned: {} }, 32]
+  ])("confirmations %s", (_, depths, more, expected) => {
+    const lists = depths.map((confirmations) => ({ ledgers: ["a"], confirmations }))
+    expect(decide(lists, more).l1.confirmations).toBe(expected)
   })
 
   it("takes the highest limit for witness files", () => {

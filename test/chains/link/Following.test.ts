@@ -172,6 +172,15 @@ test("LK-4: each unsigned answer of the link's server replaces the last, and no 
   expect(yield* ledgers).toEqual([team.url])
 })
 
+test("forged confirmations end with the next true answer", function*() {
+  const { path, refresh, team } = yield* linked
+  const after = (confirmations) => {
+    team.answers["/join.json"] = fileAt([team.url], { l1: { confirmations } })
+    return Effect.map(Effect.andThen(refresh, readJoinFile(path)), ({ l1 }) => l1.confirmations)
+  }
+  expect([yield* after(128), yield* after(32), yield* after(1)]).toEqual([128, 32, undefined])
+})
+
 test("no answer poisons a copy, and a copy that is damaged already is repaired", function*() {
   const { link, path, refresh, team } = yield* linked
   const text = readFileSync(path, "utf8")

@@ -46,7 +46,7 @@ test("no altered field changes a prover's limits, keys, program or private addre
     return { code, stderr, written: Object.fromEntries(written) }
   })
   const { written: honest } = yield* init
-  expect(Object.keys(honest)).toEqual(["join.json", "join.link", "prover.json"])
+  expect(Object.keys(honest)).toEqual(["join.announcements", "join.json", "join.link", "prover.json"])
 
   const outcomes = { refused: 0, harmless: 0 }
   for (const { field, json: altered } of alterationsOf(json)) {
