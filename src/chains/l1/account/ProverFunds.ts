@@ -115,6 +115,9 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
 /** How often a claim is offered if other transactions take its place, such as those of a running node. */
 const mostOffers = 5
 
+/** A claim searches only the blocks since it began. At ten blocks a request, this covers about three hours. */
+const mostLogRequests = 100
+
 /**
  * Draws a prover's credit. Any account can pay for it. Returns what L1 paid out, to which account, and what this
  * account paid for the gas. Returns undefined if there is no credit.
@@ -132,7 +135,8 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
     return client.getLogs({ ...range, address: vault, event, args: { account: prover }, strict: true })
   }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
-  const claimsUpTo = (to: bigint) => newestLogs(claimsIn, { from: Number(first) + 1, to: Number(to) })
+  const search = { from: Number(first) + 1, mostRequests: mostLogRequests }
+  const claimsUpTo = (to: bigint) => newestLogs(claimsIn, { ...search, to: Number(to) })
   const isDrawn = async (at: bigint): Promise<boolean> =>
     await readOne(client, at, creditOf(prover)) === 0n || hasAny(await claimsUpTo(at))
   const { block } = yield* sendFrom(payerOf(contracts), {

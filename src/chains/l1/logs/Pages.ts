@@ -138,7 +138,7 @@ export interface BackwardSearch<A> extends BlockRange {
   readonly firstWidth?: number
   readonly widest?: number
   /** No page is begun after so many requests. */
-  readonly mostRequests?: number
+  readonly mostRequests: number
   readonly isEnough?: (events: ReadonlyArray<A>) => boolean
 }
 
@@ -151,7 +151,7 @@ export interface NewestEvents<A, E> extends EventPage<A> {
 /** Reads backwards from the newest block without waiting, and returns the events oldest first. */
 export const readNewest = Effect.fnUntraced(function*<A, E>(
   ask: AskEvents<A, E>,
-  { firstWidth = Infinity, from, isEnough, mostRequests = Infinity, to, widest }: BackwardSearch<A>
+  { firstWidth = Infinity, from, isEnough, mostRequests, to, widest }: BackwardSearch<A>
 ): Effect.fn.Return<NewestEvents<A, E>> {
   const width = new Width(widest)
   let requests = 0
