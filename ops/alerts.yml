@@ -432,7 +432,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys."
-          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Runbook: docs/prover/maintenance.md#a-new-program"
+          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Under `lignum up`, only restart `up`, which takes the folder from rollup.json. Runbook: docs/prover/maintenance.md#a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumHostLacksKeys
         expr: "lignum_condition{code=\"HostLacksKeys\"} == 1"
@@ -824,7 +824,7 @@ groups:
           severity: warning
         annotations:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
-          description: "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
+          description: "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. If it has moved, correct its `url` in join.json. Under `lignum up`, correct it in rollup.json, and restart `up`. If it does not come back, replace it with `lignum propose hand-over`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsDiffer
         expr: "lignum_condition{code=\"TermsDiffer\"} == 1"

@@ -15,7 +15,9 @@ it.for([
     /has failed only on gpu-2/
   ],
   [{ _tag: "ProofsNotTaken", system: "groth16", isSwitchedOff: true }, /a decision .* Nothing is wrong with this node/],
-  [{ _tag: "SourcePruned", reason: "no block 7" }, /op-node derive.*A block that cannot be read/]
+  [{ _tag: "SourcePruned", reason: "no block 7" }, /op-node derive.*A block that cannot be read/],
+  [{ _tag: "SuccessorNamed", contract: "0xNext", dueAt: 0n, takesProofs: false }, /Under `lignum up`, only restart/],
+  [{ _tag: "ValidatorFailing", validator: "1", reason: "silent" }, /Under `lignum up`, correct it in rollup\.json/]
 ])("the facts of %o decide severity and advice", ([condition, text]) => {
   expect(`${severityOf(condition)}: ${explainCondition(condition)}. ${cureOf(condition)}`).toMatch(text)
 })

@@ -13,7 +13,8 @@ import { kind } from "./Kind.ts"
 
 export const prepareUpgrade =
   "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
-  "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
+  "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. " +
+  "Under `lignum up`, only restart `up`, which takes the folder from rollup.json."
 
 const askForKeys =
   "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +

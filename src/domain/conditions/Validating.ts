@@ -52,7 +52,8 @@ const surchargeCure = (batch: number | string = "BATCH"): string =>
 
 const leftOutCure =
   "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. " +
-  "If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
+  "If it has moved, correct its `url` in join.json. Under `lignum up`, correct it in rollup.json, and restart `up`. " +
+  "If it does not come back, replace it with `lignum propose hand-over`."
 
 const dissentCure = (batch: number): string =>
   "The gas schedule is a possible cause, because clients trace some transactions differently. Have its operator run " +
