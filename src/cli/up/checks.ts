@@ -23,7 +23,13 @@ import { checkNode, checkRemoteSigner } from "../launch/preflight.ts"
 import type { Flags } from "./flags.ts"
 import type { TeamFolder } from "./folder.ts"
 import { type OwnProver, readProverConfig } from "./ownProver.ts"
-import { checkPublishedUrl, type OwnValidator, readOwnValidator, tryOutUrl } from "./ownValidator.ts"
+import {
+  checkOtherValidators,
+  checkPublishedUrl,
+  type OwnValidator,
+  readOwnValidator,
+  tryOutUrl
+} from "./ownValidator.ts"
 
 /** What the programs of a deployed rollup start with. */
 export interface Settings {
@@ -73,7 +79,10 @@ export const checkPlannedPrograms = Effect.fnUntraced(function*(
   yield* checkNode({ node, rollup: planned, address: toAddress(account.address) })
 }, Effect.scoped)
 
-/** Fails unless L1 has the contracts and the bond, the L2 node answers, and the link leads to this validator. */
+/**
+ * Fails unless L1 has the contracts and the bond, the L2 node answers, and the link leads to this validator. If the
+ * validators run elsewhere, one of them must answer.
+ */
 export const checkRunningRollup = Effect.fnUntraced(function*(
   folder: TeamFolder,
   { prover, rollup, validator }: Settings,
@@ -88,5 +97,6 @@ export const checkRunningRollup = Effect.fnUntraced(function*(
   if (recordOf(prover)?.anchor !== undefined && (yield* readEnlistment(prover))._tag === "New") {
     return yield* new Unavailable({ reason: "L1 lacks the registration of this machine's prover" })
   }
-  if (validator !== undefined) yield* Effect.andThen(checkSource(folder, given), checkPublishedUrl(validator, registry))
+  if (validator === undefined) return yield* checkOtherValidators(rollup.join)
+  yield* Effect.andThen(checkSource(folder, given), checkPublishedUrl(validator, registry))
 }, Effect.scoped)

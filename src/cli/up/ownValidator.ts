@@ -6,6 +6,7 @@ import { HttpRouter, HttpServerResponse } from "effect/http"
 import { randomUUID } from "node:crypto"
 import { existsSync } from "node:fs"
 import { resolve } from "node:path"
+import type { JoinFile } from "../../chains/JoinFile.ts"
 import { askServer } from "../../chains/link/Requests.ts"
 import { withoutPassword } from "../../chains/link/Fields.ts"
 import { listenerFor, withPort } from "../../domain/HostAndPort.ts"
@@ -67,13 +68,30 @@ export const validatorWords = (
 
 const WithRegistry = Schema.Struct({ registry: Schema.String })
 
+const askForRegistry = (url: string, registry: string) =>
+  Effect.filterOrFail(
+    askServer(url, "join.json", WithRegistry),
+    (join) => join.registry === registry,
+    () => ({ reason: "another server answers there" })
+  )
+
+/** For a machine without a validator. Fails unless one of the rollup's validators answers. */
+export const checkOtherValidators = (
+  { registry, validators = [] }: Pick<JoinFile, "registry" | "validators">
+): Effect.Effect<void, Unavailable> => {
+  const urls = validators.map(({ url }) => url)
+  const reason = `no validator runs on this machine, and none answers at ${urls.map(withoutPassword).join(", ")}. ` +
+    "If one should run here, restore its key as validator.key, and start this command again. Otherwise start the validators"
+  const asking = Effect.raceAll(urls.map((url) => askForRegistry(url, registry)))
+  return Effect.mapError(Effect.asVoid(asking), () => new Unavailable({ reason }))
+}
+
 /** Fails unless the validator's URL leads to a server whose `join.json` has this registry. */
 export const checkPublishedUrl = (
   { host, port, url }: OwnValidator,
   registry: string
 ): Effect.Effect<void, Unavailable> =>
-  askServer(url, "join.json", WithRegistry).pipe(
-    Effect.filterOrFail((join) => join.registry === registry, () => ({ reason: "another server answers there" })),
+  askForRegistry(url, registry).pipe(
     Effect.mapError(({ reason }) => {
       return new Unavailable({
         reason: `the validator listens at ${withPort(host, port)}, but this machine does not reach it at ` +

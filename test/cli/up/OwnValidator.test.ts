@@ -1,7 +1,7 @@
 // @module-tag realtime
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { listenerOf, tryOutUrl } from "../../../src/cli/up/ownValidator.ts"
+import { checkOtherValidators, listenerOf, tryOutUrl } from "../../../src/cli/up/ownValidator.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { serve } from "../../chains/link/servers.ts"
 import { whole } from "../../chains/link/whole.ts"
@@ -27,4 +27,15 @@ it.live("the validator's port and URL are tried out before it runs", () =>
     const { message } = yield* Effect.flip(trial({ url: other.url.replace("//", "//team:secret@") }))
     expect(message).toContain(`but this machine does not reach it at ${other.url}: another server answers there`)
     expect(message).not.toContain("secret")
+  }))
+
+it.live("a machine without a validator needs another that answers, and names the key that it lacks", () =>
+  Effect.gen(function*() {
+    const [port] = yield* freePorts(1)
+    const silent = { url: `http://team:secret@127.0.0.1:${port}` }
+    const other = yield* serve({ "/join.json": whole })
+    yield* checkOtherValidators({ registry: whole.registry, validators: [silent, other] })
+    const { message } = yield* Effect.flip(checkOtherValidators({ registry: "0xOther", validators: [silent, other] }))
+    expect(message).toContain(`none answers at http://127.0.0.1:${port}, ${other.url}`)
+    expect(message).toContain("restore its key as validator.key")
   }))
