@@ -28,7 +28,7 @@ export type MachineProving = Pick<typeof ProvingConfig.Type, typeof machineProvi
 export const OperatorSettings = Schema.Struct({
   /** The account that sends the operator's transactions. */
   account: Address,
-  ...Struct.omit(NodeConfig.fields, ["join", "data", "rpc", "cluster"]),
+  ...Struct.omit(NodeConfig.fields, ["join", "rollupFile", "data", "rpc", "cluster"]),
   l1: Schema.Struct(Struct.omit(L1Config.fields, ["addressesFile", "deployedWithin", "keyFile", "passwordFile"])),
   proving: Schema.Struct(Struct.omit(ProvingConfig.fields, machineProving)),
   /** `token` is the token for actions. */

@@ -34,8 +34,8 @@ import { until } from "../../support/until.ts"
 
 /** The fields that stay on the first host's machine. Every other field must reach all hosts. */
 const machineFields = new RegExp(
-  "^(join|data|rpc\\..*|cluster\\..*|api\\.tokenFile|l1\\.(addressesFile|deployedWithin|keyFile|passwordFile)" +
-    "|proving\\.(keys|setup|command|acceptCommand|workers|niceness))$"
+  "^(join|rollupFile|data|rpc\\..*|cluster\\..*|api\\.tokenFile|l1\\.(addressesFile|deployedWithin|keyFile|passwordFile)" +
+    "|proving\\.(keys|setup|command|acceptCommand|workers|niceness|allow.*))$"
 )
 
 const proofSystem = ModelProofs.layer({ capacity: 1 })
