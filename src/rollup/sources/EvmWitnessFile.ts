@@ -24,6 +24,14 @@ interface Answers {
 /** Fewer and larger chunks take less CPU to compress and store. */
 const chunkLength = 2 ** 20
 
+/** A header is a text or a flat object. Deep nesting would overflow the stack of a prover that reads the file. */
+const maxHeadersDepth = 16
+
+const isWithinDepth = (value: Schema.Json, depth: number): boolean => {
+  if (typeof value !== "object" || value === null) return true
+  return depth > 0 && Object.values(value).every((member) => isWithinDepth(member, depth - 1))
+}
+
 const listOf = (name: string, { sorted }: ExternalSort): Text =>
   Stream.mapError(sorted, unstorable).pipe(
     Stream.map((page) => JSON.stringify(page).slice(1, -1)),
@@ -43,10 +51,8 @@ const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder:
       unstorable
     )
   })
-  const listed = yield* Effect.try({
-    try: () => JSON.stringify(headers),
-    catch: () => wrongWitness("its headers are nested too deeply")
-  })
+  if (!isWithinDepth(headers, maxHeadersDepth)) return yield* wrongWitness("its headers are nested too deeply")
+  const listed = JSON.stringify(headers)
   const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${listed}`
   const texts = [Stream.succeed(start), ...lists.map(({ name, sort }) => listOf(name, sort)), Stream.succeed("}}")]
   return Stream.flatten(Stream.fromArray(texts))
