@@ -60,12 +60,11 @@ const claimsOf = ({ deployment }: History, prover: Address): LogFilter => {
   return { address: [deployment.vault], topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
 }
 
+/** Each kind has its own filter, because a crowd of paid debts has both, and may exceed a provider's limit together. */
 const selectCredits = (history: History, prover: Address): EventSelection => {
-  const credits = {
-    address: [history.deployment.vault],
-    topics: [topicsOf(["Credited", "DebtPaid"]), null, pad(prover)]
-  }
-  return { filters: [credits, claimsOf(history, prover)], isWanted: () => true }
+  const address = [history.deployment.vault]
+  const credits = topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] }))
+  return { filters: [...credits, claimsOf(history, prover)], isWanted: () => true }
 }
 
 export const accountPages = (

@@ -33,17 +33,18 @@ const isOwnEvent = ({ payer, prover }: Owner) => (event: L1Event): boolean => {
 }
 
 /**
- * Selects the owner's events with two filters, because each filter costs a request for every page.
+ * Selects the owner's events with three filters, because each filter costs a request for every page.
  *
  * The frequent events have the account in their second topic. The others are so rare, and so costly to cause, that
- * those of all provers are read.
+ * those of all provers are read. Paid debts stay apart from their credits, so that a crowd of both fits into an answer.
  */
 const selectEvents = ({ deployment }: History, owner: Owner, stateUpdates: Iterable<Address>): EventSelection => {
   const { feeSignal, provers, vault } = deployment
-  const frequent = [topicsOf(["Credited", "DebtPaid", "Flagged"]), null, accountsOf(owner).map((each) => pad(each))]
+  const accounts = accountsOf(owner).map((each) => pad(each))
   const rare = topicsOf(["Claimed", "PotShort", "ProverRegistered", "ProverLeft", "BondReturned", "RunBooked"])
   const filters = [
-    ...filtersFor([vault, feeSignal], frequent),
+    ...filtersFor([vault, feeSignal], [topicsOf(["Credited", "Flagged"]), null, accounts]),
+    ...filtersFor([vault], [topicsOf(["DebtPaid"]), null, accounts]),
     ...filtersFor([vault, provers, ...stateUpdates], [rare])
   ]
   return { filters, isWanted: isOwnEvent(owner) }
