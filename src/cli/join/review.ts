@@ -63,13 +63,17 @@ const forecast = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<strin
 
 const keysCure = "A link brings no program. Get the key folder from the rollup's team, and name it with --keys"
 
+/** Fails unless the operator has accepted keys whose proofs can be forged. */
+export const expectKeyConsent = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
+  if (!rollup.developmentKeys || node.proving.developmentKeys) return
+  if ((yield* obstacles({ node, rollup })).length === 0) return
+  const reason = "this rollup's proofs can be forged. To accept that on this testnet, add --development-keys"
+  return yield* new InitStopped({ reason })
+})
+
 const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
   const faults = yield* obstacles({ node, rollup })
-  if (faults.length === 0) return
-  const reason = rollup.developmentKeys && !node.proving.developmentKeys
-    ? "this rollup's proofs can be forged. To accept that on this testnet, add --development-keys"
-    : [...faults, keysCure].join("\n")
-  return yield* new InitStopped({ reason })
+  if (faults.length > 0) return yield* new InitStopped({ reason: [...faults, keysCure].join("\n") })
 })
 
 /** Fails if the node could not prove, or if L1 contradicts the file. */
