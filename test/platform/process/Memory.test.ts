@@ -11,14 +11,18 @@ const busyAfterIdle = `
   // Shrinks the heap, as V8 does in an idle process.
   gc({ type: "major", flavor: "last-resort" })
   const [idle, kept] = [newSpaceBytes(), []]
+  let largest = idle
   for (let round = 0; round < 200; round++) {
     kept[round % 40] = Array.from({ length: 20_000 }, (_, i) => ({ i }))
     await sleep(1)
+    largest = Math.max(largest, newSpaceBytes())
   }
-  console.log(JSON.stringify([idle, newSpaceBytes()]))`
+  console.log(JSON.stringify([idle, largest]))`
 
 it("lets the space for new objects grow again after an idle time, but not to Node's limit", () => {
-  const printed = execFileSync(process.execPath, ["--expose-gc", "--input-type=module", "--eval", busyAfterIdle])
+  // With pretenuring, V8 sometimes allocates the kept arrays in the old space, and the new space has no reason to grow.
+  const flags = ["--expose-gc", "--no-allocation-site-pretenuring", "--input-type=module"]
+  const printed = execFileSync(process.execPath, [...flags, "--eval", busyAfterIdle])
   const [idle, busy] = JSON.parse(printed).map((bytes) => bytes / 2 ** 20)
   expect(idle).toBeLessThan(16)
   expect(busy).toBeGreaterThanOrEqual(16)
