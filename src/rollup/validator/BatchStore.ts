@@ -311,6 +311,11 @@ export class BatchStore {
     return Effect.flatMap(this.#lineTo(parent, seen), ({ insert }) => this.#change(insert))
   }
 
+  /** Returns whether a checkpoint is stored, live or not. */
+  hasCheckpoint(id: string): Stored<boolean> {
+    return Effect.map(this.#sql`SELECT 1 FROM checkpoint WHERE id = ${id}`, (rows) => rows.length > 0)
+  }
+
   isLive(id: string): Stored<boolean> {
     return Effect.map(this.#sql`SELECT 1 FROM checkpoint WHERE id = ${id} AND live`, (rows) => rows.length > 0)
   }

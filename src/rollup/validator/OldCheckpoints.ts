@@ -4,12 +4,18 @@
  * A view that starts from the contracts' state knows only the newest checkpoints. But earlier ones may have ended
  * batches early (CP-6), and without them the node's blocks give other batches. The logs need no trust, because each
  * checkpoint has the id of the one before. If a gap remains, each provider is asked alone.
+ *
+ * The search goes backwards, and ends at the first stored checkpoint. So it needs only the logs of the time that the
+ * validator has missed, however old the rollup is.
  */
 import { Effect } from "effect"
-import { eventsOf, patientReader, quickReader } from "../../chains/l1/logs/Pages.ts"
+import type { CheckpointRegistered } from "../../chains/l1/logs/Events.ts"
+import { eventsOf, type PageReader, patientReader, quickReader } from "../../chains/l1/logs/Pages.ts"
 import type { L1 } from "../../chains/l1/L1.ts"
 import { checkpointsIn } from "../../chains/l1/logs/Depth.ts"
+import { widths } from "../../chains/l1/logs/Width.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 
@@ -23,6 +29,8 @@ export interface HistoryParts {
 /** The milliseconds between two attempts. A provider that has dropped the logs will not get them back. */
 const pause = 600_000
 
+const blocksPerStep = widths[0]
+
 export class OldCheckpoints {
   readonly #parts: HistoryParts
   #triedAt = -Infinity
@@ -34,25 +42,47 @@ export class OldCheckpoints {
   /** Does nothing if the store has all checkpoints after its confirmed batch. */
   readonly fetch = Effect.fnUntraced(
     function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
-      const { genesis, l1, store } = this.#parts
-      /** The oldest stored checkpoint, if the store lacks the one before it. */
-      const findGap = Effect.gen(function*() {
-        const first = yield* store.liveAfter(store.syncStatus.confirmed.header.number)
-        return first === undefined || first.parent === genesis || (yield* store.isLive(first.parent))
-          ? undefined
-          : first
-      })
+      const { l1 } = this.#parts
       if ((yield* uptime) < this.#triedAt + pause) return
       const together = patientReader({ events: checkpointsIn(l1), latest: l1.latest })
       const alone = (l1.eventsOfEach ?? []).map((events) => quickReader(checkpointsIn({ events })))
       for (const read of [together, ...alone]) {
-        const first = yield* findGap
+        const first = yield* this.#findGap()
         if (first === undefined) return
         yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
-        const seen = yield* Effect.orElseSucceed(eventsOf(read, { from: l1.deployedAt, to: block.number }), () => [])
+        yield* this.#searchBackwards(read, block.number)
         this.#triedAt = yield* uptime
-        yield* store.addAncestors(first, seen)
       }
     }
   )
+
+  /** Returns the oldest stored checkpoint after the confirmed batch, if the store lacks the one before it. */
+  readonly #findGap = Effect.fnUntraced(
+    function*(this: OldCheckpoints): Effect.fn.Return<Checkpoint | undefined, StoreFault> {
+      const { genesis, store } = this.#parts
+      const first = yield* store.liveAfter(store.syncStatus.confirmed.header.number)
+      const isWhole = first === undefined || first.parent === genesis || (yield* store.isLive(first.parent))
+      return isWhole ? undefined : first
+    }
+  )
+
+  /** Stores the missing checkpoints, newest first, until the gap is closed or the reader cannot close it. */
+  readonly #searchBackwards = Effect.fnUntraced(function*(
+    this: OldCheckpoints,
+    read: PageReader<CheckpointRegistered>,
+    newestBlock: number
+  ): Effect.fn.Return<void, StoreFault> {
+    const { l1: { deployedAt }, store } = this.#parts
+    for (let to = newestBlock; to >= deployedAt; to -= blocksPerStep) {
+      const first = yield* this.#findGap()
+      if (first === undefined) return
+      const range = { from: Math.max(to - blocksPerStep + 1, deployedAt), to }
+      const seen = yield* Effect.orElseSucceed(eventsOf(read, range), () => undefined)
+      if (seen === undefined) return
+      const oldest = seen.at(0)?.checkpoint
+      const isPastGap = oldest !== undefined && oldest.number < first.number && (yield* store.hasCheckpoint(oldest.id))
+      yield* store.addAncestors(first, seen)
+      if (isPastGap) return
+    }
+  })
 }
