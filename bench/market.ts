@@ -19,6 +19,7 @@ import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
 import { picking } from "./market/picking.ts"
 import { price } from "./market/price.ts"
+import { recoveryAmongNodes } from "./market/recovery.ts"
 import { redundancy } from "./market/redundancy.ts"
 import { relay, sharing } from "./market/sharing.ts"
 import { usualSetting } from "./market/usual.ts"
@@ -47,6 +48,7 @@ const parts: Readonly<Record<string, Part>> = {
   picking,
   ...ledParts,
   "led-long": longRuns,
+  "led-recovery-nodes": recoveryAmongNodes,
   "led-slow-batches-nodes": slowBatchesAmongNodes,
   speed,
   engines,
@@ -67,6 +69,7 @@ const runOnce: ReadonlyArray<string> = [
   "led-chance-books",
   "led-chance-spikes",
   "led-engines",
+  "led-recovery-nodes",
   "led-slow-batches-nodes",
   "speed",
   "engines",

@@ -52,6 +52,7 @@ export type NodeFields = {
         readonly signalIdle: number
         readonly leadTime?: number
         readonly rotates?: boolean
+        readonly dividesLead?: boolean
         readonly refunds?: ReadonlyArray<{
           readonly updateGas: number | bigint
           readonly blockGas: number | bigint
@@ -481,7 +482,7 @@ export type RollupFields = {
     readonly ledRuns?: boolean
     /** How long provers wait after a checkpoint for a full update. Default: for led runs whose size follows from `settleWithin`, the time that takes the least L1 gas. Otherwise 1.25 times the time of an update's blocks. */
     readonly patience?: string | Duration.Duration
-    /** With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience. */
+    /** With `ledRuns`, how long only the leader may settle its run. Default: about 8 minutes if lignum chooses the patience and runs are long enough. Otherwise 1.5 times the provers' patience. */
     readonly leadTime?: string | Duration.Duration
     /** With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as the fastest prover. Default: about three times the planned time, if the traffic of a `source` is known. */
     readonly leaderProofTime?: string | Duration.Duration

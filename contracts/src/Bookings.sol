@@ -19,8 +19,9 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 ///   and a booking never moves. So no booking makes a pending update revert.
 /// - Name the leader as `submitter` of its own proofs. The rule checks the transaction's sender instead.
 /// - Wait for a backlog, and settle everything at once. No update may cross the end of a run, and the next leader gets
-///   at least a quarter of `leadTime`. That counts only at the start of a run.
-/// - Settle late and in parts, and take the next run as its deputy. The next leader still has that quarter, which is
+///   a lead of its own, at the start of its run. A short lead, of at most `updateInterval`, counts whole, because
+///   it only covers a leader's last steps. Of a longer lead, a quarter counts, so that the backlog clears.
+/// - Settle late and in parts, and take the next run as its deputy. The next leader still has that time, which is
 ///   enough unless its proof for L1 takes longer.
 /// - Make a rival miss its run. The rival may book again at once, and gets the place that it would have had.
 /// - Book, and take the bond out. A prover that has left is neither leader nor deputy.
@@ -43,6 +44,8 @@ contract Bookings is IBookings {
     IStateUpdate private immutable _state;
     IProverRegistry private immutable _provers;
     uint256 private immutable _leadTime;
+    /// @dev Seconds that a leader has at least after the update that ends the previous run.
+    uint256 private immutable _backlogLead;
     uint256 private immutable _runBlocks;
     uint256 private immutable _idleFallback;
 
@@ -65,6 +68,7 @@ contract Bookings is IBookings {
         if (rules.updateBlocks == 0 || rules.assignedBlocks) revert IStateUpdate.ST12_RulesConflict();
         (_state, _provers) = (IStateUpdate(msg.sender), provers);
         (_leadTime, _runBlocks, _idleFallback) = (leadTime, rules.updateBlocks, parameters.idleFallback);
+        _backlogLead = leadTime <= rules.updateInterval ? leadTime : leadTime / BACKLOG_DIVISOR;
         uint256 room = Math.min(_roomBefore(rules.signalIdle, leadTime), _roomBefore(parameters.targetLag, leadTime));
         deputyTime = SafeCastLib.toUint32(Math.min(leadTime / DEPUTY_DIVISOR, room));
     }
@@ -172,7 +176,7 @@ contract Bookings is IBookings {
     }
 
     function _leadEnd(uint256 tip, uint256 since, uint256 updatedAt) private view returns (uint256) {
-        uint256 earliest = tip % _runBlocks == 0 ? updatedAt + _leadTime / BACKLOG_DIVISOR : 0;
+        uint256 earliest = tip % _runBlocks == 0 ? updatedAt + _backlogLead : 0;
         return Math.max(since + _leadTime, earliest);
     }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {RefundGas, UpdateRules} from "../src/Parameters.sol";
+import {MarketRules, RefundGas, UpdateRules} from "../src/Parameters.sol";
 import {IBookings} from "../src/interfaces/IBookings.sol";
+import {IStateUpdate as I} from "../src/interfaces/IStateUpdate.sol";
 import {Defaults} from "./Defaults.sol";
 import {Settlement} from "./Settlement.sol";
 
@@ -18,7 +19,9 @@ abstract contract BookedRuns is Settlement {
 
     function setUp() public {
         vm.warp(START);
-        deployTrusting(Defaults.parameters(Defaults.market()));
+        MarketRules memory rules = Defaults.market();
+        rules.updateInterval = updateInterval();
+        deployTrusting(Defaults.parameters(rules));
         enroll(FIRST, 3);
         extend(8);
         extend(12);
@@ -27,6 +30,10 @@ abstract contract BookedRuns is Settlement {
         book(SECOND);
         book(THIRD);
         settle(0, 8, SUBMITTER);
+    }
+
+    function updateInterval() internal pure virtual returns (uint32) {
+        return 0;
     }
 
     function lead(uint32 leadTime) public {
@@ -41,6 +48,16 @@ abstract contract BookedRuns is Settlement {
     function leave(address who) internal {
         vm.prank(who);
         provers.deregister();
+    }
+
+    function refused(I.Update memory update, address leader, uint256 endsAt) internal {
+        refusedAs(address(this), update, leader, endsAt);
+    }
+
+    function refusedAs(address sender, I.Update memory update, address leader, uint256 endsAt) internal {
+        vm.expectRevert(abi.encodeWithSelector(I.ST12_NotYourRun.selector, leader, endsAt));
+        vm.prank(sender);
+        state.submit(update);
     }
 
     function line(address first, address second) internal pure returns (bytes memory) {

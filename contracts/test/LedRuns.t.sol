@@ -179,16 +179,6 @@ contract LedRunsTest is BookedRuns {
         assertTip(12);
     }
 
-    function refused(I.Update memory update, address leader, uint256 endsAt) private {
-        refusedAs(address(this), update, leader, endsAt);
-    }
-
-    function refusedAs(address sender, I.Update memory update, address leader, uint256 endsAt) private {
-        vm.expectRevert(abi.encodeWithSelector(I.ST12_NotYourRun.selector, leader, endsAt));
-        vm.prank(sender);
-        state.submit(update);
-    }
-
     function beyond(I.Update memory update, uint256 lastBlock) private {
         vm.expectRevert(abi.encodeWithSelector(I.ST12_BeyondRun.selector, lastBlock));
         submitAs(FIRST, update);

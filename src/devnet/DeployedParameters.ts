@@ -37,7 +37,9 @@ export const withDeployedParameters = Effect.fnUntraced(function*(config: Devnet
     submissionGas: read("submissionGas")
   })
   const rules = yield* attempt("reading the market", () => rulesInOffice(client, { stateUpdate: address, vault }))
-  const market = hasFund({ market: rules }) ? { market: Struct.omit(rules, ["rotates", "vaultRevision"]) } : {}
+  const market = hasFund({ market: rules })
+    ? { market: Struct.omit(rules, ["dividesLead", "rotates", "vaultRevision"]) }
+    : {}
   const parameters = new ProtocolParameters({ ...Struct.omit(config.parameters, ["market"]), ...kept, ...market })
   return { ...config, parameters } satisfies DevnetConfig
 })

@@ -399,6 +399,7 @@ interface IStateUpdate {
     /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`. 4: keeps its predecessor's open blocks and
     /// senders (ST-10). 5: has `announceEarlyRevert`. 6: provers book their runs, which no longer rotate.
     /// 7: with led runs, a sole merger gets one credit (RW-3), and the fund refunds each further credit (RW-11).
+    /// 8: in a backlog, a lead of at most `updateInterval` counts whole (ST-12).
     function revision() external view returns (uint8);
 
     /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1). A

@@ -3,7 +3,7 @@
  */
 
 /** The revision that this version deploys, and the newest one whose rules it knows. */
-export const presentRevision = 7
+export const presentRevision = 8
 
 /** The first revision with each ability. */
 const since = {
@@ -20,7 +20,9 @@ const since = {
   /** Provers book their runs, which no longer go round all of them (ST-12). */
   booksRuns: 6,
   /** With led runs, a sole merger gets one credit, and the fund refunds each further credit (RW-3, RW-11). */
-  joinsMergeCredits: 7
+  joinsMergeCredits: 7,
+  /** In a backlog, a lead of at most `updateInterval` counts whole (ST-12). */
+  keepsShortLead: 8
 } as const
 
 export const can = (revision: number, ability: keyof typeof since): boolean => revision >= since[ability]

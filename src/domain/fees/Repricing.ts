@@ -2,7 +2,7 @@
  * Brings the gas in a rollup's `join.json` up to L1's fork. The file keeps the figures of the last deployment or
  * upgrade.
  */
-import { max } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { builtInSystems } from "../BuiltInSystems.ts"
 import { rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
@@ -24,9 +24,12 @@ export const repricedGas = (
   if (fork === "Osaka") return settlementGas
   const builtIn = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
   const system = builtIn ?? { id: "own", merges: false, maxBlocks: settlementGas.blocksPerUpdate }
+  const { block, booking = 0n, update } = knownGas(system, rulesOf(parameters), fork)
+  // The file's figure for a block may include the run's booking: see `RefundSizing.ts`.
+  const inBlocks = min(booking, max(settlementGas.block - block, 0n) * BigInt(settlementGas.blocksPerUpdate))
   return {
     ...settlementGas,
-    update: max(settlementGas.update, knownGas(system, rulesOf(parameters), fork).update),
+    update: max(settlementGas.update, update - inBlocks),
     checkpoint: max(settlementGas.checkpoint, paidCheckpointGas(fork))
   }
 }

@@ -58,7 +58,7 @@ export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number):
   const missed = misses.filter(({ prover }) => isRegistered(prover))
   const own = isRegistered(me) ? bookingBy(bookings, me) : undefined
   const miss = unrepairedMiss({ ...facts, misses: missed })
-  const restEnd = miss === undefined || own !== undefined ? now : restsUntil(miss, rules.leadTime, facts.idleFallback)
+  const restEnd = miss === undefined || own !== undefined ? now : restsUntil(miss, rules, facts.idleFallback)
   return {
     next: nextLed(rules, facts, tip),
     rotates: rules.rotates === true,

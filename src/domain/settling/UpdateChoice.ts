@@ -15,6 +15,7 @@ import type { Bid } from "../outbox/Bid.ts"
 import { isLossLimit } from "../outbox/GasPolicy.ts"
 import type { Weight } from "../outbox/NextStep.ts"
 import type { Proof } from "../Proof.ts"
+import type { Submit } from "./Settling.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
 /** An update's gas, and its earnings in wei. */
@@ -61,6 +62,10 @@ export const chooseUpdate = (
   }
   return { ...largest, isShort: true }
 }
+
+/** Whether the update of a plan books this node's next run (ST-12). */
+export const booksRun = ({ ownRunEnd }: Pick<Submit, "ownRunEnd">, { end }: UpdatePlan): boolean =>
+  end.number === ownRunEnd
 
 export const losesTooMuch = (hold: Hold): boolean => hold._tag === "GasTooDear" && isLossLimit(hold.bound)
 

@@ -1,14 +1,21 @@
 /**
  * The limits of led runs whose length follows the latency target, and not the lead (ST-12). Times are in milliseconds.
  *
- * L1 counts the lead from a run's checkpoint, which comes at the run's end. So a long run needs no long lead, and all
- * waits can follow the lead. A lead of just the time that the last proofs need fails, though: helpers prove a shunned
- * leader's batches one lead after seeing each, so they work in vain as far as runs outgrow the lead.
+ * L1 counts the lead from a run's checkpoint, which comes at the run's end. So L1's lead can be short: it needs to cover
+ * only the leader's last steps. The helpers' waits cannot be that short. They prove a shunned leader's batches one
+ * priority time after seeing each, so they work in vain as far as runs outgrow that time.
+ *
+ * So a rollup's sizes are chosen for a long lead, which is also the priority time. `shortLeadFor` then shortens L1's.
  */
-import { minute } from "../SpanText.ts"
+import { backlogLeadOf, hasShortLead, type LeadRules } from "../contracts/Lead.ts"
+import { patienceWithin } from "../fees/MarketSizing.ts"
+import { minute, toWholeMinutes } from "../SpanText.ts"
 
 /** Only with this lead may a run outgrow it. */
 const usualLead = 21 * minute
+
+/** With less time in a backlog, a prover that is four times as fast takes its rivals' runs after an outage. */
+const shortestLead = 8 * minute
 
 /** With longer runs, provers need days to earn their vote on the price (FM-3). */
 const longestRun = 80 * minute
@@ -20,7 +27,7 @@ const inclusionTime = 12_000
 const leaderSlack = 3
 
 /**
- * The leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
+ * The long leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
  * proof for L1, for which a leader after a late one has only a quarter of the lead.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
@@ -32,8 +39,13 @@ export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
 export const absenceFor = (lead: number): number => lead + lead / 8
 
 /** The same in a backlog, until another prover's update is on L1. Behind shorter runs, these delays add up. */
-export const holdInBacklog = (lead: number, encodeTime: number): number => {
-  return lead / 4 + lead / 8 + encodeTime + inclusionTime
+export const holdInBacklog = (rules: LeadRules, encodeTime: number): number => {
+  return 1_000 * (backlogLeadOf(rules) + (rules.leadTime ?? 0) / 8) + encodeTime + inclusionTime
+}
+
+/** Converts a lead and a patience to the rules that L1 would have. */
+export const toLeadRules = (lead: number, patience: number): LeadRules => {
+  return { leadTime: Math.ceil(lead / 1_000), updateInterval: Math.ceil(patience / 1_000) }
 }
 
 export interface Run {
@@ -44,9 +56,29 @@ export interface Run {
   readonly batchProof: number
 }
 
+/** Whether runs suit a long lead. */
 export const suitsLead = (lead: number, { batchProof, busyTime, time }: Run, encodeTime: number): boolean => {
   const longest = lead < usualLead ? lead : longestRun
-  return time <= longest && busyTime >= holdInBacklog(lead, encodeTime) && batchProof <= lead / 3
+  const hold = holdInBacklog(toLeadRules(lead, patienceWithin(lead)), encodeTime)
+  return time <= longest && busyTime >= hold && batchProof <= lead / 3
+}
+
+/**
+ * Returns the short lead for runs with one checkpoint each. Undefined if that lead would exceed the patience, or if a
+ * backlog would grow beside leaders that use all their time.
+ *
+ * @param lastProofs the planned time for the proof of a run's last batch, and for the merges after it
+ * @param busyRun the length of a run at twice the traffic
+ */
+export const shortLeadFor = (
+  patience: number,
+  lastProofs: number,
+  encodeTime: number,
+  busyRun: number
+): number | undefined => {
+  const lead = Math.max(toWholeMinutes(leaderSlack * (lastProofs + encodeTime + inclusionTime)), shortestLead)
+  const rules = toLeadRules(lead, patience)
+  return hasShortLead(rules) && holdInBacklog(rules, encodeTime) <= busyRun ? lead : undefined
 }
 
 /** With a longer proof of a run's last batch, the final proof ends after the lead. In whole seconds. */

@@ -34,6 +34,7 @@ import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/DryRun.ts"
 import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
 import { heldRunRisks } from "../forecast/VoteTime.ts"
+import { withSuccessorLead } from "./SuccessorLead.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
@@ -166,7 +167,7 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const { deployment } = files
   const join = joinFileOf(stated, deployment)
   yield* refuseOtherLedger(files.config, files.join, join)
-  const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
+  const rollup = yield* withSuccessorLead(yield* checkMarket(stated, deployment, deployment.stateUpdate))
   yield* checkReach(rollup)
   yield* refuseUnsafeEdit(rollup, deployment)
   const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })

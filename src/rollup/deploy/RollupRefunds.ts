@@ -6,9 +6,10 @@
  */
 import { Effect, Struct } from "effect"
 import { presentFork } from "../../chains/l1/gas/PresentFork.ts"
-import { type MarketRules, refundFigures } from "../../domain/contracts/MarketRules.ts"
+import { hasShortLead } from "../../domain/contracts/Lead.ts"
+import { type MarketRules, refundFigures, type RefundGas } from "../../domain/contracts/MarketRules.ts"
 import { L1Fork } from "../../domain/fees/ForkGas.ts"
-import { bookingGasIn, hasBookings, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { type GasTerms, hasBookings, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
 import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
 import type { Deployable } from "./Deployable.ts"
@@ -42,31 +43,47 @@ export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect
 export const keptRules = ({ file, systems }: ConfiguredRollup, deployed: MarketRules): Partial<MarketRules> => ({
   ...Struct.pick(deployed, ["refundBlockGas", "refundUpdateGas", "refunds"]),
   ...file.market?.signalIdle === undefined ? Struct.pick(deployed, ["signalIdle"]) : {},
+  // An upgrade brings a short lead without a change of the file.
+  ...file.market?.ledRuns && file.market.leadTime === undefined && hasShortLead(deployed)
+    ? Struct.pick(deployed, ["leadTime"])
+    : {},
   // A later proof system may be unable to fill the updates of the first one.
   ...deployed.updateBlocks > systems[0].maxBlocks ? Struct.pick(deployed, ["updateBlocks", "updateInterval"]) : {}
 })
 
-/** The fork whose booking leads from the stated gas to the deployed refund. L1 does not record it. */
-const forkBehind = (stated: number, deployed: MarketRules): L1Fork | undefined =>
-  L1Fork.literals.find((fork) => stated + Number(bookingGasIn(deployed, fork)) === refundFigures(deployed).updateGas)
-
-/** The first verifier's refund, if the file states its gas. */
-export const statedRefund = (rollup: ConfiguredRollup, deployed: MarketRules): Pick<MarketRules, "refunds"> => {
-  const { file: { checkpointInterval, market }, systems: [system] } = rollup
-  if (market?.gas === undefined) return {}
+/**
+ * Returns each refund to which the stated gas can have led. L1 does not record the fork whose booking was added, and
+ * versions up to 0.11.0 added the booking to the fixed part.
+ */
+const possibleRefunds = (
+  { file: { checkpointInterval }, systems: [system] }: ConfiguredRollup,
+  stated: NonNullable<GasTerms["gas"]>,
+  deployed: MarketRules
+): ReadonlyArray<RefundGas> => {
   const pace = { ...system, checkpointInterval, updateBlocks: deployed.updateBlocks }
-  return { refunds: [refundFor(statedGas(market.gas, deployed, forkBehind(market.gas.update, deployed)), pace)] }
+  const byFork = L1Fork.literals.toReversed().map((fork) => statedGas(stated, deployed, fork))
+  return [...byFork, ...byFork.map((gas) => ({ ...gas, booking: 0n }))].map((gas) => refundFor(gas, pace))
+}
+
+/** The first verifier's refund, if the file states its gas. Of the possible refunds, it is the closest to L1's. */
+export const statedRefund = (rollup: ConfiguredRollup, deployed: MarketRules): Pick<MarketRules, "refunds"> => {
+  const gas = rollup.file.market?.gas
+  if (gas === undefined) return {}
+  const { blockGas, updateGas } = refundFigures(deployed)
+  const possible = possibleRefunds(rollup, gas, deployed)
+  const alike = possible.filter((refund) => refund.updateGas === updateGas)
+  return { refunds: [alike.find((refund) => refund.blockGas === blockGas) ?? alike[0] ?? possible[0]!] }
 }
 
 /** Says how the gas that a file states differs from the refund in the rules that L1 shows. */
 export const changedGas = (rollup: ConfiguredRollup, deployed: MarketRules): string | undefined => {
   const gas = rollup.file.market?.gas
-  if (gas === undefined) return undefined
+  const stated = statedRefund(rollup, deployed).refunds?.[0]
+  if (gas === undefined || stated === undefined) return undefined
   const { blockGas, updateGas } = refundFigures(deployed)
-  if (forkBehind(gas.update, deployed) === undefined) {
-    const was = hasBookings(deployed) ? `${updateGas}, including a booking,` : updateGas
-    return `market.gas.update is ${gas.update}, and was ${was} at the deployment`
-  }
-  if (statedRefund(rollup, deployed).refunds?.[0]?.blockGas === blockGas) return undefined
-  return `market.gas.block is ${gas.block}, and was ${blockGasIn(deployed)} at the deployment`
+  const was = (figure: number): string => hasBookings(deployed) ? `${figure}, with any gas for bookings,` : `${figure}`
+  if (stated.updateGas !== updateGas)
+    return `market.gas.update is ${gas.update}, and was ${was(updateGas)} at the deployment`
+  if (stated.blockGas === blockGas) return undefined
+  return `market.gas.block is ${gas.block}, and was ${was(blockGasIn(deployed))} at the deployment`
 }

@@ -126,7 +126,7 @@ export const reviewRuns = (terms: RollupTerms, workload: Sizing.Workload): RunsR
   const plannedText = secondsText(planned)
   const bound = terms.market?.leaderProofTime && Duration.toMillis(terms.market.leaderProofTime)
   const facts: ReadonlyArray<Fact> = [
-    crowdFact(holdInBacklog(1_000 * leadTime, workload.speed.encodeTime), updateBlocks * busy.batch.time),
+    crowdFact(holdInBacklog(rulesOf(terms.parameters), workload.speed.encodeTime), updateBlocks * busy.batch.time),
     ["a prover is paid", `every ${spanText(3 * run)}`, `among 3 provers, and every ${spanText(10 * run)} among 10`],
     bound === undefined
       ? ["a leader may need", "any time", "so slow provers delay their runs, unless you set `market.leaderProofTime`"]

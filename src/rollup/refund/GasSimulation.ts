@@ -166,6 +166,7 @@ export const measureGas = (
     const withAncestry = passes ? used.pastCheckpoint : used.beforeCheckpoint
     return {
       update: max(used.usual - BigInt(plainBlocks) * block - checkpoint, 0n),
+      booking: max(used.usual - used.plain, 0n),
       block,
       checkpoint,
       ancestry: max(withAncestry - used.plain - ancestryProof, 0n),

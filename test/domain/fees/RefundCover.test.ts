@@ -90,10 +90,17 @@ it("RW-11: wasted gas does not change the figures of a real gap", () => {
 })
 
 it("the gas of an old join.json follows the fork, and only once", () => {
-  const gasOf = (fork) => ({ update: gasUnder(fork, groth16).update, checkpoint: paidCheckpointGas(fork) })
+  const gasOf = (fork) => {
+    const { block, update } = gasUnder(fork, groth16)
+    return { update, block, blocksPerUpdate: 16, checkpoint: paidCheckpointGas(fork) }
+  }
   const reprice = (from, to) =>
     repricedGas({ proofSystems: { groth16 }, rollup: { parameters: { market: led }, settlementGas: gasOf(from) } }, to)
   expect(reprice("Osaka", "Osaka")).toEqual(gasOf("Osaka"))
   expect(reprice("Osaka", "Amsterdam")).toEqual(gasOf("Amsterdam"))
   expect(reprice("Amsterdam", "Amsterdam")).toEqual(gasOf("Amsterdam"))
+  const { block, update } = gasOf("Amsterdam")
+  const settlementGas = { ...gasOf("Amsterdam"), update: update - 150_000n, block: block + 150_000n / 16n }
+  const bookedByBlocks = { proofSystems: { groth16 }, rollup: { parameters: { market: led }, settlementGas } }
+  expect(repricedGas(bookedByBlocks, "Amsterdam")).toEqual(settlementGas)
 })

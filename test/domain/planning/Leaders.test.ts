@@ -8,8 +8,8 @@ const [leader, deputy, other] = [1, 2, 3].map(prover)
 const minute = 60_000
 const work = { number: 1, seenAt: 0, readyAt: 0 }
 
-const seenBy = (me) => {
-  const leaders = new Leaders(me, { ...noMarketRules, updateBlocks: 64, leadTime: 24 * 60 }, 1_800)
+const seenBy = (me, rules = {}) => {
+  const leaders = new Leaders(me, { ...noMarketRules, updateBlocks: 64, leadTime: 24 * 60, ...rules }, 1_800)
   leaders.rota = {
     assignment: { order: [leader, deputy, other], among: 3 },
     bookings: [{ leader, deputy, lastBlock: 64 }]
@@ -26,6 +26,18 @@ describe("OC-6", () => {
       expect(leaders.shuns(leader, 65)).toBe(shuns)
     }
   )
+
+  it("a short lead leaves the helpers' waits as they are, and still ends a leader's blame", () => {
+    const short = { leadTime: 8 * 60, updateInterval: 16 * 60 }
+    const waitsOf = (leaders) => [leaders.beginsAt(work), leaders.endsAt(work), leaders.prefersUntil(deputy, work)]
+    expect(waitsOf(seenBy(other, short))).toEqual(waitsOf(seenBy(other)))
+    const blames = (at) => {
+      const leaders = seenBy(deputy, short)
+      leaders.judge(work, { proofs: 64, paid: 0 }, at)
+      return leaders.shuns(leader, 65)
+    }
+    expect([9 * minute - 1, 9 * minute].map(blames)).toEqual([true, false])
+  })
 
   it("redundant proofs wait only for the node's own run", () => {
     expect([leader, deputy].map((me) => seenBy(me).isBusy(0, 8))).toEqual([true, false])

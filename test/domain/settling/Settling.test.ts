@@ -535,3 +535,23 @@ it("ST-2: after a short update, the next one ends at the checkpoint again", () =
     "Submit to 8"
   )
 })
+
+describe("ST-12: a leader with a short lead stops waiting for cheaper gas", () => {
+  const market = { ...noMarketRules, refundMaxBaseFee: 1n, updateBlocks: 4, updateInterval: 840, leadTime: 480 }
+  const stopsWaiting = ({ leader = me, rules = {}, lastCheckpoint = 4, proven = 4, ...times }) => {
+    const parameters = new ProtocolParameters({ ...defaults, market: { ...market, ...rules } })
+    const open = [{ checkpoint: checkpoint(lastCheckpoint), registeredAt: 0n }]
+    const lead = { leader, deputy: { prover: prover(3), from: 480n }, lastBlock: 4, endsAt: 540n }
+    return decide({ proven, policy: { parameters }, rollup: { timestamp: 240n, lead, open, ...times } }).atAnyPrice
+  }
+
+  it.each([
+    ["halfway through its lead", {}, true],
+    ["not before that", { timestamp: 239n }, false],
+    ["not in another prover's run", { leader: other }, false],
+    ["not while a block lacks its proof", { proven: 3 }, false],
+    ["not with a long lead", { rules: { updateInterval: 479 } }, false],
+    ["not for a part of the run that the fund refunds in part", { lastCheckpoint: 2 }, false],
+    ["for a part that the fund refunds in full", { lastCheckpoint: 2, updatedAt: -600n }, true]
+  ])("%s", (_, change, expected) => assert.strictEqual(stopsWaiting(change), expected))
+})

@@ -14,6 +14,10 @@ it.each([
     const { gas, rollup } = marketOf(
       settingOf(1, { l1: { fork } }, { market }, { ...builtInSystems.groth16, id: "own" })
     )
-    expect([gas.update, rollup.settlementGas.update]).toEqual([expected, expected])
+    const { block, blocksPerUpdate, update } = rollup.settlementGas
+    const refunded = update + (block - 20_000n) * BigInt(blocksPerUpdate)
+    expect([gas.update, update]).toEqual([expected, 400_000n])
+    // Each block's share of the booking is rounded.
+    expect(Math.abs(Number(refunded - expected))).toBeLessThanOrEqual(blocksPerUpdate)
   }
 )

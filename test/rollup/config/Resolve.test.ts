@@ -59,7 +59,7 @@ describe("a new rollup", () => {
         ledRuns: true,
         patience: Duration.minutes(14),
         leaderProofTime: Duration.seconds(193),
-        signalIdle: Duration.minutes(38)
+        signalIdle: Duration.minutes(36)
       }
     })
   })

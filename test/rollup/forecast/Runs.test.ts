@@ -34,15 +34,15 @@ const factsOf = (chain) => {
 }
 
 describe("ST-12: the runs of a new rollup", () => {
-  it.each(Object.entries(chains))("take little gas, and wait no longer than the lead: %s", (_, { chain, mostGas }) => {
+  it.each(Object.entries(chains))("take little gas, and have a short lead: %s", (_, { chain, mostGas }) => {
     const { rollup: { parameters }, sizing } = marketOf(settingOf(chain))
     expect(sizing.usual.gasADay).toBeLessThan(mostGas * 1e6)
-    expect(parameters.market).toMatchObject({ leadTime: 21 * 60, updateInterval: 14 * 60, signalIdle: 38 * 60 })
+    expect(parameters.market).toMatchObject({ leadTime: 8 * 60, updateInterval: 14 * 60, signalIdle: 36 * 60 })
     expect(sizing.warnings).toEqual([])
   })
 
   it.each([
-    ["42 minutes", { run: 17, lead: 18 }],
+    ["42 minutes", { run: 17, lead: 8 }],
     ["30 minutes", { run: 11, lead: 12 }],
     ["15 minutes", { run: 9, lead: 16.5 }]
   ])("have a shorter lead for a target of %s", (settleWithin, figures) => {
@@ -51,6 +51,17 @@ describe("ST-12: the runs of a new rollup", () => {
 
   it("have a longer lead if the final proof needs it", () => {
     expect(figuresOf(patient, { encodeTime: 6 * 60_000 })).toMatchObject({ run: 80, lead: 27 })
+  })
+
+  it("have a short lead only if a backlog clears beside leaders that use all of it", () => {
+    const rulesWith = (encodeTime) => marketOf(settingOf(sampleChain, { encodeTime })).rollup.parameters.market
+    const [quick, slow] = [80_000, 90_000].map(rulesWith)
+    expect([quick.leadTime / 60, slow.leadTime / 60]).toEqual([9, 21])
+    const { rollup: { parameters }, terms } = marketOf(settingOf(sampleChain))
+    const warningsWith = (change) =>
+      [...leadWarnings(withChangedRules({ ...terms, parameters }, change), 60_000)].join()
+    expect(warningsWith({})).toBe("")
+    expect(warningsWith({ leadTime: 24 * 60, updateInterval: 24 * 60 })).toContain("leaders can fall behind")
   })
 
   it("leave a file without `market.patience` its sizes", () => {
@@ -110,7 +121,7 @@ describe("the forecast of led runs", () => {
     }
     expect(warningsAt(15)).toContain(`write "1200 seconds"`)
     expect(warningsAt(15, { leaderProofTime: Duration.seconds(1_200) })).toBe("")
-    expect(warningsAt(20)).toMatch(
+    expect(warningsAt(20, { leadTime: undefined })).toMatch(
       /^a batch's proof takes 1265 s.*raise the lead time .*`market.patience`.* to 23 min$/
     )
     expect(warningsAt(20, { leaderProofTime: undefined }, 23 * 60)).toBe("")

@@ -34,10 +34,13 @@ it("RW-11: a refund that is prepared for Amsterdam has that fork's booking and s
   }
   const refundOf = (more) => Effect.runSync(refundsUnder({ ...led, ...more }, "Osaka"))[0]
   const gas = { update: 500_000, block: 60_000 }
-  expect([undefined, "Amsterdam"].map((fork) => refundOf({ gas, fork }).figures.updateGas)).toEqual([548_000, 650_000])
+  const [osaka, amsterdam] = [undefined, "Amsterdam"].map((fork) => refundOf({ gas, fork }).figures)
+  expect([osaka.updateGas, amsterdam.updateGas]).toEqual([500_000, 500_000])
+  const moreForRun = (amsterdam.blockGas - osaka.blockGas) * parameters.market.updateBlocks
+  expect(moreForRun).toBeCloseTo((150_000 - 48_000) * 9 / 8, -2)
   expect(refundOf({ fork: "Amsterdam" })).toMatchObject({
     origin: "assumed",
-    figures: { updateGas: 683_000, ancestryGas: 194_000 }
+    figures: { updateGas: 533_000, ancestryGas: 194_000 }
   })
 })
 

@@ -1,0 +1,26 @@
+/**
+ * Finds the lead time of the state update that an upgrade proposes (ST-12).
+ */
+import { Effect } from "effect"
+import { deriveShortLead } from "../../domain/source/Sizing.ts"
+import { minutesText } from "../../domain/SpanText.ts"
+import { sizesOf, sourceWorkload } from "../config/Workload.ts"
+import type { Deployable } from "../deploy/Deployable.ts"
+import { withRules } from "../deploy/RollupRefunds.ts"
+
+/**
+ * Gives the successor the short lead that a new rollup of these sizes would get, unless the team has chosen a lead.
+ * Only an upgrade may do that, because earlier revisions divide a short lead in a backlog.
+ */
+export const withSuccessorLead = Effect.fnUntraced(function*(rollup: Deployable): Effect.fn.Return<Deployable> {
+  const { file, speed, systems } = rollup
+  if (file.market?.leadTime !== undefined) return rollup
+  const workload = sourceWorkload(file, systems[0], speed)
+  const lead = workload && deriveShortLead(workload, sizesOf(file))
+  if (lead === undefined) return rollup
+  yield* Effect.logInfo(
+    `the successor gets a lead time of ${minutesText(lead)}, so that a dead leader delays its run less. ` +
+      `To keep the long lead, write \`market.leadTime\` "${minutesText(workload!.lead!)}" into ${rollup.path}`
+  )
+  return withRules(rollup, { leadTime: lead / 1_000 })
+})
