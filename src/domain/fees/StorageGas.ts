@@ -18,6 +18,9 @@ export const isNewPayee = (vault: Vault, payee: Address): boolean => {
 export const payeeGas = (fork: L1Fork, vault: Vault, payees: ReadonlyArray<Address>): bigint =>
   forkGas[fork].newPayee * BigInt([...new Set(payees)].filter((payee) => isNewPayee(vault, payee)).length)
 
+/** Returns the wei that a new payee's storage costs. Nodes do not know L1's fork, so this assumes the newest. */
+export const newPayeeCost = (baseFee: bigint): bigint => forkGas[newestFork].newPayee * baseFee
+
 /** The most new payees whose storage a node pays for beyond its usual limit of loss. */
 const mostFirstPaid = 16
 
@@ -32,7 +35,7 @@ export const firstPayOf = (
 ): bigint => {
   if (!credits.some(({ kind }) => kind === "refund")) return 0n
   const payees = new Set(credits.map(({ account }) => account).filter(isNew))
-  return BigInt(Math.min(payees.size, mostFirstPaid)) * forkGas[newestFork].newPayee * baseFee
+  return BigInt(Math.min(payees.size, mostFirstPaid)) * newPayeeCost(baseFee)
 }
 
 /** @param before the vault before the call that had these effects */

@@ -10,6 +10,7 @@ import type { Prices } from "./pay/Buying.ts"
 import type { CustomStrategy } from "./CustomStrategy.ts"
 import type { UpdateRule } from "./Filling.ts"
 import type { HintRules } from "./peers/Hint.ts"
+import type { MissingVote } from "./pay/FirstVote.ts"
 import type { LossAllowance } from "./pay/LossAllowance.ts"
 import type { Stopped } from "./Planner.ts"
 import type { PaceRecord } from "./sharing/LeaderPace.ts"
@@ -67,6 +68,8 @@ export interface PlanTerms {
   readonly reservationPrice: ProverPrice
   /** What the next blocks will pay for a unit of prover gas. */
   readonly priceAhead: bigint | undefined
+  /** Set if this node would vote on the price, but has not earned its vote yet (FM-3). */
+  readonly missingVote?: MissingVote | undefined
   /** Undefined if the node takes no loss. */
   readonly lossAllowance: LossAllowance | undefined
   /** Undefined unless the node buys its proofs. */

@@ -39,11 +39,25 @@ describe("OC-3: merges that fit together", () => {
 
   it("aligned pairs are merged, also next to missing pieces", () => {
     const blocks = [1, 2, 4, 5, 6, 7, 8].map((number) => piece(number - 1, number))
-    assert.deepStrictEqual(rangesOf(piecesOf(8, ...blocks).within(0)), [[0, 2], [4, 6], [6, 8]])
+    assert.deepStrictEqual(rangesOf(piecesOf(8, ...blocks).within(0)), [[0, 2], [4, 6]])
     assert.deepStrictEqual(rangesOf(piecesOf(8, piece(0, 2), piece(2, 4), piece(4, 6), piece(6, 7)).within(0)), [[
       0,
       4
     ]])
+  })
+
+  it("the last block of a window needs one merge, if blocks come one by one", () => {
+    const pieces = new MergePieces<Piece>(128)
+    const mergesAfter = (number: number): number => {
+      pieces.add(piece(number - 1, number))
+      for (let merges = 0;; merges++) {
+        const [next] = pieces.within(0)
+        if (next === undefined) return merges
+        pieces.add(piece(next.from, next.to))
+      }
+    }
+    const merges = Array.from({ length: 128 }, (_, i) => mergesAfter(i + 1))
+    assert.deepStrictEqual([merges.at(-1), merges.reduce((sum, each) => sum + each)], [1, 127])
   })
 
   it("nothing is merged across the largest range, nor beyond what waits for its neighbour", () => {

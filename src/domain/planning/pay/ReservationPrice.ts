@@ -2,9 +2,11 @@
  * Decides whether proving a block pays at the operator's reservation price (OC-3). Pure: the tree planner acts on the
  * result.
  */
+import { max } from "effect/BigInt"
 import { type BlockNumber, cappedWei, type ProverGas, type ProverPrice, Wei } from "../../Amount.ts"
 import { topUpDue } from "../../contracts/MarketRules.ts"
 import { ageBonus, type BonusRule, type PotSplit, type RewardShares, splitPot } from "../../contracts/Rewards.ts"
+import type { FirstVote } from "./FirstVote.ts"
 
 /** The data of a block that determines its pay. */
 export interface PricedBlock {
@@ -20,6 +22,8 @@ export interface WorkPolicy {
   readonly reservationPrice: ProverPrice
   /** What new blocks pay for a unit, if the operator takes losses to reach them (`work.unblockAtLoss`). */
   readonly priceAhead?: bigint | undefined
+  /** Set if the operator takes losses, and the node must still earn its vote. */
+  readonly firstVote?: FirstVote | undefined
   /** How pots are split (RW-2). */
   readonly shares: RewardShares
   /** Whether merging is paid work. If not, the leaf prover gets the merge share (RW-2). */
@@ -85,6 +89,13 @@ export const leafPay = (block: PricedBlock, age: bigint | undefined, policy: Wor
 export const mergePay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei =>
   splitOf(block, age, policy).merge
 
+/** Returns the price that the node expects for later blocks if it proves this one. */
+const expectedPrice = ({ number }: PricedBlock, age: bigint | undefined, policy: WorkPolicy): bigint => {
+  const { firstVote, priceAhead = 0n } = policy
+  const earnsVote = firstVote !== undefined && number <= firstVote.lastBlock && (age ?? -1n) >= firstVote.minAge
+  return earnsVote ? max(firstVote.price, priceAhead) : priceAhead
+}
+
 /** Returns the block with its pay and its price if the pay is too low, and undefined otherwise. */
 export const passesOver = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PassedOver | undefined => {
   const pays = leafPay(block, age, policy)
@@ -92,7 +103,7 @@ export const passesOver = (block: PricedBlock, age: bigint | undefined, policy: 
   const asked = policy.reservationPrice * block.proverGas
   if (pays >= asked) return undefined
   // No raise reprices a block, and it holds up all that have the new price. So it counts as one of those.
-  const repriced = { ...block, proverFees: cappedWei((policy.priceAhead ?? 0n) * block.proverGas) }
+  const repriced = { ...block, proverFees: cappedWei(expectedPrice(block, age, policy) * block.proverGas) }
   if (repriced.proverFees > block.proverFees && leafPay(repriced, undefined, policy) >= asked) return undefined
   return { number: block.number, pays, asked: cappedWei(asked) }
 }

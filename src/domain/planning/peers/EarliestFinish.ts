@@ -42,6 +42,8 @@ export interface Job {
   readonly slack?: number | undefined
   /** For how long a prover has failed to begin it. It is expected to need as long again. */
   readonly delayOf?: ((prover: Member["prover"]) => number) | undefined
+  /** Whether a peer puts other work first. It is then counted on only while it has a free worker. */
+  readonly isLeftBy?: ((prover: Member["prover"]) => boolean) | undefined
 }
 
 /** When a prover would begin and finish a task. */
@@ -90,10 +92,11 @@ export class Forecast {
   }
 
   /** An update waits for each of its merges, so they go to provers of known pace, unless those fail to begin. */
-  #bids({ atom, delayOf, rest, size }: Job): ReadonlyArray<Bid> {
+  #bids({ atom, delayOf, isLeftBy, rest, size }: Job): ReadonlyArray<Bid> {
     const isNewMerge = atom.kind === "merge" && rest === undefined && delayOf === undefined
-    const timed = isNewMerge ? this.provers.filter(({ isTimed }) => isTimed) : []
-    return (timed.length > 0 ? timed : this.provers).map((workers) => {
+    const willing = this.provers.filter(({ prover, waits }, i) => i === 0 || waits[0] === 0 || !isLeftBy?.(prover))
+    const timed = isNewMerge ? willing.filter(({ isTimed }) => isTimed) : []
+    return (timed.length > 0 ? timed : willing).map((workers) => {
       const begins = workers.waits[0]! + (delayOf?.(workers.prover) ?? 0)
       return { workers, begins, ends: begins + workers.pace * size }
     })
