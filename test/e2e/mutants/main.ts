@@ -5,10 +5,15 @@
  * --share takes so many mutants, drawn by the seed, instead of all. --only takes those whose name has the text, or one
  * of several texts between `|`. Progress goes to stderr, and with --json the last line of stdout is one JSON object.
  * Ends with 0 when no mutant survived, with 1 when one did, and with 2 when it was called wrongly.
+ *
+ * KIND may also be a group of TypeScript modules in `decisions/groups.ts`. --only then selects files, and --share has no
+ * effect. Some of those mutants change no behaviour, so a group passes if its tests kill 90 % of them.
  */
 import { parseArgs } from "node:util"
 import { circuits } from "./circuits.ts"
 import { contracts } from "./contracts.ts"
+import { groups } from "./decisions/groups.ts"
+import { mutateGroup, requiredScore } from "./decisions/mutate.ts"
 import type { Kind } from "./Kind.ts"
 import { shareOf, survivorsOf } from "./Run.ts"
 
@@ -17,7 +22,7 @@ const kinds: Readonly<Record<string, Kind>> = { circuits, contracts }
 const usage = (complaint: string): never => {
   process.stderr.write(
     `${complaint}\n\nnpm run -s mutants -- KIND [--share N] [--seed N] [--only TEXT] [--json]\nKIND is one of: ${
-      Object.keys(kinds).join(", ")
+      Object.keys({ ...kinds, ...groups }).join(", ")
     }\n`
   )
   process.exit(2)
@@ -41,7 +46,14 @@ const readArguments = () => {
 
 const { positionals: [name, ...more], values } = readArguments()
 const kind = kinds[name ?? ""]
-if (kind === undefined || more.length > 0)
+if (Object.hasOwn(groups, name) && more.length === 0) {
+  const { mutants, survivors } = await mutateGroup(groups[name], values.only.split("|"))
+  const score = 100 * (1 - survivors.length / mutants)
+  for (const survivor of survivors) process.stderr.write(`${survivor}\n`)
+  process.stdout.write(`${mutants} mutants, ${survivors.length} survived: ${score.toFixed(1)} % were killed\n`)
+  if (values.json) process.stdout.write(`${JSON.stringify({ kind: name, mutants, survivors })}\n`)
+  process.exitCode = score >= requiredScore ? 0 : 1
+} else if (kind === undefined || more.length > 0)
   usage(name === undefined ? "which kind of mutants?" : `there is no kind "${[name, ...more].join(" ")}"`)
 else {
   const share = values.share === undefined ? Number.POSITIVE_INFINITY : Number(values.share)

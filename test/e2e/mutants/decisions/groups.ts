@@ -1,0 +1,36 @@
+/** The modules that decide about money, in groups, each with the quick tests that must notice its mutants. */
+export interface Group {
+  readonly sources: ReadonlyArray<string>
+  readonly tests: ReadonlyArray<string>
+}
+
+export const groups: Readonly<Record<string, Group>> = {
+  launch: {
+    sources: ["src/domain/launch/*.ts", "src/cli/up/verdict.ts"],
+    tests: ["test/domain/launch/*.test.ts", "test/cli/up/{Machine,verdict}.test.ts"]
+  },
+  statement: {
+    sources: ["src/chains/l1/books/*.ts"],
+    tests: ["test/chains/l1/books/*.test.ts"]
+  },
+  logs: {
+    sources: ["src/chains/l1/logs/{Compared,Completeness,Openings,ProvenPages}.ts"],
+    tests: ["test/chains/l1/logs/*.test.ts"]
+  },
+  link: {
+    sources: ["src/chains/link/{AnnouncementBook,Follower,Following}.ts"],
+    tests: ["test/chains/link/*.test.ts"]
+  },
+  locate: {
+    sources: ["src/rollup/locate/{Location,SettledBlock}.ts", "src/rollup/watch/Locate.ts"],
+    tests: ["test/rollup/locate/*.test.ts", "test/rollup/watch/Lag.test.ts"]
+  },
+  settler: {
+    sources: ["src/domain/settling/*.ts"],
+    tests: ["test/domain/settling/*.test.ts"]
+  },
+  outbox: {
+    sources: ["src/domain/outbox/*.ts"],
+    tests: ["test/domain/outbox/*.test.ts"]
+  }
+}
