@@ -1,12 +1,13 @@
 /**
  * Gets the team's consent to the payments of `lignum up`, and stores it with its bounds.
- * `domain/launch/Deploying.ts` decides what to ask.
+ * `domain/launch` decides what to ask, and the amounts.
  */
 import { Effect, Struct } from "effect"
 import { existsSync } from "node:fs"
 import { keccak256, toHex } from "viem/utils"
 import { exactEther } from "../../domain/Ether.ts"
-import { chooseBound, proposeBound, type RemainingWork, requiredQuestion } from "../../domain/launch/Deploying.ts"
+import { proposeLimits } from "../../domain/launch/Consent.ts"
+import { proposeBound, type RemainingWork, requiredQuestion } from "../../domain/launch/Deploying.ts"
 import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
@@ -49,18 +50,12 @@ const hashValues = Effect.fnUntraced(function*(config: string, { creation, previ
   return keccak256(toHex(JSON.stringify([stated, preview.l1.chainId, preview.payer, creation?.started.nonce])))
 })
 
-/** Returns the record of a first consent, or of one to other values. It keeps the bounds that `--yes` must not raise. */
+/** Returns the record of a first consent, or of one to other values. */
 const proposeRecord = (plan: PricedPlan, stored: UpRecord | undefined, given: Flags): UpRecord => {
-  const isTyped = !given.yes
   const { bond } = plan.rollup.file.parameters
-  const maxBond = chooseBound({ named: given.maxBond, stored: stored?.maxBond, proposed: bond, isTyped })
-  const storedGas = stored?.maxBond === undefined ? undefined : stored.prover - stored.maxBond
-  const gas = chooseBound({ named: undefined, stored: storedGas, proposed: plan.firstDay.prover - bond, isTyped })
-  const record = { format: 2, prover: maxBond + gas, maxBond } as const
-  if (plan.stage === "deployed") return record
-  const proposed = proposeBound(plan.work, plan.market).maxCost
-  const maxCost = chooseBound({ named: given.maxDeployCost, stored: stored?.deployment?.maxCost, proposed, isTyped })
-  return { ...record, deployment: { maxCost, gas: plan.work.gas } }
+  const work = plan.stage === "deployed" ? undefined : plan.work
+  const payments = { bond, proverGasCost: plan.firstDay.prover - bond, work, market: plan.market }
+  return { format: 2, ...proposeLimits(payments, stored, given) }
 }
 
 const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpRecord, given: Flags): Step<void> {

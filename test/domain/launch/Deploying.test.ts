@@ -7,34 +7,65 @@ import {
   requiredQuestion
 } from "../../../src/domain/launch/Deploying.ts"
 
+/** With the payments into the funds, the deployment takes 2 million gas. The first offer at 3 gwei is 7 gwei. */
 const at = (baseFee: string) => ({ baseFee: parseGwei(baseFee), priorityFee: parseGwei("1") })
-const work = { gas: 15_000_000n, funds: parseEther("0.05") }
-const bound = proposeBound(work, at("1"))
+const work = { gas: 1_400_000n, funds: parseEther("0.005") }
+const bound = { maxCost: parseEther("0.033"), gas: work.gas }
 const usual = {
   bound,
   work,
-  market: at("1"),
+  market: at("3"),
   maxFeePerGas: parseGwei("100"),
   balance: parseEther("10"),
-  forProver: parseEther("0.4"),
-  firstDay: parseEther("0.5")
+  forProver: parseEther("0.004"),
+  firstDay: parseEther("0.05")
+}
+const free = { baseFee: 0n, priorityFee: 0n }
+
+it("proposes a bound for twice the first offer, and for at least 1 gwei", () => {
+  expect(proposeBound(work, at("3"))).toEqual(bound)
+  expect(proposeBound(work, free)).toEqual({ ...bound, maxCost: parseEther("0.007") })
+})
+
+const pay = (gwei) => ({ _tag: "Pay", maxFeePerGas: parseGwei(gwei) })
+const waitFor = (ether) => ({ _tag: "WaitForEther", amount: parseEther(ether) })
+const aboveBound = (price, cap, sufficient) => {
+  return { _tag: "AboveBound", price: parseGwei(price), cap: parseGwei(cap), sufficient: parseEther(sufficient) }
 }
 
 it.for([
-  ["pays at the agreed price", {}, { _tag: "Pay" }],
-  ["pays at five times the base fee", { market: at("5") }, { _tag: "Pay" }],
-  ["waits in a spike, although it has the ether", { market: at("60") }, { _tag: "AboveBound" }],
-  ["keeps its price when little is left", { market: at("20"), work: { ...work, gas: 1n } }, { _tag: "AboveBound" }],
+  ["pays at the agreed price", {}, pay("14")],
+  ["pays at its cap", { market: at("13") }, pay("14")],
+  ["waits in a spike, although it has the ether", { market: at("14") }, aboveBound("15", "14", "0.13")],
   [
-    "waits if the file raises the funds",
-    { work: { ...work, funds: parseEther("1") } },
-    { _tag: "AboveBound", cap: 0n }
+    "keeps its cap when little is left",
+    { market: at("14"), work: { ...work, gas: 1n } },
+    aboveBound("15", "14", "0.13")
   ],
-  ["obeys the account's own limit", { maxFeePerGas: parseGwei("1") }, { _tag: "AboveFeeLimit" }],
-  ["asks for a day's ether", { balance: 0n }, { _tag: "WaitForEther", amount: parseEther("0.9") }],
-  ["goes on with less than that", { balance: parseEther("0.6") }, { _tag: "Pay" }]
+  ["lowers its cap when more is left", { work: { ...work, gas: 3_400_000n } }, pay("7")],
+  ["waits if the file raises the funds", { work: { ...work, funds: parseEther("1") } }, aboveBound("4", "0", "1.1")],
+  [
+    "waits then even for free gas",
+    { work: { ...work, funds: parseEther("1") }, market: free },
+    aboveBound("0", "0", "1.1")
+  ],
+  ["pays at the account's own limit", { maxFeePerGas: parseGwei("4") }, pay("4")],
+  ["waits above that limit", { maxFeePerGas: 3n }, { _tag: "AboveFeeLimit", price: parseGwei("4"), cap: 3n }],
+  ["asks for a day's ether", { balance: parseEther("0.001") }, waitFor("0.053")],
+  ["goes on with just the deployment's ether and the prover's", { balance: parseEther("0.02076") }, pay("14")],
+  [
+    "waits with a wei less",
+    { balance: parseEther("0.02076") - 1n, firstDay: 0n },
+    { _tag: "WaitForEther", amount: 1n }
+  ],
+  ["needs no ether for an offer above its cap", { market: at("13"), balance: parseEther("0.03252") }, pay("14")],
+  [
+    "needs only the prover's ether once L1 has the contracts",
+    { work: { ...work, gas: 0n }, balance: usual.forProver },
+    pay("14")
+  ]
 ])("the deployment %s", ([, changes, step]) => {
-  expect(nextDeploymentStep({ ...usual, ...changes })).toMatchObject(step)
+  expect(nextDeploymentStep({ ...usual, ...changes })).toEqual(step)
 })
 
 it("no price that a bound allows exceeds it, and the suggested bound ends a wait", () => {
