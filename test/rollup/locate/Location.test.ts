@@ -18,7 +18,7 @@ it.each([
 ])("reads %j", (text, subject) => assert.deepStrictEqual(parseSubject(text), subject))
 
 /** Batches of three blocks. L1 has finalized batch 2, settled batch 4, and a checkpoint of batch 8. Batch 10 is the newest. */
-const ask = (subject, { claimed = batches, open = { latest: 4, finalized: 2 }, ...changes }) =>
+const locateIn = (subject, { claimed = batches, open = { latest: 4, finalized: 2 }, ...changes }) =>
   locate(subject, {
     join: { rollup: config, settling: { blocksPerUpdate: 4 }, source: { start: { height: 0 } } },
     summary: summaryOf(),
@@ -29,7 +29,10 @@ const ask = (subject, { claimed = batches, open = { latest: 4, finalized: 2 }, .
         ? Effect.fail(new HeaderUnavailable({ reason: "down" }))
         : Effect.succeed(batches[open[tag]]?.header),
     ...changes
-  }).pipe(
+  })
+
+const ask = (subject, changes) =>
+  locateIn(subject, changes).pipe(
     Effect.match({
       onSuccess: ({ isFinal, stage }) => `${stage} ${isFinal}`,
       onFailure: ({ isNotFound, message }) => `${isNotFound ? "not found: " : ""}${message}`
@@ -98,4 +101,60 @@ it.live("no block of another fork is settled, whenever the node changes forks", 
         assert.notMatch(yield* ask({ hash: early[4].transaction }, { source }), /^settled/)
       }
     }
+  }))
+
+const alarms = [
+  "TurnsNear",
+  "PayerRunningOut",
+  "SettlementOverdue",
+  "TurnsNear",
+  "BacklogGrowing",
+  "CheckpointsStalled",
+  "VerifiersOff"
+]
+  .map((code) => ({ code, message: `the text of ${code}` }))
+
+it.live("an answer has the hash, the settled height, and only the alarms that concern its block", () =>
+  Effect.gen(function*() {
+    const { source } = yield* startModelNode
+    const answer = (subject, changes) =>
+      Effect.map(
+        locateIn(subject, { alarms, ...changes }),
+        Struct.pick(["blockHash", "settledHeight", "alarms", "text"])
+      )
+    assert.deepStrictEqual(yield* answer({ hash: trueChain[6].transaction }, { source }), {
+      blockHash: trueChain[6].hash,
+      settledHeight: 12,
+      alarms: [],
+      text: ["Block 6 is settled on L1, in batch 2.", "It is final: L1 has finalized the update that settled it."]
+    })
+    assert.deepStrictEqual((yield* answer({ height: 6 }, { source, ...forkReport })).alarms, ["SourceForked"])
+    assert.include((yield* answer({ height: 6 }, {})).text[0], "a block with the number 6")
+
+    const { text, ...waiting } = yield* answer({ height: 13 }, { open: {} })
+    const delays = ["TurnsNear", "SettlementOverdue", "BacklogGrowing", "CheckpointsStalled", "VerifiersOff"]
+    assert.deepStrictEqual(waiting, { blockHash: null, settledHeight: null, alarms: delays })
+    assert.include(text, "Settlement is overdue: the text of SettlementOverdue.")
+  }))
+
+it.live("refuses what it cannot compare, and says why", () =>
+  Effect.gen(function*() {
+    const node = yield* startModelNode
+    const { source } = node
+    const otherBatches = batches.map((batch) => ({ ...batch, header: { ...batch.header, hash } }))
+    for (const claimed of [otherBatches, batches.slice(0, 4)])
+      assert.include(yield* ask({ height: 6 }, { claimed }), "no validator has batch 4 as L1 has settled it")
+    assert.strictEqual(
+      yield* ask({ height: 6 }, { open: { latest: "down" } }),
+      new HeaderUnavailable({ reason: "down" }).message
+    )
+    assert.include(yield* ask({ hash }, { source: Struct.omit(source, ["findTransaction"]) }), "only an EVM node")
+    assert.match(yield* ask({ hash }, { source }), /^not found: the L2 node knows no block .* once it has a receipt$/)
+    assert.match(yield* ask({ height: 6 }, { alarms: [...alarms, ...forkReport.alarms] }), /has forked.*Add --source/)
+
+    // A node that lags behind the batch's end contradicts nothing. Neither does a validator's claim about a settled batch.
+    node.follow(trueChain.slice(0, 14))
+    assert.strictEqual(yield* ask({ height: 13 }, { source }), "checkpointed false")
+    const falseEnds = batches.map((batch) => ({ ...batch, header: { ...batch.header, transactionsRoot: hash } }))
+    assert.strictEqual(yield* ask({ height: 6 }, { source, claimed: falseEnds }), "settled true")
   }))
