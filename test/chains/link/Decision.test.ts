@@ -114,7 +114,12 @@ describe("LK-3, LK-5: the copy", () => {
     ["the dialling rule holds", [{ ledgers: ["a", "b"] }], { refused: new Set([url("a")]) }, ["b"]],
     ["unsigned ones end with the first signed list", [{}], { unsigned }, ["old"]],
     ["until then they count", [{ ledgers: ["a"] }], { unsigned, isLinkSigned: false }, ["unsigned", "a"]],
-    ["but only for ten minutes", [{ ledgers: ["a"] }], { unsigned, isLinkSigned: false, unsignedAt: 0 }, ["a"]]
+    [
+      "but only for ten minutes",
+      [{ ledgers: ["a"] }],
+      { unsigned, isLinkSigned: false, unsignedAt: now - 10 * minute },
+      ["a"]
+    ]
   ])("ledgers: %s", (_, lists, more, names) => {
     expect(decide(lists, more).ledger.url).toBe(names.map(url).join())
   })
@@ -125,16 +130,34 @@ describe("LK-3, LK-5: the copy", () => {
     ["the link's server chooses among the listed", disputed, { unsigned: { urls: { 2: "y" } } }, url("y")],
     ["but adds none", disputed, { unsigned: { urls: { 2: "z" } } }, url("x")],
     ["one that answers goes first", disputed, { unreachable: new Set([url("x")]) }, url("y")],
+    ["the first stays if none answers", disputed, { unreachable: new Set([url("x"), url("y")]) }, url("x")],
+    ["the dialling rule holds", disputed, { refused: new Set([url("x")]) }, url("y")],
+    ["another validator's is never taken", [{ urls: { 0: "x" } }], {}, unknownUrl],
     ["none is listed", [{}], {}, unknownUrl]
   ])("a validator's URL: %s", (_, lists, more, expected) => {
     expect(decide(lists, more).validators[2]).toEqual({ publicKey: c, url: expected })
+  })
+
+  it("keeps everything while no listing counts, and gives a sequencer's copy no validators", () => {
+    expect(decide([{}], { seated: [a] })).toEqual(copy)
+    const { source: _, validators: __, ledger: ___, ...ofSequencer } = copy
+    const decided = decide([{ peers: ["/ip4/1.1.1.1/tcp/1"], confirmations: 8 }], { from: ofSequencer, fingerprint: "" })
+    expect({ ...decided }).toStrictEqual({ ...ofSequencer, bootstrap: ["/ip4/1.1.1.1/tcp/1"] })
+  })
+
+  it("has at most 64 ledgers", () => {
+    const lists = [0, 1, 2].map((seat) => ({ ledgers: Array.from({ length: 30 }, (_, i) => `${seat}-${i}`) }))
+    expect(decide(lists).ledger.url.split(",")).toHaveLength(64)
   })
 
   it("takes a new payer only from signed lists that agree", () => {
     const changed = { ledgers: ["a"], payer: whole.vault }
     const agreed = decide([changed, changed, {}])
     expect([agreed.payer, agreed.earlier[0].payer]).toEqual([whole.vault, copy.payer])
-    expect(decide([changed, { ledgers: ["b"] }], { from: agreed }).payer).toBe(copy.payer)
+    for (const lists of [[changed, { ledgers: ["b"] }], [changed, changed, { ledgers: ["b"] }]]) {
+      const { earlier, payer } = decide(lists, { from: agreed })
+      expect([payer, earlier]).toEqual([copy.payer, undefined])
+    }
     expect(decide([], { unsigned: changed, isLinkSigned: false }).payer).toBe(copy.payer)
   })
 
