@@ -1,10 +1,11 @@
 /** The life of a transaction as a table: what L1 says, and what to do. */
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Result } from "effect"
 import { day, Spending } from "../../../src/domain/outbox/Budget.ts"
 import { gasLimit, maxCallBytes } from "../../../src/domain/outbox/TransactionSize.ts"
 import {
   type AccountFacts,
+  explainsRefusal,
   firstOffer,
   type FlightFacts,
   nextStep,
@@ -360,4 +361,147 @@ describe("ND-3: a low offer", () => {
     const stepAt = (times) => stepAfter(bid, { baseFee: times * gwei, priorityFee: 2n * gwei }, worth)._tag
     assert.deepStrictEqual([2n, 8n].map(stepAt), ["Sign", "Wait"])
   })
+})
+
+describe("whole steps at their boundaries", () => {
+  const subject = "the update to block 3"
+  const waitFor = (held) => ({ _tag: "Wait", activity: { _tag: "Waiting", subject, undone: false, held } })
+  const at = (baseFee) => ({ market: { baseFee, priorityFee: gwei } })
+  const cheap = { worth: 10n ** 15n, mustPay: true }
+  const secondOffer = { ...waits, outgoing: outgoing({ variants: [variant(1), variant(2)] }), refused }
+  const spentBudget = { spendings: [{ cost: policy.dailyBudget, at: account.now }] }
+  const lateWith = (change) => ({ ...late, outgoing: outgoing(change) })
+
+  it.each([
+    ["a foreign transaction", { foreignIn: 98 }, { nextNonce: 8 }, { outcome: "foreign", cost: 5n * 10n ** 15n }],
+    [
+      "an unexplained nonce",
+      {},
+      { nextNonce: 8 },
+      waitFor({ _tag: "NonceUnexplained", nonce: 7, resumesAt: account.now + 600_000 })
+    ],
+    ["a late offer", late, {}, { undo: false, because: "L1 did not include it for less" }],
+    ["an expired one", lateWith({ expiresAt: 5n }), {}, { undo: true, because: "its time ran out at 5" }],
+    ["a refused replacement", secondOffer, {}, { undo: false, because: "L1 has refused the last offer: …" }],
+    [
+      "one that the budget holds",
+      secondOffer,
+      { ...spentBudget, balance: flight.needed },
+      waitFor({ _tag: "TransactionRefused", reason: "…" })
+    ],
+    ["one that the account cannot pay", secondOffer, { balance: 1n }, waitFor({ _tag: "AccountEmpty" })],
+    ["a refusal at its own price", { refused }, at(21n * gwei), waitFor({ _tag: "TransactionRefused", reason: "…" })],
+    [
+      "a refusal with just enough ether",
+      { refused },
+      { balance: flight.needed },
+      waitFor({ _tag: "TransactionRefused" })
+    ],
+    [
+      "a refusal of almost three rounds",
+      { refused: { ...refused, since: account.now - 179_999 } },
+      {},
+      waitFor({ _tag: "TransactionRefused" })
+    ],
+    ["one of three rounds", { refused: refusedForLong }, {}, { undo: true, because: "L1 keeps refusing it: …" }],
+    [
+      "a cancellation of a useless call",
+      { ...undone, waiting: hashOf(2), call: Result.fail("useless") },
+      {},
+      { _tag: "Wait" }
+    ],
+    [
+      "a cancellation that the budget holds",
+      { ...late, worst: 1n, call: Result.fail("useless") },
+      spentBudget,
+      waitFor({ _tag: "BudgetSpent" })
+    ],
+    [
+      "a booking that is not worth its gas",
+      lateWith({ kind: "book", worth: 1n }),
+      {},
+      { undo: true, because: "gas has become too expensive for it" }
+    ],
+    ["an overdue update that must pay, below the base fee", lateWith(cheap), at(22n * gwei), { undo: true }, true],
+    ["the same at the base fee", lateWith(cheap), at(21n * gwei), waitFor({ _tag: "GasTooDear" }), true],
+    ["the same before it is overdue", lateWith(cheap), at(22n * gwei), waitFor({ _tag: "GasTooDear" })],
+    [
+      "the same at the stop-loss",
+      lateWith({ ...cheap, worth: 10n ** 18n }),
+      at(60n * gwei),
+      waitFor({ bound: { _tag: "StopLoss" } }),
+      true
+    ],
+    [
+      "an overdue redundant proof",
+      lateWith({ kind: "redundant", worth: 10n ** 15n }),
+      at(22n * gwei),
+      waitFor({ bound: { _tag: "Worth" } }),
+      true
+    ]
+  ])("%s", (_, ofFlight, ofAccount, step, overdue = false) => {
+    expect(nextStep(policy, { ...account, ...ofAccount }, { ...flight, ...ofFlight }, overdue)).toMatchObject(step)
+  })
+
+  it.each([
+    [{}, at(21n * gwei), false],
+    [{}, at(21n * gwei + 1n), true],
+    [{}, { balance: flight.needed }, false],
+    [{}, { balance: flight.needed - 1n }, true],
+    [waits, {}, true]
+  ])("whether the flight %o and the account %o explain a refusal", (ofFlight, ofAccount, explains) => {
+    expect(explainsRefusal({ ...account, ...ofAccount }, { ...flight, ...ofFlight })).toBe(explains)
+  })
+
+  it("a pause names the last revert", () => {
+    const spendings = [1, 2, 3].map((nonce) => ({
+      nonce,
+      kind: "claim",
+      outcome: "reverted",
+      cost: 1n,
+      at: account.now
+    }))
+    const lessons = { claim: { transaction: hashOf(3), outOfGas: true, margin: 360, at: account.now } }
+    const { failure } = firstOffer(
+      policy,
+      { ...account, spendings, lessons },
+      { kind: "claim", gas: 1n, worth: null },
+      false
+    )
+    const pause = { _tag: "RepeatedReverts", kind: "claim", reverts: 3, resumesAt: account.now + 600_000 }
+    expect(failure).toEqual({ ...pause, transaction: hashOf(3), outOfGas: true })
+  })
+
+  // The suggested tip is 2 gwei, and the low one 1 gwei. So 400,000 gas cost 4 or 3.6 thousandths of an ether.
+  const market = { baseFee: 8n * gwei, priorityFee: 2n * gwei }
+
+  it.each([
+    ["an update that would make a loss", {}, {}, gwei],
+    ["one that just pays", { worth: 4n * 10n ** 15n }, {}, 2n * gwei],
+    ["one without a bound", { worth: null }, {}, 2n * gwei],
+    ["one whose replacement would lose too much", {}, { maxLoss: 0n }, undefined],
+    ["a claim", { kind: "claim" }, {}, undefined]
+  ])("the first tip of %s", (_, weight, limits, tip) => {
+    const offered = firstOffer(
+      { ...policy, ...limits },
+      { ...account, market },
+      { kind: "update", gas: 400_000n, worth: 38n * 10n ** 14n, ...weight },
+      false
+    )
+    expect(offered.success?.fees.maxPriorityFeePerGas).toBe(tip)
+  })
+
+  it.each([
+    ["a low tip", 9n * gwei, gwei, market, "Sign"],
+    ["a tip above an eighth of its base fee", 9n * gwei, gwei + 1n, market, "Wait"],
+    ["a low tip in a spike of the base fee", 9n * gwei, gwei, { ...market, baseFee: 11n * gwei }, "Wait"],
+    ["a low tip that L1 now suggests", 9n * gwei, gwei, { baseFee: 7n * gwei, priorityFee: gwei }, "Wait"],
+    ["a low tip, now that the suggested one is low", 15n * gwei, gwei, { ...market, baseFee: 16n * gwei }, "Wait"]
+  ])(
+    "only a low offer is replaced at a loss before patience runs out: %s",
+    (_, maxFeePerGas, maxPriorityFeePerGas, prices, step) => {
+      const offer = { ...lateWith({ worth: 38n * 10n ** 14n }), fees: { maxFeePerGas, maxPriorityFeePerGas } }
+      expect(nextStep(policy, { ...account, market: prices }, { ...flight, ...offer }, false)._tag).toBe(step)
+    }
+  )
 })

@@ -32,6 +32,8 @@ export const mutateGroup = async ({ sources, tests }: Group, only: ReadonlyArray
     disableTypeChecks: false,
     // A thread keeps some memory of each run.
     maxTestRunnerReuse: 200,
+    // A time-out counts as a kill, so a busy machine must not cause one.
+    timeoutMS: 30_000,
     reporters: ["progress"],
     logLevel: "error"
   }).runMutationTest()

@@ -1,0 +1,7 @@
+import { Schema } from "effect"
+
+/** Encodes a value as JSON text, and decodes it again. A field that the schema lacks is lost, or fails. */
+export const throughJson = (schema, value) => {
+  const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
+  return Schema.decodeSync(codec)(Schema.encodeSync(codec)(value))
+}
