@@ -94,7 +94,8 @@ it.each([[0, "abcd"], [1, "efab"], [2, "cdef"], [3, "abcd"]])("round %d asks the
 test("LK-2: a book keeps each seated key's newest announcement, and nothing after a forgery", function*(world) {
   const book = new AnnouncementBook(yield* readJoinFile(world.path))
   const times = () => book.announcements.map(({ time }) => time)
-  const [older, ofSecond] = [announce(0, 5, {}), announce(1, 6, {})]
+  const older = announce(0, 5, {})
+  const ofSecond = announce(1, 6, {})
   const forged = { ...ofTeam, signature: older.signature }
   expect([yield* book.add([forged, ofSecond]), times()]).toEqual([new Set(["forged"]), []])
   expect([yield* book.add([ofSecond, ofTeam]), times()]).toEqual([new Set(["newest"]), [start, 6]])

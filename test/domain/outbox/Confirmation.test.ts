@@ -6,7 +6,8 @@ const now = 9 * day
 const minute = 60_000
 
 it("ND-3: of two pairs of providers, the one with more credits counts", () => {
-  const [pruned, whole] = [{ amount: 2n, at: 5 }, { amount: 7n, at: 5 }]
+  const pruned = { amount: 2n, at: 5 }
+  const whole = { amount: 7n, at: 5 }
   for (const stated of [[pruned, pruned, whole, whole], [whole, whole, pruned, pruned]])
     expect(agreedEarning(stated)).toEqual(whole)
 })

@@ -8,7 +8,8 @@ const totals = (credited, claimed = 0n, snapshotAt = 1) => ({ owner: "o", snapsh
 const payment = (nonce, paid, kind = "update") => ({ nonce, paid, kind, outcome: "done" })
 
 it("adds credits, gas and bought proofs to their hour and their day", () => {
-  const [first, second] = [3 * day + hour, 3 * day + 2 * hour]
+  const first = 3 * day + hour
+  const second = first + hour
   let book = withTotals(openBook(5), totals(100n), first)
   book = withTotals(book, totals(130n), first + 1)
   book = withPayment(book, payment(7, 4n), first + 2)
