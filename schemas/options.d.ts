@@ -396,7 +396,7 @@ export type RollupFields = {
     readonly targetLag?: string | Duration.Duration
     /** Time in which the bonus grows to its cap. Default: "12 hours". */
     readonly bonusRamp?: string | Duration.Duration
-    /** The voting period: how often price votes move the price. Default: 10 minutes, or 15 without a fund. Default: "15 minutes". */
+    /** The voting period: how often price votes move the price. Default: 10 minutes, or 15 without a fund. */
     readonly signalEpoch?: string | Duration.Duration
     /** Time in which a prover's reputation halves. Default: "7 days". */
     readonly reputationHalfLife?: string | Duration.Duration
@@ -404,23 +404,23 @@ export type RollupFields = {
     readonly designation?: "open" | "preferred" | "exclusive"
     /** The most that the reserve pays a prover for settling in its turn. Default: "10000000000000000 wei". */
     readonly fallbackBounty?: string | bigint
-    /** The largest bonus of one block. Default: a tenth of a full block's fees at the floor. Default: "1000000000000000 wei". */
+    /** The largest bonus of one block. Default: a tenth of a full block's fees at the floor. */
     readonly bonusCap?: string | bigint
-    /** Gas for each block that its pot refunds to the update's sender. Default: 0, or 60,000 without a fund. Default: 60000. */
+    /** Gas for each block that its pot refunds to the update's sender. Default: 0, or 60,000 without a fund. */
     readonly submissionGas?: number | bigint
-    /** What a prover deposits to get turns, and to book led runs. Default: 1 ETH, or a week's prover fees if that is more and runs are led. On a testnet, 0.01 ETH. Default: "1000000000000000000 wei". */
+    /** What a prover deposits to get turns, and to book led runs. Default: 1 ETH, or a week's prover fees if that is more and runs are led. On a testnet, 0.01 ETH. */
     readonly bond?: string | bigint
-    /** Updates that a prover must have been paid for before it may vote. Default: 1, or 3 in an open race. Default: 3. */
+    /** Updates that a prover must have been paid for before it may vote. Default: 1, or 3 in an open race. */
     readonly minUpdates?: number
     /** Part of all reputation whose votes raise the price. Default: "33.33 %". */
     readonly signalQuorum?: string
     /** Part of all reputation that one price vote weighs at most. Default: "20 %". */
     readonly signalCap?: string
-    /** The price's factor after a voting period with a quorum. Default: 1.6. Default: 1.25. */
+    /** The price's factor after a voting period with a quorum. Default: 1.6. */
     readonly signalStep?: number
     /** The most that price votes multiply the price by. Default: 8. */
     readonly signalMax?: number
-    /** The price's factor after a voting period without a quorum. Default: 0.99, or 0.9 without a fund or with a stated `signalMax`. Default: 0.9. */
+    /** The price's factor after a voting period without a quorum. Default: 0.99, or 0.9 without a fund or with a stated `signalMax`. */
     readonly signalDecay?: number
     /** How a block's pot is split. */
     readonly shares?: {
@@ -453,7 +453,7 @@ export type RollupFields = {
   /** The settlement fund and the other rules for expensive gas. "none" turns them off. */
   readonly market?: {
     /** The highest L1 base fee at which the settlement fund refunds the provers' gas in full. Default: 100 gwei, or 20 gwei on a testnet. */
-    readonly highestBaseFee: string | bigint
+    readonly highestBaseFee?: string | bigint
     /** The gas of an update in an open race. Led runs add a booking's. Default: `lignum deploy` measures it on L1. */
     readonly gas?: {
       /** Gas without the blocks. */
@@ -478,11 +478,11 @@ export type RollupFields = {
     readonly rollover?: boolean
     /** Whether a block's prover fees go only to the prover that it is assigned to. A new rollup cannot have this. Default: false. */
     readonly assignedBlocks?: boolean
-    /** Whether provers book runs of blocks, each of which its leader may settle first. Default: true. */
+    /** Whether provers book runs of blocks, each of which its leader may settle first. Default: true, unless the runs would be too short for their leaders. */
     readonly ledRuns?: boolean
-    /** How long provers wait after a checkpoint for a full update. Default: for led runs whose size follows from `settleWithin`, the time that takes the least L1 gas. Otherwise 1.25 times the time of an update's blocks. */
+    /** How long provers wait after a checkpoint for a full update. Default: for led runs whose size follows from `settleWithin`, the time that takes the least L1 gas. Otherwise 1.25 times the time of an update's blocks, unless led runs need another lead time. */
     readonly patience?: string | Duration.Duration
-    /** With `ledRuns`, how long only the leader may settle its run. Default: about 8 minutes if lignum chooses the patience and runs are long enough. Otherwise 1.5 times the provers' patience. */
+    /** With `ledRuns`, how long only the leader may settle its run. Default: about 8 minutes if lignum chooses the patience and runs are long enough. Otherwise 1.5 times the provers' patience. Without a stated `patience`, at least 4 minutes. */
     readonly leadTime?: string | Duration.Duration
     /** With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as the fastest prover. Default: about three times the planned time, if the traffic of a `source` is known. */
     readonly leaderProofTime?: string | Duration.Duration

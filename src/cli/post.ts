@@ -14,13 +14,12 @@ import * as Shared from "./support/sharedFlags.ts"
 import { typedFlag } from "./support/typedFlag.ts"
 import { variablesBeside, warnOfIgnored } from "./support/ignoredVariables.ts"
 import { readDocument } from "../platform/config/ConfigurationFile.ts"
-import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { statedIn } from "../rollup/config/Stated.ts"
+import { statesL1Url } from "../rollup/config/Stated.ts"
 
 /** The variable only stands in for a missing `l1.url`. */
 const warnOfUnread = Effect.fnUntraced(function*(config: string) {
   const document = yield* Effect.option(readDocument(config))
-  const statesUrl = Option.exists(document, (each) => valueAt(statedIn(each), "l1.url") !== undefined)
+  const statesUrl = Option.exists(document, statesL1Url)
   const ignored = variablesBeside(statesUrl ? [] : ["LIGNUM_L1_URL"])
   yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
 })

@@ -13,7 +13,7 @@ import { FeeOptions } from "../prover/roles/fees/FeeOptions.ts"
 import { AuditorOptions } from "../prover/roles/auditor/RewardClaims.ts"
 import { SettlerOptions, SettlerTick } from "../prover/roles/settler/SettlerOptions.ts"
 import { PlannerOptions } from "../prover/roles/planner/PlannerOptions.ts"
-import { usualUpdateSize } from "../rollup/config/RollupFile.ts"
+import { usualUpdateSize } from "../rollup/config/Defaults.ts"
 import { ModelChain } from "./ModelChain.ts"
 import { ModelLedger } from "./ModelLedger.ts"
 

@@ -3,13 +3,13 @@ import { Schema } from "effect"
 import { toHex } from "viem"
 import { Header } from "../../src/domain/Block.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
-import { RollupFile } from "../../src/rollup/config/RollupFile.ts"
+import { StatedRollup } from "../../src/rollup/config/RollupFile.ts"
 
 it("rollup.json needs only the state root of the first block, and takes its whole header, too", () => {
   const stateRoot = toHex(7n, { size: 32 })
   const validator = validatorKeyPairFrom("only for tests")
   const genesisOf = (genesis: unknown) =>
-    Schema.decodeUnknownSync(RollupFile)({
+    Schema.decodeUnknownSync(StatedRollup)({
       l1: { url: "http://127.0.0.1:8545", chainId: 31_337, keyFile: "l1.key" },
       genesis,
       validators: [{ publicKey: validator.publicKey, possession: provePossession(validator) }],

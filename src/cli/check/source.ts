@@ -8,13 +8,13 @@ import { dirname, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
 import { joinPathOf } from "../../chains/link/Copy.ts"
 import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
+import { resolveSource } from "../../rollup/config/Circumstances.ts"
 import { readDeployedValues } from "../../rollup/config/DeployedValues.ts"
 import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
-import { adding, statedIn } from "../../rollup/config/Stated.ts"
 import { readSpeed } from "../../rollup/config/Workload.ts"
 import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceReview.ts"
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
-import { SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { SourceSection, StatedSource } from "../../rollup/sources/SourceSection.ts"
 import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { requiredSourceFlag } from "../support/urlFlags.ts"
 import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
@@ -23,7 +23,7 @@ import * as Shared from "../support/sharedFlags.ts"
 
 /** A team can check its chain before it has validators or keys. */
 const Sections = Schema.Struct({
-  source: Schema.optionalKey(SourceSection),
+  source: Schema.optionalKey(StatedSource),
   proofSystems: Schema.optionalKey(Schema.Array(Schema.Struct({ keys: Schema.optionalKey(Schema.String) }))),
   l1: Schema.optionalKey(Schema.Struct({ chainId: Schema.Int, url: Schema.optionalKey(HttpUrls) }))
 })
@@ -34,14 +34,10 @@ const withoutSource = (path: string): ConfigurationUnusable =>
   new ConfigurationUnusable({ path, reason: "it has no `source`. Check a sequencer with `lignum check ledger`" })
 
 const readConfig = Effect.fnUntraced(function*(path: string): Reading {
-  const stated = yield* readRollupDocument(path)
-  const values = yield* readDeployedValues({ folder: stated.folder, isDeploying: true }, true)
-  const document = adding(stated, values ?? {})
-  const { l1, proofSystems, source } = yield* decodeDocument(
-    Sections,
-    { ...document, json: statedIn(document) },
-    "ignore"
-  )
+  const document = yield* readRollupDocument(path)
+  const { l1, proofSystems, ...stated } = yield* decodeDocument(Sections, document, "ignore")
+  const values = yield* readDeployedValues({ folder: document.folder, isDeploying: true }, true)
+  const source = yield* resolveSource({ document, stated }, values)
   if (source === undefined) return yield* withoutSource(path)
   const joinPath = resolve(dirname(path), "join.json")
   const hasTerms = existsSync(termsBeside(path)) && existsSync(joinPath)

@@ -16,8 +16,8 @@ import { writeDurably } from "../../platform/files/DurableFile.ts"
 import { readOwnFile } from "../../prover/node/NodeConfig.ts"
 import { readTeamDefaults, teamFields } from "../../prover/node/TeamDefaults.ts"
 import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
-import { RollupFile } from "../../rollup/config/RollupFile.ts"
-import { states } from "../../rollup/config/Stated.ts"
+import { StatedRollup } from "../../rollup/config/RollupFile.ts"
+import { rawFieldsOf } from "../../rollup/config/Stated.ts"
 import { newKey } from "../init/accountKey.ts"
 import { provideMock } from "../init/keyConsent.ts"
 import { writeFiles } from "../init/newFiles.ts"
@@ -38,10 +38,10 @@ export interface TeamFolder {
   readonly passwords: Passwords
 }
 
-const WithL1 = Schema.Struct(Struct.pick(RollupFile.fields, ["l1"]))
+const WithL1 = Schema.Struct(Struct.pick(StatedRollup.fields, ["l1"]))
 
 /** Reads the section `l1`, which is complete before the rollup is deployed. */
-export const readL1Section = Effect.fnUntraced(function*(config: string): Step<RollupFile["l1"]> {
+export const readL1Section = Effect.fnUntraced(function*(config: string): Step<StatedRollup["l1"]> {
   return (yield* decodeDocument(WithL1, yield* readRollupDocument(config), "ignore")).l1
 })
 
@@ -101,7 +101,7 @@ const warnOfOwnValues = Effect.fnUntraced(function*(folder: TeamFolder): Step<vo
 
 /** Asks for the password of the rollup's key, if it has one. */
 export const openTeamFolder = Effect.fnUntraced(function*(path: string, passwords: Passwords): ScopedStep<TeamFolder> {
-  if (!states(yield* readDocument(path), "source")) {
+  if (rawFieldsOf(yield* readDocument(path)).source === undefined) {
     const reason = "`lignum up` runs a rollup with a `source`. For a sequencer, see docs/rollup/sequencer.md"
     return yield* new ConfigurationUnusable({ path, reason })
   }

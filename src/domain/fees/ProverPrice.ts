@@ -112,6 +112,9 @@ export const integerExponential = (factor: bigint, numerator: bigint, denominato
 /** The highest price that a header can carry. */
 export const highestPrice: ProverPrice = ProverPrice.make((1n << 64n) - 1n)
 
+/** The lowest price of a unit of prover gas, unless the rollup sets another one. */
+export const usualFloor: ProverPrice = ProverPrice.make(20n * 10n ** 9n)
+
 const capped = (price: bigint): ProverPrice => price < highestPrice ? ProverPrice.make(price) : highestPrice
 
 // e^45 is beyond 2^64, so the cap on the price is reached before this one; it bounds the series' length and its terms.

@@ -14,7 +14,6 @@ import { highestBaseFeeLimit } from "../../rollup/config/MarketTerms.ts"
 import { sizesJson } from "../../rollup/config/SizingReview.ts"
 import { wastesCheckpoints } from "../../rollup/deploy/MarketWarnings.ts"
 import { type Outcome, usersPay } from "./Books.ts"
-import { states } from "../../rollup/config/Stated.ts"
 import { revised } from "./Draft.ts"
 import { lastingPeak } from "./FittedFees.ts"
 import { costAndRefund, livenessTermsOf, type Market, marketOf, racerCount, type Setting, usualSize } from "./Market.ts"
@@ -165,7 +164,7 @@ const settlementFund: Remedy = ({ draft, recordedPeak = 0n, terms }, market) => 
   if (peak > highestBaseFeeLimit) return undefined
   const fee = min(rounded(highestOf([peak * 3n / 2n, recordedPeak, lastingPeak])), highestBaseFeeLimit)
   const because = "a fund refunds gas up to this fee. It can never change, so it has room for spikes"
-  const paysTwice = states(draft.stated, "parameters.submissionGas") && terms.parameters.submissionGas > 0
+  const paysTwice = (draft.stated.parameters?.submissionGas ?? 0) > 0
   return {
     changes: [
       inRollup("market.highestBaseFee", `${formatGwei(fee)} gwei`, because),

@@ -11,7 +11,6 @@ import { forecastRollup, type RollupForecast } from "../../rollup/forecast/Forec
 import type { Provers } from "../../rollup/forecast/Redundancy.ts"
 import { adviceOn, allowedWait, type Change, hourlyFees, isLate, losesMoney, meanOf } from "./Advice.ts"
 import type { Outcome, Sample } from "./Books.ts"
-import { limitsIn } from "./Draft.ts"
 import { costAndRefund, gasSourceOf, livenessTermsOf, marketOf, racerCount, usualSize } from "./Market.ts"
 import type { GasSource, Market, Setting } from "./Market.ts"
 import { obstacleOf } from "./Obstacles.ts"
@@ -113,29 +112,27 @@ export const proversOf = ({ groups }: Market): Provers => {
   return { count, costPerGas: flagPolicy(0)?.costPerGas ?? reservationPrice(0) }
 }
 
-const forecastFor = Effect.fnUntraced(
-  function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
-    const { terms, workload } = market
-    const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
-    const account = yield* limitsIn(draft)
-    const assumed = {
-      gasPrice,
-      gas: market.gas,
-      fork: market.gas.fork,
-      isForkAssumed: true,
-      provers: proversOf(market)
-    }
-    const forecast = forecastRollup({
-      ...assumed,
-      terms,
-      account,
-      hasSource: workload !== undefined,
-      workload,
-      mindsGas: true
-    })
-    return Struct.omit(forecast, ["sizing"])
+const forecastFor = ({ draft }: OwnSetting, market: Market): Answer["forecast"] => {
+  const { terms, workload } = market
+  const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
+  const account = draft.stated.l1 ?? {}
+  const assumed = {
+    gasPrice,
+    gas: market.gas,
+    fork: market.gas.fork,
+    isForkAssumed: true,
+    provers: proversOf(market)
   }
-)
+  const forecast = forecastRollup({
+    ...assumed,
+    terms,
+    account,
+    hasSource: workload !== undefined,
+    workload,
+    mindsGas: true
+  })
+  return Struct.omit(forecast, ["sizing"])
+}
 
 const runCase = Effect.fnUntraced(function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
   const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {
@@ -185,7 +182,7 @@ export const runStudy = Effect.fnUntraced(function*(
     obstacle,
     ...market.sizing && { sizing: Struct.pick(market.sizing, ["facts", "warnings"]) },
     sharingWarnings: sharingWarnings({ ...setting.terms, parameters: market.rollup.parameters }, encodeTime),
-    forecast: yield* forecastFor(setting, market),
+    forecast: forecastFor(setting, market),
     liveUpTo: limitWith(true),
     liveWithOneProvider: limitWith(false),
     paysUpTo: paysUpTo(terms, racers, provingCost),

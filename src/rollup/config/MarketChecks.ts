@@ -5,8 +5,7 @@ import { Duration, Effect } from "effect"
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import { exactAmount } from "../../domain/Ether.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
-import { ConfigurationUnusable, type Document } from "../../platform/config/ConfigurationFile.ts"
-import { lineNote } from "../../platform/config/SchemaFaults.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
 
 type Checked<A> = Effect.Effect<A, ConfigurationUnusable>
@@ -33,15 +32,6 @@ export const applyMarket = <File extends MarketFields>(
     try: () => withMarketRules(file, system),
     catch: () => unusable(tooLargeForContracts)
   })
-}
-
-/** @param stated the file's own `parameters.submissionGas`, or 0 */
-export const refuseDoubleRefund = (document: Document, { market }: MarketFields, stated: number): Checked<void> => {
-  if (market === undefined || stated === 0) return Effect.void
-  const reason = "parameters.submissionGas pays an update's gas from the pots, and the section `market` refunds it " +
-    "from the settlement fund. Together they would pay it twice: remove `parameters.submissionGas`" +
-    lineNote(document.lines, ["parameters", "submissionGas"])
-  return Effect.fail(new ConfigurationUnusable({ path: document.name, reason }))
 }
 
 type Stated = bigint | boolean | number | undefined

@@ -1,31 +1,21 @@
 /**
  * The part of `rollup.json` that determines the rollup's market. A team can write it before it has validators or keys.
  */
-import { Duration, Schema, Struct } from "effect"
-import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { Duration, Struct } from "effect"
+import { ProverGas, type ProverPrice, type Wei } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { PriceRule, usualRule } from "../../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../../domain/fees/Quote.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
-import { callGasFor } from "./MarketTerms.ts"
-import { RollupFile } from "./RollupFile.ts"
+import { callGasFor, type MarketFields } from "./MarketTerms.ts"
+import type { StatedTerms } from "./RollupFile.ts"
 
-const names = [
-  "parameters",
-  "reserve",
-  "price",
-  "market",
-  "settleWithin",
-  "blockGas",
-  "blockTime",
-  "checkpointInterval",
-  "settling"
-] as const
-
-export const RollupTerms = Schema.Struct(Struct.pick(RollupFile.fields, names))
-export type RollupTerms = typeof RollupTerms.Type
+/** The terms with all their defaults. */
+export interface RollupTerms extends MarketFields, Pick<StatedTerms, "reserve" | "settleWithin"> {
+  readonly price: NonNullable<StatedTerms["price"]> & { readonly floor: ProverPrice; readonly backlog: boolean }
+}
 
 /** What the protocol reserve should have. */
 export const reserveOf = ({ parameters, reserve }: RollupTerms): Wei => reserve ?? parameters.fallbackBounty

@@ -8,7 +8,7 @@ import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.t
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { changedFields, explainKept, followFile, isAmong } from "../../platform/config/FollowedFile.ts"
 import { isObject } from "../../platform/config/TypedJson.ts"
-import { statedIn } from "./Stated.ts"
+import { rawFieldsOf } from "./Stated.ts"
 
 /** A team edits these for days before a decision. L1 then shows the outcome. */
 const onL1 = [
@@ -37,7 +37,7 @@ export const followRollupFile = Effect.fnUntraced(function*(
   const read = Effect.gen(function*() {
     const document = yield* readDocument(path)
     if (!isObject(document.json)) return yield* new ConfigurationUnusable({ path, reason: "Expected fields in { }" })
-    return { stated: statedIn(document), ...yield* decodeDocument(WithLedger, document, "ignore") }
+    return { stated: rawFieldsOf(document), ...yield* decodeDocument(WithLedger, document, "ignore") }
   })
   const take = ({ ledger, stated }: Effect.Success<typeof read>): Effect.Effect<string | undefined> => {
     const kept = changedFields(first ??= stated, stated).filter((name) => !isAmong([...onL1, ...forOthers], name))

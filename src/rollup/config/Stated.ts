@@ -1,27 +1,30 @@
 /**
- * What a `rollup.json` states, in contrast to what lignum adds to it.
+ * Decodes what a `rollup.json` states, and reports the resolver's faults with the file's lines.
  */
-import { Predicate, Struct } from "effect"
-import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
-import type { Document } from "../../platform/config/ConfigurationFile.ts"
+import { Effect, Predicate, type Schema, Struct } from "effect"
+import { ConfigurationUnusable, decodeDocument, type Document } from "../../platform/config/ConfigurationFile.ts"
+import { describeFaults } from "../../platform/config/SchemaFaults.ts"
 import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
-import { RollupFile } from "./RollupFile.ts"
+import type { StatedMarket } from "./MarketTerms.ts"
+import { StatedRollup } from "./RollupFile.ts"
+import type { Resolved, RollupValues } from "./RollupValues.ts"
 
-/** The fields that a configuration states, in their strict form. People may write "parameters.bond" as one name. */
-export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(RollupFile.ast, json, folder).json
+type RawFields = { readonly [Name in keyof StatedRollup]?: unknown }
 
-export const states = (document: Document, field: string): boolean => valueAt(statedIn(document), field) !== undefined
-
-/** Adds those of the fields that the document lacks. */
-export const adding = (document: Document, fields: object): Document => {
-  return { ...document, json: complete(document.json, fields) }
+/** Returns a file's JSON with its dotted names nested, but not decoded. It is for files that may have mistakes. */
+export const rawFieldsOf = ({ folder, json }: Document): RawFields => {
+  const nested = rewriteJson(StatedRollup.ast, json, folder).json
+  return isObject(nested) ? nested : {}
 }
+
+/** Whether a file names an L1 provider, even if wrongly. */
+export const statesL1Url = (document: Document): boolean => Predicate.hasProperty(rawFieldsOf(document).l1, "url")
 
 /** A rollup can do without these, but only if its file says "none". */
 export const waivable = ["governor", "market"] as const
 
 export const waives = ({ json }: Document, field: (typeof waivable)[number]): boolean => {
-  const value = valueAt(json, field)
+  const value = isObject(json) ? json[field] : undefined
   return Predicate.isString(value) && value.trim().toLowerCase() === "none"
 }
 
@@ -31,8 +34,29 @@ export const withoutWaived = (document: Document): Document => {
   return { ...document, json: Struct.omit(document.json, waivable.filter((field) => waives(document, field))) }
 }
 
-/** Only a file for a simulation may have none. */
-export const chainIdIn = (document: Document): number | undefined => {
-  const chainId = valueAt(statedIn(document), "l1.chainId")
-  return Predicate.isNumber(chainId) ? chainId : undefined
+/** A file with its decoded fields. */
+export interface StatedFile<Fields> {
+  readonly document: Document
+  readonly stated: Omit<Fields, "market"> & Pick<RollupValues, "market">
 }
+
+/** Decodes a file with `StatedRollup`, or with a schema that demands fewer fields. */
+export const decodeStated = Effect.fnUntraced(function*<Fields extends { readonly market?: StatedMarket }>(
+  schema: Schema.Codec<Fields, unknown>,
+  document: Document
+): Effect.fn.Return<StatedFile<Fields>, ConfigurationUnusable> {
+  const stated = yield* decodeDocument(schema, withoutWaived(document))
+  if (!waives(document, "market")) return { document, stated }
+  if (stated.market === undefined) return { document, stated: { ...stated, market: "none" } }
+  const reason = `\`market\` is "none", and a dotted name states a field of that section. Remove one of the two`
+  return yield* new ConfigurationUnusable({ path: document.name, reason })
+})
+
+/** Turns the resolver's faults into an error that names the file, and the line of each fault. */
+export const reportFaults = <A>(
+  { lines, name }: Document,
+  resolved: Resolved<A>
+): Effect.Effect<A, ConfigurationUnusable> =>
+  Effect.mapError(Effect.fromResult(resolved), (faults) => {
+    return new ConfigurationUnusable({ path: name, reason: describeFaults(StatedRollup.ast, faults, lines) })
+  })

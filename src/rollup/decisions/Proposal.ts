@@ -8,7 +8,7 @@ import { Header } from "../../domain/Block.ts"
 import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { handOverDigest, successorDigest, switchOffDigest, ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import { RollupFile } from "../config/RollupFile.ts"
+import { StatedRollup } from "../config/RollupFile.ts"
 
 /** A decision cannot be proposed, approved or carried out. The reason says what to do. */
 export class DecisionRefused
@@ -31,7 +31,7 @@ export const Created = Schema.Struct({ contract: Address, fromBlock: Count })
 export type Created = typeof Created.Type
 
 export const Decision = Schema.Union([
-  Schema.Struct({ kind: Schema.Literal("hand-over"), validators: RollupFile.fields.validators }),
+  Schema.Struct({ kind: Schema.Literal("hand-over"), validators: StatedRollup.fields.validators }),
   Schema.Struct({ kind: Schema.Literal("switch-off"), stateUpdate: Address, system: upTo(255) }),
   Schema.Struct({
     kind: Schema.Literal("successor"),

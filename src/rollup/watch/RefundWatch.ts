@@ -18,10 +18,10 @@ import { decodeDocument, readDocument } from "../../platform/config/Configuratio
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
-import { RollupFile } from "../config/RollupFile.ts"
+import { StatedRollup } from "../config/RollupFile.ts"
 import { simulationOf } from "../refund/Refunds.ts"
 
-const Stated = Schema.Struct(Struct.pick(RollupFile.fields, ["market", "proofSystems"]))
+const Stated = Schema.Struct(Struct.pick(StatedRollup.fields, ["market", "proofSystems"]))
 
 /** Only the team has `rollup.json`, so the file may be missing. */
 const readStated = (config: string): Effect.Effect<ReadonlyArray<StatedVerifier>> =>

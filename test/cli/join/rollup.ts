@@ -46,7 +46,13 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string) {
     proofSystems: [{ keys: "mock" }],
     price: { floor: "0.001 gwei" },
     parameters: { successionDelay: "30 seconds" },
-    market: { minPot: "0.001 ETH", highestBaseFee: "20 gwei", verifierGas: { update: 280_000 } },
+    market: {
+      ledRuns: true,
+      leadTime: "3 minutes",
+      minPot: "0.001 ETH",
+      highestBaseFee: "20 gwei",
+      verifierGas: { update: 280_000 }
+    },
     blockGas: 30_000_000,
     blockTime: "6 seconds",
     checkpointInterval: 1,

@@ -11,7 +11,9 @@ import { encodedOf, sectionsOf } from "../../../src/platform/config/TypedJson.ts
 import { annotationOf, hasCheck } from "../../../src/platform/config/TypedValues.ts"
 import { CommandManifest } from "../../../src/proofs/command/CommandManifest.ts"
 import { NodeConfig } from "../../../src/prover/node/NodeConfig.ts"
-import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
+import { baseDefaults } from "../../../src/rollup/config/Defaults.ts"
+import { StatedRollup, StatedTerms } from "../../../src/rollup/config/RollupFile.ts"
+import { overlay } from "../../../src/rollup/config/RollupValues.ts"
 import { waivable } from "../../../src/rollup/config/Stated.ts"
 
 type Json = Record<string, any>
@@ -52,7 +54,7 @@ const fieldOf = (ast: SchemaAST.AST, isPartial: boolean): Json => {
     description,
     ...jsonSchemaOf(ast, isPartial),
     // The fields of a section show their own defaults. A description states one that depends on other values.
-    ...typeof usual !== "object" && !/ Default: /.test(description) && { default: usual }
+    ...typeof usual !== "object" && !statesDefault(description) && { default: usual }
   }
 }
 
@@ -80,20 +82,38 @@ const jsonSchemaOf = (outer: SchemaAST.AST, isPartial = false): Json => {
     : { anyOf: ast.types.map((type) => jsonSchemaOf(type, isPartial)) }
 }
 
+const Defaulted = Schema.Struct({ ...StatedTerms.fields, source: StatedRollup.fields.source })
+const values = { source: { kind: "evm" }, market: {} }
+
+/** The resolver's defaults that are the same for every rollup, as JSON. */
+export const rollupDefaults: Json = Schema.encodeSync(Defaulted)(overlay(baseDefaults(values), values))
+delete rollupDefaults.source.kind
+
+/** A description states a default that depends on other values. */
+export const statesDefault = (description: string | undefined): boolean => / Default: /.test(description)
+
+const showDefaults = (schema: Json, defaults: Json): void => {
+  for (const [name, value] of Object.entries(defaults)) {
+    const field = schema.properties[name]
+    if (statesDefault(field.description) || name === "shares") continue
+    if (typeof value === "object") showDefaults(field, value)
+    else field.default = value
+  }
+}
+
 /** Adds what `readRollupFile` does before it decodes: it reads validators' files, and resolves the defaults. */
 const rollupSchema = (): Json => {
-  const schema = jsonSchemaOf(RollupFile.ast)
+  const schema = jsonSchemaOf(StatedRollup.ast)
   const { validators } = schema.properties
   validators.items = { anyOf: [{ type: "string" }, validators.items] }
-  delete schema.properties.market.required
+  showDefaults(schema, rollupDefaults)
   for (const name of waivable) {
     const { description, ...stated } = schema.properties[name]
     schema.properties[name] = { description, anyOf: [{ const: "none" }, stated] }
   }
   const sizes = ["blockGas", "blockTime", "checkpointInterval"]
-  const required = schema.required.filter((name) => name !== "genesis" && !sizes.includes(name))
   const anyOf = [{ required: sizes }, { required: ["source"] }]
-  return { ...schema, required, anyOf, oneOf: [{ required: ["genesis"] }, { required: ["source"] }] }
+  return { ...schema, anyOf, oneOf: [{ required: ["genesis"] }, { required: ["source"] }] }
 }
 
 /** Editors support draft 7 best. */

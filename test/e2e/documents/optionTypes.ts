@@ -9,7 +9,8 @@ import { annotationOf, hasCheck, isAmount } from "../../../src/platform/config/T
 import { OfCluster, OfNode } from "../../../src/prover/connectToNode.ts"
 import { NodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { JoiningHost } from "../../../src/prover/runHost.ts"
-import { RollupTerms } from "../../../src/rollup/config/RollupTerms.ts"
+import { rollupDefaults, statesDefault } from "./jsonSchemas.ts"
+import { StatedTerms } from "../../../src/rollup/config/RollupFile.ts"
 
 const secret = "Redacted.Redacted<string>"
 
@@ -46,8 +47,17 @@ const membersOf = (outer, name, indent, partial) => {
 
 const typeOf = (...args) => [...new Set(membersOf(...args))].join(" | ")
 
+/** Pairs the schema of each field of `rollup.json` with the resolver's default. */
+const withDefaults = (ast, defaults) =>
+  sectionsOf(ast).flatMap(([name, type]) => {
+    const isShown = defaults?.[name] !== undefined && name !== "shares" &&
+      !statesDefault(type.context?.annotations?.description)
+    return isShown ? [[type, defaults[name]], ...withDefaults(type, defaults[name])] : []
+  })
+const resolverDefaults = new Map(withDefaults(StatedTerms.ast, rollupDefaults))
+
 const fieldOf = ([name, ast], indent, partial) => {
-  const usual = defaultOf({ schema: Schema.make(ast) })
+  const usual = resolverDefaults.get(ast) ?? defaultOf({ schema: Schema.make(ast) })
   const description = ast.context?.annotations?.description
   const ending = usual === undefined || typeof usual === "object" ? "" : ` Default: ${JSON.stringify(usual)}.`
   const itself = /^(key|password|secret|token)File$/.exec(name)?.[1]
@@ -77,5 +87,5 @@ export const optionTypes = [
   declared("HostFields", JoiningHost),
   declared("SingleNodeLocation", OfNode),
   declared("ClusterLocation", OfCluster),
-  declared("RollupFields", RollupTerms, 1)
+  declared("RollupFields", StatedTerms)
 ].join("\n")

@@ -15,7 +15,8 @@ it.each([["its own L1", 31_337], ["Hoodi", 560_048]])(
     const document = documentOf("rollup.json", { ...values, l1: { chainId } })
     const system = { id: "evm-stand-in", merges: true, maxBlocks: 128 }
     const known = { traffic: Result.succeed({ blockTime: 2_000, gas: [0] }), system: Result.succeed(system), speed: {} }
-    const { terms: file } = await Effect.runPromise(draftOf(document, known))
+    const { stated, terms } = await Effect.runPromise(draftOf(document, known))
+    const file = { ...stated, ...terms }
     const waivesGovernor = waives(document, "governor")
     const refusals = refusalsOf({ file, waivesGovernor, systems: [system], speed: {}, findings: [], mistakes: [] })
     expect([...refusals]).toEqual([])

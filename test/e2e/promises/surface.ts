@@ -18,7 +18,7 @@ import { metrics } from "../../prover/api/allMetrics.ts"
 import { NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { NodeService } from "../../../src/prover/node/NodeService.ts"
 import { ledgerRoutes } from "../../../src/rollup/ledger/LedgerServer.ts"
-import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
+import { StatedRollup } from "../../../src/rollup/config/RollupFile.ts"
 import { helpOf } from "../../cli/help.ts"
 import { quietly } from "../../laboratory/simulation/virtual.ts"
 import { worldOf } from "../../laboratory/simulation/world.ts"
@@ -47,7 +47,7 @@ const namesIn = (schema, name) => {
   return below.length > 0 ? below : [name.slice(1)]
 }
 
-const files = { "prover.json": NodeConfig, "rollup.json": RollupFile, "join.json": JoinFile }
+const files = { "prover.json": NodeConfig, "rollup.json": StatedRollup, "join.json": JoinFile }
 
 const fieldLines = () => [
   ...Object.entries(files).flatMap(([file, { ast }]) => namesIn(ast, "").map((name) => `field ${file} ${name}`)),

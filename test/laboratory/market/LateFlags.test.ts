@@ -4,12 +4,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { costShock, provers, run, varied } from "../../../src/laboratory/market/Experiments.ts"
-import { withMarketDefaults } from "../../../src/rollup/config/MarketTerms.ts"
-import { hour, rollup, settingOf } from "./markets.ts"
+import { hour, settingOf } from "./markets.ts"
 
 const market = { highestBaseFee: "100 gwei" }
-const given = settingOf(0.001, {}, { market })
-const setting = { ...given, terms: withMarketDefaults(given.terms, { ...rollup, market }) }
+const setting = settingOf(0.001, {}, { market })
 
 const playing = (hours, ...groups) =>
   run(varied(setting, {

@@ -35,7 +35,8 @@ const fileOf = ({ blockGas, blockTime, floor, market, parameters, run }: Outline
   blockTime: `${blockTime} seconds`,
   checkpointInterval: run,
   settling: { blocksPerUpdate: run, maxBlocks: 16 },
-  market: { gas: { update: 300_000, block: 260_000 }, ...inSeconds(market) },
+  // Runs this short would get the open race.
+  market: { ledRuns: true, gas: { update: 300_000, block: 260_000 }, ...inSeconds(market) },
   parameters: inSeconds(parameters)
 })
 
@@ -45,11 +46,11 @@ const system = { ...builtInSystems.groth16, maxBlocks: 16 }
 export const defaultRollup = remembered((outline: Outline) => {
   const speed = { fixedTime: 1_000 * outline.provingTime, gasPerSecond: 1e12, encodeTime: 1_000 }
   const known = { system: Result.succeed(system), speed }
-  const { document, terms } = Effect.runSync(draftOf(documentOf("rollup.json", fileOf(outline)), known))
+  const { terms } = Effect.runSync(draftOf(documentOf("rollup.json", fileOf(outline)), known))
   const ruled = withExpectedRules(terms, system)
   // The model's L1 has every proof system.
   const refunds = Object.values(modelProofSystems).map(() => refundFigures(ruled.parameters.market))
-  const { carryOverflow, closeOnPause } = document.json.source
+  const { carryOverflow, closeOnPause } = terms.source
   return {
     rollup: rollupConfigOf(withChangedRules(ruled, { refunds }), system.id),
     patience: patienceOf(ruled),

@@ -68,7 +68,7 @@ const judge = ({ json, known }) =>
       const sizing = workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, false))
       const mistakes = [...priceWarnings(terms.price.floor, terms.blockGas, workload !== undefined)]
       const [reason] = refusalsOf({
-        file: terms,
+        file: { ...terms, l1: json.l1 },
         waivesGovernor: true,
         systems: [system],
         speed: known.speed,
