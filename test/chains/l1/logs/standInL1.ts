@@ -52,7 +52,7 @@ export const updateLog = (stateUpdate, from, to) => {
   return logOf("StateUpdated", stateUpdate, values)
 }
 
-const matches = ({ address, topics = [] }, log) =>
+export const matches = ({ address, topics = [] }, log) =>
   [address].flat().includes(log.address) &&
   topics.every((wanted, i) => wanted === null || [wanted].flat().includes(log.topics[i]))
 
