@@ -10,6 +10,7 @@ import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
+import { NodeLimits } from "../node/NodeLimits.ts"
 import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
 import { confineAll, Confinements, confinements } from "../../platform/net/Confined.ts"
@@ -26,6 +27,8 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
   secret: Schema.Uint8ArrayFromHex,
   /** How often the first host has published its settings. */
   publications: Schema.Int,
+  /** The limits that apply where the operator states none. They outlast the first host's data folder. */
+  limits: Schema.optionalKey(NodeLimits),
   /** The zones of the names that the first host has from a link's server. */
   confined: Schema.optionalKey(Confinements)
 }) {
@@ -104,7 +107,7 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
  * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use
  * the new settings after a restart.
  */
-export const publish = Effect.fnUntraced(function*(decided: OperatorSettings & Pick<SharedConfig, "deployment">) {
+export const publish = Effect.fnUntraced(function*(decided: OperatorSettings & Pick<SharedConfig, "deployment" | "limits">) {
   yield* migrateCluster
   return yield* change(Effect.gen(function*() {
     const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }

@@ -2,15 +2,16 @@
  * The limits of spending that a node gets where its operator states none.
  *
  * They follow from `join.json`, which a stranger wrote. So a node stores them at its first start, and no later file
- * changes them.
+ * changes them. A cluster also stores them in its database, because its first host can be replaced.
  */
-import { Duration, Effect, type FileSystem, Schema } from "effect"
+import { Duration, Effect, Equal, type FileSystem, Schema, Struct } from "effect"
 import { max, min } from "effect/BigInt"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { exactAmount } from "../../domain/Ether.ts"
 import { newestFork } from "../../domain/fees/ForkGas.ts"
 import { limitsFor, mostDerivedLoss, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
 import { refundedGas } from "../../domain/fees/RefundSizing.ts"
@@ -93,30 +94,63 @@ const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false }
 const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: Joined | undefined): boolean =>
   dailyBudget > mostDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
 
+export interface FoundLimits {
+  readonly limits: NodeLimits
+  /** Whether they follow from the present `join.json`, because the data folder has none to keep. */
+  readonly isDerived: boolean
+}
+
 /**
- * The limits of the node with this data folder.
+ * Returns the limits of the node with this data folder.
  *
  * @param joined undefined while the rollup is not deployed
  */
 export const limitsIn = Effect.fnUntraced(function*(
   data: string,
   joined: Joined | undefined
-): Effect.fn.Return<NodeLimits, ConfigurationUnusable, FileSystem.FileSystem> {
+): Effect.fn.Return<FoundLimits, ConfigurationUnusable, FileSystem.FileSystem> {
   const has = (name: string): boolean => existsSync(join(data, name))
   const stored = has(limitsFile) ? yield* readConfigurationFile(NodeLimits, join(data, limitsFile)) : undefined
-  if (stored !== undefined && !isLeftFromTest(stored, joined)) return stored
-  if (stored === undefined && (has(storeFile) || has(identityFile))) return earlierLimits
-  return { settling: joined === undefined ? {} : deriveLimits(joined), work: { unblockAtLoss: true } }
+  if (stored !== undefined && !isLeftFromTest(stored, joined)) return { limits: stored, isDerived: false }
+  if (stored === undefined && (has(storeFile) || has(identityFile))) return { limits: earlierLimits, isDerived: false }
+  const settling = joined === undefined ? {} : deriveLimits(joined)
+  return { limits: { settling, work: { unblockAtLoss: true } }, isDerived: true }
 })
 
-/** Call it before anything else in the folder shows that the node has run. */
+/** The settings that a cluster's database has. Those of 0.11.0 and earlier lack `limits`. */
+export interface PublishedLimits {
+  readonly limits?: NodeLimits
+  readonly settling: NodeLimits["settling"]
+  readonly work: Partial<NodeLimits["work"]>
+}
+
+const limitNames = Struct.keys(NodeLimits.fields.settling.fields)
+
+/** Returns the limits of a cluster that has run before. A first host with a new data folder must not derive others. */
+export const clusterLimits = ({ limits, settling, work }: PublishedLimits, ofFolder: FoundLimits): NodeLimits => {
+  if (limits !== undefined || !ofFolder.isDerived) return limits ?? ofFolder.limits
+  return { settling: Struct.pick(settling, limitNames), work: { unblockAtLoss: work.unblockAtLoss ?? false } }
+}
+
+/**
+ * Stores the limits, and logs newly derived ones that the operator has not replaced. Call it before anything else in
+ * the folder shows that the node has run.
+ *
+ * @param own the limits that the configuration states
+ */
 export const storeLimits = Effect.fnUntraced(function*(
   data: string,
-  limits: NodeLimits
+  { isDerived, limits }: FoundLimits,
+  own: Partial<OperatorLimits>
 ): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
   if (limits === earlierLimits) return
   const file = join(data, limitsFile)
-  const stored = existsSync(file) ? yield* readConfigurationFile(NodeLimits, file) : undefined
-  const isLower = (limits.settling.dailyBudget ?? 0n) < (stored?.settling.dailyBudget ?? 0n)
-  if (stored === undefined || isLower) yield* writeJson(file, Schema.encodeSync(NodeLimits)(limits), 0o600)
+  if (existsSync(file) && Equal.equals(yield* readConfigurationFile(NodeLimits, file), limits)) return
+  yield* writeJson(file, Schema.encodeSync(NodeLimits)(limits), 0o600)
+  const applied = withOwnLimits(limits.settling, own)
+  const derived = limitNames.flatMap((name) => {
+    return applied[name] === undefined || name in own ? [] : [`settling.${name} ${exactAmount(applied[name])}`]
+  })
+  if (!isDerived || derived.length === 0) return
+  yield* Effect.logInfo(`derived these limits from join.json: ${derived.join(", ")}. State others in the configuration`)
 })

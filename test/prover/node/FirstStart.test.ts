@@ -1,12 +1,12 @@
 /** What a node stores at its first start, so that no later file from the rollup's team changes it. */
-import { Effect } from "effect"
+import { Effect, Logger } from "effect"
 import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { privateKeyToAccount } from "viem/accounts"
 import { expect, it } from "vitest"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { operatorOf } from "../../../src/prover/node/buildNode.ts"
 import { admitCommands } from "../../../src/prover/node/KeyCommands.ts"
-import { decodeNodeConfig, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { decodeNodeConfig, keepLimits, readNodeConfig, withClusterLimits } from "../../../src/prover/node/NodeConfig.ts"
 import { makeDataFolder } from "../../../src/prover/node/NodeFiles.ts"
 import { lignumHere } from "../../cli/lignum.ts"
 import { refusal, run, useFolder } from "../../support/files.ts"
@@ -75,6 +75,33 @@ it("a node that has run without stored limits keeps the ones that it had", async
   await start()
   const { settling, work } = await embedded()
   expect([settling.dailyBudget, settling.grossDailyBudget, work.unblockAtLoss]).toEqual([ether / 10n, undefined, false])
+})
+
+it("a node logs the limits that it derives, once, and none that its operator states", async () => {
+  write("join.json", withFund("100000000000"))
+  const lines = []
+  const logged = Effect.provide(Logger.layer([Logger.make(({ message }) => lines.push(String(message)))]))
+  const own = { settling: { dailyBudget: "1 ETH", claimAtLeast: "1 ETH" } }
+  for (const _ of ["first", "second"]) await run(logged(keepLimits(await embedded(own))))
+  expect(lines).toEqual([
+    expect.stringMatching(/^derived .*: settling.maxFeePerGas 113 gwei, settling.grossDailyBudget [\d.]+ ETH\. State/)
+  ])
+})
+
+it.each([
+  ["its stored limits", (limits) => ({ ...limits })],
+  ["only the settings that 0.11.0 has published", () => ({})]
+])("a cluster whose database has %s keeps its limits with a new first host", async (_, stored) => {
+  write("join.json", withFund("10000000000"))
+  const { config: first, ...limits } = withClusterLimits(await embedded(), undefined)
+  const published = { ...first, ...stored(limits) }
+  write("join.json", withFund("200000000000"))
+  const { config } = withClusterLimits(await embedded({ data: at("new") }), published)
+  await run(keepLimits(config))
+  expect([limitsOf(config), limitsOf(await embedded({ data: at("new") }))]).toEqual([limitsOf(first), limitsOf(first)])
+
+  const own = withClusterLimits(await embedded({ settling: { claimAtLeast: "3 ETH" } }), published).config
+  expect(own.settling).toEqual({ ...first.settling, claimAtLeast: 3n * ether })
 })
 
 it("another command runs only with its own code", async () => {
