@@ -36,7 +36,7 @@ export const decide = Command.make(
     ),
     ...rollupFlags,
     keyFile: optional(
-      Flag.withAlias(Shared.l1KeyFile, "key-file"),
+      Shared.l1KeyFile,
       "Key of the L1 account that pays the gas (default: that of --config)"
     ),
     passwordFile: optional(Shared.l1PasswordFile, "File with the password of --l1-key-file"),

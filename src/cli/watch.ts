@@ -3,6 +3,7 @@
  */
 import { Console, Effect, Layer, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
+import { dirname, resolve } from "node:path"
 import logUpdate from "log-update"
 import { readJoinFile } from "../chains/JoinFile.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
@@ -20,7 +21,6 @@ import { isBackedUp } from "../platform/process/StandardStreams.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
 import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
-import { besideOf, followSettleWithin, settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
 import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
@@ -114,22 +114,19 @@ export const watch = Command.make(
       })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
     const readTerms = yield* termsReader(termsBeside(path), join)
-    const settleWithin = yield* settleWithinBeside(path)
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms, { mayLag: true }))
       const unused = ["bootstrap", "payer", "settleWithin", "l1.confirmations", "ledger.maxWitnessFile"]
       const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(path, join, { unused })
       const relayRoutes = once ? Layer.empty : yield* startRelay({ path, running, l1: url })
-      if (!once) yield* followSettleWithin(path, settleWithin)
-      const config = besideOf(path)
+      const config = resolve(dirname(path), "rollup.json")
       const options: WatchOptions = {
         program: "watch",
         config,
         join,
         payer,
         running,
-        settleWithin,
         terms,
         url,
         hostNames: [host, ...hostNames]

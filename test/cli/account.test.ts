@@ -27,7 +27,7 @@ describe("a prover's account", () => {
             assert.strictEqual(ended.code, 0, ended.stderr)
             return ended
           })
-        yield* run("init", "--join", at("join.json"), "--key-file", at("l1.key"), "--l1", url)
+        yield* run("init", "--join", at("join.json"), "--l1-key-file", at("l1.key"), "--l1", url)
         assert.match((yield* run("balance")).stdout, /bond +none.*\ncredit +0 ETH\n[^]*next: `lignum register --config/)
 
         const payTo = (earnings?: string) => {

@@ -34,7 +34,7 @@ const operator = (name: string, test: (its: Operator) => Promise<void>) =>
       Effect.promise(async () => {
         const config = its.at("my prover.json")
         const run: Operator["run"] = (command, ...flags) => lignumHere([command, "--config", config, ...flags])
-        await run("init", "--join", its.at("join.json"), "--key-file", its.at("deployer.key"), "--l1", its.url)
+        await run("init", "--join", its.at("join.json"), "--l1-key-file", its.at("deployer.key"), "--l1", its.url)
         await test({ ...its, config, run })
       })
     ))
@@ -182,12 +182,22 @@ describe("commands about a prover's money", () => {
   operator("open an encrypted key, and find a wrong password or address", async ({ at, url }) => {
     const run = (...words: ReadonlyArray<string>) => lignumHere([...words, "--config", at("second.json")])
     const init = (key: string) =>
-      run("init", "--join", at("join.json"), "--l1", url, "--key-file", at(key), "--password-file", at("password"))
+      run(
+        "init",
+        "--join",
+        at("join.json"),
+        "--l1",
+        url,
+        "--l1-key-file",
+        at(key),
+        "--l1-password-file",
+        at("password")
+      )
     writeFileSync(at("password"), "a long password", { mode: 0o600 })
     assert.include((await init("deployer.key")).stderr, "it has a plain key")
     await init("l1.key")
     assert.include(JSON.parse(readFileSync(at("second.json"), "utf8")), { data: "second" })
-    assert.include((await run("claim", "--key-file", at("l1.key"))).stdout, "nothing to claim")
+    assert.include((await run("claim", "--account-key-file", at("l1.key"))).stdout, "nothing to claim")
     assert.match(
       (await run("doctor", "--l1-password-file", at("deployer.key"))).stdout,
       /✗ the signing keys: .*password/

@@ -98,14 +98,14 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
 
   it("a calibration that could not be written down, before it is begun", async () => {
     assertPlainRefusal(
-      await lignumHere(["prover-gas", "calibrate", "--write", "/no/such/folder/table.json"]),
+      await lignumHere(["prover-gas", "calibrate", "--out", "/no/such/folder/table.json"]),
       /\/no\/such\/folder/,
       /name a new file/
     )
     await inTemporaryFolder(async (folder) => {
       const file = join(folder, "file")
       writeFileSync(file, "something precious")
-      assertPlainRefusal(await lignumHere(["prover-gas", "calibrate", "--write", file]), /no prover gas table/)
+      assertPlainRefusal(await lignumHere(["prover-gas", "calibrate", "--out", file]), /no prover gas table/)
       assert.strictEqual(readFileSync(file, "utf8"), "something precious")
     })
     assertPlainRefusal(await lignumHere(["prover-gas", "calibrate", "--runs", "0"]), /runs/)

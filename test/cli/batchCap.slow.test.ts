@@ -44,7 +44,7 @@ it.live("all three compare the L2's gas limit with the cap, and a deployed rollu
       /allows 150 million gas in a block.*95 million gas in a batch.*Lower the L2's gas limit to 95,000,000/
     expect(
       yield* run(
-        `configure ${folder}/a.json ${config} --key-file ${folder}/l1.key --keys ${folder}/keys --price 1gwei --governor none --traffic 0\tevery\t2s --l1 ${l1}`
+        `configure ${folder}/a.json ${config} --l1-key-file ${folder}/l1.key --keys ${folder}/keys --price 1gwei --governor none --traffic 0\tevery\t2s --l1 ${l1}`
       )
     ).toMatch(warning)
     const { address } = privateKeyToAccount(readFileSync(`${folder}/l1.key`, "utf8").trim())

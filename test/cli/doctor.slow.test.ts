@@ -101,7 +101,7 @@ describe("lignum doctor", () => {
           }
         })
 
-        yield* lignum(`init --join ${at("join.json")} --config ${config} --key-file ${at("l1.key")} --l1 ${url}`)
+        yield* lignum(`init --join ${at("join.json")} --config ${config} --l1-key-file ${at("l1.key")} --l1 ${url}`)
         const { address } = privateKeyToAccount(readFileSync(at("l1.key"), "utf8").trim() as `0x${string}`)
         const pay = async () => {
           await chain.waitForTransactionReceipt({
@@ -255,7 +255,7 @@ describe("lignum doctor", () => {
             code: "HintsNotAuthorised",
             plant: () => set("l1.prover.account", address),
             cure: [/lignum authorise/, async () => {
-              const { stdout } = await lignumHere(["authorise", "--config", config, "--key-file", at("l1.key")])
+              const { stdout } = await lignumHere(["authorise", "--config", config, "--account-key-file", at("l1.key")])
               set("l1.prover.authorisation", stdout.trim())
             }]
           },

@@ -24,7 +24,7 @@ live(
       yield* Effect.promise(async () => {
         const config = at("prover.json")
         const run = (...words) => lignumHere([...words, "--config", config])
-        const written = await run("init", "--join", at("join.json"), "--key-file", at("deployer.key"), "--l1", url)
+        const written = await run("init", "--join", at("join.json"), "--l1-key-file", at("deployer.key"), "--l1", url)
         expect(written.stdout).toMatch(/is ready/)
         expect(written.stdout).not.toMatch(/proving keys/)
         const { stderr } = await run("register", "--proving-keys", at("none"))

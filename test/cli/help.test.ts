@@ -67,9 +67,12 @@ describe("lignum --help", () => {
     Effect.gen(function*() {
       const flags = (yield* helpOf([])).flatMap(([path, { flags }]) => flags.map((flag) => ({ path, ...flag })))
       const former = new Set(flags.flatMap(({ aliases }) => aliases))
-      assert.includeMembers([...former], ["--l1-url", "--key-file", "--floor"])
-      // A validator has one key only, which is no L1 account's.
-      const twice = flags.filter(({ name, path }) => former.has(`--${name}`) && !path.startsWith("lignum validator"))
+      assert.includeMembers([...former], ["--l1-url", "--proving-keys"])
+      // Only a validator's key is `--key-file`, so no script passes one kind of key for another.
+      const twice = flags.filter(({ aliases, name, path }) => {
+        const isKeyFile = [`--${name}`, ...aliases].includes("--key-file")
+        return former.has(`--${name}`) || (isKeyFile && !path.startsWith("lignum validator"))
+      })
       assert.deepStrictEqual(twice.map(({ name, path }) => `${path} --${name}`), [])
     }).pipe(Effect.provide(NodeServices.layer)))
 

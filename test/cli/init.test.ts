@@ -28,7 +28,7 @@ describe("lignum init", () => {
         at("rollup/join.json"),
         "--config",
         at("prover.json"),
-        "--key-file",
+        "--l1-key-file",
         at("l1.key"),
         ...more
       ])
@@ -71,7 +71,7 @@ describe("lignum init", () => {
     rmSync(at("prover.json"))
     rmSync(at("l1.key"))
     writeFileSync(at("password"), "a long password", { mode: 0o600 })
-    const encrypted = await init("--l1", l1, "--password-file", at("password"))
+    const encrypted = await init("--l1", l1, "--l1-password-file", at("password"))
     assert.strictEqual(encrypted.code, 0, encrypted.stderr)
     assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")).l1, {
       url: l1,

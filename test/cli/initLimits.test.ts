@@ -18,7 +18,7 @@ const initWith = async (joinFile, providers, ...flags) => {
   const joinPath = join(folder, "join.json")
   const publish = (json) => writeFileSync(joinPath, JSON.stringify(json))
   publish(joinFile)
-  const key = ["--key-file", join(folder, "l1.key")]
+  const key = ["--l1-key-file", join(folder, "l1.key")]
   return {
     ...await lignumHere(["init", "--join", joinPath, "--config", config, ...key, "--l1", providers, ...flags]),
     publish,

@@ -104,10 +104,10 @@ it.each([
   ["a peer's address is wrong", { bootstrap: ["nowhere"] }, trusting, /bootstrap/],
   ["a second key folder is missing", { proving: { keys: ["keys", "later"] } }, [], /later\/manifest\.json/],
   ["the named key folder is missing", {}, ["--proving-keys", "kyes"], /kyes\/manifest\.json/],
-  ["the password's file is missing", {}, [...trusting, "--password-file", "none"], /file with the password/],
-  ["the key's folder is missing", {}, [...trusting, "--key-file", "none/l1.key"], /none\/l1\.key/],
+  ["the password's file is missing", {}, [...trusting, "--l1-password-file", "none"], /file with the password/],
+  ["the key's folder is missing", {}, [...trusting, "--l1-key-file", "none/l1.key"], /none\/l1\.key/],
   ["the configuration's folder is a file", {}, [...trusting, "--config", "join.json/a.json"], /join\.json/],
-  ["both files have one name", {}, [...trusting, "--key-file", "./prover.json"], /the same file/]
+  ["both files have one name", {}, [...trusting, "--l1-key-file", "./prover.json"], /the same file/]
 ])("writes nothing if %s", async (_, changesOfJoin, flags, reason) => {
   enterOperatorFolder(commandManifest, changesOfJoin)
   await expectRefusal(reason, ...flags)

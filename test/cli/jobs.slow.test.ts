@@ -233,7 +233,7 @@ describe("lignum jobs", () => {
           run("list", "--config", config, "--state", "quarantined", "--json")
         )
         assert.deepStrictEqual(lastLine(ofFirstHost), lastLine(listed))
-        const replay = yield* Effect.promise(() => run("replay", bad, "--join-file", file))
+        const replay = yield* Effect.promise(() => run("replay", bad, "--database-file", file))
         assert.strictEqual(replay.code, 2)
         assert.match(replay.stderr, /--keys DIR/)
 
@@ -269,6 +269,6 @@ describe("lignum jobs", () => {
       )
       const file = join(folder, "url")
       writeFileSync(file, "postgres://127.0.0.1:9/none", { mode: 0o644 })
-      await refused(["list", "--join-file", file], 2, /other users may read/, /chmod 600/)
+      await refused(["list", "--database-file", file], 2, /other users may read/, /chmod 600/)
     }))
 })

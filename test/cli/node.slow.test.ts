@@ -85,7 +85,7 @@ describe("lignum node", () => {
         assert.match(stderr, /into a file of mode 600, and name that file/)
         assert.notMatch(stderr, /abab|junk/)
       }
-      const { stderr } = await lignumHere(["jobs", "list", "--join-file", "postgres://me:hidden@db/lignum"])
+      const { stderr } = await lignumHere(["jobs", "list", "--database-file", "postgres://me:hidden@db/lignum"])
       assert.match(stderr, /^lignum: cannot use the file with the database's address: /)
     }))
 
@@ -148,7 +148,13 @@ describe("lignum node", () => {
       const { EIP712Domain: _, ...types } = JSON.parse(typed.stdout).types
       const authorisation = await account.signTypedData({ ...JSON.parse(typed.stdout), types })
       writeFileSync(join(folder, "account.key"), toHex(7n, { size: 32 }), { mode: 0o600 })
-      const signed = await lignumHere(["authorise", "--config", config, "--key-file", join(folder, "account.key")])
+      const signed = await lignumHere([
+        "authorise",
+        "--config",
+        config,
+        "--account-key-file",
+        join(folder, "account.key")
+      ])
       assert.strictEqual(signed.stdout.trim(), authorisation, "any wallet signs the same")
       amend({ account: account.address, authorisation })
       const { child, ended, lines } = await running(config)

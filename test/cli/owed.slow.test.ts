@@ -13,7 +13,7 @@ import { lastLine, lignumHere } from "./lignum.ts"
 deployed("RW-9: each statement has what the vault owes, which is exactly what it later credits", {}, async (its) => {
   const { at, certify, send, settle, url, vault } = its
   const run = (command, ...flags) => lignumHere([command, "--config", at("prover.json"), ...flags])
-  await run("init", "--join", at("join.json"), "--key-file", at("deployer.key"), "--l1", url)
+  await run("init", "--join", at("join.json"), "--l1-key-file", at("deployer.key"), "--l1", url)
   const fees = parseEther("1") + 1n
   const register = (number, blocks) =>
     certify({

@@ -53,7 +53,7 @@ const onMainnet = Effect.gen(function*() {
   const source = `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${
     at("chain.json")
   }`
-  const files = [at("a.json"), "--config", at("rollup.json"), "--key-file", at("l1.key"), "--keys", at("keys")]
+  const files = [at("a.json"), "--config", at("rollup.json"), "--l1-key-file", at("l1.key"), "--keys", at("keys")]
   const configure = (price) => {
     return run(
       "configure",

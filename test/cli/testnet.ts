@@ -47,7 +47,8 @@ export const quietTeam = Effect.fnUntraced(function*(l1: string) {
   )
   const source =
     `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
-  const command = `configure ${folder}/a.json --config ${config} --key-file ${folder}/l1.key --keys ${folder}/keys ` +
+  const command =
+    `configure ${folder}/a.json --config ${config} --l1-key-file ${folder}/l1.key --keys ${folder}/keys ` +
     `--l1 ${l1} --price 0.001gwei`
   const configure = Effect.fnUntraced(function*(flags: string = "") {
     rmSync(config, { force: true })

@@ -86,7 +86,7 @@ export const startJourney = (
       const provider = l1 === undefined ? [] : ["--l1", l1]
       const trust = keys === undefined ? [] : ["--proving-keys", keys]
       await lignum(
-        ["init", "--join", joinFile, "--config", config, "--key-file", keyFile, ...provider, ...trust],
+        ["init", "--join", joinFile, "--config", config, "--l1-key-file", keyFile, ...provider, ...trust],
         new RegExp(account.address)
       )
       // The journey listens on loopback only, beside other nodes.

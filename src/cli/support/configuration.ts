@@ -52,7 +52,6 @@ export const configurationOrOperator = {
     "proving.keys": Flag.String("proving-keys").pipe(Flag.withHidden, Flag.optional)
   },
   joinFile: Flag.String("database-file").pipe(
-    Flag.withAlias("join-file"),
     Flag.withDescription("File of mode 600 with the postgres:// URL of an operator's hosts"),
     Flag.optional
   )

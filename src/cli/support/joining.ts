@@ -61,12 +61,10 @@ export const joining = {
     Flag.optional
   ),
   l1Key: Shared.l1KeyFile.pipe(
-    Flag.withAlias("l1-key"),
     Flag.withDescription("File with the key of the L1 account; a proving host needs none"),
     Flag.optional
   ),
   l1Password: Shared.l1PasswordFile.pipe(
-    Flag.withAlias("l1-password"),
     Flag.withDescription("File with the password of that key, if it is encrypted (default: ask)"),
     Flag.optional
   ),

@@ -52,16 +52,10 @@ export const Offer = Schema.Struct({
   terms: Schema.optionalKey(TermChanges),
   /** Its signature of `terms` (LK-6). Versions up to 0.11.0 give none. */
   termsSignature: Schema.optionalKey(HexBytes),
-  /** Read only: a validator of 0.10.0 states its changes from the first gas schedule on here. */
-  laterTerms: Schema.optionalKey(TermChanges),
   /** Why the validator signs no further batches. */
   trouble: Schema.optionalKey(Schema.String)
 })
 export type Offer = typeof Offer.Type
-
-type StatedTerms = Pick<Offer, "laterTerms" | "terms">
-
-export const termsIn = ({ laterTerms = [], terms = [] }: StatedTerms): TermChanges => [...terms, ...laterTerms]
 
 export const Signed = Schema.Struct({
   checkpoint: Checkpoint,

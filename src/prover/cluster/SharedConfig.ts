@@ -107,14 +107,16 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
  * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use
  * the new settings after a restart.
  */
-export const publish = Effect.fnUntraced(function*(decided: OperatorSettings & Pick<SharedConfig, "deployment" | "limits">) {
-  yield* migrateCluster
-  return yield* change(Effect.gen(function*() {
-    const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
-    const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
-    return new SharedConfig({ ...decided, confined: confinements(), peerKey, secret, publications: publications + 1 })
-  }))
-})
+export const publish = Effect.fnUntraced(
+  function*(decided: OperatorSettings & Pick<SharedConfig, "deployment" | "limits">) {
+    yield* migrateCluster
+    return yield* change(Effect.gen(function*() {
+      const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
+      const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
+      return new SharedConfig({ ...decided, confined: confinements(), peerKey, secret, publications: publications + 1 })
+    }))
+  }
+)
 
 /** Changes the prices. Control hosts apply them at once. */
 export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database> =>

@@ -58,11 +58,9 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
   const deployment = Struct.omit(deployed, ["defaults", "values"])
   const { bootstrap, ledger, market, settling } = file
   const patience = Duration.millis(patienceOf(file))
-  // The file of a rollup from before `closeOnPause` keeps its form.
-  const promise = file.source?.closeOnPause === undefined ? {} : Struct.pick(file, ["settleWithin"])
   return new JoinFile({
     ...deployment,
-    ...promise,
+    ...Struct.pick(file, ["settleWithin"]),
     rollup: rollupConfigOf(file, options.verifiers[0].system),
     ...(ledger === undefined ? {} : { ledger }),
     ...sourceFieldsOf(file),

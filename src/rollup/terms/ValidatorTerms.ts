@@ -7,7 +7,7 @@ import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { HexBytes } from "../../domain/Hash.ts"
 import { quorumOf, ValidatorKey, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import { Offer, termsIn } from "../../domain/source/OfferedCheckpoints.ts"
+import { Offer } from "../../domain/source/OfferedCheckpoints.ts"
 import { scheduleText } from "../../domain/source/Surcharge.ts"
 import { sharedBy, type TermChanges } from "../../domain/source/Terms.ts"
 import {
@@ -18,7 +18,7 @@ import {
 } from "../../domain/ValidatorStatement.ts"
 
 const Stated = Schema.Struct({
-  ...Struct.pick(Offer.fields, ["laterTerms", "newest", "terms", "termsSignature"]),
+  ...Struct.pick(Offer.fields, ["newest", "terms", "termsSignature"]),
   publicKey: Schema.optionalKey(ValidatorKey)
 })
 
@@ -45,7 +45,7 @@ const askOne = (url: string): Asking<ValidatorTerms> =>
     Effect.result,
     Effect.map(Result.match({
       onSuccess: ({ newest, publicKey, termsSignature: signature, ...stated }) => {
-        return { url, changes: termsIn(stated), newest, publicKey, signature }
+        return { url, changes: stated.terms ?? [], newest, publicKey, signature }
       },
       onFailure: ({ reason }) => ({ url, failure: reason })
     }))

@@ -16,8 +16,7 @@ import {
   offeredCheckpoints,
   offeredNumbers,
   type Pace,
-  type Signed,
-  termsIn
+  type Signed
 } from "../../domain/source/OfferedCheckpoints.ts"
 import { firstDifference } from "../../domain/source/Terms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -144,7 +143,7 @@ export class Signer {
   /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
   #sharesTerms(offer: Offer): boolean {
     const { pace, store } = this.#parts
-    return (firstDifference(pace, store.changes, termsIn(offer)) ?? Infinity) > store.syncStatus.newest.header.number
+    return (firstDifference(pace, store.changes, offer.terms ?? []) ?? Infinity) > store.syncStatus.newest.header.number
   }
 
   #onceL1IsRead<A>(work: Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {

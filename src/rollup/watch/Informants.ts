@@ -21,16 +21,13 @@ type Asking<A> = Effect.fn.Return<A, never, HttpClient.HttpClient>
 interface Validator {
   readonly name: string
   readonly ask: AskReport<HttpClient.HttpClient>
-  /** Succeeds if it runs, but is of a release that makes no reports. */
-  readonly isUp: Effect.Effect<unknown, unknown, HttpClient.HttpClient>
 }
 
 const remote = (url: string): Validator => ({
   name: new URL(url).host,
   ask: ({ checkpointed, settled }) => {
     return RemoteLedger.askJson(url, `progress?settled=${settled}&checkpointed=${checkpointed}`, ValidatorReport)
-  },
-  isUp: Effect.flatMap(RemoteLedger.make(url), ({ genesis }) => genesis)
+  }
 })
 
 const agedBy = (report: ValidatorReport, time: number): ValidatorReport => ({
@@ -48,7 +45,7 @@ export class Informants {
 
   /** @param own a validator asks only itself */
   constructor(own?: AskReport) {
-    this.#own = own && { name: "this validator", ask: own, isUp: Effect.void }
+    this.#own = own && { name: "this validator", ask: own }
   }
 
   readonly ask = Effect.fnUntraced(function*(
@@ -78,8 +75,7 @@ export class Informants {
     validator: Validator,
     question: ReportQuestion
   ): Asking<Informant> {
-    const asking = Effect.catch(validator.ask(question), () => Effect.as(validator.isUp, undefined))
-    const answer = yield* Effect.result(Effect.timeout(asking, "5 seconds"))
+    const answer = yield* Effect.result(Effect.timeout(validator.ask(question), "5 seconds"))
     const now = yield* Clock.currentTimeMillis
     const report = Result.getOrUndefined(answer)
     const kept = this.#reports.get(validator)

@@ -217,7 +217,7 @@ for (const { commit, market, name, relayed = "submit", vaultRevision } of revisi
           await ok(deploying)
           assert.match(await ok(checking()), new RegExp(`✓ their code: .*${name} revision[^]*✓ their creation`))
           const run = (command, ...flags) => ok([command, "--config", at("prover.json"), ...flags])
-          await run("init", ...joined, "--key-file", at("deployer.key"))
+          await run("init", ...joined, "--l1-key-file", at("deployer.key"))
           await run("register")
           const ports = ["--api-port", "0", "--gossip-listen", "/ip4/127.0.0.1/tcp/0"]
           assert.include(await run("doctor", ...ports), `${name} revision`)

@@ -14,7 +14,7 @@ describe("FM-1: lignum prover-gas calibrate", () => {
     const folder = mkdtempSync(join(tmpdir(), "lignum-table-"))
     const file = join(folder, "table.json")
     try {
-      const ended = await lignum(["prover-gas", "calibrate", "--runs", "1", "--json", "--write", file]).ended
+      const ended = await lignum(["prover-gas", "calibrate", "--runs", "1", "--json", "--out", file]).ended
       assert.strictEqual(ended.code, 0, ended.stderr)
       const answer = lastLine(ended) as Record<string, any>
       assert.deepStrictEqual(answer["enforced"], { transfer: "11000" })

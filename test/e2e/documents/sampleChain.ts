@@ -67,7 +67,7 @@ export const followGuides = Effect.gen(function*() {
 
   const configure = (file, gas, ...more) => {
     makeChain(300, gas)
-    const files = [at("a.json"), "--config", at(file), "--key-file", at("l1.key"), "--keys", at("keys")]
+    const files = [at("a.json"), "--config", at(file), "--l1-key-file", at("l1.key"), "--keys", at("keys")]
     const answers = ["--price", "0.001 gwei", "--recommended", "--governor", `0x${"11".repeat(20)}`]
     return run("configure", ...files, ...source, "--l1", l1, ...answers, ...more)
   }

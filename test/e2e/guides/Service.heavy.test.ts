@@ -58,7 +58,7 @@ it.live.skipIf(missing !== undefined)(
       const [becomeUser, ...asUser] = makeKey.split("\n")
       const shell = yield* start(becomeUser)
       yield* shell.type(`set -e; export LIGNUM_API_PORT=0; (umask 077; echo "${password}" > /tmp/password)`)
-      yield* shell.type(`${asUser.join("\n")} --password-file /tmp/password`)
+      yield* shell.type(`${asUser.join("\n")} --l1-password-file /tmp/password`)
       yield* rollup.fund((yield* shell.prints(/account is .*\nBack up l1.key and its password/))[0])
       yield* shell.type(register)
       assert.match(yield* shell.succeeds, /is registered with a bond/)

@@ -145,7 +145,7 @@ const saveTerms = Effect.fnUntraced(function*(checkout) {
     {},
     Effect.fnUntraced(function*(view) {
       const change = "terms change --config rollup.json --from-batch 3 --block-time 24s --block-gas 50000"
-      yield* lignum(change, "--floor", "200 gwei")
+      yield* lignum(change, "--price", "200 gwei")
       const shown = lignum("terms show --config rollup.json --json")
       yield* until(`${ledger} has the terms`, shown, { holds: (text) => JSON.parse(text).agreeing === 1 })
       setHeight(116)
@@ -292,7 +292,7 @@ const saveAllowance = Effect.fnUntraced(function*(checkout, name) {
   const prover = mnemonicToAccount("test test test test test test test test test test test junk", { addressIndex: 1 })
   writeFileSync(at("prover.key"), toHex(prover.getHdKey().privateKey), { mode: 0o600 })
   const work = Effect.fnUntraced(function*(view) {
-    yield* lignum("terms change --config rollup.json --from-batch 3 --floor", "5000 gwei")
+    yield* lignum("terms change --config rollup.json --from-batch 3 --price", "5000 gwei")
     const shown = lignum("terms show --config rollup.json --json")
     yield* until(`${ledger} has the terms`, shown, { holds: (text) => JSON.parse(text).agreeing === 1 })
     setHeight(108)

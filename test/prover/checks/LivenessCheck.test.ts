@@ -21,7 +21,9 @@ it.live("`doctor` warns of a base fee that is too high for the limits, and does 
     yield* Effect.promise(() => chain.mine({ blocks: 1 }))
 
     const [join, file, key] = ["join.json", "prover.json", "l1.key"].map((name) => `${folder}/${name}`)
-    yield* Effect.promise(() => lignumHere(["init", "--join", join, "--config", file, "--key-file", key, "--l1", url]))
+    yield* Effect.promise(() =>
+      lignumHere(["init", "--join", join, "--config", file, "--l1-key-file", key, "--l1", url])
+    )
     const config = yield* readNodeConfig(file)
 
     // `report` fails if a check does.

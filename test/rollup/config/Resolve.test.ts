@@ -363,6 +363,16 @@ describe("a new rollup", () => {
     })
 
     it.each([
+      [{}, minutes(8)],
+      [{ checkpointInterval: 32 }, undefined],
+      [{ "market.patience": minutes(14) }, undefined]
+    ])(
+      "with %o gets a short lead only beside a patience that it has chosen for long runs",
+      (changes, leadTime) =>
+        expect(resolve(changed(unsized, changes), undefined, busy).market.leadTime).toEqual(leadTime)
+    )
+
+    it.each([
       [
         {},
         { traffic: undefined },

@@ -28,7 +28,7 @@ deployed(
     const [a, b, c] = [await approve(0), await approve(1), await approve(3)].map(({ file }) => file)
     const before = await sent()
     assert.match(await refused(["decide", a, b, b, ...config]), /the same validator's[^]*2 of 4 .* needs 3/)
-    const said = await ok(["decide", c, at("proposal.json"), a, b, ...joined, "--key-file", at("deployer.key")])
+    const said = await ok(["decide", c, at("proposal.json"), a, b, ...joined, "--l1-key-file", at("deployer.key")])
     assert.match(said, /left out \S+proposal.json/)
     assert.include(await ok(["decide", a, b, c, ...config]), "already")
 

@@ -124,7 +124,7 @@ describe("lignum deploy with a market", () => {
         assert.match(stderr, /WARN a checkpoint every .* faster than /)
         assert.match(stderr, /WARN at the present base fee, .* unless each has two L1 providers/)
         const joinFile = yield* deploy
-        const files = ["--join", at("join.json"), "--config", at("prover.json"), "--key-file", at("l1.key")]
+        const files = ["--join", at("join.json"), "--config", at("prover.json"), "--l1-key-file", at("l1.key")]
         yield* lignum("init", ...files, "--l1", url)
         const remark = yield* livenessCheck(yield* readNodeConfig(at("prover.json")), joinFile).remark
 

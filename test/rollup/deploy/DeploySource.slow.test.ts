@@ -38,7 +38,7 @@ const configureSource = ({ at, configuration, configure }, changes = {}) => {
 }
 
 live(
-  "a new join.json has `closeOnPause` and `settleWithin`, and one of 0.4.0 gets them only on request",
+  "a new join.json has `closeOnPause` and `settleWithin`, and one of 0.4.0 gets `closeOnPause` only on request",
   (its) =>
     Effect.gen(function*() {
       const deployed = Effect.map(its.deploy, () => JSON.parse(readFileSync(its.at("join.json"), "utf8")))
@@ -50,7 +50,7 @@ live(
 
       const old = { ...rest, source: rules }
       writeFileSync(its.at("join.json"), JSON.stringify(old))
-      assert.deepStrictEqual(yield* deployed, old)
+      assert.deepStrictEqual(yield* deployed, { ...old, settleWithin, earlier: [{ payer: old.payer }] })
 
       configureSource(its, { closeOnPause: true })
       assert.deepStrictEqual(yield* deployed, { ...fresh, earlier: [{ payer: old.payer }] })

@@ -108,7 +108,7 @@ for (const answer of prunedAnswers) {
           const { url } = yield* prune(rollup, answer)
           yield* sequence(rollup, [1n, 2n], 10n)
           yield* days(2.5)
-          yield* run("init", "--join", at("join.json"), "--key-file", at("l1.key"), "--l1", url)
+          yield* run("init", "--join", at("join.json"), "--l1-key-file", at("l1.key"), "--l1", url)
 
           const month = yield* run("rewards")
           assert.deepStrictEqual([month.code, month.stdout], [2, ""])

@@ -52,7 +52,7 @@ const startIn = (file: string, ...more: ReadonlyArray<string>) =>
     ...people.flatMap((name) => ["--contributor", name]),
     "--beacon",
     source,
-    "--output",
+    "--out",
     at(file),
     ...more
   )
@@ -77,12 +77,12 @@ beforeAll(async () => {
   for (const [index, name] of people.entries()) {
     const next = `${index + 1}.tar`
     const words = await done(
-      keys("contribute", at(`${index}.tar`), "--name", name, "--statement", `by ${name}`, "--output", at(next))
+      keys("contribute", at(`${index}.tar`), "--name", name, "--statement", `by ${name}`, "--out", at(next))
     )
     said[next] = words
     written.set(name, /The hash of your contribution is ([0-9a-f]{64})\n/.exec(words)![1]!)
   }
-  said["4.tar"] = await done(keys("beacon", at("3.tar"), "--value", `0x${value}`, "--output", at("4.tar")))
+  said["4.tar"] = await done(keys("beacon", at("3.tar"), "--value", `0x${value}`, "--out", at("4.tar")))
   await fs.writeFile(at("ada.txt"), `I contributed ${written.get("Ada")} and destroyed the machine. -- signed, Ada`)
   said["keys"] = await done(keys("finish", at("4.tar"), "--directory", at("keys"), "--attestation", at("ada.txt")))
 })
@@ -163,12 +163,12 @@ it("a ceremony for a rollup's own circuit takes its file at each step", async ()
   await fs.writeFile(circuit, ownCircuit("parentHash * blockHash === prover;"))
   const step = (verb: string, ...args: ReadonlyArray<string>) => done(keys(verb, ...args, "--circuit", circuit))
   const plan = ["--contributor", "Ada", "--contributor", "Ben", "--beacon", source]
-  const started = await step("start", "--max-headers", "13", ...plan, "--other-ptau", "--output", at("own-0.tar"))
+  const started = await step("start", "--max-headers", "13", ...plan, "--other-ptau", "--out", at("own-0.tar"))
   assert.match(started, /keys contribute .*own-0\.tar --name "Ada" --circuit own\.circom --ptau PTAU/)
-  await step("contribute", at("own-0.tar"), "--name", "Ada", "--output", at("own-1.tar"))
+  await step("contribute", at("own-0.tar"), "--name", "Ada", "--out", at("own-1.tar"))
   assert.match((await keys("check", at("own-1.tar"))).stderr, /keys are for own\.circom.*--circuit/)
-  await step("contribute", at("own-1.tar"), "--name", "Ben", "--output", at("own-2.tar"))
-  await step("beacon", at("own-2.tar"), "--value", value, "--output", at("own-3.tar"))
+  await step("contribute", at("own-1.tar"), "--name", "Ben", "--out", at("own-2.tar"))
+  await step("beacon", at("own-2.tar"), "--value", value, "--out", at("own-3.tar"))
   await step("finish", at("own-3.tar"), "--directory", at("own-keys"))
   await step("verify", "--directory", at("own-keys"))
   await fs.writeFile(circuit, ownCircuit("parentHash * blockHash === proverFees;"))
@@ -201,14 +201,14 @@ describe("a ceremony refuses", () => {
     ceremony: { ...record.ceremony, beacon: { ...record.ceremony.beacon, ...beacon } }
   })
   const contribute = (file: string, name: string, settings = smallCircuits) =>
-    lignumHere(["keys", "contribute", at(file), "--name", name, "--output", at("never.tar"), "--ptau", ptau], {
+    lignumHere(["keys", "contribute", at(file), "--name", name, "--out", at("never.tar"), "--ptau", ptau], {
       settings
     })
 
   it("a skipped contribution", async () => {
     assertRefused(await contribute("1.tar", "Cleo"), "1.tar", /Ben comes before Cleo/, /Ask Ben for the file/)
     assertRefused(
-      await keys("beacon", at("2.tar"), "--value", value, "--output", at("never.tar")),
+      await keys("beacon", at("2.tar"), "--value", value, "--out", at("never.tar")),
       "2.tar",
       /Cleo has not contributed/
     )
@@ -227,7 +227,7 @@ describe("a ceremony refuses", () => {
     assertRefused(await contribute("4.tar", "Cleo"), "4.tar", /already contributed/)
     assertRefused(await contribute("1.tar", "Mallory"), "1.tar", /Mallory is not among/, /Ada, Ben, Cleo/)
     assertRefused(
-      await keys("beacon", at("4.tar"), "--value", value, "--output", at("never.tar")),
+      await keys("beacon", at("4.tar"), "--value", value, "--out", at("never.tar")),
       "4.tar",
       /has its beacon already/
     )
@@ -240,7 +240,7 @@ describe("a ceremony refuses", () => {
       "keys",
       /does not contain the contribution/
     )
-    await done(keys("contribute", at("0.tar"), "--name", "Ada", "--statement", "by Ada", "--output", at("other-1.tar")))
+    await done(keys("contribute", at("0.tar"), "--name", "Ada", "--statement", "by Ada", "--out", at("other-1.tar")))
     assertRefused(
       await keys("check", at("other-1.tar"), "--contribution", written.get("Ada")!),
       "other-1.tar",
@@ -336,7 +336,7 @@ describe("a ceremony refuses", () => {
         ...contributors.flatMap((name) => ["--contributor", name]),
         "--beacon",
         beacon,
-        "--output",
+        "--out",
         at("never.tar")
       )
     assert.match((await start(["Ada", "Ada"], source)).stderr, /different names/)
