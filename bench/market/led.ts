@@ -58,10 +58,6 @@ const seatOf = (usual: Setting, change: Partial<Surroundings>): Effect.Effect<Se
 
 const meanWaitOf = ({ meanWait }: Outcome): number => meanWait ?? Infinity
 
-/** The profit that honest provers must keep, in percent. In spikes, `grabs` leaves them 89.8 %, a known limit. */
-const leastKept = (surroundings: string, player: PlayerName): number =>
-  surroundings === "spikes" && player === "grabs" ? 89 : 90
-
 const rowsOf = Effect.fnUntraced(function*(name: string, { honest, play }: Seat): Effect.fn.Return<Array<Bar>> {
   const rows: Array<Bar> = [
     { id: `led, ${name}: mean wait`, value: meanWaitOf(honest) / 60, unit: "min" },
@@ -76,7 +72,7 @@ const rowsOf = Effect.fnUntraced(function*(name: string, { honest, play }: Seat)
     const { gain, kept } = yield* play(player)
     rows.push(
       { id: `led, ${name}, ${player}: gain`, value: gain, unit: "%", atMost: 10 },
-      { id: `led, ${name}, ${player}: honest provers keep`, value: kept, unit: "%", atLeast: leastKept(name, player) }
+      { id: `led, ${name}, ${player}: honest provers keep`, value: kept, unit: "%", atLeast: 90 }
     )
   }
   return rows

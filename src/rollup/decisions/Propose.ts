@@ -167,7 +167,7 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const { deployment } = files
   const join = joinFileOf(stated, deployment)
   yield* refuseOtherLedger(files.config, files.join, join)
-  const rollup = yield* withSuccessorLead(yield* checkMarket(stated, deployment, deployment.stateUpdate))
+  const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
   yield* checkReach(rollup)
   yield* refuseUnsafeEdit(rollup, deployment)
   const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })
@@ -181,10 +181,11 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const unsafe = upgradeWarnings(rollup.file.parameters, terms)
   const raisesBonus = rollup.file.parameters.bonusCap > deployment.rollup.parameters.bonusCap
   if (unsafe[0] !== undefined && raisesBonus && hasRealMoney(deployment.chainId)) return yield* refuse(unsafe[0])
-  const { file, speed: { encodeTime } } = rollup
+  const successor = yield* withSuccessorLead(rollup, terms)
+  const { file, speed: { encodeTime } } = successor
   const ofHeldRuns = Array.from(heldRunRisks(file, encodeTime), ({ cure, problem }) => `${problem}. ${cure}`)
   for (const warning of [...leadWarnings(file, encodeTime), ...ofHeldRuns, ...unsafe]) yield* Effect.logWarning(warning)
-  return rollup
+  return successor
 })
 
 /** A team that edits `governor` must not believe that the upgrade brings that about. */

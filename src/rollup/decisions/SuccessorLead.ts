@@ -3,6 +3,7 @@
  */
 import { Effect } from "effect"
 import { deriveShortLead } from "../../domain/source/Sizing.ts"
+import type { TermChange } from "../../domain/source/Terms.ts"
 import { minutesText } from "../../domain/SpanText.ts"
 import { sizesOf, sourceWorkload } from "../config/Workload.ts"
 import type { Deployable } from "../deploy/Deployable.ts"
@@ -11,12 +12,17 @@ import { withRules } from "../deploy/RollupRefunds.ts"
 /**
  * Gives the successor the short lead that a new rollup of these sizes would get, unless the team has chosen a lead.
  * Only an upgrade may do that, because earlier revisions divide a short lead in a backlog.
+ *
+ * The sizes of batches are those of the newest terms.
  */
-export const withSuccessorLead = Effect.fnUntraced(function*(rollup: Deployable): Effect.fn.Return<Deployable> {
+export const withSuccessorLead = Effect.fnUntraced(function*(
+  rollup: Deployable,
+  { blockGas, blockTime }: TermChange
+): Effect.fn.Return<Deployable> {
   const { file, speed, systems } = rollup
   if (file.market?.leadTime !== undefined) return rollup
   const workload = sourceWorkload(file, systems[0], speed)
-  const lead = workload && deriveShortLead(workload, sizesOf(file))
+  const lead = workload && deriveShortLead(workload, sizesOf({ ...file, blockGas, blockTime }))
   if (lead === undefined) return rollup
   yield* Effect.logInfo(
     `the successor gets a lead time of ${minutesText(lead)}, so that a dead leader delays its run less. ` +

@@ -15,7 +15,9 @@ import { rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts
 import { buildContracts, compileContract } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { refundGas } from "../../../src/domain/contracts/MarketRules.ts"
 import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
+import { gasOfUpdate } from "../../../src/domain/fees/ReceiptGas.ts"
 import { varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
@@ -38,10 +40,13 @@ const deployOn = Effect.fnUntraced(function*(geth, { rollup: { checkpointInterva
   const verifier = { system: "sp1", verifyingKeys, contracts: [{ name: "verifier", data: () => code }] }
   const market = { ...parameters.market, refunds: [refund.figures] }
   const measured = { ...parameters, bond: parseEther("1"), market }
-  return yield* freshWorld("daily gas", headerOf(0), 4, undefined, measured, verifier, geth)
+  return { ...yield* freshWorld("daily gas", headerOf(0), 4, undefined, measured, verifier, geth), rules: market }
 })
 
-/** Returns a function that lets the next leader settle its run, whose merges so many provers share. */
+/**
+ * Returns the deployed rules, and a function that lets the next leader settle its run. `mergers` provers share its
+ * merges, and an update of `firstPart` blocks goes first.
+ */
 const openRuns = Effect.fnUntraced(function*(geth, market) {
   const world = yield* deployOn(geth, market)
   const size = market.rollup.checkpointInterval
@@ -52,23 +57,17 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
     yield* send(world, { ...state, functionName: "book", args: [account.address] }, account)
   let head = rootOf(headerOf(0))
 
-  return Effect.fnUntraced(function*(mergers = 1) {
-    const tip = head.number
-    const [leader, ...others] = Array.rotate(accounts, -tip / size)
-    head = checkpointOf(head, headerOf(tip + size))
-    const payment = yield* send(world, { ...vault, functionName: "fund", value: parseEther("1") })
-    const deposit = yield* send(world, { ...vault, functionName: "fundSettlement", value: parseEther("1") })
-    const posting = payment + deposit + (yield* register(world, head))
+  const settle = Effect.fnUntraced(function*(tip, blocks, [leader, ...others], mergers) {
     const update = {
       system: 1,
       submitter: leader.address,
       tooFew: 0,
       from: headerOf(tip).hash,
-      leaves: leavesOf(Array.range(tip + 1, tip + size), [leader.address]),
-      mergers: Array.makeBy(size - 1, (index) => [leader, ...others][index % mergers].address),
+      leaves: leavesOf(Array.range(tip + 1, tip + blocks), [leader.address]),
+      mergers: Array.makeBy(blocks - 1, (index) => [leader, ...others][index % mergers].address),
       checkpoints: [encodeCheckpoint(head)],
       ancestry: [],
-      proof: concat([toHex(Uint8Array.from({ length: size }, (_, index) => Math.min(index, 1))), proofBytes])
+      proof: concat([toHex(Uint8Array.from({ length: blocks }, (_, index) => Math.min(index, 1))), proofBytes])
     }
     const gas = yield* send(world, { ...state, functionName: "submit", args: [update] }, leader)
     const logs = yield* Effect.promise(() => geth.client.getLogs({ address: vault.address, fromBlock: 0n }))
@@ -78,8 +77,20 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
       .filter((each) => each.blockNumber === blockNumber && creditKinds[each.args.kind] === "refund")
       .reduce((sum, { args }) => sum + args.amount, 0n)
     const { baseFeePerGas } = yield* Effect.promise(() => geth.client.getBlock({ blockNumber }))
-    return { gas, posting, refund: Number(refunded / baseFeePerGas) }
+    return { gas, refund: Number(refunded / baseFeePerGas) }
   })
+
+  const settleRun = Effect.fnUntraced(function*({ firstPart = 0, mergers = 1 } = {}) {
+    const tip = head.number
+    const line = Array.rotate(accounts, -tip / size)
+    head = checkpointOf(head, headerOf(tip + size))
+    const payment = yield* send(world, { ...vault, functionName: "fund", value: parseEther("1") })
+    const deposit = yield* send(world, { ...vault, functionName: "fundSettlement", value: parseEther("1") })
+    const posting = payment + deposit + (yield* register(world, head))
+    const first = firstPart > 0 ? yield* settle(tip, firstPart, line, mergers) : undefined
+    return { ...yield* settle(tip + firstPart, size - firstPart, line, mergers), first, posting }
+  })
+  return { rules: world.rules, settleRun }
 })
 
 const bars = [
@@ -93,11 +104,11 @@ const expectWithin = (most) =>
     const market = marketOf(varied(setting, { hours: 24, demand: { spread: 0.3 } }))
     const geth = yield* startGeth("Amsterdam")
     for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
-    const settleRun = yield* openRuns(geth, market)
+    const { rules, settleRun } = yield* openRuns(geth, market)
     // Each prover's first run pays for new storage, and the first one in an hour for the lapse of shares.
     const runs = yield* Effect.replicateEffect(settleRun(), 6)
     const [usual] = runs.slice(-2).toSorted((one, other) => one.gas - other.gas)
-    const padded = yield* settleRun(2)
+    const padded = yield* settleRun({ mergers: 2 })
 
     // Blocks that differ by 30 % fill some batches early.
     const size = market.rollup.checkpointInterval
@@ -110,6 +121,19 @@ const expectWithin = (most) =>
     expect(day).toBeLessThanOrEqual(most.day)
     expect(padded.refund - usual.refund).toBe(2_900 * (size - 2))
     expect(padded.gas - usual.gas, "padding gains nothing").toBeGreaterThan(padded.refund - usual.refund)
+
+    // Only the update that ends a run books the next one.
+    const split = yield* settleRun({ firstPart: size / 2 })
+    const parts = [[usual, size, true], [split.first, size / 2, false], [split, size / 2, true]]
+    for (const [{ gas }, blocks, booksRun] of parts) {
+      const modelled = gasOfUpdate(market.gas, { blocks, booksRun, checkpoints: 1, headers: 0 })
+      expect(Math.abs(Number(modelled) / gas - 1), `the model of ${blocks} batches, ${booksRun}`).toBeLessThan(0.05)
+    }
+    // After `updateInterval`, the fund would refund each half like a full update. The tip takes such a small gain away.
+    const refundOfHalves = 2 * Number(refundGas(rules, size / 2, BigInt(rules.updateInterval)))
+    const gain = refundOfHalves - split.first.gas - split.gas - (usual.refund - usual.gas)
+    console.log(most.name, { split, gain })
+    expect(gain, "splitting a run gains nothing").toBeLessThan(40_000)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 
 for (const most of bars) {

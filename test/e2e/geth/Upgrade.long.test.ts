@@ -1,11 +1,11 @@
 // @module-tag realtime
 /**
- * A rollup that version 0.10.0 has deployed gets the present contracts while three nodes work. Proofs are stand-ins.
+ * A rollup that an earlier release has deployed gets the present contracts while three nodes work. Proofs are stand-ins.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { toHex } from "viem"
 import { rigValidator, startRig } from "../../../bench/rig/Rig.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
@@ -16,7 +16,9 @@ import { hasGo } from "../../support/go.ts"
 import { checkoutOf, hasRevision } from "../promises/checkout.ts"
 import { startGeth } from "./Geth.ts"
 
-const released = "fc5d78a4"
+/** The releases with the sixth and the seventh revision of `StateUpdate`. */
+const sixth = "fc5d78a4"
+const seventh = "f9dbce3c"
 const size = 4
 const rollup = {
   market: { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "10 minutes", verifierGas: { update: 20_000 } },
@@ -28,56 +30,89 @@ const rollup = {
 }
 const config = { settling: { redundancy: false, profitableOnly: false, maxLoss: "100 ETH", patience: "15 minutes" } }
 
-it.live.skipIf(!hasGo || !hasRevision(released))(
-  "ST-10: every auditor agrees with L1 before and after",
+/** Deploys a rollup with the code of a release, and returns the steps that both tests share. */
+const deployBy = Effect.fnUntraced(function*(deployer, rollup) {
+  const geth = yield* startGeth("Amsterdam")
+  const rig = yield* startRig({ l1: geth, prover: { merges: true }, rollup, deployer })
+  const { checking, ok, pass } = commandsIn({ ...rig.rollup, url: geth.url })
+  writeFileSync(rig.rollup.at("0.key"), toHex(rigValidator.secretKey))
+
+  /** Settles runs until each node has sent one, and the auditors agree. Returns the merge credits of each update. */
+  const letEachSettle = Effect.fnUntraced(function*(nodes, auditing = nodes) {
+    const fromBlock = yield* Effect.promise(() => geth.client.getBlockNumber())
+    const filter = { abi: rewardVaultAbi, eventName: "Credited", fromBlock }
+    const credited = (kind) =>
+      Effect.promise(async () =>
+        (await geth.client.getContractEvents(filter)).filter(({ args }) => creditKinds[args.kind] === kind)
+      )
+    const submitters = Effect.map(credited("refund"), (all) => new Set(all.map(({ args }) => args.account)).size)
+    for (let run = 0; (yield* submitters) < nodes.length; run++) {
+      assert.isBelow(run, 9, "each node leads a run")
+      const { number } = (yield* rig.addBlocks(size)).at(-1)
+      const isSettled = Effect.map(credited("refund"), (all) => all.some(({ args }) => Number(args.number) === number))
+      yield* rig.until(`L1 has block ${number}`, isSettled)
+    }
+    const newest = Number(yield* Effect.promise(() => geth.client.getBlockNumber()))
+    for (const { name, state } of auditing) {
+      const agrees = Effect.map(state, ({ earnings }) => earnings?.audit.agrees && earnings.audit.l1Block >= newest)
+      yield* rig.until(`the auditor of ${name} agrees`, agrees)
+    }
+    const byUpdate = Map.groupBy(yield* credited("merge"), ({ transactionHash }) => transactionHash)
+    return [...byUpdate.values()].map(({ length }) => length)
+  })
+
+  /** Returns what the validator was shown. */
+  const upgrade = Effect.gen(function*() {
+    const { deciding, shown } = yield* Effect.promise(() => pass("upgrade"))
+    yield* Effect.sleep("102 seconds")
+    yield* Effect.promise(() => ok(deciding))
+    return shown
+  })
+  return { check: Effect.promise(() => ok([...checking(), "--keys", rig.keys])), letEachSettle, rig, upgrade }
+})
+
+/** The codes of the nodes' errors and alarms, except the notice of the upgrade. */
+const alarmsOf = (nodes) => {
+  const alarms = nodes.flatMap(({ log }) => log).filter(({ code = "", level }) =>
+    level === "ERROR" || code in conditions
+  )
+  return [...new Set(alarms.map(({ code, message }) => code ?? message))].filter((code) => code !== "SuccessorNamed")
+}
+
+it.live.skipIf(!hasGo || !hasRevision(sixth))(
+  "ST-10: from 0.10.0, every auditor agrees with L1 before and after",
   () =>
     Effect.gen(function*() {
-      const geth = yield* startGeth("Amsterdam")
-      const rig = yield* startRig({ l1: geth, prover: { merges: true }, rollup, deployer: yield* checkoutOf(released) })
-      const { checking, ok, pass } = commandsIn({ ...rig.rollup, url: geth.url })
-      const check = Effect.promise(() => ok([...checking(), "--keys", rig.keys]))
-      writeFileSync(rig.rollup.at("0.key"), toHex(rigValidator.secretKey))
+      const { check, letEachSettle, rig, upgrade } = yield* deployBy(yield* checkoutOf(sixth), rollup)
       const nodes = yield* rig.startNodes(3, { config })
-
-      /** Settles runs until each node has sent one, and has audited it. Returns the merge credits of each update. */
-      const letEachSettle = Effect.gen(function*() {
-        const fromBlock = yield* Effect.promise(() => geth.client.getBlockNumber())
-        const filter = { abi: rewardVaultAbi, eventName: "Credited", fromBlock }
-        const credited = (kind) =>
-          Effect.promise(async () =>
-            (await geth.client.getContractEvents(filter)).filter(({ args }) => creditKinds[args.kind] === kind)
-          )
-        const submitters = Effect.map(credited("refund"), (all) => new Set(all.map(({ args }) => args.account)).size)
-        for (let run = 0; (yield* submitters) < nodes.length; run++) {
-          assert.isBelow(run, 9, "each node leads a run")
-          const { number } = (yield* rig.addBlocks(size)).at(-1)
-          const isSettled = Effect.map(
-            credited("refund"),
-            (all) => all.some(({ args }) => Number(args.number) === number)
-          )
-          yield* rig.until(`L1 has block ${number}`, isSettled)
-        }
-        const newest = Number(yield* Effect.promise(() => geth.client.getBlockNumber()))
-        for (const { name, state } of nodes) {
-          const agrees = Effect.map(state, ({ earnings }) => earnings?.audit.agrees && earnings.audit.l1Block >= newest)
-          yield* rig.until(`the auditor of ${name} agrees`, agrees)
-        }
-        const byUpdate = Map.groupBy(yield* credited("merge"), ({ transactionHash }) => transactionHash)
-        return [...byUpdate.values()].map(({ length }) => length)
-      })
-
       assert.match(yield* check, /✓ their code: .*sixth revision/)
-      assert.sameMembers([...new Set(yield* letEachSettle)], [size - 1])
+      assert.sameMembers([...new Set(yield* letEachSettle(nodes))], [size - 1])
 
-      const { deciding, shown } = yield* Effect.promise(() => pass("upgrade"))
-      assert.include(shown, "PROVERS MUST UPDATE LIGNUM")
-      yield* Effect.sleep("102 seconds")
-      yield* Effect.promise(() => ok(deciding))
-      assert.include(yield* letEachSettle, 1)
+      assert.match(yield* upgrade, /PROVERS MUST UPDATE LIGNUM[^]*MoneyDiffers/)
+      assert.include(yield* letEachSettle(nodes), 1)
       assert.notInclude(yield* check, "revision")
+      assert.deepStrictEqual(alarmsOf(nodes), [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+)
 
-      const lines = nodes.flatMap(({ log }) => log)
-      const alarms = lines.filter(({ code = "", level }) => level === "ERROR" || code in conditions)
-      assert.deepStrictEqual(alarms.filter(({ code }) => code !== "SuccessorNamed"), [])
+it.live.skipIf(!hasGo || !hasRevision(seventh))(
+  "ST-10, ST-12: from 0.11.0 to a short lead, nodes of both releases keep settling, and no auditor disagrees",
+  () =>
+    Effect.gen(function*() {
+      const checkout = yield* checkoutOf(seventh, "locked")
+      const market = { ...rollup.market, patience: "14 minutes", leadTime: "21 minutes" }
+      const { check, letEachSettle, rig, upgrade } = yield* deployBy(checkout, { ...rollup, market })
+      const old = yield* rig.startNodes(1, { config, checkout })
+      const updated = yield* rig.startNodes(2, { config })
+      assert.match(yield* check, /✓ their code: .*seventh revision/)
+      yield* letEachSettle([...old, ...updated])
+
+      const path = rig.rollup.at("rollup.json")
+      writeFileSync(path, readFileSync(path, "utf8").replace("21 minutes", "8 minutes"))
+      assert.match(yield* upgrade, /PROVERS MUST UPDATE LIGNUM[^]*lead time changes from 21m to 8m/)
+      // The old node does not know the new revision, so it asks for an update instead of auditing.
+      yield* letEachSettle([...old, ...updated], updated)
+      assert.notInclude(yield* check, "revision")
+      assert.deepStrictEqual([alarmsOf(old), alarmsOf(updated)], [["RevisionUnknown"], []])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 )

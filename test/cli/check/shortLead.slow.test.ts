@@ -1,0 +1,65 @@
+// @module-tag realtime
+/** The manual's quiet chain as version 0.11.0 deployed it, with a long lead. */
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { rulesInOffice } from "../../../src/chains/l1/contracts/MarketCheck.ts"
+import { backlogLeadOf } from "../../../src/domain/contracts/Lead.ts"
+import { deploy, deploySuccessor } from "../../../src/rollup/creation/Deploy.ts"
+import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
+import { withRules } from "../../../src/rollup/deploy/RollupRefunds.ts"
+import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
+import { commandsIn, entries, word } from "../../rollup/deciding.ts"
+import { live, writeAddresses } from "../../rollup/deploying.ts"
+
+const start = { height: 1, hash: word(12), parentHash: word(11), stateRoot: word(13), gas: "0", timestamp: "1" }
+
+const quietChain = {
+  source: { kind: "evm", start, traffic: { blockTime: "2 seconds", gas: 1e6 } },
+  genesis: undefined,
+  ledger: undefined,
+  price: { floor: "0.001 gwei" },
+  market: {
+    highestBaseFee: "100 gwei",
+    ledRuns: true,
+    patience: "14 minutes",
+    gas: { update: 600_000, block: 10_000 }
+  },
+  blockGas: 95_000_000,
+  blockTime: "2 minutes",
+  checkpointInterval: 16,
+  settling: { blocksPerUpdate: 16, maxBlocks: 16 },
+  validators: [entries[0]]
+}
+
+live(
+  "ST-12: a rollup of 0.11.0 keeps its lead, until an upgrade with an unchanged file brings the short one",
+  (its) =>
+    Effect.gen(function*() {
+      const { at, chain, configure } = its
+      const { checking, deploying, json, ok, pass, passDays, program } = commandsIn(its)
+      configure({ ...quietChain, proofSystems: program(1) })
+      const stated = yield* readDeployable(at("rollup.json"))
+      const released = (change) => ({ ...withRules(stated, change).options, contracts: releasedContracts("f9dbce3c") })
+      // That version refunded the booking with the fixed part.
+      const refunds = [{ updateGas: 648_000, blockGas: 16_312, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }]
+      const deployment = yield* deploy(released({ refunds }))
+      yield* writeAddresses(at, deployment)
+      const stateUpdate = yield* deploySuccessor({ ...released({ leadTime: 480 }), deployment })
+
+      yield* Effect.promise(async () => {
+        const rules = () => json("join.json").rollup.parameters.market
+        assert.strictEqual(backlogLeadOf(await rulesInOffice(chain, { ...deployment, stateUpdate })), 120)
+        await ok(deploying)
+        assert.match(await ok(checking()), /✓ their code: .*seventh revision/)
+        assert.deepInclude(rules(), { leadTime: 21 * 60, refunds })
+
+        const { deciding, shown } = await pass("upgrade")
+        assert.match(shown, /PROVERS MUST UPDATE LIGNUM[^]*lead time changes from 21m to 8m/)
+        await passDays(7)
+        await ok(deciding)
+        await ok(deploying)
+        assert.notInclude(await ok(checking()), "revision")
+        assert.deepStrictEqual([rules().leadTime, rules().refunds[0].updateGas], [8 * 60, 600_000])
+      })
+    })
+)
