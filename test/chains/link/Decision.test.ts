@@ -141,7 +141,10 @@ describe("LK-3, LK-5: the copy", () => {
   it("keeps everything while no listing counts, and gives a sequencer's copy no validators", () => {
     expect(decide([{}], { seated: [a] })).toEqual(copy)
     const { source: _, validators: __, ledger: ___, ...ofSequencer } = copy
-    const decided = decide([{ peers: ["/ip4/1.1.1.1/tcp/1"], confirmations: 8 }], { from: ofSequencer, fingerprint: "" })
+    const decided = decide([{ peers: ["/ip4/1.1.1.1/tcp/1"], confirmations: 8 }], {
+      from: ofSequencer,
+      fingerprint: ""
+    })
     expect({ ...decided }).toStrictEqual({ ...ofSequencer, bootstrap: ["/ip4/1.1.1.1/tcp/1"] })
   })
 
