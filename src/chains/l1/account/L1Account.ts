@@ -15,6 +15,7 @@ import { signed } from "./Signer.ts"
 import { L1Client } from "../L1Client.ts"
 import { withAccountLock } from "./AccountLock.ts"
 import { ranOutOfGas } from "../gas/OutOfGas.ts"
+import { callWithFees, estimateWithFees } from "../gas/PricedCall.ts"
 
 /** Without `to`, it creates a contract. */
 export interface Transaction {
@@ -76,10 +77,12 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     nonceAt: (block) => onL1Step("reading the account's nonce", () => reader.getTransactionCount(at(block))),
     balanceAt: (block) => onL1Step("reading the account's balance", () => reader.getBalance(at(block))),
     gasMarket: onL1Step("reading the price of gas", () => marketOf(reader)),
-    estimateGas: (transaction) =>
-      onL1Step("estimating gas", () => reader.estimateGas({ ...transaction, account: address, blockTag: "latest" })),
+    estimateGas: (transaction) => {
+      const call = { ...transaction, account: address }
+      return onL1Step("estimating gas", () => estimateWithFees(reader, call, { blockTag: "latest" }))
+    },
     fitsInto: (transaction, gas) => {
-      return Effect.isSuccess(Effect.tryPromise(() => reader.call({ ...transaction, account: address, gas })))
+      return Effect.isSuccess(Effect.tryPromise(() => callWithFees(reader, { ...transaction, account: address }, gas)))
     },
     ranOutOfGas: (transaction, gas) => ranOutOfGas(reader, { ...transaction, account: address, gas }),
     sign: (transaction, { fees, gas }) =>

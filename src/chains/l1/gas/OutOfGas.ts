@@ -7,6 +7,7 @@ import type { Address, Hex, PublicClient } from "viem"
 import { revertOf } from "../Calls.ts"
 import { answerIn } from "../Providers.ts"
 import { halted } from "../providers/ErrorWords.ts"
+import { type CallFees, fetchCallFees } from "./PricedCall.ts"
 
 export interface RevertedCall {
   readonly account: Address
@@ -21,13 +22,12 @@ const isRefusal = (error: unknown): boolean => revertOf(error) !== undefined || 
 
 type Question = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>
 
-type Terms = { readonly gas?: bigint; readonly maxFeePerGas?: bigint }
+type Terms = CallFees & { readonly gas?: bigint }
 
 /**
  * True if the call still fails with its limit, and succeeds with more gas. False also if the provider cannot tell.
  *
- * geth runs a call without fees at a base fee of 0, where the vault skips its refund and so needs less gas. So the call
- * is also tried with fees. That alone would not do, because the account may no longer afford it.
+ * The call is tried without fees, because the account may no longer afford them, and then with fees (`PricedCall.ts`).
  */
 export const ranOutOfGas: Question = Effect.fnUntraced(function*(client, { gas, ...call }) {
   const attempt = (terms: Terms) => {
@@ -39,8 +39,7 @@ export const ranOutOfGas: Question = Effect.fnUntraced(function*(client, { gas, 
   })
   if (yield* needsMoreGas({ gas }, {})) return true
 
-  const block = yield* Effect.result(Effect.tryPromise(() => client.getBlock()))
-  if (Result.isFailure(block)) return false
-  const maxFeePerGas = 2n * (block.success.baseFeePerGas ?? 0n)
-  return yield* needsMoreGas({ gas, maxFeePerGas }, { gas: gas * 5n / 4n, maxFeePerGas })
+  const fees = yield* Effect.result(Effect.tryPromise(() => fetchCallFees(client)))
+  if (Result.isFailure(fees)) return false
+  return yield* needsMoreGas({ gas, ...fees.success }, { gas: gas * 5n / 4n, ...fees.success })
 })
