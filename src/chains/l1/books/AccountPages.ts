@@ -52,6 +52,8 @@ const within = (page: ProvenPage, range: BlockRange, prover: Address): AccountPa
 /** The logs that hold a prover's credits, claims and paid debts, and perhaps further events. */
 export interface EventSelection {
   readonly filters: ReadonlyArray<LogFilter>
+  /** The same logs in more requests, for a block that has too many for one answer. Default: `filters`. */
+  readonly splitFilters?: ReadonlyArray<LogFilter>
   /** Whether an event of those filters is wanted. */
   readonly isWanted: (event: L1Event) => boolean
 }
@@ -71,17 +73,23 @@ export const accountPages = (
   history: History,
   prover: Address,
   period: BlockRange,
-  { filters, isWanted }: EventSelection = selectCredits(history, prover)
+  { filters, isWanted, splitFilters }: EventSelection = selectCredits(history, prover)
 ): Stream.Stream<AccountPage, HistoryFailure> => {
   const { client, deployment, filtered, latest, registry, sources } = history
   const range = { from: Math.max(period.from, deployment.block), to: period.to }
   if (range.from > range.to) return Stream.empty
   const claims = claimsOf(history, prover)
 
+  const readSelected = (source: PublicClient, blocks: BlockRange): ReturnType<ReadEvents> => {
+    const joined = filtered(source, filters, blocks)
+    if (splitFilters === undefined || blocks.from < blocks.to) return joined
+    return Effect.catch(joined, (error) => error.mayPass ? Effect.fail(error) : filtered(source, splitFilters, blocks))
+  }
+
   // The scarce kinds are asked for only to see whether the providers have a block that they refuse.
   const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds) =>
     kinds === undefined
-      ? Effect.map(filtered(source, filters, { from, to }), (events) => events.filter(isWanted))
+      ? Effect.map(readSelected(source, { from, to }), (events) => events.filter(isWanted))
       : registry.events(from, to, kinds)
   const together = passingRefusals({ block: (number) => blockAt(client, number), events: eventsIn(client) })
 

@@ -8,9 +8,9 @@ import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import { nothing, type StatementEntry } from "../../../domain/Statement.ts"
 import { proverGetters, readAt, readEach, vaultGetters } from "../contracts/Getters.ts"
 import { topicsOf } from "../logs/EventDecoder.ts"
-import type { L1Event } from "../logs/Events.ts"
+import type { EventKind, L1Event } from "../logs/Events.ts"
 import type { History } from "../logs/Commands.ts"
-import { filtersFor } from "../logs/Filters.ts"
+import { filtersFor, type LogFilter } from "../logs/Filters.ts"
 import { makeOffice } from "../office/Office.ts"
 import { ask } from "../viem/Clients.ts"
 import type { EventSelection } from "./AccountPages.ts"
@@ -33,21 +33,25 @@ const isOwnEvent = ({ payer, prover }: Owner) => (event: L1Event): boolean => {
 }
 
 /**
- * Selects the owner's events with three filters, because each filter costs a request for every page.
+ * Selects the owner's events with two filters, because each filter costs a request for every page.
  *
  * The frequent events have the account in their second topic. The others are so rare, and so costly to cause, that
- * those of all provers are read. Paid debts stay apart from their credits, so that a crowd of both fits into an answer.
+ * those of all provers are read. In a crowded block, paid debts are read apart from their credits.
  */
 const selectEvents = ({ deployment }: History, owner: Owner, stateUpdates: Iterable<Address>): EventSelection => {
   const { feeSignal, provers, vault } = deployment
+  const known = [...stateUpdates]
   const accounts = accountsOf(owner).map((each) => pad(each))
   const rare = topicsOf(["Claimed", "PotShort", "ProverRegistered", "ProverLeft", "BondReturned", "RunBooked"])
-  const filters = [
-    ...filtersFor([vault, feeSignal], [topicsOf(["Credited", "Flagged"]), null, accounts]),
-    ...filtersFor([vault], [topicsOf(["DebtPaid"]), null, accounts]),
-    ...filtersFor([vault, provers, ...stateUpdates], [rare])
+  const filtersWith = (...groups: ReadonlyArray<ReadonlyArray<EventKind>>): ReadonlyArray<LogFilter> => [
+    ...groups.flatMap((kinds) => filtersFor([vault, feeSignal], [topicsOf(kinds), null, accounts])),
+    ...filtersFor([vault, provers, ...known], [rare])
   ]
-  return { filters, isWanted: isOwnEvent(owner) }
+  return {
+    filters: filtersWith(["Credited", "DebtPaid", "Flagged"]),
+    splitFilters: filtersWith(["Credited", "Flagged"], ["DebtPaid"]),
+    isWanted: isOwnEvent(owner)
+  }
 }
 
 export const openLogged = Effect.fnUntraced(function*(history: History, owner: Owner, period: BlockRange, gaps: Gaps) {

@@ -17,7 +17,7 @@ const amount = 45_000_000_000_000n
 const gasCost = 32n
 
 /** The account leads a run once in so many blocks, and never claims. So no claim proves its credits on the way. */
-const chainOf = ({ block: deployedAt, registry, vault }, { days, every }) => {
+export const chainOf = ({ block: deployedAt, registry, vault }, { days, every }) => {
   const head = deployedAt + 7_200 * days - 10
   const credits = Array.from(
     { length: creditsOfRun },
@@ -63,6 +63,14 @@ const serve = async (chain, options, states) => {
   return `http://127.0.0.1:${server.address().port}`
 }
 
+/** Returns a folder with `prover.json` and `join.json`, which lasts until the test ends. */
+export const copyProverFolder = () => {
+  const folder = mkdtempSync(join(tmpdir(), "lignum-books-"))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  cpSync(join(import.meta.dirname, "../../../e2e/promises/formats/3/allowance"), folder, { recursive: true })
+  return folder
+}
+
 /** With the end of the output, and with the states that the provider keeps. */
 const forms = [
   ["statement", /reconciles to the wei/],
@@ -78,9 +86,7 @@ const forms = [
 export const testEveryForm = (period) => {
   for (const [form, ending, states = Infinity] of forms) {
     it(`${form}${states === Infinity ? "" : ", without an archive"}`, async () => {
-      const folder = mkdtempSync(join(tmpdir(), "lignum-books-"))
-      onTestFinished(() => rmSync(folder, { recursive: true }))
-      cpSync(join(import.meta.dirname, "../../../e2e/promises/formats/3/allowance"), folder, { recursive: true })
+      const folder = copyProverFolder()
       const deployment = JSON.parse(readFileSync(join(folder, "join.json"), "utf8"))
       const chain = chainOf(deployment, period)
       const url = await serve(chain, deployment, states)
