@@ -1,8 +1,8 @@
 // @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Deferred, Effect, Layer, Logger, Schedule, Schema, Stream } from "effect"
-import { copyFileSync, readdirSync, rmSync } from "node:fs"
+import { Context, Deferred, Effect, Fiber, Layer, Logger, Schedule, Schema, Stream } from "effect"
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
@@ -19,6 +19,8 @@ import { sumOf } from "../../src/domain/index.ts"
 import { listCopies } from "../../src/platform/sql/backup/Copies.ts"
 import { backUpDatabase } from "../../src/platform/sql/backup/Requests.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
+import { until } from "../support/until.ts"
 import { querySqlite } from "../e2e/promises/stored.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "./counter.ts"
 
@@ -206,6 +208,47 @@ describe("a rollup with a single sequencer", () => {
 
         yield* revert
         yield* run([7n, 8n], 18n, "last.db", checkpoints)
+      }).pipe(Effect.scoped)
+  )
+
+  live(
+    "settles after a restore, and does not start anew beside its backups while L1 is silent",
+    () =>
+      Effect.gen(function*() {
+        const { config, l1, registers, settle } = yield* deployCounter("http://ledger.example")
+        const file = join(dirname(config), "ledger.db")
+        const execute = (state, inputs, header) =>
+          inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
+        const start = startSequencer(config, { ...counter, execute })
+        const backup = yield* Effect.scoped(Effect.gen(function*() {
+          yield* Effect.forEach([1n, 2n], (yield* start).submit)
+          yield* registers(3n)
+          return yield* backUpDatabase(file)
+        }))
+
+        rmSync(file)
+        const provider = yield* startHostileProvider(l1)
+        writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
+        provider.lie("eth_blockNumber", () => Promise.reject(new RpcRefusal("internal error")))
+        const starting = yield* Effect.forkChild(Effect.flip(Effect.scoped(start)))
+        yield* until(
+          "it has asked L1 again and again",
+          () => provider.asked.get("eth_blockNumber") > 8 || starting.pollUnsafe()
+        )
+        provider.lie("eth_blockNumber", undefined)
+        assert.match((yield* Fiber.join(starting)).message, /ends at block 0, but L1 has block 2/)
+
+        copyFileSync(backup, file)
+        const { ledger, submit } = yield* start
+        yield* Effect.forEach([3n, 4n], submit)
+        yield* registers(10n)
+        const { blocks } = yield* Effect.provide(RemoteLedger.make(ledger), RemoteLedger.layerHttp)
+        const headers = yield* Stream.runCollect(Stream.take(blocks(BlockNumber.make(1)), 4))
+        assert.deepEqual(
+          headers.slice(1).map(({ parentHash }) => parentHash),
+          headers.slice(0, -1).map(({ hash }) => hash)
+        )
+        assert.deepEqual((yield* settle(headers)).map(String), [headers[3].hash, "4"])
       }).pipe(Effect.scoped)
   )
 

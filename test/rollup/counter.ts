@@ -21,6 +21,7 @@ import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 const mnemonic = "test test test test test test test test test test test junk"
 const sequencer = mnemonicToAccount(mnemonic)
 export const validators = [0, 1, 2, 3].map((index) => validatorKeyPairFrom(`counter/${index}`))
+export const returnsTrue = "0x600160005260206000f3"
 export const price = 20_000_000_000n
 export const stateRoot = (counter: bigint) => poseidon2Node([counter, 0n, 0n, 0n])
 
@@ -142,6 +143,22 @@ export const deployCounter = Effect.fnUntraced(
           -defaultParameters.fallbackBounty
         )
       ),
+      /** Settles blocks up to L1's newest checkpoint. The verifier becomes a STAND-IN that accepts every proof. */
+      settle: (headers: ReadonlyArray<Header>) =>
+        Effect.flatMap(registered, ([, ...checkpoints]) =>
+          Effect.promise(async () => {
+            await chain.setCode({ address: Object.values(deployment.proofSystems)[0].verifier, bytecode: returnsTrue })
+            const submitter = wallet.account.address
+            const leaves = headers.map(({ hash, proverFees, proverGasUsed }) => {
+              return { blockHash: hash, prover: submitter, proverFees, proverGas: proverGasUsed }
+            })
+            const rest = { system: 1, tooFew: 0, mergers: [], ancestry: [], proof: "0x" }
+            const contract = { address: deployment.stateUpdate, abi: stateUpdateAbi }
+            const args = [{ ...rest, submitter, from: headers[0].parentHash, leaves, checkpoints }]
+            const hash = await wallet.writeContract({ ...contract, functionName: "submit", args })
+            await chain.waitForTransactionReceipt({ hash, pollingInterval: 50 })
+            return chain.readContract({ ...contract, functionName: "tip" })
+          })),
       /** Replaces the validators, in a block of its own or, if L1 makes none by itself, in the next one. */
       handOver: (after: ReadonlyArray<ValidatorKeyPair>) =>
         handOver({ address: deployment.registry, chain, wallet }, validators, after),

@@ -38,20 +38,23 @@ const readNewestOnL1 = ({ deployment }: RollupContracts) =>
   })
 
 /**
- * Fails if L1 has a later block than the ledger's newest. If L1 is out of reach, a ledger that was restored from a
- * backup waits for it. Any other ledger goes on, so that an outage of L1 does not stop the rollup.
+ * Fails if L1 has a later block than the ledger's newest.
+ *
+ * If L1 is out of reach, a ledger waits for it if it was restored from a backup, or is empty beside backups of an
+ * earlier one. Any other ledger goes on, so that an outage of L1 does not stop the rollup.
  */
 export const expectLedgerCurrent = Effect.fnUntraced(function*(
   rollup: RollupContracts,
   file: string,
-  newest: number
+  { genesis, newest }: Readonly<Record<"genesis" | "newest", number>>
 ): Effect.fn.Return<void, LedgerBehindL1, L1Client | SqlClient.SqlClient> {
   const sql = yield* SqlClient.SqlClient
   const marks = yield* Effect.orDie(sql`SELECT 1 FROM sqlite_schema WHERE name = ${copyMark}`)
   const isRestored = marks.length > 0
   const reading = readNewestOnL1(rollup)
-  const onL1 = isRestored
-    ? yield* retryForever(reading, { what: "compare the restored ledger with L1", pause: "5 seconds", reportAfter: 0 })
+  const mayBeLost = newest === genesis && (yield* Effect.promise(() => listCopies(file))).length > 0
+  const onL1 = isRestored || mayBeLost
+    ? yield* retryForever(reading, { what: "compare the ledger with L1", pause: "5 seconds", reportAfter: 0 })
     : yield* Effect.orElseSucceed(reading, () => newest)
   if (onL1 > newest) return yield* new LedgerBehindL1({ file, newest, onL1 })
   if (isRestored) yield* Effect.orDie(sql`DROP TABLE ${sql(copyMark)}`)

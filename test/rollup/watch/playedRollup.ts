@@ -13,9 +13,8 @@ import {
 import { Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
-import { deployCounter, genesis, price, validators } from "../counter.ts"
+import { deployCounter, genesis, price, returnsTrue, validators } from "../counter.ts"
 
-const returnsTrue = "0x600160005260206000f3"
 const keys = new Map(validators.map(({ secretKey }, index) => [index, secretKey]))
 const hashOf = (number) => number === 0 ? genesis.hash : toHex32(BigInt(number))
 const blockGas = 20_000n
