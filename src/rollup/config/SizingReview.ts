@@ -58,8 +58,17 @@ export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }:
   }
 }
 
-/** Says why `deriveSizes` has found nothing, and what helps. */
-export const explainNoSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): string => {
+/**
+ * Says why `deriveSizes` has found nothing, and what helps.
+ *
+ * @param withAbsence raises a target until it is also met while a leader is absent
+ */
+export const explainNoSizes = (
+  workload: Workload,
+  wait: number,
+  stated: Partial<Sizes> = {},
+  withAbsence?: (target: number) => number | undefined
+): string => {
   const { lead, longestLead, speed, system } = workload
   const failure = `no values settle twice this chain's traffic within ${spanText(wait)}`
   const names = Object.keys(stated).map((name) => `\`${name}\``).join(", ")
@@ -74,8 +83,11 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
     return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\` ` +
       "before the deployment"
   }
-  if (shortest <= day)
-    return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
+  if (shortest <= day) {
+    const advised = withAbsence?.(shortest) ?? shortest
+    const risky = advised > shortest ? `. A target of ${spanText(shortest)} is met only while no leader is absent` : ""
+    return `${failure}. Set \`settleWithin\` to "${advised / 60_000} minutes" or more, or use faster proofs${risky}`
+  }
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${
     gasText(largestBatch(speed))
   }, ` +

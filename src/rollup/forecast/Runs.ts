@@ -76,7 +76,7 @@ function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fac
 }
 
 /** The next longer target, up to two hours, for which a new rollup gets runs that allow for an absent leader. */
-const targetWithAbsence = (led: Sizing.Workload, from: number): number | undefined => {
+export const targetWithAbsence = (led: Sizing.Workload, from: number): number | undefined => {
   for (let target = toWholeMinutes(from); target <= 120 * minute; target += minute) {
     const runs = runsFor(led, target)
     if (runs !== undefined && runs.wait + absenceFor(runs.lead) <= target) return target

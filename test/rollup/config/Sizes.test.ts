@@ -121,6 +121,19 @@ describe("`settleWithin`", () => {
     expect(await refusal(readTerms(fileWith({ settleWithin: `${minutes - 1} minutes` })))).toMatch(/no values/)
   })
 
+  it("advises a wait that is also met while a leader is absent", async () => {
+    const led = (settleWithin) => ({
+      settleWithin,
+      source: sourceWith(1e5),
+      market: { ...rollupJson.market, ledRuns: true }
+    })
+    const text = await refusal(readTerms(fileWith(led("1 minute"))))
+    const [, advised, shortest] = /"(\d+) minutes" or more.*A target of (\d+) min is met only while no leader/.exec(
+      text
+    )
+    expect(Number(advised)).toBeGreaterThan(Number(shortest))
+  })
+
   it.each([
     [{}, { maxBlocks: 2 }, /or within a day\. An update has at most 2 batches/],
     [{ settling: { blocksPerUpdate: 2, maxBlocks: 2 } }, {}, /beside the stated `settling`/],
