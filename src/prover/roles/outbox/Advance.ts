@@ -47,7 +47,15 @@ const checkBalance = Effect.fnUntraced(function*(sender: Sender, { balance, mark
   const updates = updatesLeft(balance, spendings) ?? updatesAt(market, balance, yield* lastUpdateGas(sender))
   const low = { _tag: "AccountLow", account: l1.sender, balance, updates } as const
   const alarm = updates < fewUpdates ? { ...low, ...unclaimedIn(yield* view.present) } : undefined
+  memory.lowBalance = alarm?.balance
   yield* alarms.observe("outbox balance", alarm)
+})
+
+/** Makes the balance's check due if a low account has got ether, so that its alarm does not ask for more. */
+const noticeTopUp = Effect.fnUntraced(function*({ l1, memory }: Sender, { block }: Rollup) {
+  if (memory.lowBalance === undefined || memory.topUpCheckedIn === block.hash) return
+  memory.topUpCheckedIn = block.hash
+  if ((yield* l1.balance) > memory.lowBalance) memory.balanceCheckedAt = memory.lastLook = undefined
 })
 
 /** Performs a transaction's next step. Returns the L1 block that has included it, if any. */
@@ -108,6 +116,7 @@ export const advance = Effect.fn("Outbox.advance")(function*(sender: Sender) {
   const { memory, policy: { confirmations }, view } = sender
   const rollup = yield* view.present
   const pending = yield* storedPending(sender)
+  if (pending === undefined) yield* noticeTopUp(sender, rollup)
   if (needsLook(sender, pending, rollup, yield* uptime)) return yield* look(sender, pending)
   const includedIn = memory.lastLook?.includedIn
   if (pending !== undefined && includedIn !== undefined && rollup.block.hash !== memory.lastLook?.block.hash) {

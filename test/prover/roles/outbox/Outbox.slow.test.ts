@@ -588,10 +588,11 @@ describe("ND-3: the hot account", () => {
         assertHeld(yield* Effect.flip(outbox.flag("1")), { _tag: "AccountEmpty", balance: 1n })
         assert.deepStrictEqual(yield* outbox.alarms, ["AccountLow", "AccountEmpty"])
         yield* Ref.set(funds, 10n ** 18n)
-        yield* pass("10 minutes")
         yield* mine
-        yield* pass(1)
+        yield* pass(15)
         yield* outbox.step
+        assert.notInclude(yield* outbox.alarms, "AccountLow")
+        yield* pass("10 minutes")
         assert.deepStrictEqual(yield* outbox.alarms, [])
         yield* outbox.flag("1")
       }))
