@@ -640,7 +640,7 @@ groups:
           severity: warning
         annotations:
           summary: "A sequencer could not make the regular copy of its ledger. Its blocks go on, and its older copies stay."
-          description: "Make room for one more copy in the folder `backups`, or correct its permissions. The sequencer tries again every minute."
+          description: "Make room for one more copy in the folder `backups`, or correct its permissions. The sequencer tries again every minute. Runbook: docs/rollup/sequencer.md#restore-a-backup"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingPaused
         expr: "lignum_condition{code=\"PostingPaused\"} == 1"
@@ -664,7 +664,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch."
-          description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#a-block-that-cannot-be-read"
+          description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#an-l2-node-is-down"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceBehind
         expr: "lignum_condition{code=\"SourceBehind\"} == 1"
@@ -904,7 +904,15 @@ groups:
           severity: warning
         annotations:
           summary: "A validator does not answer, or says that its node of the chain does not. So it tells nothing about the chain's newest blocks."
-          description: "Tell its operator, and check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down."
+          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumL2Unreadable
+        expr: "lignum_condition{code=\"L2Unreadable\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "So many validators cannot read their L2 nodes that the others are no quorum. No new block can settle."
+          description: "Start the L2 nodes again. The alarm `SourceDown` on each validator's page says how its node has failed. The validators then go on by themselves. Runbook: docs/rollup/recovery.md#an-l2-node-is-down"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSequencerSilent
         expr: "lignum_condition{code=\"SequencerSilent\"} == 1"
@@ -1024,7 +1032,7 @@ groups:
           severity: warning
         annotations:
           summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints. The alarm is blocking if it cannot pay for one."
-          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md."
+          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#2-keep-the-account-funded"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPayerRunningOut
         expr: "lignum_condition{code=\"PayerRunningOut\",severity=\"blocking\"} == 1"
@@ -1032,7 +1040,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints. The alarm is blocking if it cannot pay for one."
-          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md."
+          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#2-keep-the-account-funded"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFeesUnpaid
         expr: "lignum_condition{code=\"FeesUnpaid\"} == 1"

@@ -1,6 +1,7 @@
 /**
  * Shows a rollup in a terminal: the verdict, the alarms, and then the figures.
  */
+import { frozenCure } from "../../platform/monitor/Health.ts"
 import { alarmLines, bold, dim, marked, wrap } from "../../platform/monitor/Terminal.ts"
 import {
   moneyFigures,
@@ -39,15 +40,16 @@ const proverLines = (summary: Summary, chainId: number, columns: number): Readon
 }
 
 const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
-  const { alarms, chainId, isStale, readAt, registry, rollup, verdict } = status
+  const { alarms, asOf, chainId, isStale, readAt, registry, rollup, verdict } = status
   const top = [
     `${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`,
     ...status.mockProofs ? [mockWarning] : [],
     ...alarmLines(alarms)
   ]
   if (rollup === null || readAt === null) return top
+  const cure = status.isFrozen ? ` ${frozenCure}` : ""
   const progress = isStale
-    ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.`
+    ? `The rollup's state is unknown. The figures are from ${moment(asOf ?? readAt)} UTC.${cure}`
     : progressText(rollup)
   const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
   return [...top, "", progress, way, "", ...figureLines(rollup, chainId), "", ...proverLines(rollup, chainId, columns)]

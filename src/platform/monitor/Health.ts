@@ -46,3 +46,12 @@ export const gravestFirst = (alarms: ReadonlyArray<ShownAlarm>): ReadonlyArray<S
   alarms.toSorted((left, right) => Number(isBlocking(right)) - Number(isBlocking(left)))
 
 export const counted = (count: number, noun: string): string => count === 1 ? `one ${noun}` : `${count} ${noun}s`
+
+/** The milliseconds after its due time for which a batch is not shown as overdue, because L1's slots cause such delays. */
+export const dueTolerance = 12_000
+
+/** Returns for how many milliseconds a batch has been overdue, or undefined if it is not. */
+export const overdueBy = (dueIn: number | undefined): number | undefined =>
+  dueIn !== undefined && dueIn < -dueTolerance ? -dueIn : undefined
+
+export const frozenCure = "Unless L1 itself has stopped, its provider is stuck: check it, or add another one."

@@ -36,6 +36,11 @@ table { border-collapse: collapse }
 td, th { min-width: 8rem; padding: 0.3rem 0.6rem; border: 1px solid #8885; text-align: left; vertical-align: top }
 blockquote { margin: 0; padding-left: 1rem; border-left: 4px solid #c44d00 }
 img { max-width: 100% }
+@media (max-width: 40rem) {
+  pre { white-space: pre-wrap }
+  pre, table { font-size: 14px; overflow-wrap: anywhere }
+  td, th { min-width: 5rem; padding: 0.3rem }
+}
 :target { background: #f2cf7e55 }
 `
 

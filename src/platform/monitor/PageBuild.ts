@@ -25,7 +25,8 @@ const common: Page = {
     "platform/monitor/Health.ts",
     "platform/errors/PlainText.ts",
     "domain/AmountText.ts",
-    "domain/DevnetNames.ts"
+    "domain/DevnetNames.ts",
+    "domain/SpanText.ts"
   ]
 }
 

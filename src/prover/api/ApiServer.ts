@@ -19,7 +19,9 @@ import { type ApiPort, starting } from "./ApiPort.ts"
 import { type EventLog, makeEventLog } from "./EventLog.ts"
 import { metricsOf } from "./Metrics.ts"
 import { withDebugLog } from "./DebugLog.ts"
-import { nodeChanges } from "./nodeChanges.ts"
+import { makeFreshness, type Polls } from "./Freshness.ts"
+import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
+import { nodeChanges, PolledViews } from "./nodeChanges.ts"
 import { metricsType } from "../../platform/monitor/Metrics.ts"
 import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
 import type { Health } from "../../platform/monitor/Health.ts"
@@ -34,6 +36,17 @@ const eventStream = (events: Stream.Stream<Uint8Array>) =>
     Stream.merge(events, Stream.map(Stream.tick(heartbeatInterval), () => comment), { haltStrategy: "left" }),
     { contentType: "text/event-stream", headers: { "cache-control": "no-store", "x-accel-buffering": "no" } }
   )
+
+/** Refreshes the state before a reader gets it, and for as long as a reader follows it. */
+const refreshing = (log: EventLog, refresh: Effect.Effect<void>): EventLog => {
+  const refreshes = Stream.drain(Stream.mapEffect(Stream.tick(heartbeatInterval), () => refresh))
+  return {
+    state: log.state,
+    stateJson: Effect.andThen(refresh, log.stateJson),
+    follow: (lastId) =>
+      Stream.unwrap(Effect.as(refresh, Stream.merge(log.follow(lastId), refreshes, { haltStrategy: "left" })))
+  }
+}
 
 const noBlock = (block: number) =>
   new Unknown({
@@ -181,17 +194,21 @@ const metrics = (log: EventLog) =>
  *
  * @param token that actions need
  * @param waitsFor says why the process is not ready, before an alarm does
+ * @param polls keep the state fresh while it has a reader
  */
 export const serveApi = Effect.fnUntraced(function*(
   port: ApiPort,
   token: Secret,
-  waitsFor: Effect.Effect<string | undefined> = Effect.undefined
+  waitsFor: Effect.Effect<string | undefined> = Effect.undefined,
+  polls?: Polls
 ): Effect.fn.Return<void, never, Roles | NodeService | Jobs | Store | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs | Store>()
-  const log = yield* makeEventLog(withDebugLog(nodeChanges))
-  yield* port.relay?.(log.stateJson) ?? Effect.void
+  const { changes, refresh } = yield* makeFreshness(polls, (yield* CheckpointWatcher).changes())
+  const log = yield* Effect.provideService(makeEventLog(withDebugLog(nodeChanges)), PolledViews, changes)
+  const fresh = refreshing(log, refresh)
+  yield* port.relay?.(fresh.stateJson) ?? Effect.void
   const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
-    Layer.provide([reading(log), acting(log)]),
+    Layer.provide([reading(fresh), acting(log)]),
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
@@ -199,7 +216,7 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.mergeAll(
       api,
       probes(healthOf(log, waitsFor)),
-      HttpRouter.add("GET", "/metrics", metrics(log)),
+      HttpRouter.add("GET", "/metrics", Effect.andThen(refresh, metrics(log))),
       pageRoutes(nodePage, ["/*"])
     )
   )

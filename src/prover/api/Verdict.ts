@@ -1,11 +1,14 @@
 /**
  * Says in a few words how a node is. `lignum status` and the page begin with it.
  */
+import { unitFor } from "../../domain/BatchWords.ts"
+import { spanText } from "../../domain/SpanText.ts"
 import type { Profit } from "../../domain/outbox/Profit.ts"
-import { counted, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
-import type { ClusterHost, NodeState } from "./NodeState.ts"
+import { counted, frozenCure, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
+import type { ChainSection, ClusterHost, NodeState } from "./NodeState.ts"
 
 type Node = NodeState["node"]
+type Chain = typeof ChainSection.Encoded
 type Settling = Pick<NonNullable<NodeState["settling"]>, "isPhaseUnknown" | "phase">
 type Earnings = NonNullable<NodeState["earnings"]>
 
@@ -14,19 +17,49 @@ const lacksSpare = ({ hosts = [] }: Pick<Node, "hosts">): boolean => {
   return control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2
 }
 
-/** @param knowsChain whether the node has read L1 and has begun to plan */
+/** A reason why not all is well, which no alarm may have yet. */
+export interface Doubt {
+  readonly text: string
+  readonly cure: string
+}
+
+/** Returns why the node's figures may be outdated, or why settlement is not on time. */
+export const doubtsOf = ({ freshness, settledHeight, tip }: Chain): ReadonlyArray<Doubt> => {
+  if (freshness === undefined) return []
+  const { isL1Frozen, isSourceDown, l1, ledger, overdueBy } = freshness
+  const server = settledHeight === undefined ? "the sequencer" : "the validators"
+  return [
+    isL1Frozen && { text: "L1 shows no new block", cure: frozenCure },
+    l1.isStale && !isL1Frozen && { text: "no recent answer from L1", cure: "Check the L1 provider and its limits." },
+    ledger.isStale &&
+    { text: `no recent answer from ${server}`, cure: "Check `ledger.url`, or tell the rollup's team." },
+    isSourceDown && { text: "the validators cannot read the L2", cure: "Tell the rollup's team, if this lasts." },
+    overdueBy !== undefined && {
+      text: `${unitFor(settledHeight).one} ${tip.number + 1} is ${spanText(overdueBy)} overdue`,
+      cure: "It has waited longer than recent ones did. The settling status says what this node waits for."
+    }
+  ].filter((doubt) => typeof doubt === "object")
+}
+
+/** Returns the last block that L1 is known to have. The node is still catching up while its head is lower. */
+export const newestOnL1 = ({ checkpoints, tip }: Chain): number => checkpoints.at(-1)?.number ?? tip.number
+
+/** @param chain `null` until the node has read L1 and has begun to plan */
 export const verdictOf = (
   { alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">,
-  knowsChain: boolean
+  chain: Chain | null
 ): Verdict => {
   const blocking = alarms.filter(isBlocking).length
   if (blocking > 0) return { level: "blocked", text: `blocked by ${counted(blocking, "problem")}` }
+  const [doubt] = chain === null ? [] : doubtsOf(chain)
+  if (doubt !== undefined) return { level: "warning", text: doubt.text }
   if (alarms.length > 0) return { level: "warning", text: `running, with ${counted(alarms.length, "warning")}` }
   if (lacksDatabase(cluster)) return { level: "warning", text: "waiting for the database" }
   const down = roles.filter(({ state }) => state !== "running")
   const failed = down.filter(({ lastFailure }) => lastFailure !== null).map(({ name }) => name)
   if (failed.length > 0) return { level: "warning", text: `restarting ${failed.join(", ")}` }
-  if (down.length > 0 || !knowsChain) return { level: "starting", text: "starting" }
+  if (down.length > 0 || chain === null) return { level: "starting", text: "starting" }
+  if (chain.head.number < newestOnL1(chain)) return { level: "starting", text: "catching up with the ledger" }
   if (lacksSpare(cluster)) return { level: "warning", text: "running, without a spare control host" }
   return { level: "well", text: "all is well" }
 }
@@ -98,5 +131,18 @@ export const auditText = ({ agrees, isUnknown, l1Block, reason }: Earnings["audi
 /** What the profit leaves out. */
 export const profitCaveats = ({ hasGap, uncounted }: Pick<Profit, "hasGap" | "uncounted">): ReadonlyArray<string> => [
   ...uncounted === 0 ? [] : [`without the gas of ${counted(uncounted, "transaction")} whose receipt the node lacks`],
-  ...hasGap ? ["credits may be missing, because the node has skipped events of L1"] : []
+  ...hasGap ? ["credits may be missing, because the node has skipped events of L1"] : [],
+  "earlier gas, as for the registration, is only in `lignum statement`"
 ]
+
+/** Says that the node's head is not the ledger's newest block. Undefined if the node knows of no later one. */
+export const catchUpText = (chain: Chain): string | undefined => {
+  const newest = Math.max(newestOnL1(chain), chain.freshness?.newestBatch ?? 0)
+  const { one } = unitFor(chain.settledHeight)
+  return newest > chain.head.number
+    ? `the node has read up to ${one} ${chain.head.number} of at least ${newest}`
+    : undefined
+}
+
+export const noBondText =
+  "none, because the prover is not registered. `lignum balance` shows a bond that waits to be withdrawn"

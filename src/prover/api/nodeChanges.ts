@@ -1,7 +1,7 @@
 /**
  * Follows a node through the clients of its roles, wherever they run.
  */
-import { Cause, Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { Cause, Context, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { awaitGenesis, followBlocks } from "../../chains/ledger/LedgerFollower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
@@ -17,6 +17,11 @@ import { viewChanges } from "./viewChanges.ts"
 
 /** The minimum time between two changes of a section, in milliseconds. Proofs report their progress more often. */
 const pause = 250
+
+/** The views that no role has. Only the API polls for them. */
+export const PolledViews = Context.Reference<Stream.Stream<Views>>("lignum/PolledViews", {
+  defaultValue: () => Stream.empty
+})
 
 const names = Object.keys(sections) as ReadonlyArray<keyof typeof sections>
 
@@ -43,7 +48,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
         take(item)
         return Queue.offer(heard, undefined)
       }))
-    yield* follow(viewChanges, (changed) => {
+    yield* follow(Stream.merge(viewChanges, yield* PolledViews), (changed) => {
       views = { ...views, ...changed }
     })
 

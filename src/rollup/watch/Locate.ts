@@ -39,8 +39,17 @@ const firstWhere = Effect.fnUntraced(function*<E, R>(ask: Ask<E, R>, near: numbe
   return below + 1
 })
 
+/** Fetches the batches from which the pace is measured. */
+export const fetchRecentBatches = <E, R>(ask: Ask<E, R>, newest: number): Effect.Effect<ReadonlyArray<Batch>, E, R> =>
+  Effect.map(ask(Math.max(newest - 63, 0)), (batches) => batches.filter(({ header }) => header.number <= newest))
+
 /** The mean time and the mean number of blocks of the newest batches. */
-const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): { time: number; blocks: number } => {
+interface Pace {
+  readonly time: number
+  readonly blocks: number
+}
+
+export const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): Pace => {
   // The start block may be much older than the first batch.
   const [first, ...later] = recent.slice(Math.max(recent.findLastIndex(({ from }) => from !== undefined), 1))
   const last = later.at(-1)
@@ -51,35 +60,21 @@ const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): { time: num
 
 const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step
 
-/** The newest batch that L1 can open, and the height of its last block. */
-export interface SettledPart {
-  readonly batch: number
-  readonly height: number
+/** In milliseconds from now on, and negative if overdue. */
+interface Estimate extends Pick<Whereabouts, "settledIn"> {
+  readonly checkpointIn: number
+  /** When the batch would settle without a backlog. */
+  readonly onTime: number | null
 }
 
-/** @param settled alone decides whether the block is settled. Undefined if L1 can open no batch */
-export const locateBlock = Effect.fnUntraced(function*<E, R>(
-  block: number,
+/** Estimates when an unsettled batch gets its checkpoint, and when it settles. */
+export const estimateSettlement = (
+  { newest, number, tip }: Readonly<Record<"newest" | "number" | "tip", number>>,
+  pace: Pace,
   join: JoinFile,
-  { l1, progress, settling }: Summary,
-  ask: Ask<E, R>,
-  settled: SettledPart | undefined
-): Effect.fn.Return<Whereabouts, E, R> {
-  const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, settledBlock, usualDelay } = settling
-  const tip = Math.max(settledBlock, settled?.batch ?? 0)
-  const newest = Math.max((yield* firstWhere(ask, head, () => false)) - 1, 0)
-  const recent = (yield* ask(Math.max(newest - 63, 0))).filter(({ header }) => header.number <= newest)
-  const batchedHeight = recent.at(-1)?.height ?? join.source!.start.height
-  const pace = paceOf(recent, join)
-  const number = block > batchedHeight
-    ? newest + Math.max(Math.ceil((block - batchedHeight) / pace.blocks), 1)
-    : yield* firstWhere(ask, newest, ({ height }) => height >= block)
-  const place = { block, batch: number === 0 || number > newest ? null : number, batchedHeight }
-  if (block <= (settled?.height ?? -1)) {
-    const stage = number === 0 && block <= join.source!.start.height ? "start" : "settled"
-    return { ...place, stage, checkpointIn: null, settledIn: null }
-  }
-
+  { l1, progress, settling }: Summary
+): Estimate => {
+  const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, usualDelay } = settling
   const checkpointIn = (batch: number): number => {
     const checkpoint = roundUp(batch, join.rollup.checkpointInterval)
     // A chain that has paused would otherwise get the same estimate for ever.
@@ -95,10 +90,43 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
   const settledIn = isUnknown ? null : Math.round(Math.max(onTime, inQueue ?? -Infinity))
   // A revert gives a block a new checkpoint, and with it a new estimate. Only a measured pace says more by then.
   const isDoubtful = (progress.wait ?? 0) > progress.plannedWait && perMillisecond === null && (settledIn ?? 0) > 0
+  return { checkpointIn: checkpointIn(number), onTime, settledIn: isDoubtful ? null : settledIn }
+}
+
+/** The newest batch that L1 can open, and the height of its last block. */
+export interface SettledPart {
+  readonly batch: number
+  readonly height: number
+}
+
+/** @param settled alone decides whether the block is settled. Undefined if L1 can open no batch */
+export const locateBlock = Effect.fnUntraced(function*<E, R>(
+  block: number,
+  join: JoinFile,
+  summary: Summary,
+  ask: Ask<E, R>,
+  settled: SettledPart | undefined
+): Effect.fn.Return<Whereabouts, E, R> {
+  const { checkpointedBlock: head, settledBlock } = summary.settling
+  const tip = Math.max(settledBlock, settled?.batch ?? 0)
+  const newest = Math.max((yield* firstWhere(ask, head, () => false)) - 1, 0)
+  const recent = yield* fetchRecentBatches(ask, newest)
+  const batchedHeight = recent.at(-1)?.height ?? join.source!.start.height
+  const pace = paceOf(recent, join)
+  const number = block > batchedHeight
+    ? newest + Math.max(Math.ceil((block - batchedHeight) / pace.blocks), 1)
+    : yield* firstWhere(ask, newest, ({ height }) => height >= block)
+  const place = { block, batch: number === 0 || number > newest ? null : number, batchedHeight }
+  if (block <= (settled?.height ?? -1)) {
+    const stage = number === 0 && block <= join.source!.start.height ? "start" : "settled"
+    return { ...place, stage, checkpointIn: null, settledIn: null }
+  }
+
+  const { checkpointIn, settledIn } = estimateSettlement({ number, tip, newest }, pace, join, summary)
   return {
     ...place,
     stage: number > newest ? "unbatched" : number > head ? "batched" : "checkpointed",
-    checkpointIn: number > head ? checkpointIn(number) : null,
-    settledIn: isDoubtful ? null : settledIn
+    checkpointIn: number > head ? checkpointIn : null,
+    settledIn
   }
 })

@@ -88,6 +88,7 @@ export class Reader {
     return this.#last = {
       hash: head.hash,
       l1,
+      headTime: millis(head.timestamp),
       l1State,
       objections: isKnown ? last.objections : yield* ask("eth_call", () => this.#successor.read(l1State, head.number)),
       parameters: yield* this.#parametersAt(l1State),

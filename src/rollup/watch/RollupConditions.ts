@@ -3,12 +3,13 @@
  */
 import { Duration, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { unitFor } from "../../domain/BatchWords.ts"
 import { signalOne } from "../../domain/Block.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { blockCost } from "../../domain/fees/FundDeposit.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
-import { counted, gravestFirst, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
+import { counted, gravestFirst, isBlocking, overdueBy, type Verdict } from "../../platform/monitor/Health.ts"
 import { fallsBehind } from "./Growth.ts"
 import { millis } from "./WatchedState.ts"
 import type { Deadlines, Status, Summary } from "./Status.ts"
@@ -118,6 +119,8 @@ const successorHeadline = (successor: Summary["successor"]): string => {
   return successor?.isDisabled ? "the named successor has no verifier" : "a successor is named"
 }
 
+const l2Unknown = "no validator reports on the L2"
+
 const headlinesOf = (
   { l1: { time }, progress, settling: { deadlines, isWoundDown }, successor }: Summary
 ): Readonly<Record<string, string>> => ({
@@ -129,7 +132,8 @@ const headlinesOf = (
   BacklogGrowing: "settlement falls behind",
   BatchesLate: "behind the chain",
   ValidatorBehind: "a validator is behind the chain",
-  ValidatorSilent: "not all validators tell of the chain",
+  L2Unreadable: "the validators cannot read the L2",
+  ValidatorSilent: progress.heights.head === null ? l2Unknown : "not all validators report on the L2",
   SequencerSilent: "the sequencer does not answer",
   SuccessorPending: successorHeadline(successor),
   CheckpointsStalled: "no new checkpoints",
@@ -149,18 +153,31 @@ const headlinesOf = (
 })
 
 /** These come with a long wait, and say more than its alarm. */
-const sayingMost: ReadonlyArray<ConditionCode> = ["SuccessorPending", "VerifiersOff", "RevertNear"]
+const sayingMost: ReadonlyArray<ConditionCode> = ["SuccessorPending", "VerifiersOff", "RevertNear", "L2Unreadable"]
 
-/** Names the gravest alarm. Never says that all is well without a fresh reading. */
-export const verdictOf = ({ alarms, isStale, rollup }: Pick<Status, "alarms" | "isStale" | "rollup">): Verdict => {
+/** Says why not all is well, although no alarm is on yet. Undefined if all is well. */
+export const doubtOf = ({ progress: { dueIn, heights, oldest }, settling }: Summary): string | undefined => {
+  if (settling.isWoundDown) return undefined
+  if (settling.settledHeight !== undefined && heights.head === null) return l2Unknown
+  const late = overdueBy(dueIn)
+  if (late === undefined || oldest === null) return undefined
+  return `${unitFor(settling.settledHeight).one} ${settling.settledBlock + 1} is ${spanText(late)} overdue`
+}
+
+/** Names the gravest alarm. Says that all is well only with a recent sign of life from L1 and from the L2. */
+export const verdictOf = (
+  { alarms, isFrozen, isStale, rollup }: Pick<Status, "alarms" | "isFrozen" | "isStale" | "rollup">
+): Verdict => {
   const [gravest] = [
     ...sayingMost.flatMap((first) => alarms.filter((alarm) => alarm.code === first && isBlocking(alarm))),
     ...gravestFirst(alarms)
   ]
   const level = gravest !== undefined && isBlocking(gravest) ? "blocked" : "warning"
-  if (isStale) return { level, text: "L1 cannot be read" }
+  if (isStale) return { level, text: isFrozen ? "L1 shows no new block" : "L1 cannot be read" }
   if (gravest === undefined) {
-    return rollup === null ? { level: "starting", text: "reading L1" } : { level: "well", text: "all is well" }
+    if (rollup === null) return { level: "starting", text: "reading L1" }
+    const doubt = doubtOf(rollup)
+    return doubt === undefined ? { level: "well", text: "all is well" } : { level: "warning", text: doubt }
   }
   const count = level === "blocked"
     ? `blocked by ${counted(alarms.filter(isBlocking).length, "problem")}`

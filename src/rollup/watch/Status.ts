@@ -40,7 +40,9 @@ export interface Settling {
   /** Only with a source, whose batches are the blocks here: the chain's last settled block, as a validator tells it. */
   readonly settledHeight?: number | null
   readonly checkpointedBlock: number
+  /** Until the first checkpoint, this is the time of the deployment, and `isNew` is set. */
   readonly lastCheckpointAt: number
+  readonly isNew?: true
   readonly lastUpdateAt: number | null
   /** The age of the oldest checkpoint that waits. A lower bound if the window does not reach back to it. */
   readonly lag: number
@@ -92,6 +94,8 @@ export interface Progress {
   } | null
   /** The time since the chain's newest final block became final. */
   readonly quietFor: number | null
+  /** The time until that block should settle, as `lignum locate` estimates it. Negative if it is overdue. */
+  readonly dueIn?: number
   /** The first batch of the next change of terms. */
   readonly termsChangeAt: number | null
 }
@@ -122,6 +126,8 @@ export interface Summary {
   /** The most blocks that waited, in equal parts of the window. */
   readonly backlog: ReadonlyArray<number>
   readonly registeredProvers: number
+  /** The first registered provers, in L1's order. */
+  readonly proverOrder: ReadonlyArray<Address>
   readonly provers: ReadonlyArray<ProverRecord>
   /** Under led runs: the registered provers that leave their runs to others (ST-12). */
   readonly absentLeaders: ReadonlyArray<Address>
@@ -194,8 +200,12 @@ export interface Status {
   readonly alarms: ReadonlyArray<ShownAlarm>
   /** When `rollup` was read, by this machine's clock. */
   readonly readAt: number | null
-  /** Whether the newest attempt to read L1 has failed, or has taken over 12 seconds. */
+  /** When L1 made the block that `rollup` is from, by this machine's clock. On an L1 without a block time, `readAt`. */
+  readonly asOf?: number
+  /** Whether the newest attempt to read L1 has failed, or has taken over 12 seconds, or whether L1 is frozen. */
   readonly isStale: boolean
+  /** Set if L1 answers, but has shown no new block for five of its block times. */
+  readonly isFrozen?: true
   readonly rollup: Summary | null
   /** Since the program's start, and for at most a day. */
   readonly history?: WaitHistory | undefined

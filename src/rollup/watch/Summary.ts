@@ -33,6 +33,8 @@ export interface Reading {
   readonly parameters?: RollupConfig["parameters"] | undefined
   readonly validatorKeys?: ReadonlyArray<ValidatorKey> | undefined
   readonly l1: Summary["l1"]
+  /** The timestamp of L1's newest block. On a development chain, `l1.time` runs on without blocks. */
+  readonly headTime?: number
   readonly l1State: WatchedState
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */
   readonly events: Events
@@ -85,6 +87,7 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
   const deadlines = deadlinesOf(l1State, l1.time)
   const oldest = chain.findLast(({ checkpoint }) => checkpoint.number > tip)
   const waitsSince = Math.min(oldest === undefined ? head.registeredAt : timeOf(oldest), idleSince || Infinity)
+  const lastCheckpointAt = Math.max(head.registeredAt, lastTimeOf(only(events, "CheckpointRegistered")) ?? 0)
   const inTurn = turn.isOn && l1.time < turn.endsAt
   return {
     phase: !hasVerifier
@@ -100,7 +103,8 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
     settledBlock: tip,
     ...settledHeight !== undefined && { settledHeight },
     checkpointedBlock: head.number,
-    lastCheckpointAt: Math.max(head.registeredAt, lastTimeOf(only(events, "CheckpointRegistered")) ?? 0),
+    lastCheckpointAt,
+    ...lastCheckpointAt <= l1State.deployedAt && head.number === tip && reverts === 0 && { isNew: true },
     lastUpdateAt: lastTimeOf(only(events, "StateUpdated")),
     lag: head.number > tip ? l1.time - waitsSince : 0,
     isLagExact: head.number <= tip || oldest !== chain.at(-1),
@@ -220,6 +224,7 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     redundancy: redundancyIn(events, reading.lastRedundantProofAt),
     backlog: backlogIn(events, l1State, window),
     registeredProvers: l1State.proverCount,
+    proverOrder: l1State.provers,
     provers: proversIn(events, l1State),
     absentLeaders: bookedRuns ? absentAmong(bookedRuns.missed) : absentLeadersIn(events, l1State, rulesOf(parameters)),
     bookedRuns,

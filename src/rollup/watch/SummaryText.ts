@@ -6,6 +6,7 @@ import { heightText, type Unit, unitFor } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import { shareText } from "../../domain/ShareText.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
+import { overdueBy } from "../../platform/monitor/Health.ts"
 import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 import { devnetName } from "../../domain/DevnetNames.ts"
 
@@ -43,6 +44,9 @@ export const progressText = (summary: Summary): string => {
     : `L1 has settled up to ${one} ${settledBlock}${heightText(settledHeight)}${
       lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`
     }`
+  if (summary.settling.isNew) {
+    return `${settled}. The rollup was deployed ${ago(summary, lastCheckpointAt)}, and has no checkpoint yet.`
+  }
   return `${settled}. Checkpoints reach ${one} ${checkpointedBlock}, and the last came ${
     ago(summary, lastCheckpointAt)
   }.`
@@ -50,13 +54,17 @@ export const progressText = (summary: Summary): string => {
 
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
 
-const waitFigure = ({ progress: { isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
+const waitFigure = ({ progress: { dueIn, isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
   const figure = { name: "settlement latency", alarm: "SettlementOverdue", warning: "SettlementLate" }
   const planned = `the target is ${spanText(plannedWait)}`
   if (wait === null) return { ...figure, value: unknown, note: `no server tells whether blocks wait; ${planned}` }
   if (oldest === null) return { ...figure, value: "none", note: `all final blocks are settled; ${planned}` }
   const block = oldest.block === null ? "the oldest final block" : `block ${oldest.block}`
-  const note = `${block} waits for ${stageTexts[oldest.stage]}; ${planned}`
+  const late = overdueBy(dueIn)
+  const pace = late === undefined
+    ? ""
+    : `; at the pace of the last updates, it would have settled ${spanText(late)} ago`
+  const note = `${block} waits for ${stageTexts[oldest.stage]}${pace}; ${planned}`
   return { ...figure, value: `${isWaitExact ? "" : "at least "}${spanText(wait)}`, note }
 }
 
@@ -233,10 +241,11 @@ export function* roleFigures(summary: Summary, chainId: number): Generator<Figur
 
 export const proversText = (summary: Summary): string => {
   const window = windowText(summary)
+  const { lastUpdateAt } = summary.settling
   const active = summary.provers.filter(({ earnedWei, updates }) => earnedWei > 0n || updates > 0).length
   const work = window === undefined
     ? "their work is unknown, because L1 shows no recent events"
-    : `${active} active in ${window}`
+    : `${active} worked in ${window}${lastUpdateAt === null ? "" : `, most recently ${ago(summary, lastUpdateAt)}`}`
   const skipped = summary.window?.skippedBlocks
   const gap = skipped === undefined ? "" : `, without the credits in ${countOf(skipped, "crowded L1 block")}`
   return `${summary.registeredProvers} registered; ${work}${gap}`

@@ -3,6 +3,7 @@ import { join } from "node:path"
 import { expect, it } from "vitest"
 import { conditions } from "../../../src/domain/Condition.ts"
 import { runbookOf, withRunbook } from "../../../src/domain/conditions/Runbooks.ts"
+import { splitAtLinks } from "../../../src/platform/monitor/browser/ManualLinks.ts"
 import { fileAt, renderPage } from "../../../src/platform/monitor/ManualPage.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
@@ -36,6 +37,14 @@ it("each alarm has its own section, and its cure leads to its runbook's section"
     expect(opens(new URL(runbook, server)), code).toBe(true)
     expect(withRunbook(code, `See ${runbook.split("#")[0]}.`)).toContain(runbook)
   }
+})
+
+it("a cure that quotes a heading links to that section", () => {
+  const cures = readFileSync(join(packageRoot, "docs/reference/conditions.md"), "utf8")
+  const links = splitAtLinks(cures).filter(({ text }) => text?.startsWith("\""))
+  expect(links.length).toBeGreaterThan(5)
+  expect(links.filter(({ href }) => !href.includes("#") || !opens(new URL(href, server)))).toEqual([])
+  expect(runbookOf("PayerRunningOut")).toContain("#")
 })
 
 it("names a file that it does not give out", () => {

@@ -1,13 +1,13 @@
 /** Real validators and a real watcher, in virtual time. The watcher's reading of L1 is made up. */
 import { assert } from "@effect/vitest"
-import { Context, Duration, Effect, Layer } from "effect"
+import { Clock, Context, Duration, Effect, Layer } from "effect"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../../../src/rollup/terms/KnownTerms.ts"
 import { Watcher } from "../../../src/rollup/watch/Watcher.ts"
 import { test, wait } from "../validator/committee.ts"
 import { config, readingOf, start } from "./readings.ts"
 
-function* watcherOf(world, { read = Effect.void, ...more } = {}) {
+function* watcherOf(world, { isStuck = false, read = Effect.void, ...more } = {}) {
   const join = { ...world.join, rollup: config, settling: { blocksPerUpdate: 2 } }
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
   const onL1 = {
@@ -18,7 +18,12 @@ function* watcherOf(world, { read = Effect.void, ...more } = {}) {
     validatorCount: world.members.length
   }
   const validatorKeys = world.members.map(({ key }) => key.publicKey)
-  const reader = { read: Effect.as(read, { ...readingOf(onL1), validatorKeys }) }
+  const reading = readingOf(onL1)
+  const readingAt = (now) => {
+    const block = isStuck ? 1 : Math.floor(now / 12_000)
+    return { ...reading, l1: { ...reading.l1, block }, headTime: 12_000 * block, validatorKeys }
+  }
+  const reader = { read: Effect.andThen(read, Effect.map(Clock.currentTimeMillis, readingAt)) }
   return new Watcher(
     { program: "watch", join, url: "", settleWithin: Duration.minutes(5), ...more },
     { reader, alarms, http: world.client }
@@ -40,10 +45,11 @@ test(
     yield* first.stop()
     const { alarms, rollup, verdict } = yield* look(watcher)
     assert.deepStrictEqual(alarms.map(({ message }) => message), [
-      "the validator at validator:1 does not answer",
-      "the validator at validator:2 gets no answer from its node of the chain"
+      "the L2 node of validator:2 is down or cannot be read, so no new block can settle",
+      "the validator at validator:1 does not answer"
     ])
-    assert.deepStrictEqual([verdict.level, rollup.progress.heights.head], ["warning", null])
+    assert.deepStrictEqual([verdict.level, rollup.progress.heights.head], ["blocked", null])
+    assert.match(alarms[0].cure, /^Start the L2 nodes again.*recovery.md#an-l2-node-is-down$/)
 
     second.node.isDown = false
     yield* first.start()
@@ -52,6 +58,26 @@ test(
   },
   { size: 2 }
 )
+
+test("one validator's dead L2 node is only a warning, whose cure names that node", function*(world, first) {
+  const watcher = yield* watcherOf(world)
+  first.node.isDown = true
+  yield* wait(30)
+  const { alarms: [{ code, cure }], verdict } = yield* look(watcher)
+  assert.deepStrictEqual([code, verdict.level], ["ValidatorSilent", "warning"])
+  assert.match(cure, /^Tell its operator to start or repair its L2 node/)
+}, { size: 4 })
+
+test("an L1 that answers, but shows no block for five block times, makes the figures old", function*(world) {
+  const watcher = yield* watcherOf(world, { isStuck: true })
+  const { asOf } = yield* look(watcher)
+  yield* wait(50)
+  assert.deepInclude(yield* look(watcher), { asOf, isStale: false })
+  assert.isAtMost(yield* watcher.verdictHoldsFor, 12_000)
+  yield* wait(12)
+  const verdict = { level: "warning", text: "L1 shows no new block" }
+  assert.deepInclude(yield* look(watcher), { asOf, isFrozen: true, isStale: true, verdict })
+})
 
 test("while L1 keeps a reading waiting, the last figures are old", function*(world) {
   let delay = 0

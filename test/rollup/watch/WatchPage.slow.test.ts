@@ -3,12 +3,14 @@
 import { Effect, Exit, Scope } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest"
+import { conditions } from "../../../src/domain/Condition.ts"
+import { runbookOf } from "../../../src/domain/conditions/Runbooks.ts"
 import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
 import { withWait } from "../../../src/rollup/watch/WaitHistory.ts"
 import { watchRoutes } from "../../../src/rollup/watch/WatchRoutes.ts"
 import { startChromium } from "../../support/Chromium.ts"
 import { brokenWordsAtAnyWidth, complaintsOf, violationsOn } from "../../prover/api/page/Complaints.ts"
-import { hour, statusOf } from "./readings.ts"
+import { alice, hour, start, statusOf } from "./readings.ts"
 
 let browser
 beforeAll(async () => void (browser = await startChromium()), 60_000)
@@ -76,6 +78,42 @@ it("says what is unknown, when L1 is gone, and when its program is", async () =>
   await says("has not answered")
   expect(await page.title()).toMatch(/^\(!\)/)
 })
+
+it("keeps the focus in an alarm whose text changes, and opens and closes an address", async () => {
+  let after = 20 * hour
+  const { page, says } = await open(() => statusOf({ after }))
+  await page.getByRole("link", { name: "RevertNear" }).focus()
+  after += hour
+  await says("A revert is possible in 3 h 30 min")
+  expect(await page.locator(":focus").innerText()).toBe("RevertNear")
+
+  const address = page.getByRole("row").getByRole("button").first()
+  expect((await address.boundingBox()).height).toBeGreaterThanOrEqual(24)
+  await address.click()
+  expect(await page.getByText(alice).count()).toBe(1)
+  await address.click()
+  expect(await page.getByText(alice).count()).toBe(0)
+})
+
+it("does not give a new rollup a checkpoint", async () => {
+  const head = { number: 0, registeredAt: start }
+  const { page } = await open(() =>
+    statusOf({ after: 39_000, shown: [], head, tip: 0, idleSince: 0, deployedAt: start })
+  )
+  expect(await page.locator(".summary").innerText()).toContain("deployed 39 s ago, and has no checkpoint yet")
+})
+
+it("fits every runbook into 320 pixels, with its tables and commands", async () => {
+  const { page } = await open(() => statusOf(), { viewport: { width: 320, height: 900 } })
+  const tooWide = []
+  const runbooks = Object.keys(conditions).flatMap((code) => runbookOf(code)?.split("#")[0] ?? [])
+  for (const file of new Set(["docs/reference/conditions.md", ...runbooks])) {
+    await page.goto(new URL(`/${file}`, page.url()).href)
+    const scrolls = (all) => all.some(({ clientWidth, scrollWidth }) => scrollWidth > clientWidth + 1)
+    if (await page.locator("html, pre, table:not(:has(th:nth-child(4)))").evaluateAll(scrolls)) tooWide.push(file)
+  }
+  expect(tooWide).toEqual([])
+}, 120_000)
 
 it("links an alarm to its runbook, and shows all figures of a prover on a phone", async () => {
   const { page } = await open(() => statusOf({ after: 20 * hour }), {

@@ -1,5 +1,5 @@
 /**
- * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens on a click.
+ * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens and closes on a click.
  */
 import { signal, useSignal } from "@preact/signals"
 import { shortAddress } from "./Readable.ts"
@@ -24,20 +24,16 @@ export const Hex = ({ kind, value }: { readonly kind: "address" | "prover" | "tx
     const href = `${explorer}/${kind === "tx" ? kind : "address"}/${value}`
     return <a class="hex" href={href} target="_blank" rel="noreferrer" title={value}>{shortAddress(value)}</a>
   }
-  const open = () => {
-    isOpen.value = true
+  const toggle = (): void => {
+    isOpen.value = !isOpen.value
   }
-  // The button stays, so that the keyboard keeps its place.
-  const short = kind === "prover" ? proverName(value) : shortAddress(value)
+  // The whole value stands beside the button, so that a click on it selects it for copying.
   return (
-    <button
-      type="button"
-      class={isOpen.value ? "hex whole" : "hex"}
-      title={value}
-      aria-expanded={isOpen.value}
-      onClick={open}
-    >
-      {isOpen.value ? value : short}
-    </button>
+    <>
+      <button type="button" class="hex" title={value} aria-expanded={isOpen.value} onClick={toggle}>
+        {kind === "prover" ? proverName(value) : shortAddress(value)}
+      </button>
+      {isOpen.value && <code class="hex whole">{value}</code>}
+    </>
   )
 }

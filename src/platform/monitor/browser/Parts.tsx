@@ -3,6 +3,8 @@
  */
 import { type ComponentChildren, createContext, type VNode } from "preact"
 import { useContext } from "preact/hooks"
+import { spanText } from "../../../domain/SpanText.ts"
+import { useAge } from "./Clock.ts"
 import { gravestFirst, isBlocking, type ShownAlarm, type Verdict } from "../Health.ts"
 import { clockTime, sentence } from "./Readable.ts"
 import { Prose } from "./Prose.tsx"
@@ -34,10 +36,14 @@ interface AlarmListProps {
   readonly blocking: string
 }
 
+/** Stays the same while an alarm's message changes, so that its links keep the keyboard's focus. */
+const keyOf = (alarm: ShownAlarm, alarms: ReadonlyArray<ShownAlarm>): string =>
+  `${alarm.code} ${alarms.filter(({ code }) => code === alarm.code).indexOf(alarm)}`
+
 export const AlarmList = ({ alarms, blocking }: AlarmListProps): VNode => (
   <ul class="alarms">
     {gravestFirst(alarms).map((alarm) => (
-      <li key={`${alarm.code} ${alarm.message}`} class={isBlocking(alarm) ? "blocked" : "warning"}>
+      <li key={keyOf(alarm, alarms)} class={isBlocking(alarm) ? "blocked" : "warning"}>
         <p class="note">
           <b>{isBlocking(alarm) ? blocking : "Warning"}</b> since {clockTime(alarm.since)} ·{" "}
           <a href={`docs/reference/conditions.md#${alarm.code.toLowerCase()}`} target="_blank">{alarm.code}</a>
@@ -53,28 +59,36 @@ export const AlarmList = ({ alarms, blocking }: AlarmListProps): VNode => (
   </ul>
 )
 
-/** When the figures were read, if they are old. */
-const OldSince = createContext<number | null>(null)
+/** The time that figures are from, and whether they are too old to be trusted. */
+export interface Dated {
+  readonly at: number
+  readonly isOld: boolean
+}
+
+/** Undefined for figures that the program pushes as they change. */
+export const FiguresDate = createContext<Dated | undefined>(undefined)
 
 interface FiguresProps {
-  /** Set if they are old. */
-  readonly from: number | null
+  readonly date: Dated | undefined
   readonly children: ComponentChildren
 }
 
 /** Old figures lose their colours, and each panel says how old it is, because the headline may be out of sight. */
-export const Figures = ({ children, from }: FiguresProps): VNode => (
-  <OldSince.Provider value={from}>
-    <div class={from === null ? "" : "gone"}>{children}</div>
-  </OldSince.Provider>
+export const Figures = ({ children, date }: FiguresProps): VNode => (
+  <FiguresDate.Provider value={date}>
+    <div class={date?.isOld ? "gone" : ""}>{children}</div>
+  </FiguresDate.Provider>
 )
 
+const Age = ({ at }: { readonly at: number }): VNode => <p class="note age">as of {spanText(useAge(at))} ago</p>
+
 export const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => {
-  const from = useContext(OldSince)
+  const date = useContext(FiguresDate)
   return (
-    <section class="panel">
+    <section class={date?.isOld ? "panel gone" : "panel"}>
+      {date && !date.isOld && <Age at={date.at} />}
       <h2>{title}</h2>
-      {from !== null && <p class="note old">Old: from {clockTime(from)}</p>}
+      {date?.isOld && <p class="note old">Old: from {clockTime(date.at)}</p>}
       {children}
     </section>
   )

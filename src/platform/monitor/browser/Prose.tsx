@@ -2,11 +2,12 @@
  * A text of the program, in which commands and settings stand in backticks. Paths into the manual become links.
  */
 import type { VNode } from "preact"
-
-const manualPath = /\b(docs\/[a-z]+\/[a-z-]+\.md(?:#[a-z\d-]+)?)/
+import { splitAtLinks } from "./ManualLinks.ts"
 
 const withLinks = (text: string): ReadonlyArray<string | VNode> =>
-  text.split(manualPath).map((part, i) => i % 2 === 0 ? part : <a key={i} href={part} target="_blank">{part}</a>)
+  splitAtLinks(text).map((part, i) =>
+    typeof part === "string" ? part : <a key={i} href={part.href} target="_blank">{part.text}</a>
+  )
 
 export const Prose = ({ text }: { readonly text: string }): VNode => (
   <>{text.split(/`([^`]+)`/).map((part, i) => i % 2 === 0 ? withLinks(part) : <code key={i}>{part}</code>)}</>

@@ -1,7 +1,8 @@
 /**
- * Each prover is a species of tree, with a shape and a colour of its own. No two of the first 42 provers have both in
- * common.
+ * Each prover is a species of tree, with a shape and a colour of its own. No two of the first 42 registered provers have
+ * both in common.
  */
+import { signal } from "@preact/signals"
 import { devnetIndex } from "../../../domain/DevnetNames.ts"
 
 /** Crowns around the origin, with a radius of about 1. */
@@ -22,19 +23,25 @@ export interface Species {
   readonly colour: number
 }
 
-const known = new Map<string, Species>()
+const speciesCount = crowns.length * colours
+
+/** The registered provers in L1's order. Each page sets it. */
+export const proverOrder = signal<ReadonlyArray<string>>([])
+
+/** Returns the place of a prover's species. A devnet's provers have the last ones. */
+const placeOf = (prover: string): number => {
+  const index = devnetIndex(prover)
+  if (index >= 0) return speciesCount - 1 - index
+  const order = proverOrder.value
+  if (order.includes(prover)) return order.indexOf(prover)
+  return order.length + parseInt(prover.slice(-6), 16) % Math.max(speciesCount - colours - order.length, 1)
+}
 
 /**
- * The species of a prover. It stays the same while the page is open. Species go by arrival, because a hash of the
- * address would often give two of a few provers one colour. A devnet's provers have the last ones, so that all its
- * pages agree.
+ * Returns the species of a prover, which is the same on all pages. Species go by L1's order, because a hash of the
+ * address would often give two of a few provers one colour. Only provers that are not registered go by their address.
  */
 export const speciesOf = (prover: string): Species => {
-  const found = known.get(prover)
-  if (found !== undefined) return found
-  const index = devnetIndex(prover)
-  const place = index < 0 ? known.size : crowns.length * colours - 1 - index
-  const species = { crown: place % crowns.length, colour: place % colours }
-  if (index < 0) known.set(prover, species)
-  return species
+  const place = placeOf(prover)
+  return { crown: place % crowns.length, colour: place % colours }
 }

@@ -49,7 +49,9 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
     claimable: WeiSum,
     /** Credit that the vault's debts will bring (RW-9). Absent until the vault has had any. */
     owed: Schema.optionalKey(WeiSum),
-    claimed: WeiSum
+    claimed: WeiSum,
+    /** The bond that the registration locks, or `null` if the prover is not registered. */
+    bond: Schema.optionalKey(Schema.NullOr(WeiSum))
   }),
   /** The newest blocks that the vault could not pay in full. */
   short: Schema.Array(BlockNumber),

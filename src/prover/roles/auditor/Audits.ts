@@ -137,6 +137,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
       credited,
       claimable: credited - claimed,
       claimed,
+      bond: seen.provers.includes(l1.account) ? parameters.bond : null,
       ...(snapshotAt === undefined ? {} : { snapshotAt })
     }
     const audited = {

@@ -53,6 +53,8 @@ const shownUpdates = 16
 /** The rollup's state as of one L1 block. */
 export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   l1Block: Schema.Int,
+  /** That block's timestamp, in milliseconds since 1970. */
+  l1Time: Schema.optionalKey(Schema.Finite),
   /** The last proven block. */
   tip: BlockRef,
   /** Whether the tip is the block of a checkpoint. Otherwise the tip may be false (ST-11). */
@@ -103,6 +105,7 @@ export const viewOf = (
 ): L1View =>
   new L1View({
     l1Block: block.number,
+    l1Time: 1_000 * Number(block.timestamp),
     tip,
     isTipCertified: behind.blockHash === tip.hash,
     checkpoints: checkpoints.map(({ checkpoint, registeredAt }) => ({ checkpoint, registeredAt })),

@@ -366,7 +366,7 @@ describe("the page", () => {
     await panel(page, "Profit by day").getByText(/\d.*: not counted$/).waitFor()
     const address = page.locator("header button")
     await address.press("Enter")
-    assert.strictEqual(await page.locator(":focus").innerText(), model.state.node.account)
+    assert.strictEqual(await page.locator(":focus + .whole").innerText(), model.state.node.account)
     await page.getByRole("slider", { name: "Proof forest" }).press("Home")
     assert.match(await page.locator(".story").innerText(), /^Block 1: /)
   })

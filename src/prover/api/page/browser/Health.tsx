@@ -5,9 +5,9 @@ import { computed } from "@preact/signals"
 import type { VNode } from "preact"
 import { heightText } from "../../../../domain/BatchWords.ts"
 import type { Verdict } from "../../../../platform/monitor/Health.ts"
-import { goneHostsOf, lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
+import { catchUpText, doubtsOf, goneHostsOf, lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
 import { chain, goneSince, node, type State, unit } from "./NodeStream.ts"
-import { clockTime } from "../../../../platform/monitor/browser/Readable.ts"
+import { clockTime, sentence } from "../../../../platform/monitor/browser/Readable.ts"
 import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 
@@ -15,18 +15,22 @@ export const verdict = computed((): Verdict => {
   if (goneSince.value !== null)
     return { level: "blocked", text: `the node has not answered since ${clockTime(goneSince.value)}` }
   if (node.value === undefined) return { level: "starting", text: "connecting" }
-  return verdictOf(node.value, chain.value !== null)
+  return verdictOf(node.value, chain.value ?? null)
 })
 
 /** How far the rollup has come. It claims only what the node can know. */
 const progressOf = (
   now: State["node"],
-  { head, provenTo, settledHeight, tip }: NonNullable<State["chain"]>
+  known: NonNullable<State["chain"]>
 ): string => {
+  const { freshness, head, provenTo, settledHeight, tip } = known
   const { Many, One, one } = unit.value
   const seen = head.number > tip.number || (head.number === tip.number && tip.number > 0)
-  const newest = lacksLedger(now)
+  const catchUp = catchUpText(known)
+  const newest = lacksLedger(now) || freshness?.ledger.isStale
     ? `The node cannot read the ledger${seen ? `: the last ${one} that it saw is ${head.number}` : ""}.`
+    : catchUp !== undefined
+    ? `${sentence(catchUp)}.`
     : seen
     ? `${One} ${head.number} is the newest.`
     : `The node has seen no new ${one} yet.`
@@ -36,7 +40,9 @@ const progressOf = (
   return [
     newest,
     ...provenTo.number > tip.number ? [`${Many} up to ${provenTo.number} are proven.`] : [],
-    lacksL1(now) ? `The node cannot read L1: when it last could, the last settled ${one} was ${tip.number}.` : settled
+    lacksL1(now) || freshness?.l1.isStale
+      ? `The node cannot read L1: when it last could, the last settled ${one} was ${tip.number}.`
+      : settled
   ].join(" ")
 }
 
@@ -55,6 +61,20 @@ const GoneHosts = ({ now }: { readonly now: State["node"] }): VNode => (
   </ul>
 )
 
+/** A blocking alarm says more, so it replaces them. */
+const Doubts = ({ known }: { readonly known: NonNullable<State["chain"]> }): VNode => (
+  <ul class="alarms">
+    {doubtsOf(known).map(({ cure, text }) => (
+      <li key={cure} class="warning">
+        <strong>{sentence(text)}</strong>
+        <p>
+          <Prose text={cure} />
+        </p>
+      </li>
+    ))}
+  </ul>
+)
+
 export const Health = () => (
   <>
     <Headline {...verdict.value} />
@@ -62,6 +82,7 @@ export const Health = () => (
       ? <p class="summary">The node's state is unknown. Everything below is from {clockTime(goneSince.value)}.</p>
       : node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
     <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
+    {chain.value && verdict.value.level === "warning" && <Doubts known={chain.value} />}
     {node.value && <GoneHosts now={node.value} />}
   </>
 )

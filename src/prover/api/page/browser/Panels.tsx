@@ -2,8 +2,8 @@
  * What the node does, and what it earns: a panel for each section of its state.
  */
 import { shortAmount } from "../../../../domain/AmountText.ts"
-import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1, lacksText } from "../../Verdict.ts"
-import { useRemaining } from "./Clock.ts"
+import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1, lacksText, noBondText } from "../../Verdict.ts"
+import { useRemaining } from "../../../../platform/monitor/browser/Clock.ts"
 import { Ether } from "./Ether.tsx"
 import {
   chain,
@@ -170,6 +170,12 @@ export const EarningsPanel = () => {
         )}
         <dt>Gas balance</dt>
         <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
+        {now.bond !== undefined && (
+          <>
+            <dt>Locked bond</dt>
+            <dd>{now.bond === null ? <Prose text={noBondText} /> : <Ether wei={now.bond} />}</dd>
+          </>
+        )}
         {now.settlementFund !== undefined && (
           <>
             <dt>Settlement fund</dt>

@@ -7,6 +7,7 @@ import { ether } from "../../../../domain/AmountText.ts"
 import type { Profit as ProfitSchema, Purpose } from "../../../../domain/outbox/Profit.ts"
 import { clockTime } from "../../../../platform/monitor/browser/Readable.ts"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
+import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 import { profitCaveats } from "../../Verdict.ts"
 import { earnings } from "./NodeStream.ts"
 import { Ether } from "./Ether.tsx"
@@ -30,6 +31,8 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
   const spent = sum([...Object.values(profit.gas), profit.proofs ?? "0"].map(BigInt))
   // All amounts have the unit of the turnover, so that they add up at a glance.
   const beside = BigInt(profit.credited) + spent
+  const omitted = profit.proofs === undefined ? "proving" : "own machines"
+  const since = `Since ${clockTime(profit.since)}, before the cost of ${omitted}`
   return (
     <Panel title="Profit">
       <p class="figure">
@@ -59,14 +62,7 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
         )}
       </dl>
       <p class="note">
-        {[
-          `Since ${clockTime(profit.since)}, before the cost of ${
-            profit.proofs === undefined ? "proving" : "own machines"
-          }`,
-          ...profitCaveats(profit)
-        ].join(
-          "; "
-        )}.
+        <Prose text={`${[since, ...profitCaveats(profit)].join("; ")}.`} />
       </p>
     </Panel>
   )

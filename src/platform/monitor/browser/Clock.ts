@@ -17,8 +17,8 @@ const tick = (): void => {
 }
 document.addEventListener("visibilitychange", tick)
 
-/** Milliseconds until a time. The caller is drawn again each second until then. */
-export const useRemaining = (until: number): number => {
+/** Returns the time. The caller is drawn again each second until a later time. */
+const useNow = (until: number): number => {
   const isOver = now.value >= until
   useEffect(() => {
     if (isOver) return
@@ -28,5 +28,11 @@ export const useRemaining = (until: number): number => {
       counting--
     }
   }, [until, isOver])
-  return Math.max(0, until - now.value)
+  return now.value
 }
+
+/** Milliseconds until a time. The caller is drawn again each second until then. */
+export const useRemaining = (until: number): number => Math.max(0, until - useNow(until))
+
+/** Milliseconds since a time. The caller is drawn again each second. */
+export const useAge = (at: number): number => Math.max(0, useNow(Infinity) - at)
