@@ -256,6 +256,14 @@ it.effect.each([[1, "are one provider's word"], [2, "are only compared between t
     })
 )
 
+it.effect("reads paid debts apart from their credits in a block that has too many of both", () =>
+  Effect.gen(function*() {
+    const hasBoth = (...request) => hasCrowd(2_700)(...request) && hasCrowd(2_700, "DebtPaid")(...request)
+    const { lines, missing } = yield* read(2_690, 2_710, { fault: failsAt(["logs"], hasBoth, tooLarge) })
+    expect([lines, missing]).toEqual([(yield* read(2_690, 2_710)).lines, []])
+    expect(lines).toContain("2700 credit leaf 2: vault 26")
+  }))
+
 it.effect("a bond that the logs lack follows from the state", () =>
   Effect.map(read(300, 300, { fault: failsAt(["log"], (block) => block === 300, "hidden") }), ({ lines, missing }) => {
     expect([lines, missing]).toEqual([between(all, 300, 300), []])
