@@ -17,10 +17,13 @@ const timeLimit = 20 * 60_000
 
 const usualPath = process.env.PATH.split(delimiter).filter((folder) => !folder.includes("node_modules"))
 
+/** What the test runner sets, and a user has not. `npm run -s` would silence the errors of every inner npm. */
+const inherited = /^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$|npm_config_loglevel$)/
+
 /** The variables of a user in a folder. `programs` are the first folders of the PATH. */
 export const userVariables = (cwd, { env = {}, programs = [] } = {}) => ({
   ...Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))
+    Object.entries(process.env).filter(([name]) => !inherited.test(name))
   ),
   PATH: [...programs, ...usualPath].join(delimiter),
   XDG_CACHE_HOME: join(cwd, ".cache"),
