@@ -11,6 +11,7 @@ import {
   zeroHash
 } from "viem"
 import * as Abi from "../../../../src/chains/l1/contracts/abi.ts"
+import { presentRevision } from "../../../../src/domain/contracts/Revision.ts"
 import { designations } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { generationOf, isLive } from "../../../../src/domain/contracts/Registry.ts"
 import { idleClock, revertDueAt } from "../../../../src/domain/contracts/Turns.ts"
@@ -59,7 +60,7 @@ const stateUpdateViews = (blocks: Blocks, address, successors) => {
   return {
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, () => value])),
     designation: () => designations.indexOf(parameters.designation),
-    revision: () => 7,
+    revision: () => presentRevision,
     idleSince: () => idleClock(blocks.at(-1).state).since,
     revertDueAt: () => revertDueAt(tip, parameters),
     claimed: () => [claimed.fees, claimed.gas],
