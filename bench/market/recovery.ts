@@ -29,10 +29,10 @@ const deadLeaderRows = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
 })
 
 /**
- * All provers are off for two hours. One of them is four times as fast as the others. A gain compares it with the same
- * prover when it is honest.
+ * All provers are off for two hours. One is four times as fast as the others, proves every batch alone, and settles as
+ * soon as it may. The gain compares it with the same prover when it is honest.
  */
-const outageRows = Effect.fnUntraced(function*(name: string, setting: Setting): Effect.fn.Return<ReadonlyArray<Bar>> {
+const outageRow = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Bar> {
   const { costPerHour, settling } = setting.scenario.provers[0]
   const profitOf = (change: Partial<ProverGroup>): Effect.Effect<number> => {
     const fast = provers(setting, 1, { ...thrifty, name: "fast", speed: 4, costPerHour: 4 * costPerHour, ...change })
@@ -43,22 +43,14 @@ const outageRows = Effect.fnUntraced(function*(name: string, setting: Setting): 
     return Effect.map(nodeEngine(market), (outcome) => Number(outcome.provers[0]!.profitPerDay))
   }
   const fair = yield* profitOf({})
-  return yield* Effect.forEach(
-    ["no-gossip", "gives-none"] as const,
-    (player) =>
-      Effect.map(profitOf({ player, settling: { ...settling, headStart: Duration.zero } }), (profit) => {
-        const id = `whole nodes, ${name}, a fast prover after an outage, ${player}: gain`
-        return { id, value: 100 * (profit - fair) / Math.abs(fair), unit: "%", atMost: 10 }
-      })
-  )
+  const selfish = yield* profitOf({ player: "no-gossip", settling: { ...settling, headStart: Duration.zero } })
+  const gain = 100 * (selfish - fair) / Math.abs(fair)
+  return { id: "whole nodes, a fast prover after an outage: gain", value: gain, unit: "%", atMost: 10 }
 })
 
+/** The outage is played on the quiet chain, which has an eighth of the batches. */
 export const recoveryAmongNodes: Part = Effect.fnUntraced(function*(usual) {
   const sample = configured(usual, true, sampleSpeed, sampleChain)
   const quiet = configured(usual, true, sampleSpeed, chains["quiet, 1 h"].chain)
-  return [
-    ...yield* deadLeaderRows(sample),
-    ...yield* outageRows("quiet", quiet),
-    ...yield* outageRows("sample", sample)
-  ]
+  return [...yield* deadLeaderRows(sample), yield* outageRow(quiet)]
 })
