@@ -39,15 +39,15 @@ describe("OC-3: merges that fit together", () => {
 
   it("aligned pairs are merged, also next to missing pieces", () => {
     const blocks = [1, 2, 4, 5, 6, 7, 8].map((number) => piece(number - 1, number))
-    assert.deepStrictEqual(rangesOf(piecesOf(8, ...blocks).within(0)), [[0, 2], [4, 6]])
+    assert.deepStrictEqual(rangesOf(piecesOf(8, ...blocks).within(0)), [[0, 2], [4, 6], [6, 8]])
     assert.deepStrictEqual(rangesOf(piecesOf(8, piece(0, 2), piece(2, 4), piece(4, 6), piece(6, 7)).within(0)), [[
       0,
       4
     ]])
   })
 
-  it("the last block of a window needs one merge, if blocks come one by one", () => {
-    const pieces = new MergePieces<Piece>(128)
+  it("the last block of a led run needs one merge, if blocks come one by one", () => {
+    const pieces = new MergePieces<Piece>(128, 0, 128, true)
     const mergesAfter = (number: number): number => {
       pieces.add(piece(number - 1, number))
       for (let merges = 0;; merges++) {
@@ -82,7 +82,7 @@ describe("OC-3: merges that fit together", () => {
       for (let at = tip; at < 16; at = ends.at(-1)!)
         ends.push(Math.min(16, at + 1 + random.integer(seed % 2 === 0 ? 1 : 5)))
       const waiting = ends.map((to, i) => piece(i === 0 ? tip : ends[i - 1]!, to))
-      const pieces = new MergePieces<Piece>(16)
+      const pieces = new MergePieces<Piece>(16, 0, 16, seed % 4 < 2)
       let merges = 0
       while (!pieces.isWhole(tip, 16)) {
         const possible = pieces.within(tip)

@@ -90,7 +90,7 @@ describe("OC-3: what a planner starts", () => {
       merging.add(piece(from, to), prover(1), now)
       merging.ended({ from, to })
     }
-    assert.deepStrictEqual(order, [[0, 3], [0, 4], [4, 5]])
+    assert.deepStrictEqual(order, [[2, 4], [0, 4], [4, 5]])
     assert.deepStrictEqual(started(merging.decide(10)), [])
   })
 

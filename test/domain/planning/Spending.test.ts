@@ -89,7 +89,7 @@ describe("OC-8: a buyer's budget", () => {
 
   it("goes to a shorter update if it covers no whole one", () => {
     const { play, prices } = buyer({ budget: update - 1n })
-    expect(play().heaviest.map(({ statement }) => statement.to.number)).toEqual([3])
+    expect(play().heaviest.map(({ statement }) => statement.to.number)).toEqual([2, 3])
     expect(prices.left).toBeGreaterThanOrEqual(usual.merge + usual.submission)
   })
 
@@ -136,7 +136,7 @@ describe("OC-8: with consent, a block that holds up the tip", () => {
   })
 
   it("is not worth what it still costs to settle that pay", () => {
-    const most = 12n * 600n - 3n * usual.merge - 2n * usual.submission
+    const most = 12n * 600n - 2n * usual.merge - 2n * usual.submission
     expect([most, most + 1n].map((cost) => provenTo({ 1: cost }))).toEqual([12, 0])
   })
 

@@ -289,7 +289,9 @@ it("OC-7: with led runs, slow provers delay settlement only if they may book", (
   const market = marketFor(fleet, 2, 1, { ...sampleChain, traffic: { blockTime: 2_000, gas: [1e6] } })
   const bounded = playLedFleet(fleet, market)
   const unbounded = playLedFleet(fleet, { ...market, rollup: { ...market.rollup, leaderProofTime: undefined } })
-  expect([bounded.bookings, unbounded.bookings, bounded.missedRuns]).toEqual([1, 3, 0])
+  expect([bounded.bookings, bounded.missedRuns]).toEqual([1, 0])
+  // All three book. One slow leader overruns the short lead, and books again.
+  expect([unbounded.bookings, unbounded.missedRuns]).toEqual([4, 1])
   expect(bounded.median).toBeLessThan(1.1)
   expect(unbounded.median).toBeGreaterThan(1.35)
 })
