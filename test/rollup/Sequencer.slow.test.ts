@@ -4,10 +4,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Fiber, Layer, Logger, Schedule, Schema, Stream } from "effect"
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
 import { BlockNumber } from "../../src/domain/Amount.ts"
+import { addBlocks, checkpointDigest, encodeCheckpoint, nextCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
-import { validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
-import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { certifyDigest, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { certificateDomainOf } from "../../src/chains/l1/contracts/Deployment.ts"
+import { checkpointRegistryAbi, rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
@@ -16,7 +19,7 @@ import { connectToL1 } from "../../src/rollup/sequencer/L1Connection.ts"
 import { makePriceSignals } from "../../src/rollup/sequencer/PriceSignals.ts"
 import { type SequencerOptions, startSequencer } from "../../src/rollup/sequencer/Sequencer.ts"
 import { sumOf } from "../../src/domain/index.ts"
-import { listCopies } from "../../src/platform/sql/backup/Copies.ts"
+import { copyMark, listCopies } from "../../src/platform/sql/backup/Copies.ts"
 import { backUpDatabase } from "../../src/platform/sql/backup/Requests.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
@@ -39,6 +42,12 @@ const counter: SequencerOptions<bigint, bigint, never, never> = {
     }),
   validators,
   listen: { host: "127.0.0.1", port: 0 }
+}
+
+/** Makes a block only for an input. */
+const onDemand: typeof counter = {
+  ...counter,
+  execute: (state, inputs, header) => inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
 }
 
 const live = (name: string, test: () => Effect.Effect<void, unknown, NodeServices.NodeServices>) =>
@@ -249,6 +258,84 @@ describe("a rollup with a single sequencer", () => {
           headers.slice(0, -1).map(({ hash }) => hash)
         )
         assert.deepEqual((yield* settle(headers)).map(String), [headers[3].hash, "4"])
+      }).pipe(Effect.scoped)
+  )
+
+  live("refuses a copy that has L1's block numbers, but the blocks of another fork", () =>
+    Effect.gen(function*() {
+      const { config, registers, revert } = yield* deployCounter("http://ledger.example")
+      const at = (name) => join(dirname(config), name)
+      const start = startSequencer(config, { ...onDemand, isProvable: () => Effect.succeed(false) })
+      yield* Effect.scoped(Effect.gen(function*() {
+        yield* Effect.forEach([1n, 2n], (yield* start).submit)
+        const { length: after } = yield* registers(3n)
+        copyFileSync(yield* backUpDatabase(at("ledger.db")), at("backup.db"))
+        copyFileSync(at("backup.db"), at("snapshot.db"))
+        yield* revert
+        yield* registers(3n, { after })
+      }))
+      using snapshot = new DatabaseSync(at("snapshot.db"))
+      snapshot.exec(`DROP TABLE ${copyMark}`)
+
+      for (const copy of ["backup.db", "snapshot.db"]) {
+        copyFileSync(at(copy), at("ledger.db"))
+        const outcome = yield* Effect.match(Effect.scoped(start), { onSuccess: () => "started", onFailure: String })
+        assert.match(outcome, /block 2 of .*ledger.db is 0x\w+, but L1 has 0x.*sequencer.md#restore-a-backup/)
+      }
+    }).pipe(Effect.scoped))
+
+  live("goes on from a copy from before a revert that kept its blocks", () =>
+    Effect.gen(function*() {
+      const { config, registers, revert } = yield* deployCounter("http://ledger.example")
+      const [file, kept] = ["ledger.db", "kept.db"].map((name) => join(dirname(config), name))
+      const start = startSequencer(config, { ...onDemand, isProvable: () => Effect.succeed(true) })
+      yield* Effect.scoped(Effect.gen(function*() {
+        yield* Effect.forEach([1n, 2n, 3n, 4n], (yield* start).submit)
+        const { length: after } = yield* registers(10n)
+        copyFileSync(yield* backUpDatabase(file), kept)
+        yield* revert
+        yield* registers(10n, { after })
+      }))
+      copyFileSync(kept, file)
+      yield* Effect.forEach([5n, 6n], (yield* start).submit)
+      yield* registers(21n)
+    }).pipe(Effect.scoped))
+
+  live(
+    "continues a checkpoint that L1 got after the backup, of a block that the backup has",
+    () =>
+      Effect.gen(function*() {
+        const { config, deployment, registers, wallet } = yield* deployCounter("http://ledger.example")
+        const file = join(dirname(config), "ledger.db")
+        const start = startSequencer(config, onDemand)
+        const { backup, header, parent } = yield* Effect.scoped(Effect.gen(function*() {
+          const { present, submit } = yield* start
+          yield* Effect.forEach([1n, 2n, 3n], submit)
+          const parent = (yield* registers(3n)).at(-1)
+          const { header } = yield* Effect.repeat(present, {
+            until: ({ state }) => state === 6n,
+            schedule: Schedule.spaced(50)
+          })
+          return { backup: yield* backUpDatabase(file), header, parent }
+        }))
+
+        // Block 3 gets the checkpoint that an idle sequencer makes when the block is overdue (CP-6).
+        const totals = addBlocks({ fees: parent.totalProverFees, gas: parent.totalProverGas }, [header])
+        const overdue = nextCheckpoint(parent.id, header, totals)
+        const { signature, signers } = certifyDigest(
+          checkpointDigest({ ...certificateDomainOf(deployment), epoch: 0n }, overdue.id),
+          new Map(validators.map(({ secretKey }, index) => [index, secretKey]))
+        )
+        const call = { address: deployment.registry, abi: checkpointRegistryAbi, functionName: "register" }
+        yield* Effect.promise(() => {
+          return wallet.writeContract({ ...call, args: [encodeCheckpoint(overdue), signers, signature] })
+        })
+        yield* registers(6n)
+
+        copyFileSync(backup, file)
+        yield* (yield* start).submit(4n)
+        const rows = yield* Effect.timeout(registers(10n), "30 seconds")
+        assert.strictEqual(rows.at(-1).parentId, overdue.id)
       }).pipe(Effect.scoped)
   )
 

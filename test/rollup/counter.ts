@@ -110,6 +110,7 @@ export const deployCounter = Effect.fnUntraced(
       config,
       deployment,
       l1: url,
+      wallet,
       chain,
       /** Waits until L1 has got a transaction of the sequencer that no block has. */
       waiting: Effect.repeat(

@@ -187,6 +187,7 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
     }),
     headers,
     headerAt,
+    lastRebuild,
 
     /** At most `limit` headers from a number on, in order. */
     headersFrom: (from: number, limit: number) =>
