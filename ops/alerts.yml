@@ -784,7 +784,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing."
-          description: "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. Check that the validator has the right data folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`. If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md. Runbook: docs/rollup/recovery.md#a-lost-signing-record"
+          description: "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. Check that the validator has the right data folder, and that the key runs nowhere else. If the file is gone or restored, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`. If it was neither, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md. Runbook: docs/rollup/recovery.md#a-lost-signing-record"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClientUnsafe
         expr: "lignum_condition{code=\"ClientUnsafe\"} == 1"

@@ -71,9 +71,10 @@ const disputedFrom = Schema.optional(Schema.Int)
 
 const recordCure = (code: string): string =>
   "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. " +
-  "Check that the validator has the right data folder, and that the key runs nowhere else. If the file is gone, check that " +
-  `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`. ` +
-  "If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+  "Check that the validator has the right data folder, and that the key runs nowhere else. " +
+  "If the file is gone or restored, check that the node has the same blocks as other validators, " +
+  `and start again with \`--confirm-record ${code}\`. ` +
+  "If it was neither, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
 
 export const validatingConditions = {
   SourceDown: kind({

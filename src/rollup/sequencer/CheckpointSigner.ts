@@ -31,12 +31,18 @@ const Request = Schema.fromJsonString(
 const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...CertifiedCheckpoint.fields }))
 
 /** A link to the key leads to the same record. */
-const recordBeside = (keyFile: string): Effect.Effect<SigningRecord, CheckpointUnsigned, Scope.Scope> =>
-  Effect.mapError(Effect.suspend(() => openSigningRecord(`${realpathSync(keyFile)}.signed.db`)), ({ message }) => {
-    return new CheckpointUnsigned({
-      reason: `${message} To keep the record of signatures elsewhere, pass --record FILE`
-    })
-  })
+export const recordBeside = (
+  keyFile: string,
+  confirmation?: string
+): Effect.Effect<SigningRecord, CheckpointUnsigned, Scope.Scope> =>
+  Effect.mapError(
+    Effect.suspend(() => openSigningRecord(`${realpathSync(keyFile)}.signed.db`, confirmation)),
+    ({ message }) => {
+      return new CheckpointUnsigned({
+        reason: `${message} To keep the record of signatures elsewhere, pass --record FILE`
+      })
+    }
+  )
 
 /**
  * Returns a function that adds a validator's signature to a checkpoint, from JSON to JSON.

@@ -4,9 +4,11 @@
  */
 import { Context, Effect, Layer, Schema, type Scope } from "effect"
 import { SqlClient, type SqlError } from "effect/sql"
+import { randomBytes } from "node:crypto"
 import { keccak256 } from "viem/utils"
 import type { CertificateDomain, Checkpoint } from "../../domain/Checkpoint.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import { isRestoredCopy, removeCopyMark } from "../../platform/sql/backup/CopyMark.ts"
 import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { migrateRecord } from "./ValidatorTables.ts"
 
@@ -21,6 +23,17 @@ export class SignedAnother extends Schema.TaggedError<SignedAnother>()("SignedAn
   }
 }
 
+/** The record is a restored copy, and its operator has not yet confirmed that. */
+export class RecordRestored extends Schema.TaggedError<RecordRestored>()("RecordRestored", {
+  file: Schema.String,
+  code: Schema.String
+}) {
+  override get message(): string {
+    return `${this.file} is a restored copy, which lacks any later signature. Check that your chain still has every ` +
+      `block that this key has signed, and run \`lignum validator certify\` once with \`--confirm-record ${this.code}\``
+  }
+}
+
 /** A key signs one block for each number of a rollup. With `generation`, each revert frees the numbers. */
 export interface Signatory extends Pick<CertificateDomain, "chainId" | "registry"> {
   readonly publicKey: ValidatorKey
@@ -28,7 +41,10 @@ export interface Signatory extends Pick<CertificateDomain, "chainId" | "registry
 }
 
 export interface SigningRecord {
-  readonly note: (by: Signatory, checkpoint: Checkpoint) => Effect.Effect<void, SignedAnother | SqlError.SqlError>
+  readonly note: (
+    by: Signatory,
+    checkpoint: Checkpoint
+  ) => Effect.Effect<void, RecordRestored | SignedAnother | SqlError.SqlError>
   /** The highest number that was signed, or 0. */
   readonly highest: (by: Signatory) => Effect.Effect<number, SqlError.SqlError>
 }
@@ -49,14 +65,33 @@ export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, 
   return layerSqlite(file, { synchronous: "EXTRA" })
 }
 
-/** Several keys and processes can share a file. */
+/** The signatory under which the table `audited` has the code of a restore, which concerns all keys in the file. */
+const allSignatories = "*"
+
+/**
+ * Several keys and processes can share a file. A restored copy from `lignum backup` accepts no signature until it is
+ * confirmed. Each restore gets a random code, so a confirmation that stays in a script fits no later restore.
+ *
+ * @param confirmation the code from {@link RecordRestored}
+ */
 export const openSigningRecord = Effect.fnUntraced(function*(
-  file: string
+  file: string,
+  confirmation?: string
 ): Effect.fn.Return<SigningRecord, SqliteOpenError | SqlError.SqlError, Scope.Scope> {
   const sql = Context.get(yield* Layer.build(layerRecordFile(file)), SqlClient.SqlClient)
   yield* migrateRecord(sql)
+  if (yield* isRestoredCopy(sql)) {
+    const code = randomBytes(6).toHex()
+    yield* sql`INSERT OR REPLACE INTO audited ${sql.insert({ signatory: allSignatories, code })}`
+    yield* removeCopyMark(sql)
+  }
+  if (confirmation !== undefined) {
+    yield* sql`DELETE FROM audited WHERE signatory = ${allSignatories} AND code = ${confirmation}`
+  }
   return {
     note: Effect.fnUntraced(function*(by, checkpoint) {
+      const [restore] = yield* sql<{ code: string }>`SELECT code FROM audited WHERE signatory = ${allSignatories}`
+      if (restore !== undefined) return yield* new RecordRestored({ file, code: restore.code })
       const signatory = nameOf(by)
       const { number } = checkpoint
       yield* sql`INSERT OR IGNORE INTO signed ${sql.insert({ signatory, number, block: blockOf(checkpoint) })}`

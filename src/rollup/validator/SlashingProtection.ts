@@ -6,7 +6,8 @@
  *
  * A record that is new, or comes from a backup, does not show that nothing else was signed. So if L1
  * or the store of batches knows a signature that the record lacks, nothing is signed until the operator
- * confirms a code. The code is random, so a confirmation that stays in a unit file fits no later loss.
+ * confirms a code. A copy from `lignum backup` always needs that confirmation. The code is random, so a
+ * confirmation that stays in a unit file fits no later loss.
  */
 import { Clock, Effect, Random, Result } from "effect"
 import type { SqlClient } from "effect/sql"
@@ -16,6 +17,7 @@ import { type Checkpoint, nextCheckpoint } from "../../domain/Checkpoint.ts"
 import type { ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import type { Batch } from "../../domain/source/Batch.ts"
 import { mostTaken } from "../../domain/source/OfferedCheckpoints.ts"
+import { isRestoredCopy, removeCopyMark } from "../../platform/sql/backup/CopyMark.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
@@ -75,6 +77,11 @@ export class SlashingProtection {
     if (finding._tag === "KnownGap") yield* self.#keepGap(finding.gap)
     else if (finding._tag === "NewGap") yield* self.#openGap(finding.reason, { isTraced: true })
     else yield* store.putTrace(name, record)
+    // A signature made after the copy may have reached neither L1 nor this store of batches.
+    if (yield* isRestoredCopy(sql)) {
+      yield* self.#openGap("the file is a restored copy, which lacks any later signature")
+      yield* removeCopyMark(sql)
+    }
     return self
   })
 

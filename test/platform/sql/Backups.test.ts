@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Logger, Schedule, Scope } from "effect"
 import { SqlClient } from "effect/sql"
-import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
@@ -13,7 +13,7 @@ import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { layerLedgerFile } from "../../../src/rollup/ledger/StoredLedger.ts"
 import { keepBackups } from "../../../src/rollup/sequencer/LedgerBackups.ts"
-import { layerRecordFile } from "../../../src/rollup/validator/SigningRecord.ts"
+import { layerRecordFile, openSigningRecord } from "../../../src/rollup/validator/SigningRecord.ts"
 
 const newFolder = () => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-backups-"))
@@ -68,6 +68,30 @@ it.live("copies a signing record, which has no lock, and a database whose progra
     yield* Effect.scoped(Effect.flatten(openAccounts(layerLedgerFile(ledger))))
     for (const file of [record, ledger])
       assert.deepEqual({ ...readCopy(yield* backUpDatabase(file)) }, { sum: 0, moved: 1 })
+  }))
+
+it.live("a restored record of `validator certify` accepts a signature only after its own confirmation", () =>
+  Effect.gen(function*() {
+    const file = join(newFolder(), "validator.key.signed.db")
+    const signatory = { chainId: 1, registry: "0x01", publicKey: "0x02", generation: 0 }
+    const sign = (number, blockHash, confirmation) =>
+      Effect.scoped(Effect.flatMap(openSigningRecord(file, confirmation), ({ note }) => {
+        return note(signatory, { number, blockHash })
+      }))
+    yield* sign(2, "0x0a")
+    const copy = yield* backUpDatabase(file)
+    yield* sign(4, "0x0b")
+
+    let confirmation
+    for (let restores = 0; restores < 2; restores++) {
+      copyFileSync(copy, file)
+      const { code, message } = yield* Effect.flip(sign(4, "0x0c", confirmation))
+      assert.include(message, `--confirm-record ${code}`)
+      assert.equal((yield* Effect.flip(sign(4, "0x0c"))).code, code)
+      yield* sign(4, "0x0b", confirmation = code)
+      yield* sign(6, "0x0d")
+      assert.equal((yield* Effect.flip(sign(2, "0x0c")))._tag, "SignedAnother")
+    }
   }))
 
 it.live("a program may end in the middle of a copy, and the asker still gets one", () =>

@@ -1,6 +1,7 @@
 /** A validator whose signing record is lost, restored, or of an earlier release. */
 import { assert } from "@effect/vitest"
 import { Effect, Option } from "effect"
+import { copyMark } from "../../../src/platform/sql/backup/Copies.ts"
 import { database, refusal, test, wait } from "./committee.ts"
 import { batchesUpTo, root } from "./model.ts"
 
@@ -93,6 +94,29 @@ test(
     validator.record = complete
     yield* validator.start()
     assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
+  }
+)
+
+test(
+  "a copy from `lignum backup` needs a new confirmation each time, although nothing shows a later signature",
+  function*(world, validator) {
+    yield* world.after(5, { final: 6 })
+    yield* validator.sign(root.id, 2)
+    const copies = [yield* backUp(validator), yield* backUp(validator)]
+    yield* validator.sign(root.id, 4)
+    let confirmation
+    for (const record of copies) {
+      yield* record`CREATE TABLE ${record(copyMark)} (unused)`
+      yield* Object.assign(validator, { record, batches: undefined }).start({ confirmation })
+      assert.deepStrictEqual(yield* validator.codes(), ["SigningRecordIncomplete"])
+      confirmation = yield* assertStopped(world, validator)
+      yield* validator.start()
+      assert.strictEqual(yield* assertStopped(world, validator), confirmation)
+      for (const flags of [{ confirmation }, {}]) {
+        yield* validator.start(flags)
+        assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
+      }
+    }
   }
 )
 
