@@ -1,5 +1,16 @@
 /**
- * Assigns blocks to provers (RW-13).
+ * Assigns blocks to provers, in a rollup with `assignedBlocks` (RW-13). A new rollup cannot have that mode.
+ *
+ * In the open race, a prover earns by replacing its rivals' leaves with its own. With assigned blocks, block n belongs
+ * to the prover at position n mod `assignees` in the order of provers. `assignees` is the number of provers at the last
+ * update, so a registration does not reassign the next update's blocks. Before the first update, or without provers, no
+ * block is assigned.
+ *
+ * The contracts still accept any prover's leaf, so an absent assignee cannot stop the rollup. But a block that another
+ * prover, a substitute, has proven has a pot of only the age bonus (RW-6). The block's fees go to the protocol reserve
+ * (`Substituted`), the fund adds nothing, and the vault owes nothing. The refund (RW-11) and the reputation (FM-3) do
+ * not depend on the assignment. So a rival can destroy a prover's fees by settling its own proof of that prover's
+ * block. The shares of a pot default to 83 % for leaves, 1.5 % for merges and 0.5 % for the submission.
  */
 import { Schema } from "effect"
 import { Address } from "../Hash.ts"

@@ -12,7 +12,6 @@ const followed = {
   "docs/prover/money.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/hosts.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/join.md": "test/e2e/examples/Guides.heavy.test.ts",
-  "docs/prover/steps.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
@@ -43,8 +42,9 @@ const listed = {
       "lignum up --source http://127.0.0.1:9545",
       "lignum join LINK --l1 https://l1.example"
     ],
-    "run by .ci/run": ["npm ci && npm test"],
-    "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"],
+    "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"]
+  },
+  "docs/start/virtual-time.md": {
     "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean} ${testTools.join(" ")}`, "npx vitest run"]
   },
   "docs/start/applications.md": {
@@ -60,14 +60,20 @@ const listed = {
   "docs/start/install.md": {
     "run by test/e2e/install/npm.heavy.test.ts": [
       "npm init --yes",
-      "npm install git+REPOSITORY",
       `npm install ${tarball}`,
       `npm install --global ${tarball}`,
-      `npm install --omit=optional ${tarball}`,
       "npx lignum --version",
       "lignum --version"
     ],
     "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean}`]
+  },
+  "packaging/README.md": {
+    "run by test/e2e/install/npm.heavy.test.ts": [
+      "npm init --yes",
+      "npm install git+REPOSITORY",
+      `npm install --omit=optional ${tarball}`,
+      "npx lignum --version"
+    ]
   },
   "docs/prover/containers.md": {
     "NOT RUN: they need Docker or Kubernetes. test/e2e/containers runs the programs as the files in ops/ state them": [
@@ -86,7 +92,7 @@ const listed = {
   "docs/rollup/costly-blocks.md": {
     "run by test/e2e/evm/Split.heavy.test.ts, with other batches and nodes": [
       `lignum terms change --schedule capped --in "2 hours"`,
-      "lignum check source --join join.json --source http://127.0.0.1:9545",
+      "lignum check source --join LINK --source http://127.0.0.1:9545",
       "lignum terms change --schedule none --from-batch 413 --replace"
     ]
   },
@@ -105,9 +111,9 @@ const listed = {
     "run by test/e2e/install/npm.heavy.test.ts": ["lignum devnet --source http://127.0.0.1:9545"]
   },
   "docs/rollup/watch.md": {
-    "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
+    "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join LINK --l1 https://l1.example --once"],
     "run by test/e2e/guides/Service.heavy.test.ts": [
-      "lignum watch --join join.json --l1 https://l1.example --port 4700"
+      "lignum watch --join LINK --l1 https://l1.example --port 4700"
     ]
   },
   "docs/prover/your-prover.md": {
@@ -167,8 +173,8 @@ const shellBlocksOf = (page) =>
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
 
 describe("the guides", () => {
-  it("the README's test is one that runs", () => {
-    const [{ text }] = blocksIn(textOf("README.md")).filter(({ language }) => language === "ts")
+  it("the first test in virtual time is one that runs", () => {
+    const [{ text }] = blocksIn(textOf("docs/start/virtual-time.md")).filter(({ language }) => language === "ts")
     const [imports, ...test] = text.split("\n\n")
     for (const part of [imports, test.join("\n\n")]) expect(textOf("examples/testing/setting.test.ts")).toContain(part)
   })
@@ -188,7 +194,7 @@ describe("the guides", () => {
   })
 
   it("a team reads at most 1,500 words, and types two commands, until a stranger can join", () => {
-    const [introduction] = textOf("README.md").split("\n## ")
+    const [introduction] = textOf("README.md").split("\n## How it works")
     const [installing] = textOf("docs/start/install.md").split("### The lean package")
     expect([introduction, installing, textOf(testnet)].join(" ").split(/\s+/).length).toBeLessThanOrEqual(1_500)
     expect(commandsIn(testnet).map((command) => command.split(" ")[1])).toEqual(["configure", "up", "join"])

@@ -79,8 +79,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       `earns ${valueOf(printed.rivals, "earned")}, and so loses ${/a loss of (\S+ ETH)/.exec(printed.rivals)[1]}`
     ])
     const budgets = `spend ${grossDailyBudget} a day on gas, and ${dailyBudget}`
-    expectPhrases("docs/prover/steps.md", [`--max-bond "${bond}"`, budgets])
-    expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`])
+    expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`, budgets])
   })
 
   it("costs, and lets users wait, as the tables say", () => {
@@ -102,6 +101,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     }
     expectHeadline("A day, at a base fee of 1 gwei", etherOf, "cost a day")
     expectHeadline("A day, at 100 gwei", etherOf, "cost in a spike")
+    expectHeadline("[The worst day]", etherOf, "worst day")
     expectHeadline("Settlement latency", minutesOf, "settlement latency")
     expectHeadline("The same if", minutesOf, "absent leader")
 
@@ -134,7 +134,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       others: [1, 5, 4, 0.002, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
-    const guides = "docs/{start/how-it-works,prover/{join,money,steps},rollup/{costs,deployment}}.md"
+    const guides = "docs/{start/how-it-works,prover/{join,money},rollup/{costs,deployment}}.md"
     for (const page of ["README.md", ...pages.filter((each) => matchesGlob(each, guides))]) expectAmounts(page, known)
   })
 })

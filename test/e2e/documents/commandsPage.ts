@@ -4,8 +4,8 @@ import { Array, Option } from "effect"
 const guides = [
   [["devnet"], "[Try the devnet](../start/devnet.md), [Rehearse with your L2](../rollup/rehearsal.md)"],
   [["join"], "[Join a rollup](../prover/join.md), [A rollup's link](link.md)"],
-  [["init", "register", "balance", "crs"], "[Join step by step](../prover/steps.md)"],
-  [["node"], "[Join step by step](../prover/steps.md), [Several hosts](../prover/hosts.md)"],
+  [["init", "register", "balance", "crs"], "[Join step by step](../prover/join.md#step-by-step)"],
+  [["node"], "[Join step by step](../prover/join.md#step-by-step), [Several hosts](../prover/hosts.md)"],
   [["config"], "[Configuration](configuration.md)"],
   [["price", "rewards", "statement", "claim"], "[Earnings and limits](../prover/money.md)"],
   [["status", "doctor", "jobs", "updates"], "[Monitoring and troubleshooting](../prover/troubleshooting.md)"],

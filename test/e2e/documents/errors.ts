@@ -44,8 +44,8 @@ A command that fails says what failed, why, and what to do.
 | 1 | a retry may help: L1, a database or an operator's first host does not answer, a database file is locked, or the machine lacks the address to listen on. Or lignum has a defect, which you should report |
 | 130, 143 | Ctrl-C (SIGINT) or SIGTERM has stopped the command before its result. A transaction that it has sent may still be included |
 
-These commands run until you stop them, and then exit with 0: \`node\`, \`post\`, \`validator run\`, \`watch\` without \`--once\`,
-the live view of \`status\`, and \`devnet\` without \`--until-updates\`. A stopped tour or scenario exits with 1.
+These commands run until you stop them, and then exit with 0: \`up\`, \`join\`, \`node\`, \`post\`, \`rpc\`, \`validator run\`,
+\`watch\` without \`--once\`, the live view of \`status\`, and \`devnet\` without \`--until-updates\`. A stopped tour or scenario exits with 1.
 
 A running node does not exit when L1, the ledger or its database fails. It raises an alarm:
 [conditions.md](conditions.md) lists them.

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
-const patterns = ["*.md", "docs/**/*.md", "examples/*/README.md", "ops/README.md", "circuits/**/README.md"]
+const patterns = ["*.md", "docs/**/*.md", "examples/*/README.md", "{ops,packaging}/README.md", "circuits/**/README.md"]
 
 /** Their paths from the project's root. */
 export const pages: ReadonlyArray<string> = globSync(patterns, { cwd: packageRoot }).toSorted()
@@ -28,7 +28,8 @@ export const commandsOf = (script: string): ReadonlyArray<string> =>
     .map((line) => line.replace(/(^|\s+)# .*/, "").trim())
     .filter((line) => line !== "")
 
-/** A prover's way without a link. `test/cli/join` runs the one command that it replaces. */
+/** A prover's single steps for a devnet, which has no link. `test/cli/join` runs the one command that they replace. */
 export const stepByStep = (): string => {
-  return textOf("docs/prover/steps.md") + textOf("docs/prover/join.md").replace(/[^]*(?=## 2\. )/, "")
+  const [, afterStart, steps] = textOf("docs/prover/join.md").split(/^## (?:2\. |Step by step)/m)
+  return steps.replaceAll(" LINK", " join.json") + afterStart
 }

@@ -65,7 +65,7 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   yield* prints(withdraw, /got 1 ETH back/)
 })
 
-it.live("by docs/start/devnet.md and docs/prover/steps.md, an operator joins a devnet, earns and leaves", () =>
+it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a devnet, earns and leaves", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
     const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)

@@ -112,6 +112,6 @@ const followGuide = Effect.gen(function*() {
 })
 
 it.live.skipIf(!hasPython)(
-  "by docs/prover/steps.md, an operator trusts a rollup's command and earns a reward",
+  "by docs/prover/join.md, an operator trusts a rollup's command and earns a reward",
   () => followGuide.pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 )

@@ -74,7 +74,7 @@ describe.each([
       "bot.mts": blockOf("docs/start/settlements.md", "ts"),
       "strategy.mts": blockOf("docs/start/strategy.md", "ts"),
       "manual.test.mts": test,
-      "readme.test.ts": blockOf("README.md", "ts"),
+      "turns.test.ts": blockOf("docs/start/virtual-time.md", "ts"),
       "tsconfig.json": blockOf("docs/start/library.md", "json")
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
@@ -118,13 +118,13 @@ describe.each([
     })
 })
 
-it("the README's commands run its test in an empty folder", async () => {
+it("the manual's commands run its first test in an empty folder", async () => {
   const project = join(folder, "readme")
   const shell = shellIn(project, { programs })
   const tarball = `lignum-lean-${manifest.version}.tgz`
   copyFileSync(join(folder, "clone", tarball), join(project, tarball))
-  writeFileSync(join(project, "turns.test.ts"), blockOf("README.md", "ts"))
-  const { text } = blocksIn(textOf("README.md")).find((block) => block.text.includes(tarball))
+  writeFileSync(join(project, "turns.test.ts"), blockOf("docs/start/virtual-time.md", "ts"))
+  const { text } = blocksIn(textOf("docs/start/virtual-time.md")).find((block) => block.text.includes(tarball))
   const [install, test] = commandsOf(text)
   await shell.run(install)
   await shell.run(`${test} --no-color | tee log && grep -q 'Tests  1 passed' log`)

@@ -33,7 +33,8 @@ const npm = "11.21.3"
 
 const tsc = join(packageRoot, "node_modules", ".bin", "tsc")
 
-const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
+const page = ["docs/start/install.md", "packaging/README.md"]
+  .map((path) => readFileSync(join(packageRoot, path), "utf8")).join("\n")
 
 /** The last block of commands in a section. */
 const commandsOf = (heading) =>

@@ -159,7 +159,7 @@ export const expectSoundReport = (last) => {
 /** The programs of the manual's pages about the library: a node, a tool, its start, a test, and a reader of L1. */
 export const libraryPrograms = (root = packageRoot): ReadonlyArray<string> => {
   const pages = ["library", "roles", "virtual-time"].map((page) =>
-    readFileSync(join(root, `docs/start/${page}.md`), "utf8")
+    readFileSync(join(root, `docs/start/${page}.md`), "utf8").replace(/## A first test[^]*?\n## /, "## ")
   )
   const [node, reader, ...others] = Array.from(pages.join("").matchAll(/```ts\n([^]*?)```/g), ([, text]) => text)
   return [node, ...others, reader]

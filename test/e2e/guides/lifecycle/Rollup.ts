@@ -29,7 +29,8 @@ export class Rollup extends Machines {
 
   async deploy() {
     const port = await freePort()
-    Object.assign(this.env, { L1: `http://127.0.0.1:${port}`, L2: await this.l2.listen() })
+    // Each party has a copied file in place of the link. `test/cli/join/Life.heavy.test.ts` follows a link.
+    Object.assign(this.env, { LINK: "join.json", L1: `http://127.0.0.1:${port}`, L2: await this.l2.listen() })
     const anvil = await Effect.runPromise(findBinary("anvil", "LIGNUM_ANVIL"))
     const flags = "--quiet --hardfork osaka --slots-in-an-epoch 1 --prune-history 300 --disable-min-priority-fee"
     await this.start("anvil", { line: `"${anvil}" --host 127.0.0.1 --port ${port} ${flags}`, port })
