@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The prover is not registered on L1. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing. It also gets no turns."
+          summary: "The prover is not registered on L1, so it cannot lead runs, which bring nearly all pay by default, and gets no turns. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing."
           description: "Run `lignum register --config FILE`. This locks a bond."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSenderNotNamed

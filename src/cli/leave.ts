@@ -26,6 +26,6 @@ export const leave = Command.make(
 ).pipe(
   Command.withExamples([{
     command: "lignum leave --config prover.json",
-    description: "Give up the node's turns; it can still prove and settle"
+    description: "Stop leading runs and taking turns; the node can still prove and settle"
   }])
 )

@@ -126,7 +126,8 @@ const confirmPayee = Effect.fnUntraced(function*(prover: Prover, options: BondOp
   return yield* Effect.as(updateRecord(prover, { payee: earnings }), earnings)
 })
 
-const hasLeft = "this prover has left, so it runs without a bond and gets no turns. `lignum register` bonds it again"
+const hasLeft =
+  "this prover has left, so it has no bond, leads no runs and gets no turns. `lignum register` bonds it again"
 
 /**
  * Ends once the node may start: the prover is registered, or has left, or another machine has the key of its bond.

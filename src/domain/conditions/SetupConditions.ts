@@ -146,10 +146,10 @@ export const setupConditions = {
   NotRegistered: kind({
     severity: "warning",
     meaning:
-      "The prover is not registered on L1. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing. It also gets no turns.",
+      "The prover is not registered on L1, so it cannot lead runs, which bring nearly all pay by default, and gets no turns. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing.",
     facts: { account: Address, flags: Flags },
     message: ({ account }) =>
-      `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
+      `the prover ${account} is not registered on L1: it cannot lead runs or take turns, and other provers ignore its hints`,
     cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`
   }),
   SenderNotNamed: kind({
