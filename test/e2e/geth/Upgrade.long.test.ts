@@ -102,8 +102,9 @@ it.live.skipIf(!hasGo || !hasRevision(seventh))(
       const checkout = yield* checkoutOf(seventh, "locked")
       const market = { ...rollup.market, patience: "14 minutes", leadTime: "21 minutes" }
       const { check, letEachSettle, rig, upgrade } = yield* deployBy(checkout, { ...rollup, market })
-      const old = yield* rig.startNodes(1, { config, checkout })
+      // These start first, because bundling their command blocks this process, which also serves the ledger.
       const updated = yield* rig.startNodes(2, { config })
+      const old = yield* rig.startNodes(1, { config, checkout })
       assert.match(yield* check, /✓ their code: .*seventh revision/)
       yield* letEachSettle([...old, ...updated])
 
