@@ -17,7 +17,7 @@ import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { refundGas } from "../../../src/domain/contracts/MarketRules.ts"
 import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
-import { gasOfUpdate } from "../../../src/domain/fees/ReceiptGas.ts"
+import { expectedGas, gasOfUpdate } from "../../../src/domain/fees/ReceiptGas.ts"
 import { varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
@@ -31,8 +31,12 @@ const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
 /** As long as a proof of SP1. */
 const proofBytes = slice(concat(Array.makeBy(12, (index) => keccak256(toHex(index)))), 0, 356)
 
+/** The verifier's gas that the refund allows for, and what the stand-in takes with the proof's calldata. */
+const statedGas = 280_000
+const burntGas = 252_000
+
 const deployOn = Effect.fnUntraced(function*(geth, { rollup: { checkpointInterval, parameters }, system }) {
-  const measuring = { ...geth, checkpointInterval, parameters, systems: [system], verifierGas: { update: 280_000 } }
+  const measuring = { ...geth, checkpointInterval, parameters, systems: [system], verifierGas: { update: statedGas } }
   const [refund] = yield* refundsUnder({ ...measuring, contracts: yield* buildContracts() }, "Amsterdam")
   expect(refund.origin).toBe("measured on L1")
   const code = yield* compileContract(`${import.meta.dirname}/BurningVerifier.sol`)
@@ -124,16 +128,21 @@ const expectWithin = (most) =>
 
     // Only the update that ends a run books the next one.
     const split = yield* settleRun({ firstPart: size / 2 })
-    const parts = [[usual, size, true], [split.first, size / 2, false], [split, size / 2, true]]
-    for (const [{ gas }, blocks, booksRun] of parts) {
-      const modelled = gasOfUpdate(market.gas, { blocks, booksRun, checkpoints: 1, headers: 0 })
-      expect(Math.abs(Number(modelled) / gas - 1), `the model of ${blocks} batches, ${booksRun}`).toBeLessThan(0.05)
+    const model = expectedGas(market.system, { ...rules, verifierGas: { update: burntGas } }, "Amsterdam")
+    const modelled = (blocks, booksRun) => Number(gasOfUpdate(model, { blocks, booksRun, checkpoints: 1, headers: 0 }))
+    const ratios = {
+      "a whole run": modelled(size, true) / usual.gas,
+      "a first half": modelled(size / 2, false) / split.first.gas,
+      "a split run": (modelled(size / 2, false) + modelled(size / 2, true)) / (split.first.gas + split.gas)
     }
-    // After `updateInterval`, the fund would refund each half like a full update. The tip takes such a small gain away.
+    for (const [name, ratio] of Object.entries(ratios)) expect(Math.abs(ratio - 1), name).toBeLessThan(0.05)
+    // After `updateInterval`, the fund would refund each half like a full update.
     const refundOfHalves = 2 * Number(refundGas(rules, size / 2, BigInt(rules.updateInterval)))
     const gain = refundOfHalves - split.first.gas - split.gas - (usual.refund - usual.gas)
-    console.log(most.name, { split, gain })
-    expect(gain, "splitting a run gains nothing").toBeLessThan(40_000)
+    console.log(most.name, { split, ratios, gain })
+    const priorityFee = (split.first.gas + split.gas - usual.gas) / 10
+    const verifierMargin = statedGas - burntGas
+    expect(gain - verifierMargin, "lignum's own gas gains less than the priority fee").toBeLessThan(priorityFee)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 
 for (const most of bars) {
