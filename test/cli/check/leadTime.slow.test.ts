@@ -12,6 +12,7 @@ const shortenLead = async (its) => {
   const market = {
     highestBaseFee: "100 gwei",
     ledRuns: true,
+    leadTime: "30 minutes",
     signalIdle: "34 minutes",
     gas: { update: 400_000, block: 20_000 }
   }
