@@ -38,9 +38,9 @@ const expectRounded = (cells, values) => {
 }
 
 describe.skipIf(!hasGo)("the sample chain", () => {
-  let printed, rollup, prover, deployed
+  let printed, rollup, prover, deployed, settling
   beforeAll(async () => {
-    ;({ deployed, printed, prover, rollup } = await Effect.runPromise(Effect.scoped(followGuides)))
+    ;({ deployed, printed, prover, rollup, settling } = await Effect.runPromise(Effect.scoped(followGuides)))
   })
 
   it("has the values of examples/sample-chain", () => {
@@ -80,6 +80,11 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     ])
     const budgets = `spend ${grossDailyBudget} a day on gas, and ${dailyBudget}`
     expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`, budgets])
+  })
+
+  it("gives a node the defaults of sampleDefaults.json, from which the reference is made", () => {
+    const defaults = { settling: { ...settling, ...prover.settling } }
+    return expect(`${JSON.stringify(defaults, undefined, 2)}\n`).toMatchFileSnapshot("sampleDefaults.json")
   })
 
   it("costs, and lets users wait, as the tables say", () => {

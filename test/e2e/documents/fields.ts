@@ -1,11 +1,15 @@
 /**
  * Makes the tables of fields in `docs/reference/configuration.md` and `docs/rollup/fields.md` from their schemas.
+ *
+ * Some defaults of a node follow from its rollup. `SampleChain.slow.test.ts` deploys the default rollup, and records them
+ * in `sampleDefaults.json`.
  */
 import { SchemaAST } from "effect"
 import { exactAmount } from "../../../src/domain/Ether.ts"
 import { nodeFields } from "../../../src/prover/node/NodeConfig.ts"
-import { defaultOf, type Field, textOf } from "../../../src/platform/config/ConfigurationFields.ts"
+import { defaultOf, type Field, textOf, valueAt } from "../../../src/platform/config/ConfigurationFields.ts"
 import { jsonSchemas } from "./jsonSchemas.ts"
+import sampleDefaults from "./sampleDefaults.json" with { type: "json" }
 import { withTables } from "./tables.ts"
 
 const header = ["Field", "Meaning", "Default"]
@@ -19,9 +23,17 @@ const shownDefault = (field: Field): string => {
   return isAmount && text !== "" ? exactAmount(BigInt(text)) : text
 }
 
+/** The default with the default rollup comes first. The schema's own default applies only without a settlement fund. */
+const defaultCell = (field: Field): string => {
+  const ofSchema = code(shownDefault(field))
+  const ofRollup = valueAt(sampleDefaults, field.name)
+  if (ofRollup === undefined) return ofSchema
+  return `${code(textOf(ofRollup))} on the sample chain${ofSchema === "" ? "" : `, and ${ofSchema} without a fund`}`
+}
+
 export const configurationPage = (): string =>
   withTables("docs/reference/configuration.md", header, [
-    nodeFields.map((field) => [code(field.name), field.description, code(shownDefault(field))])
+    nodeFields.map((field) => [code(field.name), field.description, defaultCell(field)])
   ])
 
 /** A row for each described field below a JSON Schema. A description states a default that the schema cannot. */

@@ -115,8 +115,8 @@ export const followGuides = Effect.gen(function*() {
     } finally {
       validator.killAll()
     }
-    const { leaderProofTime, parameters: { bond, market } } = jsonOf("join.json").rollup
+    const { rollup: { leaderProofTime, parameters: { bond, market } }, settling } = jsonOf("join.json")
     const deployed = { leaderProofTime, bond: `${bond / 1e18} ETH`, signalIdle: `${market.signalIdle / 60} minutes` }
-    return { deployed, printed, rollup: jsonOf("rollup.json"), prover: jsonOf("usual/prover.json") }
+    return { deployed, printed, settling, rollup: jsonOf("rollup.json"), prover: jsonOf("usual/prover.json") }
   })
 })
