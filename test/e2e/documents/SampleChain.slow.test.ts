@@ -139,7 +139,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       others: [1, 5, 4, 0.002, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
-    const guides = "docs/{start/how-it-works,prover/{join,money},rollup/{costs,deployment}}.md"
+    const guides = "docs/{start/how-it-works,prover/{join,money},rollup/{costs,deployment,fields}}.md"
     for (const page of ["README.md", ...pages.filter((each) => matchesGlob(each, guides))]) expectAmounts(page, known)
   })
 })
