@@ -20,7 +20,8 @@ export interface Progress {
  * @example With updates of 3 blocks and a checkpoint every 2, block 9 waits until the first update is settled.
  */
 export const waitsForProvers = ({ blocksPerUpdate, ledger }: Pace, { newest, onL1 }: Progress): boolean => {
+  // With a backlog from the start, each prover would begin with its own run, and none would help with the first one.
+  if (onL1 === undefined) return newest >= Math.max(blocksPerUpdate, ledger.checkpointInterval)
   const mostUnsettled = 2 * blocksPerUpdate + ledger.checkpointInterval
-  if (onL1 === undefined) return newest >= mostUnsettled
   return newest - onL1.settled >= mostUnsettled && onL1.checkpointed - onL1.settled >= blocksPerUpdate
 }

@@ -92,13 +92,14 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const door = asked.rpcPort === undefined
     ? undefined
     : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
-  const signals = makePriceSignals(asked.parameters)
+  // A stored devnet's parameters are known only once its L1 runs. Until then, no reader has read anything.
+  let signals = makePriceSignals(asked.parameters)
   const brake = makeBrake(asked)
 
   const consensus = yield* Layer.build(DevnetLedger.layer(asked.ledger, {
     filename: join(folder, "ledger.db"),
     domain: Deferred.await(domain),
-    signals,
+    signals: { overdue: (time) => signals.overdue(time), multiplier: (time) => signals.multiplier(time) },
     isProvable: proofs.isProvable,
     skipsSlot: asked.gates?.skipsSlot ?? (asked.fixedPace ? undefined : brake.skipsSlot),
     beforeSigning: asked.gates?.beforeSigning,
@@ -107,6 +108,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const ports = yield* readPorts(folder, asked)
   const l1 = yield* startL1(ports.l1, folder)
   const config = yield* withDeployedParameters({ ...asked, ledger: Context.get(consensus, DevnetLedger).config }, l1)
+  signals = makePriceSignals(config.parameters)
   const ledger = {
     url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus)
   }

@@ -105,6 +105,7 @@ describe("the devnet", () => {
       assert.isAbove(report.credits.length, 0)
       const { parameters, price } = JSON.parse(readFileSync(join(data, "join.json"), "utf8")).rollup
       assert.deepStrictEqual([parameters.market.refundMaxBaseFee, price.backlogStep], ["100000000000", "0"])
+      assert.isAbove(parameters.market.leadTime, 0, "it has led runs")
 
       const slower = devnet.map((word) => word === "8 seconds" ? "10 seconds" : word)
       const again = await askedAndStopped([...slower, "--rpc-port", "0", "--proving-cost", "0"], data)

@@ -10,6 +10,8 @@ describe("a devnet that merges proofs", () => {
       "--proof-system",
       "ultrahonk",
       "--development-crs",
+      // Both provers share the work of the one update.
+      "--open-race",
       "--operators",
       "2",
       "--blocks-per-update",

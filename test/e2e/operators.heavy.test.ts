@@ -65,6 +65,8 @@ describe("three operators in processes of their own", () => {
               "devnet",
               "--data",
               data,
+              // Each update of the open race can have blocks of several provers.
+              "--open-race",
               "--operators",
               "3",
               "--block-time",

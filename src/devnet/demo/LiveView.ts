@@ -92,8 +92,11 @@ const l1Lines = (picture: Picture, frame: Frame): ReadonlyArray<string> => {
     ]
   }
   const [block] = abandoned.keys()
+  const run = picture.bookings.find(({ lastBlock }) => lastBlock - frame.blocksPerUpdate <= picture.settled)
   return [
-    "Any prover may settle the proven blocks. L1 pays each for its proofs.",
+    run === undefined
+      ? "Any prover may settle the proven blocks. L1 pays each for its proofs."
+      : `${nameOf(run.leader)} leads the run up to block ${run.lastBlock}. If it is late, others may settle.`,
     block === undefined ? "" : `The others take over block ${block} once its proof is overdue.`
   ]
 }

@@ -40,7 +40,14 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
       return event.bounty > 0n || event.holder === event.submitter
         ? []
         : [highlight(`${nameOf(event.submitter)} gets no bounty, because it is the turn of ${nameOf(event.holder)}`)]
+    case "RunBooked": {
+      const { deputy, lastBlock, leader } = event.booking
+      const second = deputy === null ? "" : `, with ${nameOf(deputy)} as its deputy`
+      return [usual(`${nameOf(leader)} booked the run up to block ${lastBlock}, and leads it${second}`)]
+    }
     case "Credited":
+      if (event.kind === "refund")
+        return [usual(`the settlement fund refunded ${shortAmount(event.amount)} of gas to ${nameOf(event.account)}`)]
       if (event.kind !== "bounty") return []
       return [
         highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)

@@ -2,6 +2,7 @@
  * What a visitor is shown of a devnet, as the sum of its news. Pure.
  */
 import type { L1Event } from "../../chains/l1/logs/Events.ts"
+import { beyondTip, type Booking } from "../../domain/contracts/Bookings.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import { devnetName } from "../../domain/DevnetNames.ts"
 import type { Address, ProofId } from "../../domain/Hash.ts"
@@ -61,6 +62,8 @@ export interface Picture {
   /** The settled ones among `blocks` that a prover proves again, or has proven again. */
   readonly again: ReadonlyMap<number, Address>
   readonly settled: number
+  /** The booked runs that are not settled yet, oldest first. */
+  readonly bookings: ReadonlyArray<Booking>
   readonly turn: Turn | undefined
   /** When L1 last paid a bounty, in its seconds. */
   readonly bountyPaidAt: bigint
@@ -84,6 +87,7 @@ export const emptyPicture = (operators: ReadonlyArray<Pick<OperatorPicture, "acc
   proofs: new Map(),
   again: new Map(),
   settled: 0,
+  bookings: [],
   turn: undefined,
   bountyPaidAt: 0n,
   l1Ahead: 0,
@@ -170,11 +174,14 @@ const afterEvent = (picture: Picture, event: L1Event): Picture => {
       return {
         ...picture,
         settled: event.to.number,
+        bookings: beyondTip(picture.bookings, event.to.number),
         proven: only(proven, isOpen),
         abandoned: only(abandoned, isOpen),
         flags: []
       }
     }
+    case "RunBooked":
+      return { ...picture, bookings: [...picture.bookings, event.booking] }
     case "UpdatedInTurn":
       return event.bounty > 0n ? { ...picture, bountyPaidAt: event.at.timestamp } : picture
     case "Flagged":

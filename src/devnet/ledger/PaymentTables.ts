@@ -1,7 +1,7 @@
 /**
  * The state of the devnet's payment rollup beside its ledger's blocks: accounts, and transfers that wait.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Schema, Struct } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
@@ -58,10 +58,11 @@ const identityOf = (config: DevnetLedgerConfig): Record<string, unknown> => {
 
 const decodeStoredPrice = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.Struct({ price: PriceRule })))
 
-/** The price rule is consensus, so a chain that began with the backlog term keeps that term. */
-const withStoredBacklog = (stored: string, config: DevnetLedgerConfig): DevnetLedgerConfig => {
-  const { backlogStep } = decodeStoredPrice(stored).price
-  return new DevnetLedgerConfig({ ...config, price: new PriceRule({ ...config.price, backlogStep }) })
+/** Returns the configuration with the stored backlog term and ceiling, because the price rule is consensus. */
+const withStoredPrice = (stored: string, config: DevnetLedgerConfig): DevnetLedgerConfig => {
+  const kept = Struct.pick(decodeStoredPrice(stored).price, ["backlogStep", "ceiling"])
+  const price = new PriceRule({ ...Struct.omit(config.price, ["ceiling"]), ...kept })
+  return new DevnetLedgerConfig({ ...config, price })
 }
 
 const assertSameChain = (stored: string, config: DevnetLedgerConfig) => {
@@ -116,7 +117,7 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
   const kept = yield* sql.withTransaction(Effect.gen(function*() {
     const [stored] = yield* sql<{ config: string }>`SELECT config FROM config`
     if (stored !== undefined) {
-      const resumed = yield* decoded(() => withStoredBacklog(stored.config, config))
+      const resumed = yield* decoded(() => withStoredPrice(stored.config, config))
       return yield* Effect.as(assertSameChain(stored.config, resumed), resumed)
     }
     yield* sql`INSERT INTO config ${sql.insert({ id: 1, config: JSON.stringify(identityOf(config)) })}`

@@ -33,6 +33,13 @@ describe("ND-5: the live view of a devnet", () => {
     expect(viewOf([turn(Option.some(second))])).toMatch(/turn of prover-2 for 00:30[^]*now 0.005 ETH/)
   })
 
+  it("names the leader of the present run, and none for a run that no prover has booked", () => {
+    const booked = onL1("RunBooked", { booking: { leader: second, deputy: null, lastBlock: 4 } })
+    const settled = (number) => onL1("StateUpdated", { to: { number } })
+    expect(viewOf([booked, settled(2)])).toContain("prover-2 leads the run up to block 4. If it is late")
+    for (const tip of [1, 4]) expect(viewOf([booked, settled(tip)])).toContain("Any prover may settle")
+  })
+
   it("shows no work of a process that has ended", () => {
     expect(viewOf([proving(first, 3)])).toMatch(/prover-1 +proves block 3 /)
     expect(viewOf([proving(first, 3), stopped(first)])).toMatch(/prover-1 +stopped/)

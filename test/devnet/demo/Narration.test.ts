@@ -32,8 +32,17 @@ it("bounties and redundant proofs are told, and a refund of gas is no earning", 
   expect(picture.operators[0].earned).toBe(10n ** 16n)
   expect(told).toEqual([
     "prover-1 settled in its turn, and earned a bounty of 0.01 ETH",
+    "the settlement fund refunded 0.01 ETH of gas to prover-1",
     "prover-2 gets no bounty, because it is the turn of prover-1",
     "prover-2 earned 0.001 ETH for a redundant proof of settled blocks"
+  ])
+})
+
+it("ST-12: a booked run is told with its leader and its deputy", () => {
+  const booked = (leader, deputy, lastBlock) => onL1("RunBooked", { booking: { leader, deputy, lastBlock } })
+  expect(play(booked(first, null, 2), booked(second, first, 4)).told).toEqual([
+    "prover-1 booked the run up to block 2, and leads it",
+    "prover-2 booked the run up to block 4, and leads it, with prover-1 as its deputy"
   ])
 })
 

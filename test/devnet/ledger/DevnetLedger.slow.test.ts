@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Fiber, Schema, Stream } from "effect"
+import { PriceRule } from "../../../src/domain/fees/ProverPrice.ts"
 import { SqlClient } from "effect/sql"
 import { TestClock } from "effect/testing"
 import { AccountIndex, Nonce } from "../../../src/devnet/payments/Account.ts"
@@ -361,7 +362,7 @@ describe("restart", () => {
     }))
 
   it.effect.each([true, false])(
-    "a chain that began with backlog %s keeps that price rule",
+    "a chain that began with backlog %s keeps that price rule, and its ceiling or the lack of one",
     (backlog) =>
       Effect.gen(function*() {
         const filename = yield* ledgerFile
@@ -370,8 +371,9 @@ describe("restart", () => {
             filename,
             config: new DevnetLedgerConfig({ ...config, price })
           })
-        const first = priceRuleFor(2, backlog)
-        const other = priceRuleFor(2, !backlog)
+        const capped = new PriceRule({ ...priceRuleFor(2, false), ceiling: 80_000_000_000n })
+        const first = backlog ? priceRuleFor(2, true) : capped
+        const other = backlog ? capped : priceRuleFor(2, true)
         assert.deepStrictEqual([yield* ruleAfterAsking(first), yield* ruleAfterAsking(other)], [first, first])
       })
   )

@@ -7,14 +7,14 @@ import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { until } from "../../support/until.ts"
 
-/** Runs a devnet with one prover until the scope closes. */
+/** Runs a devnet with one prover until the scope closes. In its open race, a node gets work without a bond. */
 export const startDevnet = Effect.fnUntraced(function*(proofs: "real" | "stand-ins") {
   const folder = yield* temporaryFolder
   const { start } = yield* guideShell("", folder)
   const keys = yield* temporaryFolder
   writeStandIn(keys, { seconds: { prove: 2 } })
   const flags = proofs === "real" ? `--block-time "15 seconds"` : `--block-time "4 seconds" --keys "${keys}"`
-  yield* start(`lignum devnet --data . --operators 1 --workers 1 --blocks-per-update 2 ${flags}`)
+  yield* start(`lignum devnet --data . --open-race --operators 1 --workers 1 --blocks-per-update 2 ${flags}`)
   yield* until("join.json is written", () => existsSync(join(folder, "join.json")))
   const joinFile = JSON.parse(readFileSync(join(folder, "join.json"), "utf8"))
   const anvil = createTestClient({ mode: "anvil", transport: http(joinFile.l1.url) })
