@@ -488,7 +488,7 @@ export type RollupFields = {
     readonly leaderProofTime?: string | Duration.Duration
     /** How long blocks must wait before price votes count. Default: the time in which rivals can settle a run that its leader holds back. In an open race, the patience plus 2 minutes, and at least 10 minutes. */
     readonly signalIdle?: string | Duration.Duration
-  }
+  } | "none"
   /** With a `source`: the highest settlement latency of a final block, at most a day. The sizes that are left out follow from it. Default: 1 hour, unless the file states the sizes. */
   readonly settleWithin?: string | Duration.Duration
   /** Prover gas of a full block. A half-full block leaves the price unchanged. */

@@ -7,6 +7,9 @@ import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { TestRollup } from "lignum/testing"
 
+/** A rollup has led runs and a settlement fund by default. The design's own mechanism has neither. */
+const design = { market: "none", parameters: { signalStep: 1.25 } } as const
+
 it.effect("provers merge each other's proofs", () =>
   Effect.gen(function*() {
     const rollup = yield* TestRollup
@@ -21,7 +24,7 @@ it.effect("provers merge each other's proofs", () =>
     const credits = [yield* rollup.creditOf(alice), yield* rollup.creditOf(bob)]
     assert.isTrue(credits.every(({ leaf }) => leaf > 0n))
     assert.isTrue(credits.some(({ merge }) => merge > 0n))
-  }).pipe(Effect.provide(TestRollup.layer({ mergeTime: "20 seconds" }))), 120_000)
+  }).pipe(Effect.provide(TestRollup.layer({ rollup: design, mergeTime: "20 seconds" }))), 120_000)
 
 it.effect("the first to L1 is paid", () =>
   Effect.gen(function*() {
@@ -38,7 +41,7 @@ it.effect("the first to L1 is paid", () =>
     assert.isTrue((yield* rollup.creditOf(first)).submission > 0n)
     assert.strictEqual((yield* rollup.creditOf(second)).submission, 0n)
     assert.isTrue((yield* rollup.creditOf(second)).leaf > 0n, "the proofs of the second are paid all the same")
-  }).pipe(Effect.provide(TestRollup.layer())), 120_000)
+  }).pipe(Effect.provide(TestRollup.layer({ rollup: design }))), 120_000)
 
 it.effect("turns begin after five idle hours, and not before", () =>
   Effect.gen(function*() {
@@ -71,7 +74,7 @@ it.effect("a redundant proof is paid within the hour, and not after", () =>
         yield* bob.start
         yield* TestClock.adjust("5 minutes")
         return (yield* rollup.creditOf(bob)).redundancy
-      }).pipe(Effect.provide(TestRollup.layer()))
+      }).pipe(Effect.provide(TestRollup.layer({ rollup: design })))
 
     assert.isTrue((yield* paidAfter(55)) > 0n)
     assert.strictEqual(yield* paidAfter(62), 0n)
@@ -97,7 +100,7 @@ it.effect("active provers raise the price", () =>
     // L1 counts a prover's flag only after it has paid that prover in three updates.
     assert.deepStrictEqual(yield* Effect.replicateEffect(nextPrice, 3), [before, before, before])
     assert.strictEqual(yield* nextPrice, before * 5n / 4n)
-  }).pipe(Effect.provide(TestRollup.layer())), 120_000)
+  }).pipe(Effect.provide(TestRollup.layer({ rollup: design }))), 120_000)
 
 it.effect("a crashed role restarts and loses nothing", () =>
   Effect.gen(function*() {

@@ -1,4 +1,4 @@
-/** A prover's own strategy competes with the default one, on equal machines. */
+/** A prover's own strategy competes with the default one, on equal machines, in the open race. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
@@ -29,7 +29,7 @@ const profitOf = Effect.fn(function*(machine: TestProverOptions, alices: TestPro
   assert.strictEqual(yield* rollup.tip, 32)
   const seconds = Math.round(Duration.toSeconds(yield* alice.busyTime))
   return (yield* rollup.creditOf(alice)).leaf - costPerSecond * BigInt(seconds)
-}, Effect.provide(TestRollup.layer()))
+}, Effect.provide(TestRollup.layer({ rollup: { market: { ledRuns: false } } })))
 
 it.effect("the best pay first wins if all blocks take equally long", () =>
   Effect.gen(function*() {

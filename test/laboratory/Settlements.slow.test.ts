@@ -106,5 +106,7 @@ test(
     for (const cursor of [before.cursor, before.cursor.slice(0, -1), "", "7", 7]) {
       assert.instanceOf(yield* Effect.flip(Stream.runDrain(ofAlice(cursor))), CursorRefused)
     }
-  }
+  },
+  // With led runs, Bob would lead some of the updates.
+  { rollup: { market: "none" } }
 )

@@ -26,7 +26,7 @@ it.effect("a rig and a farm keep up with a block every 12 s, which neither can a
     expect(8n * ofFarm).toBeGreaterThan(ofRig + ofFarm)
   }).pipe(Effect.provide([TestRollup.layer(), Logger.layer([])])))
 
-it.effect("a slow prover gets the first blocks of an update that is still filling, and its status says what to expect", () =>
+it.effect("in the open race, a slow prover gets the first blocks of an update that is still filling, and its status says what to expect", () =>
   Effect.gen(function*() {
     const rollup = yield* TestRollup
     const options = { settling: { ...settling, blocksPerUpdate: 16, maxBlocks: 16, patience: "10 minutes" } }
@@ -42,4 +42,4 @@ it.effect("a slow prover gets the first blocks of an update that is still fillin
     expect(ofSlow.proved).toBeGreaterThanOrEqual(4)
     expect(ofSlow.slow.pace).toBeGreaterThanOrEqual(100_000)
     expect(ofFast).toEqual({ blocks: 48, proved: 48 - ofSlow.proved })
-  }).pipe(Effect.provide([TestRollup.layer(), Logger.layer([])])))
+  }).pipe(Effect.provide([TestRollup.layer({ rollup: { market: "none" } }), Logger.layer([])])))

@@ -63,10 +63,11 @@ const fieldOf = ([name, ast], indent, partial) => {
   const itself = /^(key|password|secret|token)File$/.exec(name)?.[1]
   const encoded = SchemaAST.toEncoded(ast)
   const isOptional = itself !== undefined || SchemaAST.isOptional(encoded) || (partial > 0 && name !== "data")
+  const orNone = ast === StatedTerms.fields.market.ast ? ` | "none"` : ""
   const orUndefined = encoded.types?.some(({ _tag }) => _tag === "Undefined") ? " | undefined" : ""
   return [
     ...description === undefined ? [] : [`/** ${description}.${ending} */`],
-    `readonly ${name}${isOptional ? "?" : ""}: ${typeOf(ast, name, indent, partial - 1)}${orUndefined}`,
+    `readonly ${name}${isOptional ? "?" : ""}: ${typeOf(ast, name, indent, partial - 1)}${orNone}${orUndefined}`,
     ...itself === undefined
       ? []
       : [`/** The ${itself} itself, in the place of \`${name}\`. */`, `readonly ${itself}?: ${secret}`]

@@ -6,6 +6,9 @@ import { TestRollup } from "../../../../src/testing/index.ts"
 
 const recommended = (jobs) => jobs.filter(({ isRecommended }) => isRecommended)
 
+/** Led runs bypass a custom strategy. */
+const openRace = { rollup: { market: "none" } }
+
 const story = (name, options, steps) =>
   it.effect(name, () => Effect.provide(Effect.flatMap(TestRollup, Effect.fnUntraced(steps)), TestRollup.layer(options)))
 
@@ -26,7 +29,7 @@ const outcomeOf = (seed, options) =>
     assert.strictEqual(yield* rollup.tip, 20)
     return { updates: yield* rollup.updates, credits: yield* Effect.forEach([alice, bob, carol], rollup.creditOf) }
   }).pipe(
-    Effect.provide(TestRollup.layer({ seed, mergeTime: "7 seconds" })),
+    Effect.provide(TestRollup.layer({ ...openRace, seed, mergeTime: "7 seconds" })),
     Effect.provide(TestClock.layer(), { local: true })
   )
 
@@ -38,7 +41,7 @@ it.effect.each(["1", "2", "3", "4", "5"])(
     })
 )
 
-story("the function sees gas, pay and claims, and the status shows it", {}, function*(rollup) {
+story("the function sees gas, pay and claims, and the status shows it", openRace, function*(rollup) {
   const offers = []
   const alice = yield* rollup.startProver("alice", {
     strategy: (jobs) => (offers.push(...jobs), []),
@@ -63,7 +66,7 @@ story("the function sees gas, pay and claims, and the status shows it", {}, func
   assert.isFalse((yield* bob.status).work.hasCustomStrategy)
 })
 
-story("a job that is taken against a claim does not yield to that peer", {}, function*(rollup) {
+story("a job that is taken against a claim does not yield to that peer", openRace, function*(rollup) {
   const alice = yield* rollup.startProver("alice", {
     strategy: (jobs) => jobs.filter(({ claimedBy }) => claimedBy.length > 0)
   })
@@ -75,7 +78,7 @@ story("a job that is taken against a claim does not yield to that peer", {}, fun
   }
 })
 
-story("the function is not offered a block below the reservation price", {}, function*(rollup) {
+story("the function is not offered a block below the reservation price", openRace, function*(rollup) {
   const alice = yield* rollup.startProver("alice", {
     strategy: () => assert.fail("it was asked"),
     work: { reservationPrice: "1 ETH" }
@@ -86,7 +89,7 @@ story("the function is not offered a block below the reservation price", {}, fun
   assert.notInclude(yield* codesOf(alice), "StrategyFailing")
 })
 
-story("after an empty answer, the node asks again without any news", {}, function*(rollup) {
+story("after an empty answer, the node asks again without any news", openRace, function*(rollup) {
   let isWilling = false
   const alice = yield* rollup.startProver("alice", { strategy: (jobs) => isWilling ? jobs : [] })
   yield* rollup.makeBlocks(4)
@@ -100,7 +103,7 @@ story("after an empty answer, the node asks again without any news", {}, functio
 
 story(
   "led runs bypass the function",
-  { rollup: { market: { highestBaseFee: "100 gwei", ledRuns: true } } },
+  {},
   function*(rollup) {
     const alice = yield* rollup.startProver("alice", { strategy: () => [] })
     // The node books its run first.
@@ -112,7 +115,7 @@ story(
   }
 )
 
-story("a node whose function refuses everything still makes its redundant proofs", {}, function*(rollup) {
+story("a node whose function refuses everything still makes its redundant proofs", openRace, function*(rollup) {
   const alice = yield* rollup.startProver("alice", { strategy: () => [], settling: { when: "turns" } })
   yield* rollup.startProver("bob", { registered: false })
   yield* rollup.makeBlocks(4)
@@ -134,7 +137,7 @@ const faulty = {
   "returns nothing": [() => {}, /no array of jobs/]
 }
 for (const [fault, [answer, reason]] of Object.entries(faulty)) {
-  story(`a function that ${fault} starts nothing, and has an alarm until it works`, {}, function*(rollup) {
+  story(`a function that ${fault} starts nothing, and has an alarm until it works`, openRace, function*(rollup) {
     let strategy = answer
     const alice = yield* rollup.startProver("alice", { strategy: (jobs) => strategy(jobs) })
     yield* rollup.makeBlocks(4)
@@ -150,12 +153,12 @@ for (const [fault, [answer, reason]] of Object.entries(faulty)) {
   })
 }
 
-story("a strategy's name is refused in the place of the function", {}, function*(rollup) {
+story("a strategy's name is refused in the place of the function", openRace, function*(rollup) {
   const { message } = yield* Effect.flip(rollup.startProver("alice", { strategy: "greedy" }))
   assert.match(message, /belongs in `work\.strategy`/)
 })
 
-story("a function that declines is asked about the same jobs once a minute", {}, function*(rollup) {
+story("a function that declines is asked about the same jobs once a minute", openRace, function*(rollup) {
   let calls = 0
   yield* rollup.startProver("alice", { strategy: () => (calls++, []) })
   yield* rollup.makeBlocks(4)
@@ -165,7 +168,7 @@ story("a function that declines is asked about the same jobs once a minute", {},
   assert.closeTo(calls, 5, 1)
 })
 
-story("a slow function raises the alarm, and its answer counts", {}, function*(rollup) {
+story("a slow function raises the alarm, and its answer counts", openRace, function*(rollup) {
   const blockThread = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)
   const alice = yield* rollup.startProver("alice", { strategy: (jobs) => (blockThread(), jobs) })
   yield* rollup.makeBlocks(1)
@@ -174,7 +177,7 @@ story("a slow function raises the alarm, and its answer counts", {}, function*(r
   assert.match((yield* alice.alarms).find(({ code }) => code === "StrategyFailing").message, /is slow.* took \d+ ms/)
 })
 
-story("a prover's busy time follows a proving time that depends on the gas", {}, function*(rollup) {
+story("a prover's busy time follows a proving time that depends on the gas", openRace, function*(rollup) {
   const alice = yield* rollup.startProver("alice", { provingTime: (gas) => Number(gas) / 10 })
   yield* rollup.makeBlocks(3, { proverGas: 100_000n })
   yield* rollup.makeBlocks(1, { proverGas: 500_000n })
