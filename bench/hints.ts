@@ -4,6 +4,7 @@
  */
 import { Clock, Duration, Effect, Exit, Layer, Logger, Option, Redacted, Stream } from "effect"
 import { pad } from "viem"
+import { defaultParameters } from "../src/domain/contracts/ProtocolParameters.ts"
 import { BlockNumber } from "../src/domain/Amount.ts"
 import { toAddress } from "../src/domain/Hash.ts"
 import { HintSigner, makeHintSigner } from "../src/prover/gossip/HintSignature.ts"
@@ -83,6 +84,7 @@ const measureNode = async (seed: string, provers: number, heard: number, hintEve
   const world = Layer.merge(
     layer({
       seed,
+      parameters: defaultParameters,
       provers: signers.map(({ prover }) => prover),
       ledger: { blockTime: Duration.seconds(12), checkpointInterval: 8, length: blocks },
       chain: { emptyBlocks: Duration.minutes(10) }

@@ -3,6 +3,7 @@
  * Whole nodes prove, merge and settle in virtual time. SQLite with the heartbeats of a cluster stands in for Postgres.
  */
 import { Clock, Context, Duration, Effect, Exit, Layer, Logger, Stream } from "effect"
+import { defaultParameters } from "../src/domain/contracts/ProtocolParameters.ts"
 import { ModelChain } from "../src/laboratory/ModelChain.ts"
 import * as Simulation from "../src/laboratory/Simulation.ts"
 import { runVirtual } from "../src/laboratory/VirtualTime.ts"
@@ -80,7 +81,13 @@ export const latencyOf = async (seed: string, hosts: number, blockTime: number):
   } as const
   const program = Effect.scoped(settle(seed, hosts, blockTime)).pipe(
     Effect.provide([
-      Simulation.layer({ seed, ledger, funds: 10n ** 24n, chain: { proofSystems: ["ultrahonk"] } }),
+      Simulation.layer({
+        seed,
+        parameters: defaultParameters,
+        ledger,
+        funds: 10n ** 24n,
+        chain: { proofSystems: ["ultrahonk"] }
+      }),
       Logger.layer([])
     ]),
     Effect.provideService(LeaseTerms, { sqlite: terms, postgres: terms })

@@ -5,6 +5,7 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { plainLine, toStderr, withLog } from "../../src/cli/support/log.ts"
 import { startModelHost } from "../../test/prover/cluster/modelHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
@@ -32,7 +33,7 @@ const proofs = (milliseconds: number) =>
   ).pipe(Layer.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(milliseconds) })))
 
 const controlPorts = operatorPorts(simulatedAccount(1), eager()).pipe(
-  Layer.provideMerge(modelRollup({ seed: "bench", ledger: { length: 0 } }))
+  Layer.provideMerge(modelRollup({ seed: "bench", parameters: defaultParameters, ledger: { length: 0 } }))
 )
 
 // If the parent process is gone, so is the database, and an orderly stop is impossible.

@@ -18,10 +18,11 @@ import { overdueUpTo } from "../domain/fees/Backlog.ts"
 import { signalOne } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
 import { epochOf, multiplierIn } from "../domain/fees/FeeSignal.ts"
+import { defaultRollupFor } from "./DefaultRollup.ts"
 import { DelayedSignal } from "./DelayedSignal.ts"
 import { type Address, toAddress } from "../domain/Hash.ts"
 import { hasFund } from "../domain/contracts/MarketRules.ts"
-import { defaultParameters, type ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
+import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { isLive } from "../domain/contracts/Registry.ts"
 import { L1 } from "../chains/l1/L1.ts"
 import type { LedgerSource } from "../chains/ledger/LedgerSource.ts"
@@ -65,6 +66,7 @@ export const simulatedAccount = (number: number): Address => toAddress(`0x${numb
 
 export interface SimulationOptions {
   readonly seed: string
+  /** Default: those of a new rollup, with a fund, led runs and its price rule. `defaultParameters` has the open race. */
   readonly parameters?: ProtocolParameters
   readonly ledger?: Partial<Omit<ModelLedgerOptions, "seed" | "signalMultiplier" | "overdue">>
   readonly chain?: Partial<Omit<ModelChainOptions, "seed" | "parameters" | "genesis" | "validators" | "first">>
@@ -84,7 +86,10 @@ export interface SimulationOptions {
 const ether = 10n ** 18n
 
 const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
-  const { endowment = ether, funds = 1_000n * ether, parameters = defaultParameters, provers = [], seed } = options
+  const { endowment = ether, funds = 1_000n * ether, provers = [], seed } = options
+  const { parameters, price } = options.parameters === undefined
+    ? defaultRollupFor({ ...defaultModelLedger, ...options.ledger })
+    : { parameters: options.parameters, price: defaultModelLedger.price }
   const { settlementFund = hasFund(parameters) ? options.consensus?.advance ?? 1_000n * ether : 0n } = options
   const advance = { kind: "fundSettlement", amount: Wei.make(settlementFund) } as const
   const consensus = {
@@ -122,7 +127,7 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
     })
 
   const ledgerContext = yield* Layer.build(
-    ledgerLayer({ ...defaultModelLedger, ...options.ledger, seed, signalMultiplier, overdue })
+    ledgerLayer({ ...defaultModelLedger, price, ...options.ledger, seed, signalMultiplier, overdue })
   )
   const ledger = Context.get(ledgerContext, ModelLedger)
   const genesis = (yield* ledger.rollup).blocks[0]!.header

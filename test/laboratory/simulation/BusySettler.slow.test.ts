@@ -1,6 +1,7 @@
 /** The settler keeps no other transaction waiting: not while it waits for a proof, and not with a backlog (ND-3). */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Option, Ref, Stream } from "effect"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { noReputation } from "../../../src/domain/contracts/Reputation.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { layer, makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
@@ -15,6 +16,7 @@ const replaceAfter = 36
 
 const world = layer({
   seed: "slow",
+  parameters: defaultParameters,
   provers: [account],
   ledger: { blockTime: "2 minutes", checkpointInterval: 1, length: 12 }
 })

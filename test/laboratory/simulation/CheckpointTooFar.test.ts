@@ -3,7 +3,7 @@ import { Duration, Effect, Option, Stream } from "effect"
 import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
-import { minute, said, until, worldOf } from "./world.ts"
+import { minute, said, until, defaultWorldOf } from "./world.ts"
 
 const account = simulatedAccount(1)
 const ledger = { length: 273, checkpointInterval: 273 }
@@ -19,4 +19,4 @@ virtual("ST-2: a checkpoint that no update reaches raises an alarm", () =>
     const alarms = Option.getOrThrow(yield* Stream.runHead(operator.alarms.changes))
     const alarm = alarms.find(({ cause }) => cause._tag === "CheckpointTooFar")
     assert.deepInclude(alarm?.cause, { distance: 273, maxBlocks: 16, maxHeaders: 256 })
-  }).pipe(Effect.provide(worldOf("too far", { ledger, provers: [account] }))))
+  }).pipe(Effect.provide(defaultWorldOf("too far", { ledger, provers: [account] }))))

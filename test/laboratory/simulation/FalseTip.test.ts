@@ -8,7 +8,7 @@ import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
-import { assertSound, hour, minute, said, until, worldOf } from "./world.ts"
+import { assertSound, hour, minute, said, until, defaultWorldOf } from "./world.ts"
 
 const alice = simulatedAccount(1)
 const thief = simulatedAccount(2)
@@ -43,4 +43,4 @@ virtual("ST-11: a node goes on from the checkpoint at which a successor resumes"
     const [, ...later] = yield* said("StateUpdated")
     assert.deepStrictEqual([later[0]?.from.number, later.at(-1)?.to.number], [checkpoint.number, 8])
     yield* assertSound(operator)
-  }).pipe(Effect.provide(worldOf("false tip", { ledger: { length: 8 }, provers: [alice] }))))
+  }).pipe(Effect.provide(defaultWorldOf("false tip", { ledger: { length: 8 }, provers: [alice] }))))

@@ -4,7 +4,7 @@ import { Duration, Effect, Option, Stream } from "effect"
 import { CallRefused } from "../../../src/chains/l1/L1.ts"
 import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
-import { deedsOf, until, worldOf } from "./world.ts"
+import { deedsOf, until, defaultWorldOf } from "./world.ts"
 
 const account = simulatedAccount(1)
 
@@ -37,8 +37,8 @@ virtual("a claim that is refused for ten minutes raises an alarm, which ends by 
     assert.isEmpty(yield* alarms)
   }).pipe(
     Effect.provide(
-      worldOf("refused claim", {
-        ledger: { blockTime: "1 minute", length: 2 },
+      defaultWorldOf("refused claim", {
+        ledger: { blockTime: Duration.minutes(1), length: 2 },
         chain: { emptyBlocks: Duration.seconds(12) }
       })
     )

@@ -1,6 +1,7 @@
 /** The laboratory has the defaults and the costs of a real deployment. */
 import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Option, Ref, Stream } from "effect"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { consensusAccount, sendAs } from "../../../src/laboratory/ModelConsensus.ts"
@@ -13,7 +14,8 @@ import { said, until } from "./world.ts"
 
 const alice = simulatedAccount(1)
 const bob = simulatedAccount(2)
-const inWorld = (options = {}) => Effect.provide(layer({ seed: "costs", chain: { gasPrice: 11_000_000n }, ...options }))
+const inWorld = (options = {}) =>
+  Effect.provide(layer({ seed: "costs", parameters: defaultParameters, chain: { gasPrice: 11_000_000n }, ...options }))
 
 virtual("a node has the default configuration, and the tip is a tenth of the base fee", () =>
   Effect.gen(function*() {

@@ -7,7 +7,7 @@ import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import { pass, virtual } from "./virtual.ts"
-import { assertSound, deedsOf, until, worldOf } from "./world.ts"
+import { assertSound, deedsOf, until, defaultWorldOf } from "./world.ts"
 
 const account = simulatedAccount(1)
 
@@ -40,6 +40,6 @@ describe("ND-1: rows that cannot be read", () => {
         assert.include(alarms.map(({ cause }) => cause._tag === "RowUnreadable" ? cause.table : cause._tag), "proofs")
         assert.deepStrictEqual(new Set(alarms.map(({ cause }) => cause._tag)), new Set(["RowUnreadable"]))
         yield* assertSound(node)
-      }).pipe(Effect.provide(worldOf("unreadable")))
+      }).pipe(Effect.provide(defaultWorldOf("unreadable")))
   )
 })

@@ -1,6 +1,7 @@
 /** What the tests of whole nodes share. */
 import { assert } from "@effect/vitest"
 import { type Context, Duration, Effect, type Layer, Stream } from "effect"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
 import type { L1Event } from "../../../src/chains/l1/logs/Events.ts"
 import type { Roles } from "../../../src/prover/node/ProverNode.ts"
@@ -16,9 +17,9 @@ export const hour = 3_600
 /**
  * Four blocks, ten minutes apart, with a checkpoint for every two; L1 makes a block of a transaction within a second,
  * and an empty one every five minutes, so that hours without news cost little. All nodes see a pending transaction at
- * once.
+ * once. The rollup has a team's defaults.
  */
-export const worldOf = (seed: string, options: Partial<SimulationOptions> = {}) =>
+export const defaultWorldOf = (seed: string, options: Partial<SimulationOptions> = {}) =>
   layer({
     seed,
     ...options,
@@ -30,6 +31,10 @@ export const worldOf = (seed: string, options: Partial<SimulationOptions> = {}) 
       ...options.chain
     }
   })
+
+/** The same with the design's own parameters, unless the test names others: the open race, without a fund. */
+export const worldOf = (seed: string, options: Partial<SimulationOptions> = {}) =>
+  defaultWorldOf(seed, { ...options, parameters: options.parameters ?? defaultParameters })
 
 export type World = Layer.Success<ReturnType<typeof worldOf>>
 

@@ -3,6 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Layer, Option, Redacted, Ref, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { layerNetwork, MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { layer, makeOperator } from "../../../src/laboratory/Simulation.ts"
@@ -47,7 +48,10 @@ const start = Effect.fnUntraced(function*(index, { clock }) {
 const test = (name, body) =>
   virtual(name, () => {
     const ledger = { blockTime: Duration.minutes(1), checkpointInterval: 2 }
-    const world = Layer.merge(layer({ seed: name, provers: accounts, ledger }), layerNetwork({}))
+    const world = Layer.merge(
+      layer({ seed: name, parameters: defaultParameters, provers: accounts, ledger }),
+      layerNetwork({})
+    )
     // The clock must not be set to before 1970.
     return Effect.andThen(Effect.sleep(2 * day), Effect.provide(Effect.gen(body), world))
   })

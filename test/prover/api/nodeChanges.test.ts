@@ -11,7 +11,7 @@ import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.t
 import { makeOperator } from "../../laboratory/simulation/EagerOperator.ts"
 import { type Operator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
-import { creditsOf, hour, worldOf } from "../../laboratory/simulation/world.ts"
+import { creditsOf, hour, defaultWorldOf } from "../../laboratory/simulation/world.ts"
 
 const alice = simulatedAccount(1)
 
@@ -48,7 +48,7 @@ describe("the state of a node", () => {
       const seen = yield* watch(node)
       yield* pass(60)
       assert.deepStrictEqual(stateAfter(seen).forest.blocks.map(({ number }) => Number(number)), [1_000])
-    }).pipe(Effect.provide(worldOf("first block", { ledger: { first: 1_000 } }))))
+    }).pipe(Effect.provide(defaultWorldOf("first block", { ledger: { first: 1_000 } }))))
 
   virtual("its forest begins at the tip if the ledger lacks the settled blocks", () =>
     Effect.gen(function*() {
@@ -62,7 +62,7 @@ describe("the state of a node", () => {
       const seen = yield* watch(node, { ...whole, blocks })
       yield* pass(60)
       assert.deepStrictEqual(stateAfter(seen).forest.blocks.map(({ number }) => Number(number)), [4])
-    }).pipe(Effect.provide(worldOf("fold", { provers: [alice] }))))
+    }).pipe(Effect.provide(defaultWorldOf("fold", { provers: [alice] }))))
 
   virtual("it tells what the node did, and no section twice", () =>
     Effect.gen(function*() {
@@ -109,7 +109,7 @@ describe("the state of a node", () => {
           assert.isAtLeast(at - own[i]!.at, 250)
         })
       }
-    }).pipe(Effect.provide(worldOf("fold", { provers: [alice] }))))
+    }).pipe(Effect.provide(defaultWorldOf("fold", { provers: [alice] }))))
 
   virtual(
     "it tells what becomes of a claim that the operator asks for, however small the credit is",
@@ -131,7 +131,7 @@ describe("the state of a node", () => {
         yield* pass(300)
         const { claimable, claimed } = stateAfter(seen).earnings!
         assert.deepStrictEqual([claimed, claimable], [before?.credited, 0n])
-      }).pipe(Effect.provide(worldOf("claiming", { provers: [alice] })))
+      }).pipe(Effect.provide(defaultWorldOf("claiming", { provers: [alice] })))
   )
 
   virtual("it tells which roles failed", () =>
@@ -145,5 +145,5 @@ describe("the state of a node", () => {
       const settler = stateAfter(seen).node.roles.find(({ name }) => name === "settler")
       assert.deepStrictEqual([settler?.state, settler?.restarts], ["running", 1])
       assert.include(settler?.lastFailure, "it was made to fail")
-    }).pipe(Effect.provide(worldOf("failing", { provers: [alice] }))))
+    }).pipe(Effect.provide(defaultWorldOf("failing", { provers: [alice] }))))
 })

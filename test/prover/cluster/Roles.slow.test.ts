@@ -4,6 +4,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Option, Redacted, Schema, Scope, Stream } from "effect"
 import { vi } from "vitest"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import * as ClusterClient from "../../../src/prover/cluster/ClusterClient.ts"
 import * as SharedConfig from "../../../src/prover/cluster/SharedConfig.ts"
 import { devnetParameters } from "../../../src/devnet/DevnetConfig.ts"
@@ -41,7 +42,9 @@ const { at } = useFolder()
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 })
 
 /** All hosts need the same one. Two that are built in different seconds have different blocks. */
-const sharedRollup = Layer.build(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
+const sharedRollup = Layer.build(
+  modelRollup({ seed: "hosts", parameters: defaultParameters, ledger: { length: 2, blockTime: Duration.millis(200) } })
+)
 
 const controlHost = Effect.fnUntraced(function*(url: Redacted.Redacted<string>, name: string, rollup) {
   const scope = yield* Scope.fork(yield* Effect.scope)
@@ -143,6 +146,7 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
       const account = simulatedAccount(1)
       const rollup = yield* Layer.build(modelRollup({
         seed: "traces",
+        parameters: defaultParameters,
         ledger: { length: 2, blockTime: Duration.millis(200) },
         chain: { slot: Duration.seconds(1), emptyBlocks: Duration.seconds(1) },
         consensus: { lag: Duration.millis(50) },

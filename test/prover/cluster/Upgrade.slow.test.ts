@@ -3,6 +3,7 @@
 /** An operator's hosts through an upgrade of the program (ST-10), on a real Postgres. No host restarts. */
 import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Result, Scope, Stream } from "effect"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
 import { installSuccessor } from "../../../src/domain/contracts/Succession.ts"
 import { checkCertificate } from "../../../src/laboratory/ModelCertificates.ts"
@@ -31,6 +32,7 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an u
         const database = yield* freshDatabase
         const rollup = yield* Layer.build(modelRollup({
           seed: "upgrade",
+          parameters: defaultParameters,
           ledger: { length: 6, checkpointInterval: 2, blockTime: Duration.millis(100) },
           chain: { slot: Duration.seconds(1), emptyBlocks: Duration.seconds(1) },
           consensus: { lag: Duration.millis(50) },

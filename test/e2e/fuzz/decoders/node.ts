@@ -5,6 +5,7 @@
 import { Context, Duration, Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
+import { defaultParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { BlockNumber } from "../../../../src/domain/Amount.ts"
 import { BlockRef } from "../../../../src/domain/Block.ts"
 import { type Address, BlockHash, toAddress, toHex32 } from "../../../../src/domain/Hash.ts"
@@ -35,6 +36,7 @@ const strangers = 100
 
 const world = layer({
   seed: "fuzz",
+  parameters: defaultParameters,
   provers: [accountOf(1), accountOf(2)],
   ledger: { blockTime: Duration.seconds(1), checkpointInterval: 4, length: blocks },
   chain: { slot: Duration.seconds(1), emptyBlocks: Duration.days(1) }

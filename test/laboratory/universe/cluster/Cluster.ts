@@ -2,6 +2,7 @@
  * Plays a cluster's plan: the hosts of one operator settle a growing ledger, while their dependencies fail.
  */
 import { Context, Duration, Effect, Option, Schedule, Stream } from "effect"
+import { defaultParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { ProverPrice } from "../../../../src/domain/Amount.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { defaultModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
@@ -35,6 +36,7 @@ const resolved = () => defaultRollup({ blockTime, blockGas: 22_000, run: 4, floo
 const worldOf = ({ isDefault, merges }: ClusterPlan) =>
   Simulation.layer({
     seed: "universe",
+    parameters: defaultParameters,
     ...isDefault && { parameters: resolved().rollup.parameters, provers: [account] },
     funds: 10n ** 24n,
     ledger: {

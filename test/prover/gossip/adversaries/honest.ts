@@ -7,6 +7,7 @@ import { assert } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Layer, Redacted, Ref, type Scope, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
+import { defaultParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { BlockNumber } from "../../../../src/domain/Amount.ts"
 import { type Address, toAddress } from "../../../../src/domain/Hash.ts"
 import type { Proof } from "../../../../src/domain/Proof.ts"
@@ -33,6 +34,7 @@ export const registeredLiar = 9
 /** A block every second, two of them for an update. Who only reads is not registered, so that nothing is left to it. */
 export const world = layer({
   seed: "honest",
+  parameters: defaultParameters,
   provers: [accountOf(1), accountOf(registeredLiar)],
   ledger: { blockTime: Duration.seconds(1), checkpointInterval: 2, length: 10_000 },
   chain: { slot: Duration.seconds(1), emptyBlocks: Duration.seconds(2) }

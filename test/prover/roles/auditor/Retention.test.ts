@@ -7,7 +7,7 @@ import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
 import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
 import { ref } from "../../../domain/builders.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
-import { assertSound, worldOf } from "../../../laboratory/simulation/world.ts"
+import { assertSound, defaultWorldOf } from "../../../laboratory/simulation/world.ts"
 
 /**
  * An L1 that has a block every 12 seconds, as of a block, with updates to blocks of the rollup in blocks of its own.
@@ -60,7 +60,7 @@ describe("what can be pruned", () => {
           ["3 to 4", "1 to 2"]
         )
         yield* assertSound(node)
-      }).pipe(Effect.provide(worldOf("pruned")))
+      }).pipe(Effect.provide(defaultWorldOf("pruned")))
   )
 
   // No other duration of the protocol lies between the two looks.
@@ -79,6 +79,6 @@ describe("what can be pruned", () => {
         const proofsAfter = (hours) =>
           Effect.andThen(pass(Duration.hours(hours)), node.store.proofsBeyond(BlockNumber.make(0)))
         assert.deepStrictEqual([(yield* proofsAfter(10)).length, (yield* proofsAfter(2)).length], [4, 0])
-      }).pipe(Effect.provide(worldOf("kept", { parameters })))
+      }).pipe(Effect.provide(defaultWorldOf("kept", { parameters })))
   )
 })

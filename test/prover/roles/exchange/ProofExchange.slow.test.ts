@@ -3,6 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Layer, Option, Redacted, Ref, Result, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
+import { defaultParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { BlockNumber } from "../../../../src/domain/Amount.ts"
 import { type Address, toAddress } from "../../../../src/domain/Hash.ts"
 import { HintSigner, makeHintSigner } from "../../../../src/prover/gossip/HintSignature.ts"
@@ -32,6 +33,7 @@ const world = (network: Partial<MemoryNetworkOptions> = {}, registered = 2, ledg
   Layer.merge(
     layer({
       seed: "exchange",
+      parameters: defaultParameters,
       provers: accounts.slice(0, registered),
       ledger: { blockTime: Duration.seconds(10), checkpointInterval: 2, length: 60, ...ledger },
       chain: { slot: Duration.seconds(1), emptyBlocks: Duration.seconds(30) }

@@ -4,9 +4,9 @@ import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { makeOperator, simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
 import { settledTo, tip } from "../../../laboratory/simulation/sharingNodes.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
-import { deedsOf, worldOf } from "../../../laboratory/simulation/world.ts"
+import { deedsOf, defaultWorldOf } from "../../../laboratory/simulation/world.ts"
 
-const world = worldOf("reverted", {
+const world = defaultWorldOf("reverted", {
   ledger: { blockTime: Duration.seconds(5), length: 2 },
   chain: { emptyBlocks: Duration.seconds(12), gasPrice: 1_000n }
 })

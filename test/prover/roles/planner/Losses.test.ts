@@ -9,7 +9,7 @@ import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts
 import { gwei, startBuyer, startRival } from "../../../laboratory/simulation/buyer.ts"
 import { accounts, alarmsOf, begunBy } from "../../../laboratory/simulation/sharingNodes.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
-import { worldOf } from "../../../laboratory/simulation/world.ts"
+import { defaultWorldOf } from "../../../laboratory/simulation/world.ts"
 
 const price = { ...defaultModelLedger.price, demand: false, backlogStep: 0n }
 const gas = 8_000n
@@ -17,7 +17,7 @@ const pay = gas * price.floor * 6n / 10n
 
 const story = (name, steps, provers = 1) => {
   const ledger = { blockTime: Duration.seconds(1), checkpointInterval: 6, length: 6, price, demand: () => gas }
-  const world = worldOf(name, {
+  const world = defaultWorldOf(name, {
     provers: accounts.slice(0, provers),
     endowment: 0n,
     ledger,
