@@ -170,7 +170,8 @@ contract Bookings is IBookings {
         return false;
     }
 
-    /// @dev Only the run after the tip can be free while later ones are booked.
+    /// @dev Returns the first booked run from `current` on. Only the run after the tip can be free while later ones are
+    /// booked.
     function _firstInLine(uint256 current) private view returns (uint256) {
         return _entries[current].leader == address(0) ? current + 1 : current;
     }
@@ -197,7 +198,7 @@ contract Bookings is IBookings {
         return sender == prover || sender == _state.senderOf(prover);
     }
 
-    /// @dev The bookings from `first` on that are ahead of a run take turns. Zero if there is none.
+    /// @dev Draws a run's deputy among the bookings from `first` on that are ahead of it. Zero if there is none.
     function _drawn(uint256 first, uint256 run) private pure returns (uint256) {
         // The line begins at or before the run.
         unchecked {
@@ -205,8 +206,9 @@ contract Bookings is IBookings {
         }
     }
 
-    /// @dev Flags count from `signalIdle` on, and bonuses from `targetLag` on. Leader and deputy must not get there by
-    /// waiting, so the deputy leaves a quarter of the room to the others. A limit within the lead cannot be kept anyway.
+    /// @dev Returns the deputy's time that fits between the lead and a limit. Flags count from `signalIdle` on, and
+    /// bonuses from `targetLag` on. Leader and deputy must not get there by waiting, so the deputy leaves a quarter of
+    /// the room to the others. A limit within the lead cannot be kept anyway.
     function _roomBefore(uint256 limit, uint256 leadTime) private pure returns (uint256) {
         return limit > leadTime ? (limit - leadTime) * 3 / 4 : leadTime;
     }

@@ -39,15 +39,17 @@ abstract contract Boundaries is Verifiers {
         return (proven, proven ? number : known.number, known.claim);
     }
 
-    /// @dev ST-9: a state update without a revision calls every update's end proven, so its word is not taken.
+    /// @dev ST-9: takes over a predecessor's open blocks, unless it has no revision. Such a state update calls every
+    /// update's end proven.
     function _inheritFrom(IStateUpdate predecessor) internal {
         try predecessor.revision() {
             _predecessor = predecessor;
         } catch {} // solhint-disable-line no-empty-blocks
     }
 
-    /// @dev ST-9: only a broken verifier can end an update at a known block. Overwriting that block's word would
-    /// close it to bridges, and end its redundancy turn.
+    /// @dev ST-9: records an update's last block, unless L1 knows it. Only a broken verifier can end an update at a
+    /// known
+    /// block. Overwriting that block's word would close it to bridges, and end its redundancy turn.
     function _markAccepted(bytes32 blockHash, uint64 number, uint184 claim) internal {
         if (_boundaries[blockHash].standing != Standing.Unknown) return;
         _boundaries[blockHash] = Boundary({standing: Standing.Accepted, number: number, claim: claim});

@@ -172,7 +172,9 @@ contract FeeSignal is IFeeSignal {
         return (own, reputation.totalReputation());
     }
 
-    /// @dev FM-7: provers that flag must leave blocks unsettled, and any other prover can take that work.
+    /// @dev FM-7: reverts unless blocks have waited for `signalIdle`. Provers that flag must leave blocks unsettled,
+    /// and
+    /// any other prover can take that work.
     function _requireLate() private view {
         address stateUpdate = IRewardVault(address(reputation)).registry().stateUpdate();
         uint256 since = IStateUpdate(stateUpdate).idleSince();

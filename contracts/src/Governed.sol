@@ -37,12 +37,14 @@ abstract contract Governed is ICheckpointRegistry {
         if (!_isCaller(governor)) revert CP5_OnlyGovernor(governor);
     }
 
-    /// @dev Decisions expire, so that one that was given up cannot be carried out later.
+    /// @dev Reverts if a decision has expired, so that one that was given up cannot be executed later.
     function _requireUnexpired(uint64 validUntil) internal view {
         if (block.timestamp > validUntil) revert CP3_DecisionExpired(validUntil);
     }
 
-    /// @dev A simulated call without a sender comes from the zero address, which must not pass for a missing governor.
+    /// @dev Whether the caller is this account. A simulated call without a sender comes from the zero address, which
+    /// must
+    /// not pass for a missing governor.
     function _isCaller(address account) internal view returns (bool) {
         return msg.sender == account && account != address(0);
     }

@@ -60,8 +60,9 @@ abstract contract LedRuns is Boundaries {
         }
     }
 
-    /// @dev The caller has checked that the named checkpoints lead from the tip to block `toNumber` (ST-2).
-    /// `firstAt` is the registration time of the first of them.
+    /// @dev Reverts unless the caller may settle the run now, and books a leader's next run. The caller has checked
+    /// that
+    /// the given checkpoints lead from the tip to block `toNumber` (ST-2). `firstAt` is when the first was registered.
     function _requireLead(Checkpoint[] calldata named, uint256 firstAt, uint256 toNumber) internal {
         Bookings rule = _bookings;
         // `Bookings` sees by the checkpoint's age that turns have begun, unless an update has come in this one.
@@ -72,7 +73,7 @@ abstract contract LedRuns is Boundaries {
         _publish(rule.admit(msg.sender, tipNumber, toNumber, since, updatedAt));
     }
 
-    /// @dev Nodes read the events of the state update alone.
+    /// @dev Emits a booking from the state update, whose events are the only ones that nodes read.
     function _publish(IBookings.Booking memory booking) private {
         if (booking.leader != address(0)) emit RunBooked(booking.leader, booking.deputy, booking.lastBlock);
     }

@@ -34,7 +34,7 @@ export const RollupConfig = Schema.Struct({
   blockTime: FiniteDuration,
   /** Blocks between checkpoints. */
   checkpointInterval: natural,
-  /** A node books runs only if it proves a usual block within this time (OC-7). */
+  /** A node books runs only if it proves a typical block within this time (OC-7). */
   leaderProofTime: Schema.optionalKey(PositiveDuration),
   /** L1 gas of settlement, for quotes (FM-5). */
   settlementGas: Schema.Struct({
@@ -55,7 +55,7 @@ const checkUrl = (text: string): true | string => {
 
 export const HttpUrl = Schema.String.annotate({ expected: urlForm, typedAs: "url" }).check(Schema.makeFilter(checkUrl))
 
-/** A text with commas may pass for one URL, although a later one in it is none. */
+/** A text of HTTP URLs with commas between them. Each is checked, because the whole text may parse as one URL. */
 export const UrlsText = Schema.String.annotate({ typedAs: "url" }).check(
   Schema.makeFilter((text: string) => urlsOf(text).map(checkUrl).find((verdict) => verdict !== true) ?? true)
 )
@@ -71,7 +71,7 @@ export const HttpUrls = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).p
   })
 )
 
-/** The largest witness file, in MiB, unless the configuration names another limit. */
+/** The default maximum size of a witness file, in MiB. */
 export const defaultMaxWitnessFile = 4_096
 
 export const LedgerConfig = Schema.Struct({
@@ -152,7 +152,9 @@ export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, 
   yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
 })
 
-/** Reads a `join.json` without checking its fields. The names in a link's copy are confined from then on. */
+/**
+ * Reads a `join.json` without checking its fields. If it is a copy from a link, its paths are confined from then on.
+ */
 export const readJoinDocument = (path: string) =>
   Effect.filterOrFail(
     readDocument(path, "lignum deploy --config rollup.json"),
@@ -160,7 +162,7 @@ export const readJoinDocument = (path: string) =>
     () =>
       new ConfigurationUnusable({
         path,
-        reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it"
+        reason: "it is a rollup's configuration. Use the join.json that `lignum deploy` wrote beside it"
       })
   ).pipe(Effect.flatMap(guardCopy))
 

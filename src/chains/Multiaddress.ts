@@ -14,5 +14,5 @@ export const Multiaddress = PeerText.check(
   Schema.makeFilter((text: string) => isMultiaddress(text) || form + peerCause(text))
 )
 
-/** The peers that `rollup.json` and `join.json` name. Only programs that publish or dial them check them. */
+/** The bootstrap peers of `rollup.json` and `join.json`. Only programs that publish or dial them validate them. */
 export const WithBootstrap = Schema.Struct({ bootstrap: Schema.optionalKey(Schema.Array(Multiaddress)) })

@@ -7,6 +7,7 @@ import { readUrlVariable } from "../platform/config/UrlVariables.ts"
 import { HttpUrls } from "./JoinFile.ts"
 import { urlsOf } from "./l1/Providers.ts"
 
+/** Reads the URLs in an environment variable. Undefined if it is not set. */
 export type Variable = Effect.Effect<string | undefined, ConfigurationUnusable, FileSystem.FileSystem>
 
 /** One URL, or several with commas between them. */

@@ -29,7 +29,10 @@ export const decide = Command.make(
       Argument.withDescription("Files from `lignum validator approve`, or the file that the governor executed"),
       Argument.atLeast(0)
     ),
-    install: optional(typedFlag("install", Address), "Install this named successor, without the files of its decision"),
+    install: optional(
+      typedFlag("install", Address),
+      "Install this scheduled successor, without the files of its decision"
+    ),
     yes: optional(
       typedFlag("yes", Address),
       "Install this successor also with unsettled blocks, or a disabled verifier's keys"
@@ -53,7 +56,7 @@ export const decide = Command.make(
           "pass either the files of a decision, or --install with the address that `lignum watch` shows"
         )
       }
-      // The flag names the successor, so that a forgotten one in a script consents to no later decision.
+      // The flag contains the successor's address, so that a forgotten one in a script consents to no later decision.
       const goOn: GoOn = (text, successor) =>
         expectYes({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
       const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
@@ -65,7 +68,7 @@ export const decide = Command.make(
         return yield* carryOut({ ...files, account, maxFeePerGas, shared: !replacePending })
       }
       if (files.config === undefined)
-        return yield* refuse("name the key of any L1 account that can pay the gas with --l1-key-file")
+        return yield* refuse("give the key of any L1 account that can pay the gas with --l1-key-file")
       const team = yield* withTeamAccount({ ...files, config: files.config })
       yield* carryOut({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas })
     },

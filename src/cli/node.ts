@@ -51,8 +51,8 @@ const boundStop = (drainWithin: Duration.Duration) => {
 }
 
 /**
- * Adds the fields that a host's flags set, such as `--workers`, to those of their own flags, such as
- * `--proving-workers`.
+ * Merges the fields that a host's flags set, such as `--workers`, into the configuration's fields. Fails if a field's
+ * own flag, such as `--proving-workers`, is given too.
  */
 const withHostFlags = Effect.fnUntraced(
   function*(fields: Configuration["fields"], texts: Readonly<Record<string, string>>) {
@@ -63,7 +63,7 @@ const withHostFlags = Effect.fnUntraced(
   }
 )
 
-/** Code is imported late, so that an invalid flag is refused at once, and a single node loads nothing of a cluster. */
+/** Imports a module on demand, so that an invalid flag is refused at once and a single node loads no cluster code. */
 const load = <A>(code: () => Promise<A>): Effect.Effect<A, never, Scope.Scope> =>
   Effect.tap(Effect.promise(code), useLittleMemory)
 

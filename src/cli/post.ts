@@ -16,7 +16,10 @@ import { variablesBeside, warnOfIgnored } from "./support/ignoredVariables.ts"
 import { readDocument } from "../platform/config/ConfigurationFile.ts"
 import { statesL1Url } from "../rollup/config/Stated.ts"
 
-/** The variable only stands in for a missing `l1.url`. */
+/**
+ * Warns of `LIGNUM_` variables that `post` ignores. It reads only `LIGNUM_L1_URL`, and only if the file has no
+ * `l1.url`.
+ */
 const warnOfUnread = Effect.fnUntraced(function*(config: string) {
   const document = yield* Effect.option(readDocument(config))
   const statesUrl = Option.exists(document, statesL1Url)
@@ -24,7 +27,7 @@ const warnOfUnread = Effect.fnUntraced(function*(config: string) {
   yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
 })
 
-/** `lignum up` passes them on. */
+/** The flags that let `post` install a successor contract. `lignum up` forwards them. */
 export const installFlags = {
   install: typedFlag("install", Address).pipe(
     Flag.withDescription("Install this successor when its timelock has expired"),

@@ -25,7 +25,10 @@ const noBlock = new ConfigurationUnusable({
   reason: "it has served no block in two minutes. Run this command again when the rollup has made its first one"
 })
 
-/** An operator may ask before it has a node. The command stores nothing, so any data folder will do. */
+/**
+ * Adds a placeholder data folder if there is no configuration file, so that an operator can get a price before it has a
+ * node. The command stores nothing.
+ */
 const withoutNode = (given: Configuration): Configuration =>
   Option.isSome(fileOf(given)) ? given : { ...given, fields: { ...given.fields, data: Option.some(".") } }
 

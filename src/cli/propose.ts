@@ -68,6 +68,7 @@ const forKeys = (out: string): string =>
   `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new key folder, ` +
   "and for each earlier one."
 
+/** Reads the proposal in a file. Returns undefined if the file does not exist, and fails if it holds something else. */
 const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
   if (!(yield* (yield* FileSystem.FileSystem).exists(out))) return undefined
   return yield* Effect.mapError(
@@ -76,6 +77,9 @@ const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposa
   )
 })
 
+/**
+ * Backs up the proposal that is about to be overwritten. If that proposal's successor is pending, records its timelock.
+ */
 const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Registry, out: string): FileStep<void> {
   const decision = (yield* proposalAt(out))?.decision
   if (decision === undefined) return
@@ -85,6 +89,7 @@ const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Re
     yield* noteTimelock(files, registry.named, [out])
 })
 
+/** Drafts a decision, prints its review, writes the proposal file, and prints the next steps. */
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
   open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
@@ -203,7 +208,10 @@ const upgrade = Command.make(
   }])
 )
 
-/** The payee gets all that the vault has left, and no later step can change it. */
+/**
+ * Asks for confirmation if the payee's address has never been used. The payee gets all that the vault has left, and no
+ * later step can change it.
+ */
 const confirmPayee = Effect.fnUntraced(function*(
   { deployment }: RollupFiles,
   to: Address,

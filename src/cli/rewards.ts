@@ -21,13 +21,17 @@ const flat = ({ amount, at, block, kind }: Credited) => {
   return { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction, block, kind, amount }
 }
 
-/** Only the first line of a transaction has its gas cost, so that the column can be added up. */
+/**
+ * Returns a CSV line for each credit. Only the first line of a transaction has its gas cost, so that the column can be
+ * added up.
+ */
 export const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray<CsvLine> =>
   credits.map((credit, index) => {
     const { transaction } = credit.at
     return { ...flat(credit), gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction) }
   })
 
+/** Fetches the receipts of the credits' transactions, and returns a lookup of the gas that the prover paid for each. */
 const readGas = Effect.fnUntraced(
   function*(history: History, owner: Owner, credits: ReadonlyArray<Credited>, gaps: Gaps) {
     const payments = yield* readPayments(history, credits.map(({ at }) => at.transaction))

@@ -18,7 +18,7 @@ const columns: Row = [...csvColumns, "entry", "address", ...places.flatMap((plac
 
 const placeCells = (balances: Balances): Row => places.flatMap((place) => amountCells(balances[place]))
 
-/** `amount` less `gasCostWei` is what the prover has gained by an entry. */
+/** Returns an entry's CSV row. `amount` minus `gasCostWei` is the prover's gain from the entry. */
 const entryRow = ({ address, change, time, type, ...entry }: StatementEntry): Row => {
   const gain = gainOf(change)
   const amounts = type === "gas" ? { amount: 0n, gasCost: -gain } : { amount: gain, gasCost: 0n }
@@ -33,7 +33,7 @@ const missingRow = (sentence: string): Row => {
   return [...csvCells({ time: "", kind: `"${sentence}"` }), "missing", "", ...places.flatMap(() => ["", ""])]
 }
 
-/** One form of the statement. */
+/** An output format of the statement: CSV, JSON or text. */
 interface Form extends StatementSink {
   readonly close: (closing: Closing) => Effect.Effect<void>
 }

@@ -33,7 +33,7 @@ const linesOf = (state: NodeState, now: number, show = statusLines): ReadonlyArr
   return show(state, now, Math.min(columns, 200)).flatMap((line) => wrap(line, columns))
 }
 
-/** The limit of all ways to ask a node together. A command's start takes some seconds, too. */
+/** Total timeout for reading a node's state, over all transports. The command's start takes some seconds, too. */
 const answerSeconds = 25
 
 class StateUnknown extends Schema.TaggedError<StateUnknown>()("StateUnknown", {}) {

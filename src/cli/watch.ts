@@ -81,7 +81,10 @@ const showLive = (
   )
 }
 
-/** Text is printed once, because the log says what changes. */
+/**
+ * Prints statuses to a pipe or file: each change as JSON, or only the first status as text, because the log reports
+ * changes.
+ */
 const showLines = (statuses: Stream.Stream<Status>, json: boolean): Effect.Effect<never> => {
   const lines = json
     ? statuses.pipe(

@@ -6,7 +6,7 @@ import { Condition, cureOf, explainCondition, type Severity, severityOf } from "
 import { withRunbook } from "./conditions/Runbooks.ts"
 import { Speaker } from "./conditions/Words.ts"
 
-/** The most hosts that an alarm names. */
+/** The maximum number of hosts that an alarm's text lists. */
 const mostNamed = 3
 
 const hostsText = (hosts: ReadonlyArray<string>): string => {

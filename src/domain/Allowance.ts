@@ -29,7 +29,7 @@ export interface GrantRule {
   readonly mostSaved?: bigint
 }
 
-/** More than a reorganisation takes back. A nonce that is forgotten counts again. */
+/** How many nonces are remembered, which is more than a reorganisation takes back. A forgotten nonce counts again. */
 const rememberedNonces = 128
 
 export const startAllowance = (progress: bigint, granted: bigint = 0n): Allowance => {

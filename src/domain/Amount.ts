@@ -33,10 +33,10 @@ export const Uint64 = amount(64)
 
 const capped = (value: bigint, bits: number): bigint => value < 1n << BigInt(bits) ? value : (1n << BigInt(bits)) - 1n
 
-/** The amount, or the largest that {@link Wei} holds. */
+/** Converts a value to {@link Wei}, capped at the type's maximum. */
 export const cappedWei = (value: bigint): Wei => Wei.make(capped(value, 96))
 
-/** The amount, or the largest that {@link ProverGas} holds. */
+/** Converts a value to {@link ProverGas}, capped at the type's maximum. */
 export const cappedGas = (value: bigint): ProverGas => ProverGas.make(capped(value, 64))
 
 /** A block's height. The genesis block may have any. */

@@ -13,7 +13,7 @@ const unitFor = (wei: bigint): Unit => {
   return size < 10n ** 6n ? "wei" : size < 10n ** 12n ? "gwei" : "ETH"
 }
 
-/** An amount with all of its digits, and without the name of the unit. */
+/** Formats an amount with all of its digits, and without the name of the unit. */
 export const inUnit = (wei: bigint, unit: Unit): string => {
   if (wei < 0n) return `-${inUnit(-wei, unit)}`
   const one = 10n ** BigInt(decimalsOf[unit])
@@ -21,7 +21,7 @@ export const inUnit = (wei: bigint, unit: Unit): string => {
   return fraction === "" ? `${wei / one}` : `${wei / one}.${fraction}`
 }
 
-/** An amount with so many significant digits, or as a whole number if that is finer. */
+/** Formats an amount with so many significant digits, or as a whole number if that is finer. */
 const written = (wei: bigint, unit: Unit, digits: number, rounding: "down" | "nearest"): string => {
   if (wei < 0n) return `-${written(-wei, unit, digits, rounding)}`
   const step = 10n ** BigInt(Math.min(Math.max(String(wei).length - digits, 0), decimalsOf[unit]))
@@ -34,29 +34,29 @@ const larger = (one: bigint, other: bigint): bigint => one ** 2n > other ** 2n ?
 /** The larger unit of two amounts that a sentence compares. */
 const sharedUnit = (wei: bigint, beside: bigint): Unit => unitFor(larger(wei, beside))
 
-/** Money that an account has, gets or pays, such as "0.00065043 ETH". It never looks like more than it is. */
+/** Formats money that an account has, gets or pays, such as "0.00065043 ETH". It rounds down. */
 export const ether = (wei: bigint, beside: bigint = 0n): string => {
   return written(wei, wei === 0n ? "ETH" : sharedUnit(wei, beside), 5, "down")
 }
 
-/** A price of gas or a limit for it, such as "50.625 gwei". */
+/** Formats a gas price or a limit for it, such as "50.625 gwei". */
 export const gwei = (wei: bigint, digits = 5): string =>
   written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
 
-/** An amount or a price that people only compare: "0.000576 ETH", "1.25 gwei" or "7 wei". */
+/** Formats an amount or a price with three digits: "0.000576 ETH", "1.25 gwei" or "7 wei". */
 export const shortAmount = (wei: bigint, beside: bigint = 0n): string =>
   written(wei, sharedUnit(wei, beside), 3, "nearest")
 
-/** Writes the amounts of a table in the unit of the largest. */
+/** Returns a formatter that writes the amounts of a table in the unit of the largest. */
 export const inOneUnit = (...compared: ReadonlyArray<bigint>): (wei: bigint) => string => {
   const largest = compared.reduce(larger, 0n)
   return (wei) => shortAmount(wei, largest)
 }
 
-/** An amount in which every wei counts, such as a bond or an entry of the log. */
+/** Formats an amount in ETH with every digit, as for a bond or an entry of the log. */
 export const exactEther = (wei: bigint): string => `${inUnit(wei, "ETH")} ETH`
 
-/** The same for an amount that may be tiny, such as one side of a difference. */
+/** Formats an amount with every digit, in the unit that suits its size, as for one side of a difference. */
 export const exactAmount = (wei: bigint, beside: bigint = 0n): string => {
   const unit = sharedUnit(wei, beside)
   return `${inUnit(wei, unit)} ${unit}`
@@ -64,5 +64,5 @@ export const exactAmount = (wei: bigint, beside: bigint = 0n): string => {
 
 const roughly = 10n ** 14n
 
-/** An estimate of what must be paid, rounded up to 0.0001 ETH. */
+/** Formats an estimate of what must be paid, rounded up to 0.0001 ETH. */
 export const roughEther = (wei: bigint): string => exactEther((wei + roughly - 1n) / roughly * roughly)

@@ -20,7 +20,10 @@ export class BlockRef extends Schema.Class<BlockRef>("lignum/BlockRef")({
   hash: BlockHash
 }) {}
 
-/** Each role decodes its own copy of a header, and one hash takes about a millisecond. */
+/**
+ * Hashes a header's fields with Poseidon2. It is cached, because each role decodes its own copy, and a hash takes about
+ * a millisecond.
+ */
 const hashOf = remembered(
   (fields: ReadonlyArray<bigint>) => BlockHash.make(toHex32(poseidon2(...fields))),
   (fields) => fields.join()
@@ -58,7 +61,7 @@ const HeaderFields = Schema.Struct({
 
 const roots = ["stateRoot", "transactionsRoot", "inbox"] as const
 
-/** Poseidon2 takes field elements, so a larger root would have the hash of its remainder. */
+/** Checks that a Poseidon2 header's roots are field elements. A larger root would have the hash of its remainder. */
 export const rootsFitHashing = Schema.makeFilter((header: typeof HeaderFields.Type) => {
   const tooLarge = header.hashing === undefined && roots.find((root) => BigInt(header[root]) >= fieldOrder)
   return !tooLarge ||

@@ -12,7 +12,7 @@ const isWithin = (depth: number, value: Schema.Json): boolean =>
   typeof value !== "object" || value === null ||
   depth > 0 && Object.values(value).every((each) => isWithin(depth - 1, each))
 
-/** Names the bytes of a witness that is too large for JSON. Only the host that proves the block downloads them. */
+/** The size and hash of a witness that is too large for JSON. Only the host that proves the block downloads it. */
 export const WitnessFileRef = Schema.Struct({
   size: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   sha256: Bytes32

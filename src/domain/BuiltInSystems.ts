@@ -14,20 +14,27 @@ export interface SystemLimits {
 }
 
 /**
- * With UltraHonk, the rewards and not the proof limit how many blocks L1 can settle in one transaction. A deployment's
- * market rules follow from these limits, so a change must leave deployed rollups with their values.
+ * The limits of the built-in proof systems. With UltraHonk, the rewards and not the proof limit the blocks of one
+ * update.
+ * A deployment's market rules follow from these limits, so a change must leave deployed rollups with their values.
  */
 export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimits>> = {
   groth16: { id: "groth16", merges: false, maxBlocks: 64 },
   ultrahonk: { id: "ultrahonk", merges: true, maxBlocks: 128 }
 }
 
-/** The most headers between an update's last block and its checkpoint, with UltraHonk's usual keys (ST-2). */
+/**
+ * The maximum number of headers between an update's last block and its checkpoint, with UltraHonk's default keys
+ * (ST-2).
+ */
 export const usualHonkHeaders = 256
 
 export const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has a published fault"
 
-/** No release of Barretenberg with the fix can be installed from npm. */
+/**
+ * Says why UltraHonk is refused on a chain with real money. No release of Barretenberg with the fix can be installed
+ * from npm.
+ */
 export const whyNotUltraHonk = (system: string, chainId: number): string | undefined => {
   if (system !== builtInSystems.ultrahonk.id || !hasRealMoney(chainId)) return undefined
   return `${barretenbergFault}, so it is only for test chains. Choose another proof system: see SECURITY.md`

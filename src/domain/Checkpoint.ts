@@ -19,7 +19,7 @@ export interface ProverTotals {
 
 export const noTotals: ProverTotals = { fees: 0n, gas: 0n }
 
-/** The totals after some more blocks. */
+/** Adds the fees and gas of more blocks to the totals. */
 export const addBlocks = (
   before: ProverTotals,
   headers: ReadonlyArray<Pick<Header, "proverFees" | "proverGasUsed">>
@@ -66,7 +66,7 @@ const checkpointAbi = [
   { name: "totalProverGas", type: "uint128" }
 ] as const
 
-/** A checkpoint as the contracts take it. */
+/** Converts a checkpoint to the struct that the contracts take. */
 export const encodeCheckpoint = (
   { blockHash, number, parent, stateRoot, totalProverFees, totalProverGas }: Checkpoint
 ) => ({
@@ -78,7 +78,7 @@ export const encodeCheckpoint = (
   totalProverGas
 })
 
-/** The checkpoint of a block on another one, with the totals up to it. */
+/** Builds the checkpoint of a block, on a parent checkpoint and with the totals up to that block. */
 export const nextCheckpoint = (parent: CheckpointId, header: Header, totals: ProverTotals): Checkpoint =>
   new Checkpoint({
     parent,

@@ -16,7 +16,11 @@ export interface Pace {
   readonly skipsUpTo?: number | undefined
 }
 
-/** @param period the milliseconds of the rollup that one registration can cover */
+/**
+ * Says whether L1 keeps up with one registration in each period.
+ *
+ * @param period the milliseconds of the rollup that one registration can cover
+ */
 const outlookFor = (period: number): string => {
   const limit = `an L1 block gets at most ${checkpointsAtOnce}`
   if (period * checkpointsAtOnce <= slot) return `L1 falls behind and never catches up: ${limit}`
@@ -25,7 +29,7 @@ const outlookFor = (period: number): string => {
   return period < slot ? "Several share an L1 block, which costs gas and settles nothing sooner" : "So L1 keeps up"
 }
 
-/** Undefined if there is at most one checkpoint for each of Ethereum's blocks. */
+/** Warns if checkpoints come faster than Ethereum's blocks. Undefined otherwise. */
 export const paceWarning = (pace: Pace): { readonly problem: string; readonly cure: string } | undefined => {
   const { checkpointInterval, skipsUpTo } = pace
   const blockTime = Math.max(Duration.toMillis(pace.blockTime), 1)

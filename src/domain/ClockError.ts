@@ -11,7 +11,10 @@ export interface OtherClocks {
   readonly provers: ReadonlyArray<number>
 }
 
-/** What is no error yet: L1's blocks come every twelve seconds, and a node asks for them every few. */
+/**
+ * The clock difference that counts as no error, in milliseconds. L1's blocks come every twelve seconds, and a node
+ * polls every few.
+ */
 export const clockTolerance = 30_000
 
 /**

@@ -47,7 +47,7 @@ export const severityOf = (condition: Condition): Severity => {
   return blocks(condition) ? "blocking" : "warning"
 }
 
-/** The severities that an alarm can have. An outage of one host is a warning while others do its work. */
+/** Returns the severities that an alarm can have. An outage of one host is a warning while others do its work. */
 export const severitiesOf = (code: ConditionCode): ReadonlyArray<Severity> => {
   const { blocks, severity }: Kind = conditions[code]
   const varies = blocks !== undefined || (severity === "blocking" && canBeOutage(code))
@@ -60,23 +60,23 @@ export const timesOf = (condition: Condition): Record<"after" | "expires", Durat
   return { after, attempts, expires }
 }
 
-/** What an alarm is about, if several of its kind can be on at the same time. */
+/** Returns the value that tells apart alarms of one kind that are on at the same time, or "" if there is only one. */
 export const subjectOf = (condition: Condition): string => {
   const { about } = kindOf(condition)
   return about === undefined ? "" : String((condition as unknown as Readonly<Record<string, unknown>>)[about])
 }
 
-/** A condition in one sentence, without a full stop. */
+/** Describes a condition in one sentence, without a full stop. */
 export const explainCondition = (condition: Condition, speaker: Speaker = {}): string => {
   return kindOf(condition).message(condition, wordsOf(speaker))
 }
 
-/** What the operator can do about a condition, as an instruction. */
+/** Returns the instruction that tells the operator what to do about a condition. */
 export const cureOf = (condition: Condition, speaker: Speaker = {}): string => {
   return kindOf(condition).cure(condition, wordsOf(speaker))
 }
 
-/** The cure of a condition in general, with the names of its facts in capitals: "Send ether to ACCOUNT." */
+/** Returns a condition's remedy for the manual, with the names of its facts in capitals: "Send ether to ACCOUNT." */
 export const usualCureOf = (code: ConditionCode): string => {
   const { cure, facts, usualCure }: Kind = conditions[code]
   return usualCure ??

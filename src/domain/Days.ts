@@ -1,5 +1,5 @@
 /**
- * Whole days in UTC, as books need them. Pure.
+ * Whole days in UTC, for accounting. Pure.
  */
 import { Result, Schema } from "effect"
 
@@ -8,8 +8,10 @@ const secondsPerDay = 86_400
 /** A day's number since 1970. */
 export type Day = number
 
+/** Returns the day of a Unix time in seconds. */
 export const dayOf = (seconds: bigint): Day => Math.floor(Number(seconds) / secondsPerDay)
 
+/** Returns the Unix time at which a day begins, in seconds. */
 export const startOf = (day: Day): bigint => BigInt(day * secondsPerDay)
 
 export const dateOf = (day: Day): string => new Date(1_000 * day * secondsPerDay).toISOString().slice(0, 10)
@@ -39,7 +41,11 @@ export interface DaysAsked {
 
 export const usualDays = 30
 
-/** @param today by L1's clock */
+/**
+ * Turns --from, --to and --days into a range of days. Fails if they contradict each other.
+ *
+ * @param today by L1's clock
+ */
 export const chooseDays = ({ days, from, to }: DaysAsked, today: Day): Result.Result<Days, string> => {
   if (from !== undefined && days !== undefined) return Result.fail("--from and --days both set the first day: omit one")
   const last = to === undefined ? today : Math.min(parse(to), today)

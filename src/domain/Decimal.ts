@@ -3,10 +3,13 @@
  */
 import { Result } from "effect"
 
-/** Thousands. A single comma is left out: "1,000" is a thousand in some countries and 1 in others. */
+/**
+ * Matches digits with thousands separators. A single comma is left out: "1,000" is a thousand in some countries and 1
+ * in others.
+ */
 const grouped = /^[1-9]\d{0,2}(?:(?:[\s'’]\d{3})+|(?:,\d{3}){2,}|,\d{3}(?=\.))(?=\.|$)/
 
-/** No country writes a whole number with three decimals, so there a single comma stands for thousands, too. */
+/** Matches a whole number with one comma for thousands. No country writes a whole number with three decimals. */
 const thousands = /^[1-9]\d{0,2},\d{3}$/
 
 const decimal = /^\+?(?=\.?\d)(\d*)(?:\.(\d+))?(?:e([+-]?\d{1,2}))?$/i

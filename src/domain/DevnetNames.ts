@@ -16,10 +16,10 @@ const accounts: ReadonlyArray<string> = [
   "0x23618e81e3f5cdf7f54c3d65f7fbc0abf5b21e8f"
 ]
 
-/** Counts from 0, and is -1 for other accounts. */
+/** Returns a devnet prover's index from 0, or -1 for another account. */
 export const devnetIndex = (prover: string): number => accounts.indexOf(prover.toLowerCase())
 
-/** Undefined for other accounts, and on other chains. */
+/** Returns a devnet prover's name, such as "prover-1". Undefined for other accounts, and on other chains. */
 export const devnetName = (prover: string, chainId: number = anvilChain): string | undefined => {
   const index = chainId === anvilChain ? devnetIndex(prover) : -1
   return index < 0 ? undefined : `prover-${index + 1}`

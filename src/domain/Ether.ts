@@ -40,7 +40,11 @@ export const AmountWithUnit = Schema.String.annotate({ expected: amountForm }).c
   )
 )
 
-/** @param leastDigits of a number without a unit. A shorter one is too small to mean wei */
+/**
+ * Returns the schema of an amount of wei in a configuration.
+ *
+ * @param leastDigits of a number without a unit. A shorter one is too small to mean wei
+ */
 const configuredWei = (leastDigits: number): Schema.BigIntFromString =>
   Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei", leastDigits })).check(
     Schema.isGreaterThanOrEqualToBigInt(0n)

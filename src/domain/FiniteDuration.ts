@@ -41,7 +41,10 @@ const causeOf = (text: string): string => {
   return /month|year/.test(text) ? ": months and years differ in length, so count days" : ""
 }
 
-/** Up to here, the milliseconds are a safe integer, so that a duration can be written again. */
+/**
+ * The longest duration, in days. Up to here, the milliseconds are a safe integer, so that a duration can be written
+ * again.
+ */
 const maxDays = 100_000_000
 
 /** Reads a duration. Fails with the right form and the cause. */
@@ -84,7 +87,7 @@ export const FiniteDuration = Schema.String.annotate({ expected: form }).check(
   )
 )
 
-/** Such a duration above 0, for a time limit or the pause between repeated requests. */
+/** A finite duration above 0, for a timeout or a polling interval. */
 export const PositiveDuration = FiniteDuration.check(
   Schema.makeFilter((duration) => Duration.isPositive(duration) || `a duration above 0, such as "2 seconds"`)
 )

@@ -9,5 +9,6 @@ export interface FirstSeen {
   readonly at: number
 }
 
+/** Keeps the earlier record if the same thing is seen again, and starts a new one otherwise. */
 export const firstSeen = (before: FirstSeen | undefined, of: string, now: number): FirstSeen =>
   before?.of === of ? before : { of, at: now }

@@ -33,7 +33,7 @@ const inWords = new Intl.NumberFormat("en", {
   maximumSignificantDigits: 3
 })
 
-/** "450,980 gas" or "30 million gas". */
+/** Formats gas as "450,980 gas" or "30 million gas". */
 export const gasText = (gas: number): string => {
   return `${gas < 1e6 ? Math.round(gas).toLocaleString("en") : inWords.format(gas)} gas`
 }

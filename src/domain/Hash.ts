@@ -18,7 +18,10 @@ export const FieldElement = Schema.BigIntFromString.check(
 )
 export type FieldElement = typeof FieldElement.Type
 
-/** A pattern for the whole text would overflow the stack at 4 MB. */
+/**
+ * Whether a text after `0x` is an even number of lower-case hex digits. A pattern for the whole text would overflow the
+ * stack at 4 MB.
+ */
 const isHex = (text: string): boolean => text.length % 2 === 0 && !/[^0-9a-f]/.test(text.slice(2))
 
 /** Any byte string, `0x` and an even number of lower-case digits. */
@@ -73,7 +76,10 @@ export type ProofId = typeof ProofId.Type
 export const TransactionHash = Bytes32.pipe(Schema.brand("TransactionHash"))
 export type TransactionHash = typeof TransactionHash.Type
 
-/** The same few addresses are in most messages between roles. */
+/**
+ * Whether an address has its EIP-55 checksum. It is cached, because the same few addresses are in most messages between
+ * roles.
+ */
 const hasChecksum = remembered((address: string) => getAddress(address) === address, (address) => address)
 
 /** An L1 address in EIP-55 checksum form. */
@@ -102,7 +108,7 @@ export const poseidon2 = (...inputs: ReadonlyArray<bigint>): bigint => poseidon2
 export const poseidon2Tagged = (tag: bigint, ...inputs: readonly [bigint, bigint, bigint]): bigint =>
   permute([...inputs, (3n << 64n) + tag])[0]!
 
-/** What there is of each of a tree node's four children, from left to right. */
+/** One value for each of a tree node's four children, from left to right. */
 export type FourChildren<A> = readonly [A, A, A, A]
 
 /** A tree's node over its four children: Poseidon2's compression mode, the permutation with feed-forward. */

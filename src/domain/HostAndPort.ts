@@ -14,7 +14,7 @@ const localServer = new RegExp(String.raw`(^|,)\s*((?:${localHost}):(?!443\b)\d{
  */
 export const withScheme = (urls: string): string => urls.replace(localServer, "$1http://$2")
 
-/** These signs end a URL's host, so that the rest of a password seems to be the path. */
+/** Returns a hint if a URL's password has a `/`, `#` or `?`. These end the host, so the rest seems to be the path. */
 export const passwordCause = (text: string): string => {
   return /:\/\/.*[/#?].*@/.test(text) ? ": in a password, encode each / as %2F, # as %23, and ? as %3F" : ""
 }

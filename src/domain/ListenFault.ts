@@ -9,10 +9,18 @@
 /** The system's error codes for an IP address that the machine lacks, and for a host name that does not resolve. */
 const missingAddress = /EADDRNOTAVAIL|ENODEV|ENOTFOUND|EAI_AGAIN/
 
-/** @param reason the system's error, with its code */
+/**
+ * Returns the exit code after a failure to listen: 1 if the address may still come up, and 2 if the operator must act.
+ *
+ * @param reason the system's error, with its code
+ */
 export const listenExitCode = (reason: string): 1 | 2 => missingAddress.test(reason) ? 1 : 2
 
-/** @param port such as "port 7710 of 127.0.0.1" */
+/**
+ * Says why the program cannot listen on a port.
+ *
+ * @param port such as "port 7710 of 127.0.0.1"
+ */
 export const listenProblem = (port: string, reason: string): string => {
   if (reason.includes("EADDRINUSE")) return `${port} is in use`
   if (missingAddress.test(reason))
@@ -23,7 +31,7 @@ export const listenProblem = (port: string, reason: string): string => {
 }
 
 /**
- * What to do, as a clause.
+ * Says what to do about a failure to listen, as a clause.
  *
  * @param setting where the operator chooses the port, such as "in `api.port`"
  */

@@ -10,21 +10,27 @@ import type { ProtocolParameters } from "./contracts/ProtocolParameters.ts"
 /** Milliseconds by the kind of job. `submission` is the proof for L1. */
 export type ProofTimes = Readonly<Partial<Record<"block" | "merge" | "submission", number>>>
 
-/** A key folder may state a rate in the place of a block's time, because it does not know the rollup's `blockGas`. */
+/**
+ * Raises the block proof's time to that of a full block at a rate. A key folder may state a rate, because it does not
+ * know the rollup's `blockGas`.
+ */
 export const withBlockTime = (times: ProofTimes, gasPerSecond: number, blockGas: bigint): ProofTimes => {
   return { ...times, block: Math.max(times.block ?? 0, Math.ceil(1_000 * Number(blockGas) / gasPerSecond)) }
 }
 
-/** A single block may exceed a full batch. Its time limits are then longer by this factor. */
+/** Returns the factor by which a block's timeouts grow if it has more gas than a full batch. */
 export const limitFactor = (proverGas: number, blockGas: number): number => Math.max(proverGas / blockGas, 1)
 
-/** A request's deadline is this part of its time limit, so that a command can fail one request before all are lost. */
+/**
+ * The share of a timeout that a request gets as its deadline, so that a command can fail one request before all are
+ * lost.
+ */
 export const deadlineShare = 0.9
 
-/** A default time limit doubles with each attempt that it has ended, but at most so often. */
+/** How often a default timeout doubles at most. It doubles with each attempt that it has ended. */
 export const mostDoublings = 3
 
-/** The first attempt whose time limit bears a proof. Infinite if none does. */
+/** Returns the number of the first attempt whose timeout is long enough for a proof. Infinite if none is. */
 export const attemptsFor = (time: number, firstLimit: number): number => {
   const doublings = Math.max(Math.ceil(Math.log2(time / firstLimit)), 0)
   return doublings > mostDoublings ? Infinity : 1 + doublings
@@ -40,7 +46,7 @@ export const claimTime = ({ block = 0, merge = 0 }: ProofTimes = {}): number => 
 export const completionTime = (blocksPerUpdate: number, { block = 0, merge = 0 }: ProofTimes = {}): number =>
   block + merge * Math.ceil(Math.log2(blocksPerUpdate))
 
-/** Undefined if a prover that starts the proof for L1 with its turn can finish it in that turn. */
+/** Warns if a prover that starts the final proof with its turn cannot finish it in that turn. */
 export const turnWarning = (
   { submission = 0 }: ProofTimes,
   { turnLength }: Pick<ProtocolParameters, "turnLength">

@@ -16,13 +16,14 @@ export const spanText = (milliseconds: number): string => {
   return minutes % 60 === 0 || hours >= 24 ? `${hours} h` : `${hours} h ${minutes % 60} min`
 }
 
-/** For times that a reader compares, where whole minutes would hide the difference. */
+/** Formats a time in whole seconds, rounded up, for comparisons in which whole minutes would hide the difference. */
 export const secondsText = (milliseconds: number): string => `${Math.ceil(milliseconds / 1_000)} s`
 
 export const toWholeMinutes = (milliseconds: number): number => minute * Math.ceil(milliseconds / minute)
 
-/** As a configuration file states a time, rounded up. */
+/** Formats a time in whole minutes, rounded up, as a configuration file states it. */
 export const minutesText = (milliseconds: number): string => `${Math.ceil(milliseconds / minute)} minutes`
 
+/** Formats a Unix time in seconds as "2027-01-31 12:00:00 UTC". */
 export const timeOf = (seconds: number): string =>
   `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`

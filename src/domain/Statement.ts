@@ -1,7 +1,7 @@
 /**
- * A prover's books: its balances, and the entries that change them. Pure.
+ * A prover's account statement: its balances, and the entries that change them. Pure.
  *
- * Invariant: the opening balances and all entries add up to the closing balances, or the statement names what it lacks.
+ * Invariant: the opening balances and all entries add up to the closing balances, or the statement lists what it lacks.
  *
  * Example: a claim of 5 ETH costs 0.001 ETH. Its payout moves 5 ETH from `vault` to `account`, and its gas takes
  * 0.001 ETH from `account`. So the prover has gained -0.001 ETH.
@@ -16,10 +16,10 @@ import type { Address, TransactionHash } from "./Hash.ts"
 export const places = ["account", "vault", "bond", "owed"] as const
 export type Place = typeof places[number]
 
-/** In wei. */
+/** An amount for each place, in wei. */
 export type Amounts = Readonly<Record<Place, bigint>>
 
-/** Null where no provider keeps the state. */
+/** The balance of each place. Null where no provider keeps the state. */
 export type Balances = Readonly<Record<Place, bigint | null>>
 
 export const byPlace = <A>(valueOf: (place: Place) => A): Readonly<Record<Place, A>> =>
@@ -34,6 +34,7 @@ export const plus = (one: Amounts, other: Amounts): Amounts => ({
   owed: one.owed + other.owed
 })
 
+/** Adds up the amounts in the account, the vault and the bond. What the vault owes does not count. */
 export const gainOf = ({ account, bond, vault }: Amounts): bigint => account + vault + bond
 
 export type EntryType = "credit" | "debt" | "gas" | "bond" | "payout" | "transfer"
@@ -74,7 +75,9 @@ export class Sums {
     return this.lines.reduce((sum, line) => line.type === type ? sum + gainOf(line.change) : sum, 0n)
   }
 
-  /** As the node counts it: credits less gas. Transfers, and payouts to another address, are no profit or loss. */
+  /**
+   * The credits less gas, as the node counts profit. Transfers, and payouts to another address, are no profit or loss.
+   */
   get profit(): bigint {
     return this.gainFrom("credit") + this.gainFrom("gas")
   }

@@ -37,10 +37,10 @@ const digestOf = ({ rollup: { chainId, genesis, registry }, text }: Statement): 
 export const signStatement = (secretKey: Uint8Array, statement: Statement): HexBytes =>
   signWith(secretKey, digestOf(statement), tags[statement.kind])
 
-/** Decoding a key checks its subgroup, which is slow. */
+/** Decodes a validator's key, with a cache, because the subgroup check is slow. */
 const decodeKey = remembered((publicKey: ValidatorKey) => decodeG2(publicKey), (publicKey) => publicKey, 256)
 
-/** Readers poll, and so meet the same signature many times. */
+/** Verifies a signature, with a cache, because readers poll and meet the same signature many times. */
 const verify = remembered(
   (publicKey: ValidatorKey, digest: Bytes32, tag: string, signature: HexBytes): boolean => {
     const points = Result.all({ key: decodeKey(publicKey), point: decodeG1(signature) })

@@ -5,7 +5,7 @@
 import { Schema } from "effect"
 import { Bytes32, HexBytes } from "./Hash.ts"
 
-/** So many hashes fit into the 8 kB that proxies allow for a URL. */
+/** The maximum number of hashes in one request. They fit into the 8 kB that proxies allow for a URL. */
 export const hashesPerRequest = 100
 
 export const PartHashes = Schema.Array(Bytes32).check(Schema.isMaxLength(hashesPerRequest))

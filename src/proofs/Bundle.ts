@@ -24,18 +24,18 @@ export const packBlock = (
   return Effect.succeed(new Proof({ ...head, bytes: `0x${length}${hexOf(bytes).slice(2)}` }))
 }
 
-/** The bytes that the prover made for one block. */
+/** Returns the bytes of one block's proof, from the `Proof` itself or from its file. */
 export const contentOf = (block: Proof): Effect.Effect<Uint8Array, ProofInvalid> =>
   block.files === undefined ? Effect.succeed(bytesOfHex(`0x${block.bytes.slice(2 + lengthDigits)}`)) : loadFile(block)
 
-/** Joins neighbours. It copies no file. */
+/** Concatenates the proofs of two adjacent ranges into one `Proof`. It copies no file. */
 export const bundle = (statement: Statement, left: Proof, right: Proof): Proof => {
   const files = [...left.files ?? [], ...right.files ?? []]
   const bytes: HexBytes = `${left.bytes}${right.bytes.slice(2)}`
   return new Proof({ system: left.system, statement, bytes, ...(Array.isArrayNonEmpty(files) && { files }) })
 }
 
-/** The proofs of the single blocks. None unless there is exactly one for each block. */
+/** Splits a bundle into the proofs of its single blocks. Returns none unless there is exactly one for each block. */
 export const unbundle = (proof: Proof): Option.Option<ReadonlyArray<Proof>> => {
   const { bytes, statement: { from, leaves }, system } = proof
   const files = [...proof.files ?? []]

@@ -29,13 +29,13 @@ export interface BlockProver {
   readonly id: ProofSystemId
   /** The answer of L1's verifier to `verifyingKeysHash`. */
   readonly verifyingKeys: Bytes32
-  /** The most blocks that are proven at once. */
+  /** The maximum number of blocks that are proven at once. */
   readonly workers: number
-  /** The most blocks in one update, limited by what L1 verifies in one transaction. */
+  /** The maximum number of blocks in one update, limited by what L1 verifies in one transaction. */
   readonly maxBlocks: number
-  /** The most headers from an update's last block to its checkpoint. */
+  /** The maximum number of headers from an update's last block to its checkpoint. */
   readonly maxHeaders: number
-  /** The most bytes of one proof, up to 10 MiB. All provers need the same value. Default: 60,000. */
+  /** The maximum size of one proof in bytes, up to 10 MiB. All provers need the same value. Default: 60,000. */
   readonly maxProofBytes?: number | undefined
   /** The MiB that a host needs for each request. Default: any host may try. */
   readonly memory?: StatedMemory | undefined
@@ -46,8 +46,8 @@ export interface BlockProver {
     onProgress: OnProgress
   ) => Effect.Effect<HexBytes, ProvingFailed>
   /**
-   * Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is usually asked
-   * once for each.
+   * Succeeds only for a valid proof. Its bytes are untrusted. Valid proofs are cached, so it usually runs once for
+   * each.
    */
   readonly verify: (block: ProvenBlock) => Effect.Effect<void, ProofInvalid>
   /**
@@ -209,7 +209,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(
           )
         ))
       }),
-      // The settler asks L1's verifier before it sends an update.
+      // The settler calls the verifier contract before it sends an update.
       verifyForL1: () => Effect.void,
       restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
     }

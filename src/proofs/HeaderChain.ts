@@ -14,7 +14,11 @@ const Headers = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Header)))
 const encodeHeaders = Schema.encodeSync(Headers)
 const decodeHeaders = Schema.decodeUnknownResult(Headers)
 
-/** @param maxHeaders the most headers after an update's last block */
+/**
+ * Returns the ancestry functions of a proof system that uses plain header chains.
+ *
+ * @param maxHeaders the maximum number of headers after an update's last block
+ */
 export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
   /** The headers after `end`, or why they do not lead to the checkpoint's block. */
   const read = (

@@ -48,7 +48,7 @@ export const RangeClaim = Schema.Struct({
 })
 export type RangeClaim = typeof RangeClaim.Type
 
-/** The claim of blocks that were merged as the tree says. */
+/** Builds the public claim for a range of blocks that were merged as the work tree describes. */
 export const rangeClaim = (
   from: BlockHash,
   leaves: RangeClaim["leaves"],
@@ -85,7 +85,7 @@ export interface MergingProver extends Omit<BlockProver, "prove" | "verify" | "e
   ) => Effect.Effect<Uint8Array, ProvingFailed>
   /** Makes one proof of two. It counts as one of the `workers`. */
   readonly merge: (merge: Merge, onProgress: OnProgress) => Effect.Effect<Uint8Array, ProvingFailed>
-  /** Succeeds only for a valid proof. Strangers choose its bytes. */
+  /** Succeeds only for a valid proof. Its bytes are untrusted. */
   readonly verify: (range: ProvenRange) => Effect.Effect<void, ProofInvalid>
   /** Makes the bytes that `_verify` of `WorkVerifier.sol` gets. */
   readonly encode: (
@@ -96,11 +96,14 @@ export interface MergingProver extends Omit<BlockProver, "prove" | "verify" | "e
 
 const invalid = (reason: string): ProofInvalid => new ProofInvalid({ reason })
 
-/** A proof's bytes start with its tree. */
+/** Decodes the work tree at the start of a proof's bytes. */
 const treeOf = ({ bytes, statement: { leaves } }: Proof): Result.Result<WorkTree, string> =>
   decodeWorkTree(bytes.slice(0, 2 + 2 * workTreeLength(leaves.length)) as HexBytes, leaves.length)
 
-/** The prover's bytes follow the tree, or are the proof's file. */
+/**
+ * Builds a `Proof` from its work tree and the prover's bytes, which follow the tree or, if they are large, go into a
+ * file.
+ */
 const pack = (head: Pick<Proof, "system" | "statement">, tree: WorkTree, made: Uint8Array): Effect.Effect<Proof> =>
   made.length > largestInlineProof
     ? storeInFile({ ...head, bytes: encodeWorkTree(tree) }, made)
@@ -140,14 +143,16 @@ export const mergedProofs = Effect.fnUntraced(
       verified.add(proof.id)
     })
 
-    /** Reads a proof that another one is built on. A prover may accept a false part without complaint. */
+    /**
+     * Verifies and loads a proof that another one is built on. A prover may accept an invalid input without an error.
+     */
     const partOf = (subject: string, proof: Proof): Effect.Effect<ProvenRange, ProvingFailed> =>
       Effect.mapError(
         Effect.andThen(verify(proof), rangeOf(proof)),
         ({ message }) => new ProvingFailed({ subject, reason: message, retry: false })
       )
 
-    /** Checks what the prover has made. */
+    /** Checks the size of what the prover has made, packs it as a `Proof`, and verifies it. */
     const accept = Effect.fnUntraced(
       function*(subject: string, statement: Statement, tree: WorkTree, made: Uint8Array) {
         const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
@@ -214,7 +219,7 @@ export const mergedProofs = Effect.fnUntraced(
         const made = yield* inTurn(encoding, onProgress, Effect.suspend(() => prover.encode(update, onProgress)))
         return concat([encodeMerges(range.statement), made])
       }),
-      // The settler asks L1's verifier before it sends an update.
+      // The settler calls the verifier contract before it sends an update.
       verifyForL1: () => Effect.void,
       restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
     }

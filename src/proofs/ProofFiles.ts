@@ -1,6 +1,6 @@
 /**
- * The bytes of large proofs. They are stored once, in binary, and the `Proof` names them by hash and size.
- * So roles, views, jobs and gossip pass only references.
+ * The bytes of large proofs. They are stored once, in binary, and the `Proof` refers to them by hash and size. So
+ * roles, views, jobs and gossip pass only references.
  */
 import { Context, Effect, Option, Schema } from "effect"
 import { createHash } from "node:crypto"
@@ -8,15 +8,18 @@ import type { Bytes32, HexBytes, ProofId } from "../domain/Hash.ts"
 import { largestProofFile, Proof, type ProofFile } from "../domain/Proof.ts"
 import { ProofInvalid } from "./ProofSystem.ts"
 
-/** The limit of a proof system that states none. Such proofs fit into one message between provers. */
+/** The default size limit of a proof, in bytes. Such a proof fits into one message between provers. */
 export const usualProofLimit = 60_000
 
-/** The most bytes of a proof that are cheaper to pass along than to fetch. */
+/** The size up to which a proof is sent inline instead of as a file, in bytes. */
 export const largestInlineProof = 4_096
 
 export const MaxProofBytes = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: largestProofFile }))
 
-/** A file belongs to one proof, so a stranger who names the same bytes in a false proof cannot remove them. */
+/**
+ * Stores the files of proofs, by proof id. A file belongs to one proof, so an attacker who refers to the same bytes in
+ * a false proof cannot remove them.
+ */
 export interface ProofFiles {
   /** Storing a file again replaces it. */
   readonly put: (proof: Proof, bytes: Uint8Array) => Effect.Effect<void>
@@ -35,7 +38,7 @@ export const filesInMemory = (): ProofFiles => {
   }
 }
 
-/** A node keeps the files in its database. */
+/** The store of proof files. The default is in memory, and a node keeps them in its database. */
 export const ProofFiles = Context.Reference<ProofFiles>("lignum/ProofFiles", { defaultValue: filesInMemory })
 
 export const describeFile = (bytes: Uint8Array): ProofFile => ({
@@ -53,7 +56,7 @@ export const tooLarge = (size: number, limit: number): string | undefined =>
     ? undefined
     : `its proof has ${size} bytes, and other provers accept at most ${limit}: raise \`maxProofBytes\` for all of them`
 
-/** Stores a file, and returns the proof that names it. */
+/** Stores a file, and returns the proof that refers to it. */
 export const storeInFile = Effect.fnUntraced(function*(
   head: Pick<Proof, "system" | "statement" | "bytes">,
   file: Uint8Array

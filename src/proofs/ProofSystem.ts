@@ -47,15 +47,15 @@ export class VerificationHung extends Schema.TaggedError<VerificationHung>()("Ve
   }
 }
 
-/** How long a verification may take, with the wait for its turn, unless its proof system says otherwise. */
+/** The default timeout of a verification, including its wait in the queue. */
 export const usualVerifyLimit = Duration.minutes(10)
 
-/** How long a job may report no progress, unless its proof system or the operator says otherwise. */
+/** The default time for which a job may report no progress before it counts as hung. */
 export const usualTimeLimit = Duration.hours(6)
 
 /**
- * Hears how far a running proof is, from 0 to 1, and what it is doing. While it waits for its turn, the stage begins
- * with "waiting".
+ * Receives a running proof's progress, from 0 to 1, and its stage. While the proof is queued, the stage begins with
+ * "waiting".
  */
 export type OnProgress = (progress: { readonly fraction: number; readonly stage: string }) => Effect.Effect<void>
 
@@ -77,7 +77,10 @@ export interface Submission {
 
 export type SystemPart = "prover" | "verifier"
 
-/** What a running prover says about this host. It replaces `capacity` and `memoryFor` there. */
+/**
+ * The capacity and the memory that a running prover reports for this host. They replace `capacity` and `memoryFor`
+ * there.
+ */
 export interface ProverOffer {
   readonly capacity: number
   /** The MiB of its largest proof. Undefined if they are as the system states. */
@@ -86,19 +89,19 @@ export interface ProverOffer {
 
 /** A prover that stays running from its first request on. */
 export interface Resident {
-  /** One for each start. */
+  /** Emits what the prover reports at each start. */
   readonly offers: Stream.Stream<ProverOffer>
   /** Starts it without a request. */
   readonly wake: Effect.Effect<void>
-  /** Ends it until its next request, so that its GPUs are free. A prover with open requests goes on. */
+  /** Ends it until its next request, so that its GPUs are free. A prover with open requests keeps running. */
   readonly release: Effect.Effect<void>
 }
 
 export class ProofSystem extends Context.Service<ProofSystem, {
   readonly id: ProofSystemId
-  /** What L1's verifier names its verifying keys by: proofs with others are nothing to it. */
+  /** The hash by which the verifier contract identifies its verifying keys. It rejects proofs for other keys. */
   readonly verifyingKeys: Bytes32
-  /** How many proofs run at once; further calls wait their turn. */
+  /** How many proofs run at once. Further calls queue. */
   readonly capacity: number
   /**
    * Whether merges are work, because they prove proofs again. Then L1 pays for them (RW-2). Otherwise, proofs are put
@@ -107,11 +110,11 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly mergeWork: boolean
   /** Whether the proof for L1 is work. Then one of the operator's proving hosts makes it. */
   readonly updateWork: boolean
-  /** Blocks of one update at most, by what L1 verifies in one transaction. */
+  /** The maximum number of blocks in one update, limited by what L1 verifies in one transaction. */
   readonly maxLeaves: number
-  /** The most blocks from an update's last block to its checkpoint. Undefined: any number. */
+  /** The maximum number of blocks from an update's last block to its checkpoint. Undefined: any number. */
   readonly maxHeaders?: number
-  /** The most bytes in the file of a proof. Undefined if its proofs have no files. */
+  /** The maximum size of a proof's file, in bytes. Undefined if its proofs have no files. */
   readonly maxProofBytes?: number
   /** The memory that a host needs for a proof. Undefined if any host may try. */
   readonly memoryFor?: MemoryRule
@@ -150,7 +153,7 @@ export class ProofSystem extends Context.Service<ProofSystem, {
    * large.
    */
   readonly append?: {
-    /** The most blocks that one proof adds. */
+    /** The maximum number of blocks that one proof adds. */
     readonly maxAppended: number
     readonly prove: (
       before: Proof,
@@ -183,7 +186,7 @@ export class ProofSystem extends Context.Service<ProofSystem, {
 
 /**
  * The node's proof systems beside `ProofSystem`, in the rollup's order. They prove redundancy turns (RW-4), and one of
- * them takes over when L1 no longer takes proofs of the one in use (ST-11).
+ * them takes over when L1 no longer accepts proofs of the one in use (ST-11).
  */
 export const OtherSystems = Context.Reference<ReadonlyArray<ProofSystem["Service"]>>("lignum/OtherSystems", {
   defaultValue: () => []

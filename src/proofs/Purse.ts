@@ -10,10 +10,14 @@ import { ProvingFailed } from "./ProofSystem.ts"
 /** `lost`: the service has charged, and has given no valid proof. */
 export type Outcome = "delivered" | "lost"
 
+/** One job's access to the node's budget and record of purchases. */
 export interface Purse {
   /** The text of the newest purchase for this proof, by any attempt. */
   readonly latest: () => string | undefined
-  /** Stores a purchase that costs at most so much. Only after it has succeeded may the prover send its order. */
+  /**
+   * Records a purchase of at most `cost`, or fails if the budget lacks it. The prover may send its order only after
+   * that.
+   */
   readonly buy: (text: string, cost: bigint) => Effect.Effect<void, ProvingFailed>
   /** Corrects the newest purchase. Without one, it counts a cost that the prover has not asked for. */
   readonly correct: (text: string | undefined, cost: bigint) => Effect.Effect<void>
@@ -21,7 +25,7 @@ export interface Purse {
   readonly conclude: (outcome: Outcome) => Effect.Effect<void>
 }
 
-/** The purse of the running attempt. */
+/** The job budget of the running attempt. The default refuses every purchase. */
 export const Purse = Context.Reference<Purse>("lignum/Purse", {
   defaultValue: () => ({
     latest: () => undefined,

@@ -1,4 +1,6 @@
-/** The most claims to remember. */
+/**
+ * The maximum number of cached claims.
+ */
 const remembered = 4_096
 
 /** Remembers the newest verified claims, so that they are not verified again. Equal texts are equal claims. */

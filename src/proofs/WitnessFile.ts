@@ -25,10 +25,10 @@ export const WitnessFiles = Context.Reference<FetchWitnessFile>("lignum/WitnessF
 })
 
 /**
- * Returns the absolute path of a witness's file, or undefined if it has none. The file has the size
- * and the hash that the witness names, and is deleted when the scope closes.
+ * Returns the absolute path of a witness's file, or undefined if it has none. The file has the size and the hash that
+ * the witness states, and is deleted when the scope closes.
  *
- * A node waits for as long as its ledger is out of reach, so call this outside a prover's time limit.
+ * A node waits for as long as its ledger is unreachable, so call this outside a prover's time limit.
  */
 export const witnessFile = (
   { file, header }: BlockWitness

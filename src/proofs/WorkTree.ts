@@ -20,20 +20,20 @@ export interface WorkTree {
 /** The tree of a single block. */
 export const unmerged: WorkTree = { merges: [0], mergers: [] }
 
-/** The most blocks in a tree, because a byte counts the merges that end with one. */
+/** The maximum number of blocks in a work tree, because one byte counts the merges that end with a block. */
 export const mostMergedBlocks = 256
 
-/** The bytes of an encoded tree of so many blocks. */
+/** Returns the size in bytes of an encoded work tree of `blocks` blocks. */
 export const workTreeLength = (blocks: number): number => blocks + addressLength * (blocks - 1)
 
-/** The tree's shape, as it stands before the proof of an update. */
+/** Encodes the tree's shape, one byte for each block. It precedes the proof in an update. */
 export const encodeMerges = ({ merges }: WorkTree): HexBytes => bytesToHex(Uint8Array.from(merges))
 
 /** Writes a tree for other provers: the merges, a byte for each block, then the mergers. */
 export const encodeWorkTree = (tree: WorkTree): HexBytes =>
   concat([encodeMerges(tree), ...tree.mergers.map((merger) => merger.toLowerCase() as HexBytes)])
 
-/** Reads the tree of so many blocks. Fails with what is wrong. */
+/** Decodes the work tree of `blocks` blocks. Fails with the reason if its size or shape is wrong. */
 export const decodeWorkTree = (bytes: HexBytes, blocks: number): Result.Result<WorkTree, string> => {
   const length = workTreeLength(blocks)
   if (size(bytes) !== length)

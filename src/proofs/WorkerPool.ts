@@ -1,7 +1,7 @@
 /**
  * Worker threads that run one job each and can be killed in the middle of it.
  *
- * A thread that computes inside WebAssembly hears no message and no interruption: the only way to stop it is to
+ * A thread that computes inside WebAssembly receives no message and no interruption: the only way to stop it is to
  * terminate it. So an interrupted job costs its worker, and the pool starts another one in its place.
  */
 import { Deferred, Effect, Queue, Schema, type Scope } from "effect"
@@ -24,7 +24,7 @@ export class WorkerLost extends Schema.TaggedError<WorkerLost>()("WorkerLost", {
   }
 }
 
-/** The worker looked at the job and will not do it, this time or any other. */
+/** The worker has rejected the job, and would do so on every attempt. */
 export class JobRefused extends Schema.TaggedError<JobRefused>()("JobRefused", { reason: Schema.String }) {
   override get message() {
     return this.reason
@@ -32,7 +32,7 @@ export class JobRefused extends Schema.TaggedError<JobRefused>()("JobRefused", {
 }
 
 export interface PoolOptions {
-  /** Names the workers in logs. */
+  /** The workers' name in logs. */
   readonly name: string
   /** How many jobs run at once. */
   readonly size: number
@@ -44,7 +44,7 @@ export interface PoolOptions {
   readonly memoryLimit: number
 }
 
-/** Hears a job's progress. */
+/** Receives a job's progress. */
 export type OnJobProgress = (fraction: number, stage: string) => Effect.Effect<void>
 
 export interface WorkerPool<Request, Reply> {
@@ -65,7 +65,7 @@ interface Job<Request, Reply> {
   onAbandoned: () => void
 }
 
-/** A running thread. `handle` hears everything from `Ready` on, and finally why the thread ended. */
+/** A running thread. `handle` receives every event from `Ready` on, and finally why the thread ended. */
 interface Thread<Reply> {
   readonly worker: Worker
   lost: string | undefined
@@ -97,7 +97,7 @@ export const make = <Request, Reply>(
       failWaiting("the pool was closed")
     }))
 
-    /** Runs one job; whether the worker can take another one. */
+    /** Runs one job on a thread, and returns whether the worker can take another one. */
     const perform = (thread: Thread<Reply>, job: Job<Request, Reply>) =>
       Effect.callback<boolean>((resume) => {
         if (job.abandoned) return resume(Effect.succeed(true))
@@ -201,7 +201,7 @@ const takeNow = <A>(queue: Queue.Queue<A>): A | undefined => {
   return exit?._tag === "Success" ? exit.value : undefined
 }
 
-/** A thread that has said it is ready; terminated with the scope. */
+/** Starts a worker thread, and waits until it is ready. It is terminated with the scope. */
 const startThread = <Reply>(
   options: PoolOptions,
   index: number

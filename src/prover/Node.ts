@@ -26,7 +26,7 @@ import * as SqliteDatabase from "./store/SqliteDatabase.ts"
 /** Reads the deployment's addresses. Waits for the file for up to `deployedWithin`. */
 const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWithin }: NodeConfig["l1"]) {
   const fs = yield* FileSystem.FileSystem
-  // If the file cannot even be looked for, reading it says why.
+  // If the file cannot even be checked, reading it reports why.
   const isThere = Effect.orElseSucceed(fs.exists(addressesFile), () => true)
   if (!Duration.isZero(deployedWithin) && !(yield* isThere)) {
     yield* Effect.logInfo(`waiting for the contracts: ${addressesFile} does not exist yet`)
@@ -58,7 +58,7 @@ const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
     return { address, connect }
   })
 
-/** Opens the API's port. A machine's second node finds the usual port in use, and takes a free one. */
+/** Opens the API's port. If the default port is in use, as for a machine's second node, it takes a free one. */
 const openOwnApi = (config: NodeConfig): ReturnType<typeof openApi> =>
   Effect.catchIf(
     openApi(config.api, config.data),

@@ -59,7 +59,7 @@ const endingWith = (
   }
 }
 
-/** The line to a node in this process, which is lost when the node stops. */
+/** Creates the connection to a node in this process. Its calls fail with `NodeLost` once the node stops. */
 const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): Line => {
   const lost = Effect.catchCause(failure, (cause) => {
     const reason = Option.match(Cause.findErrorOption(cause), {

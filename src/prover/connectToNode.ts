@@ -76,7 +76,7 @@ const connect = Effect.fnUntraced(function*(location: NodeLocation) {
 })
 
 /**
- * Provides the roles of a running node or cluster. The layer waits until the node answers. Calls and streams go on
+ * Provides the roles of a running node or cluster. The layer waits until the node answers. Calls and streams continue
  * after a restart or a failover, and fail with `NodeLost` if the node is away for longer than `patience`.
  *
  * @example

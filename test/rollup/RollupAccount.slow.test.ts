@@ -67,7 +67,10 @@ describe("a rollup's account", () => {
         const { account, budget } = yield* open({ passwordFile: "password" })
         assert.deepStrictEqual([account.address, budget], [privateKeyToAddress(key), undefined])
         assert.match((yield* Effect.flip(open({}))).message, /it is encrypted.*`l1\.passwordFile`/)
-        assert.match((yield* Effect.flip(open({ keyFile: undefined }))).message, /`l1\.keyFile`, or a remote signer/)
+        assert.match(
+          (yield* Effect.flip(open({ keyFile: undefined }))).message,
+          /`l1\.keyFile` to the file of its key, or `l1\.signer`/
+        )
       })
   )
 })

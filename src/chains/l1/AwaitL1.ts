@@ -1,18 +1,19 @@
 /**
- * How a program that keeps running waits for L1.
+ * Retries failed L1 requests for long-running programs.
  */
 import type { Effect } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
 import { type Pause, retryForever } from "../../platform/telemetry/Retry.ts"
 import type { L1Unavailable } from "./L1.ts"
 
-/** The alarm for a request to L1 that keeps failing. */
+/** Returns the alarm for an L1 request that keeps failing. */
 export const l1Alarm = ({ message }: L1Unavailable): Condition => ({ _tag: "L1Unavailable", reason: message })
 
+/** The backoff between two attempts of a failed L1 request. */
 export const l1Pause: Pause = { first: "250 millis", longest: "10 seconds" }
 
 /**
- * Repeats a request until L1 answers.
+ * Repeats a request until a provider answers, and raises `L1Unavailable` while that takes long.
  *
  * @param what completes "cannot …"
  */

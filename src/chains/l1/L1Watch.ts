@@ -1,6 +1,6 @@
 /**
- * Raises an alarm while L1 refuses some kind of request, or shows no new block. Roles wait for L1 and resume by
- * themselves, so without it they would stand still in silence.
+ * Raises `L1Unavailable` while some kind of L1 request keeps failing, or no new block arrives. Roles wait for L1 and
+ * resume by themselves, so without this alarm they would stall silently.
  */
 import { Duration, Effect, Layer } from "effect"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -9,13 +9,14 @@ import { uptime } from "../../platform/time/Uptime.ts"
 import { L1, type L1Block, L1Unavailable, mapRequests } from "./L1.ts"
 
 /**
- * How long L1 may show no higher block. Ethereum makes one every 12 seconds. A development chain may make one only for
- * a transaction, so the shorter limit holds once a number of blocks have come steadily.
+ * The maximum time without a higher block before the alarm. Ethereum makes a block every 12 seconds. A development
+ * chain may make one only for a transaction, so the shorter limit holds once blocks have come steadily.
  */
 const standstill = { steady: Duration.seconds(90), otherwise: Duration.minutes(10) }
+/** A chain counts as steady after this number of blocks in a row, each within this many milliseconds of the last. */
 const steady = { blocks: 5, within: Duration.toMillis("40 seconds") }
 
-/** L1, watched. */
+/** Wraps the `L1` service, so that its requests are measured, and their failures and a stalled chain raise an alarm. */
 export const watchedL1: Layer.Layer<L1, never, L1 | Alarms> = Layer.effect(
   L1,
   Effect.gen(function*() {

@@ -18,13 +18,16 @@ import { followBlocks } from "./LedgerFollower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
-/** For how many seconds a server may come no closer to a checkpoint. If no server does, they may all be slow. */
+/**
+ * For how many seconds a server may come no closer to a checkpoint before the reader leaves it. Once all servers have
+ * been left, the longer time applies, because they may all be slow.
+ */
 const patience = { atFirst: 10, afterAll: 25 }
 
 export interface CheckedReaderOptions {
   /** The first block that the caller still needs. */
   readonly from: () => BlockNumber
-  /** Calls do not overlap. */
+  /** Receives each change of the checked chain. Calls do not overlap. */
   readonly onChange: (change: ChainChange, chain: Pick<CheckedChain, "doubts">) => Effect.Effect<void>
 }
 
@@ -49,14 +52,17 @@ export class CheckedReader {
   #connection: Connection | undefined
   #lastServer: Ledger | undefined
   /**
-   * Open from a mismatch until blocks agree. A mismatch also ends when other provers settle the checkpoint, which shows
-   * nothing.
+   * Open from a mismatch until blocks agree again. A mismatch also ends when other provers settle the checkpoint, which
+   * does not clear the server.
    */
   readonly #suspicion = Latch.makeUnsafe()
   #idleSeconds = 0
   /** The servers that were left for being idle since blocks last agreed. */
   #idleServers = 0
-  /** A validator ends a batch early only when it sees the checkpoint (CP-6), which may be a slot after this node. */
+  /**
+   * Raises `LedgerContradicted` after a delay. A validator ends a batch early only when it sees the checkpoint (CP-6),
+   * which may be a slot after this node.
+   */
   readonly #contradiction = new Attempts<{ readonly ledger: string; readonly block: number }>({
     what: "find L1's checkpoint in the ledger",
     reportAfter: "15 seconds",
@@ -92,7 +98,7 @@ export class CheckedReader {
     }))
   }
 
-  /** Takes the blocks of the live checkpoints, oldest first. */
+  /** Sets the live checkpoints, oldest first, and checks the blocks against them. */
   hear(checkpoints: ReadonlyArray<CertifiedBlock>): Effect.Effect<void> {
     return this.#turn.withPermit(Effect.suspend(() => {
       this.#checkpoints = checkpoints
@@ -100,7 +106,7 @@ export class CheckedReader {
     }))
   }
 
-  /** Watches the server. Fails when reading does. */
+  /** Switches to another server while the current one is stuck or forked. Runs until reading fails. */
   watch(): Effect.Effect<void, unknown> {
     const tick = this.#turn.withPermit(Effect.suspend(() => this.#tick()))
     const watching = Effect.forever(this.#suspicion.whenOpen(Effect.delay(tick, "1 second")))
@@ -153,7 +159,7 @@ export class CheckedReader {
     if (forked !== undefined) yield* this.#contradiction.failed({ ledger: nameOf(forked), block: mismatch.checkpoint })
   })
 
-  /** The present server, if it has itself given the block that a checkpoint contradicts. */
+  /** Returns the current server, if it has itself sent the block that a checkpoint contradicts. */
   #forkedServer(): Ledger | undefined {
     const connection = this.#connection
     const wrong = this.#mismatch?.wrong

@@ -8,10 +8,10 @@ import { Deferred, Duration, Effect, Latch, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { type Ledger, type LedgerServers, LedgerUnavailable } from "./LedgerSource.ts"
 
-/** A dead machine refuses no connection. After this time, the next server is asked as well. */
+/** The default time after which the next server is asked as well. A dead machine refuses no connection. */
 const usualPatience = Duration.seconds(5)
 
-/** While one server has not answered, asking again may help, even if the other servers have refused. */
+/** Combines the failures of all servers into one. It is retryable if any server only failed to answer. */
 const summaryOf = <E extends Error>(failures: ReadonlyArray<E | LedgerUnavailable>): E | LedgerUnavailable => {
   const outages = failures.filter((failure) => failure instanceof LedgerUnavailable)
   const mildest = outages.find(({ exceededLimit }) => exceededLimit === undefined)
@@ -53,7 +53,10 @@ export const askInOrder = <A, E extends Error, R>(
     return Effect.mapError(Effect.raceAll(attempts), () => summaryOf(failures))
   })
 
-/** The same in the ledger's own order. */
+/**
+ * Sends a request to the ledger's servers in their current order until it succeeds, and moves those that failed to the
+ * end.
+ */
 export const askAny = <A, E extends Error, R>(
   ledger: Ledger,
   ask: (server: Ledger) => Effect.Effect<A, E, R>,
@@ -104,7 +107,7 @@ class Servers implements LedgerServers {
   }
 
   putLast(server: Ledger): void {
-    // A reader may name a server from before the ledger's move.
+    // A reader may pass a server from before the ledger's move.
     if (!this.#departures.has(server)) return
     this.#order = [...this.#order.filter((other) => other !== server), server]
   }
@@ -123,7 +126,10 @@ class Servers implements LedgerServers {
   }
 }
 
-/** A stream that breaks after its first item fails, because only its reader knows where to resume. */
+/**
+ * Streams from the first server that sends an item. If the stream breaks after that, it fails, because only its reader
+ * knows where to resume.
+ */
 const streamAny = <A>(
   servers: LedgerServers,
   open: (server: Ledger) => Stream.Stream<A, LedgerUnavailable>

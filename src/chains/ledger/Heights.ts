@@ -15,7 +15,7 @@ type Asked<A> = Effect.Effect<A, { readonly reason: string }, HttpClient.HttpCli
 /** The batch that L1 has settled. */
 export type Tip = Pick<BlockRef, "hash"> & { readonly number: number }
 
-/** The height of a batch's last block. `null` if no server tells it. */
+/** Fetches the L2 height of a batch's last block. Returns `null` if no server has the batch. */
 export type HeightOf = (batch: Tip) => Effect.Effect<number | null>
 
 const Page = Schema.Array(Batch)
@@ -26,14 +26,14 @@ export const serversOf = (
   return [...new Set([...ledger === undefined ? [] : urlsOf(ledger.url), ...validators.map(({ url }) => url)])]
 }
 
-/** Some batches from a number on. A server that has started late begins with its oldest. */
+/** Fetches a page of batches from a number on. A server that has started late begins with its oldest. */
 export const askBatches = (server: string, from: number): Asked<ReadonlyArray<Batch>> =>
   Effect.timeoutOrElse(askJson(server, `batches?from=${from}`, Page), {
     duration: "5 seconds",
     orElse: () => Effect.fail({ reason: "it does not answer" })
   })
 
-/** The first server that has a batch. Each gets a moment before the next one is asked, too. */
+/** Finds the first server that has a batch. Each gets a moment before the next one is asked, too. */
 export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ server: string; batch: Batch }> => {
   const ask = Effect.fnUntraced(function*(server: string, index: number) {
     yield* Effect.sleep(1_000 * index / servers.length)
@@ -42,7 +42,7 @@ export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ se
       ? { server, batch }
       : yield* Effect.fail({ reason: `it lacks batch ${tip.number}` })
   })
-  return servers.length === 0 ? Effect.fail({ reason: "join.json names none" }) : Effect.raceAll(servers.map(ask))
+  return servers.length === 0 ? Effect.fail({ reason: "join.json lists no server" }) : Effect.raceAll(servers.map(ask))
 }
 
 export const askHeight = (

@@ -9,10 +9,10 @@ import { type Ledger, type LedgerSource, LedgerUnavailable } from "./LedgerSourc
 import { retryForever, type RetryForeverOptions, retryStream } from "../../platform/telemetry/Retry.ts"
 
 /**
- * Repeats a question to a ledger. An outage of half a minute raises no alarm, because servers are restarted now and
- * then.
+ * Returns the retry options for a request to a ledger. An outage of half a minute raises no alarm, because servers are
+ * restarted now and then.
  *
- * @param wanted what the question is for, such as "witness of block 6". Default: the blocks.
+ * @param wanted what the request is for, such as "witness of block 6". Default: the blocks.
  */
 export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUnavailable, "reason" | "invalid">> => ({
   what: `read the ledger's ${wanted ?? "blocks"}`,

@@ -24,17 +24,18 @@ export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("
 }
 
 /**
- * A ledger may replace its newest blocks: after a revert on L1 (CP-4) consensus replaces those that cannot be proven,
- * so that blocks beyond the tip are never final. Both streams tell it the same way: **an item whose number is not above
- * the last one's replaces it and everything after it.** So a stream goes on with the first block that was replaced,
- * wherever it was:
+ * Provides a rollup's headers, witnesses and certified checkpoints.
  *
- * - ahead of the last block that stays, it goes back to the one after it, even below the number that it was started at;
- * - at that block or behind it, it just goes on, and never gives a block that is gone.
+ * A ledger may replace its newest blocks: after a revert on L1 (CP-4), consensus replaces those that cannot be proven,
+ * so unsettled blocks are never final. Both streams show that in the same way: **an item whose number is not above the
+ * last one's replaces it and everything after it.** So a stream continues with the first block that was replaced:
  *
- * What is not replaced is never given twice, and apart from replacements numbers have no gap. A stream tells of
- * rebuilds since it was started. A reader that goes on in a new stream begins it at a block that cannot be replaced:
- * the one after the proven tip.
+ * - If it was ahead of the last block that stays, it goes back to the one after that block, even below its start.
+ * - If it was at that block or behind it, it just continues, and never gives a block that is gone.
+ *
+ * What is not replaced is never given twice, and apart from replacements numbers have no gap. A stream reports only the
+ * replacements since its start. So a reader begins a new stream at a block that cannot be replaced: the one after the
+ * last settled block.
  */
 export class LedgerSource extends Context.Service<LedgerSource, {
   /** The header of the block that everything starts from. */
@@ -49,7 +50,7 @@ export class LedgerSource extends Context.Service<LedgerSource, {
    * block may have been replaced.
    */
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, LedgerUnavailable>
-  /** The bytes that a witness names as its `file`. A ledger whose witnesses have no files can leave this out. */
+  /** Streams the file that a witness refers to. A ledger whose witnesses have no files can leave this out. */
   readonly witnessFile?: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
   /** Some or all of the parts with these hashes, which a block's witness lacks. Only a remote server has this. */
   readonly witnessParts?: (
@@ -64,7 +65,7 @@ export class LedgerSource extends Context.Service<LedgerSource, {
   readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
   /** The server's host, for messages. */
   readonly name?: string | undefined
-  /** Only a ledger at several servers has them (`Failover.ts`). */
+  /** The order of the servers, for a ledger that has several (`Failover.ts`). */
   readonly servers?: LedgerServers | undefined
 }>()("lignum/LedgerSource") {}
 
@@ -97,15 +98,15 @@ export const headerAt = (
     )
   )
 
-/** Holds for as long as numbers rise one by one, from this one on. */
+/** Returns a predicate that holds for as long as the numbers rise one by one from `first`. */
 const inOrderFrom = (first: number) => {
   let next = first
   return ({ number }: { readonly number: number }) => number === next++
 }
 
 /**
- * The headers from the block with a number up to a certain block, both included; none if the ledger has another block
- * in its place (CP-4). Where a revert removed the last one and nothing replaces it soon, the ledger has no answer.
+ * Fetches the headers from block `first` up to `last`, both included. Returns none if the ledger has another block in
+ * the place of `last` (CP-4). Fails if a revert removed that block, and nothing replaces it soon.
  */
 export const headersUpTo = (
   ledger: typeof LedgerSource.Service,

@@ -14,6 +14,7 @@ import * as RemoteLedger from "./RemoteLedger.ts"
 /** Makes a ledger of some URLs, and changes each of its servers. */
 type Connect<R> = (urls: string, change: (server: Ledger) => Ledger) => Effect.Effect<Ledger, never, R>
 
+/** Wraps a server so that its streams fail once the ledger has moved. */
 const until = (moved: Deferred.Deferred<void>) => (server: Ledger): Ledger => {
   const ended = (number: BlockNumber): Effect.Effect<never, LedgerUnavailable> => {
     return Effect.andThen(
@@ -28,7 +29,11 @@ const until = (moved: Deferred.Deferred<void>) => (server: Ledger): Ledger => {
   }
 }
 
-/** @param urls the present ones with commas between them, then every change */
+/**
+ * Creates a ledger that reconnects whenever its URLs change.
+ *
+ * @param urls the current URLs with commas between them, then every change
+ */
 export const followLedger = Effect.fnUntraced(function*<R>(
   urls: Stream.Stream<string>,
   connect: Connect<R>

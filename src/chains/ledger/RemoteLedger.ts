@@ -41,7 +41,7 @@ const answerWithin = Duration.minutes(1)
  */
 const silentFor = Duration.seconds(30)
 
-/** The same for a stream of lines, if another server can take over. */
+/** The time limit for silence on a stream of lines, if another server can take over. */
 const silentAmongSeveral = Duration.seconds(20)
 
 /** Why the ledger has no answer. */
@@ -122,8 +122,8 @@ export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, neve
   Effect.map(HttpClient.HttpClient, HttpClient.mapRequest(HttpClientRequest.prependUrl(url)))
 
 /**
- * The bytes of an answer. Fails if its status is not 200. The request ends with the stream, and resumes if the server
- * allows it.
+ * Sends a GET request, and streams the response's bytes. Fails if its status is not 200. The request ends with the
+ * stream, and resumes after a break if the server allows it.
  */
 export const request = (client: HttpClient.HttpClient, question: string): Stream.Stream<Uint8Array, NoAnswer> =>
   Stream.unwrap(Effect.gen(function*() {
@@ -161,9 +161,10 @@ const answerTo = (client: HttpClient.HttpClient, question: string, most?: number
   })
 
 /**
- * Asks one server for JSON, within the limits of a ledger's answer. If the server refuses, the reason is its own.
+ * Fetches and decodes JSON from one server, within the limits of a ledger's answer. If the server refuses, the failure
+ * has its reason.
  *
- * @param most bytes of the answer, for a lower limit
+ * @param most the maximum size of the answer in bytes, for a lower limit
  */
 export const askJson = <A, I>(
   url: string,
@@ -219,8 +220,9 @@ export const make = (
 }
 
 /**
- * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.
- * It avoids `fetch`, which ends the process by an assertion if a server closes the connection while the reader is busy.
+ * The HTTP client for ledgers. It follows no redirects, or a ledger could make the node send requests to services in
+ * the operator's own network. It avoids `fetch`, which ends the process by an assertion if a server closes the
+ * connection while the reader is busy.
  */
 export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv, lookup })
 
@@ -229,7 +231,7 @@ const keptAgents = Effect.tap(
   ({ http, https }) => Effect.sync(() => [http, https].forEach(limitAgeIn))
 )
 
-/** The same for many requests to one server: it keeps its connections for a while. */
+/** Like `layerHttp`, but it keeps its connections open for a while, for many requests to one server. */
 export const layerKeptHttp: Layer.Layer<HttpClient.HttpClient> = Layer.fresh(
   Layer.provide(NodeHttpClient.layerNodeHttpNoAgent, Layer.effect(NodeHttpClient.HttpAgent, keptAgents))
 )

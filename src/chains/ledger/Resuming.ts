@@ -2,7 +2,7 @@
  * Continues a download that breaks, by HTTP's range requests. A file of gigabytes might otherwise never arrive over a
  * line that breaks every few minutes.
  *
- * It counts the bytes as they are sent, so a compressed answer goes on in the middle of its gzip stream. The server's
+ * It counts the bytes as they are sent, so a compressed answer continues in the middle of its gzip stream. The server's
  * `ETag` ensures that all pieces are of one file.
  */
 import { Duration, Effect, type Scope, Stream } from "effect"
@@ -14,23 +14,30 @@ type Response = HttpClientResponse.HttpClientResponse
 export interface Resumable<E> {
   /** Repeats the request with further headers. */
   readonly askAgain: (headers: Readonly<Record<string, string>>) => Effect.Effect<Response, E, Scope.Scope>
-  /** The bytes of an answer, which fail if they are silent for so long. */
+  /** Streams a response's bytes, and fails if none arrives for `silence`. */
   readonly bytesOf: (response: Response, silence: Duration.Duration) => Stream.Stream<Uint8Array, E>
   readonly fail: (reason: string) => E
 }
 
-/** Few and short, because another server may have the file. Any byte starts the count anew. */
+/**
+ * The retries of a broken download. They are few and short, because another server may have the file. Any byte starts
+ * the count anew.
+ */
 const attempts = { what: "continue a download", pause: "500 millis", times: 3 } as const
 
 /** Half of the time after which the whole download counts as broken. */
 const silence = Duration.seconds(15)
 
-/** A weak tag promises no equal bytes. */
+/** Whether a response allows range requests and has a strong `ETag`. A weak one does not promise equal bytes. */
 export const canResume = ({ headers }: Response): boolean => {
   return headers["accept-ranges"] === "bytes" && headers["etag"]?.startsWith("\"") === true
 }
 
-/** @param first an answer for which `canResume` holds */
+/**
+ * Streams a response's bytes, and requests the rest again whenever the connection breaks.
+ *
+ * @param first a response for which `canResume` holds
+ */
 export const resuming = <E>(
   first: Response,
   { askAgain, bytesOf, fail }: Resumable<E>

@@ -10,7 +10,7 @@ import { uptime } from "../../platform/time/Uptime.ts"
 import { askInOrder } from "./Failover.ts"
 import type { Ledger, LedgerUnavailable } from "./LedgerSource.ts"
 
-/** In milliseconds. */
+/** In milliseconds: a server whose request fails later than `wasted` goes last for `rest`. */
 const times = { wasted: 3_000, rest: 600_000 }
 
 export class Rotation {
@@ -22,18 +22,22 @@ export class Rotation {
     this.#order = new Set(servers)
   }
 
-  /** Nodes that start together must not all begin with one server. */
+  /** Creates a rotation in random order, so that nodes that start together do not all begin with one server. */
   static make(servers: ReadonlyArray<Ledger>): Effect.Effect<Rotation> {
     return Effect.map(Random.shuffle(servers), (order) => new Rotation(order))
   }
 
-  /** Goes on with these servers, after the ledger has moved. */
+  /** Replaces the set of servers, after the ledger has moved. */
   keepTo(servers: ReadonlyArray<Ledger>): void {
     for (const known of this.#order) if (!servers.includes(known)) this.#order.delete(known)
     for (const server of servers) this.#order.add(server)
   }
 
-  /** @param patience after this time, the next server is asked as well */
+  /**
+   * Sends a request to the server that was asked longest ago, and to the next ones if it fails.
+   *
+   * @param patience after this time, the next server is asked as well
+   */
   ask<A, E extends Error, R>(
     question: (server: Ledger) => Effect.Effect<A, E, R>,
     patience: Duration.Duration

@@ -58,14 +58,17 @@ export interface Admission {
   readonly seated: ReadonlyArray<ValidatorKey>
   /** The reader's clock, in milliseconds since 1970. */
   readonly now: number
-  /** It is slow, and is called only for an announcement that would be the newest. */
+  /** Verifies the signature. That is slow, so it is called only for an announcement that would be the newest. */
   readonly isAuthentic: (signed: SignedAnnouncement) => boolean
 }
 
 /**
+ * What a reader does with an announcement:
+ *
  * - `newest`: it replaces the held one
- * - `ignored`: it is malformed, not newer, or of a key that is not seated
+ * - `ignored`: it is malformed, not newer, or of a key that is not in L1's validator set
  * - `early`: it is authentic, but its time is ahead of the reader's clock
+ * - `forged`: its signature is invalid
  */
 export type Verdict = "newest" | "ignored" | "early" | "forged"
 

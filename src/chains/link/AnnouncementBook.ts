@@ -22,7 +22,7 @@ export const roundPause = "15 seconds"
 /** How many servers a round asks, beside the link's. */
 const serversPerRound = 4
 
-/** Servers can hide a hand-over, so L1's set is also read at this interval. */
+/** How long L1's validator set is cached. It is read again regularly, because servers can hide a hand-over. */
 const seatsTtlMillis = 2 * 60_000
 
 /** Returns the servers whose turn it is in a round. */
@@ -40,13 +40,13 @@ export class AnnouncementBook {
   #seated: ReadonlyArray<ValidatorKey>
   #seatsReadAt = -Infinity
 
-  /** The keys in `join` count as seated until L1 is read. */
+  /** Creates an empty book. The keys in `join` count as L1's validator set until that is read. */
   constructor(join: JoinFile) {
     this.#join = join
     this.#seated = keysOf(join)
   }
 
-  /** At most one for each seated key, in L1's order. */
+  /** The newest announcement of each key in L1's validator set that has one, in L1's order. */
   get announcements(): ReadonlyArray<Announcement> {
     return this.#seated.flatMap((publicKey) => this.#newest.get(publicKey) ?? [])
   }

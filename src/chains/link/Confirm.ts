@@ -1,5 +1,5 @@
 /**
- * Asks L1 about the fields of a served `join.json` that an upgrade or a hand-over can change.
+ * Checks against L1 the fields of a served `join.json` that an upgrade or a hand-over can change.
  */
 import { Effect, Equal, Record, Result } from "effect"
 import { concat, pad } from "viem/utils"
@@ -25,18 +25,18 @@ export const readSeated = (join: JoinFile): Effect.Effect<ReadonlyArray<Validato
   })
 
 export interface ConfirmOptions {
-  /** The reader's present file. */
+  /** The reader's current file. */
   readonly trusted?: JoinFile | undefined
   /** A search that may have read blocks before. */
   readonly creations?: CreationSearch | undefined
 }
 
 /**
- * Returns the proof systems that a reader may take (LK-8), or says how they differ from L1's.
+ * Returns the proof systems that a reader may take (LK-8), or a text that says how they differ from L1's.
  *
- * L1 deletes the address of a verifier that is switched off, but reviews need its keys. So the address must be among
- * the arguments with which the state update was created. If the provider lacks that block, the trusted entry stays.
- * Without one, this fails, because no later answer could replace a forged entry.
+ * The contract deletes the address of a verifier that is switched off, but reviews need its keys. So the address must
+ * be among the arguments with which `StateUpdate` was created. If the provider lacks that block, the trusted entry
+ * stays. Without one, this fails, because no later answer could replace a forged entry.
  */
 const confirmSwitchedOff = Effect.fnUntraced(function*(
   join: JoinFile,
@@ -66,7 +66,7 @@ const confirmSwitchedOff = Effect.fnUntraced(function*(
     `cannot confirm the switched-off verifier for ${names}, because the L1 provider lacks the block ` +
     "that created StateUpdate"
   if (switchedOff.some(([name]) => known[name] === undefined)) {
-    const reason = `${unconfirmed}. For this first fetch, name a provider that has old blocks with --l1`
+    const reason = `${unconfirmed}. For this first fetch, set --l1 to a provider that has old blocks`
     return yield* new L1StepFailed({ step, reason })
   }
   yield* Effect.logWarning(
@@ -76,13 +76,13 @@ const confirmSwitchedOff = Effect.fnUntraced(function*(
   return Result.succeed({ ...join.proofSystems, ...Object.fromEntries(kept) })
 })
 
-/** Returns the file with L1's parameters, or says how it differs from the state update in office. */
+/** Returns the file with L1's parameters, or a text that says how it differs from the active `StateUpdate` contract. */
 export const confirm = Effect.fnUntraced(function*(
   join: JoinFile,
   options: ConfirmOptions
 ): Effect.fn.Return<Result.Result<JoinFile, string>, L1StepFailed, L1Client> {
   const { rollup, vault } = join
-  // If this fails, a requirement names the cause, such as another chain.
+  // If this fails, one of the requirements reports the cause, such as another chain.
   const line = yield* Effect.result(readL1(step, (client) => readLine(client, join)))
   const office = Result.getOrUndefined(line)?.served[0]
   const requirements = requirementsOf(yield* l1Reader, join, { office, parameters: rollup.parameters })
@@ -90,7 +90,7 @@ export const confirm = Effect.fnUntraced(function*(
     const found = yield* Effect.mapError(problem, ({ reason }) => new L1StepFailed({ step, reason }))
     if (found === undefined) continue
     if (name !== "chain" && name !== "contracts") return Result.fail(found)
-    return yield* new L1StepFailed({ step, reason: `${found}. Name a provider of the rollup's L1 with --l1` })
+    return yield* new L1StepFailed({ step, reason: `${found}. Set --l1 to a provider of the rollup's L1` })
   }
   const [stateUpdate] = (yield* Effect.fromResult(line)).served
   // The requirements leave out a few rules that only old contracts have.

@@ -1,5 +1,6 @@
 /**
- * Reads and writes the files of a link's copy: `join.json`, and `join.announcements` with what its reader has heard.
+ * Reads and writes the files of a link's copy: `join.json`, and `join.announcements` with the announcements that its
+ * reader has received.
  *
  * Invariant: no `join.json` is written that a program would refuse to read.
  */
@@ -21,17 +22,19 @@ import { announcementsPath } from "./Origin.ts"
 
 type Step<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
-/** It is stored, so that no replayed or unsigned answer counts after a restart. */
+/** The content of `join.announcements`. It is stored, so that no replayed or unsigned answer counts after a restart. */
 const Heard = Schema.Struct({
   announcements: SignedAnnouncements,
   /** The link's server, once it has passed on a signed listing with addresses. */
   signingServer: Schema.optional(Schema.String),
-  /** The confirmations that the file had before it followed the link, or 0. If absent, they are the file's present ones. */
+  /**
+   * The confirmations that the file had before it followed the link, or 0. If absent, they are the file's current ones.
+   */
   ownConfirmations: Schema.optional(Schema.Int)
 })
 export type Heard = typeof Heard.Type
 
-/** Several programs may share a copy. */
+/** Runs an effect under a machine-wide lock on a copy, because several programs may share it. */
 export const withCopyLock = (path: string): ReturnType<typeof withMachineLock> =>
   withMachineLock(`link-${keccak256(toHex(resolve(path))).slice(2, 18)}`, true)
 
@@ -54,7 +57,9 @@ export const encodeCopy = Effect.fnUntraced(function*(path: string, copy: JoinFi
   return json
 })
 
-/** A missing or damaged file counts as an empty one, because the servers pass its content on again. */
+/**
+ * Reads `join.announcements`. A missing or damaged file counts as empty, because the servers pass its content on again.
+ */
 export const readHeard = (joinPath: string): Effect.Effect<Heard, never, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fs) => fs.readFileString(announcementsPath(joinPath))).pipe(
     Effect.flatMap(Schema.decodeEffect(Schema.fromJsonString(Heard))),
@@ -63,7 +68,7 @@ export const readHeard = (joinPath: string): Effect.Effect<Heard, never, FileSys
 
 const isSameHeard = Schema.toEquivalence(Heard)
 
-/** Writes the file, unless it has this content already. */
+/** Writes `join.announcements`, unless it has this content already. */
 export const storeHeard = Effect.fnUntraced(function*(joinPath: string, heard: Heard): Step<void> {
   const { announcements, ownConfirmations, signingServer } = yield* readHeard(joinPath)
   if (isSameHeard({ announcements, ownConfirmations, signingServer }, heard)) return

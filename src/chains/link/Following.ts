@@ -66,7 +66,7 @@ const interleave = (lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<
 
 /**
  * Chooses a validator's URL. The validator's own listing decides. Otherwise a listed URL that answers is preferred, and
- * then the one that the link's server names, so that another validator cannot divert it. Undefined if none is listed.
+ * then the one that the link's server lists, so that another validator cannot divert it. Undefined if none is listed.
  */
 const chooseUrl = (publicKey: ValidatorKey, listings: ReadonlyArray<Listing>, facts: Facts): string | undefined => {
   const keyId = keyIdOf(publicKey)
@@ -124,7 +124,7 @@ export const decideCopy = (copy: JoinFile, facts: Facts): JoinFile => {
 
   const unionOf = (kind: "ledgers" | "peers"): ReadonlyArray<string> =>
     interleave(listings.map((listing) => listing[kind].filter((address) => !facts.refused.has(address))))
-  // A node cannot start without a ledger, so the last servers stay until a listing names others.
+  // A node cannot start without a ledger, so the last servers stay until a listing has others.
   const url = unionOf("ledgers").join(",") || copy.ledger?.url
   return new JoinFile({
     ...seatedCopy,

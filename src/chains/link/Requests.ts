@@ -17,10 +17,13 @@ export const LinkHttp = Context.Reference<Layer.Layer<HttpClient.HttpClient>>("l
   defaultValue: () => layerHttp
 })
 
-/** Enough for 64 validators. A number with millions of digits would block the process for a minute. */
+/**
+ * The maximum size of a served `join.json`, enough for 64 validators. A number with millions of digits would block the
+ * process for a minute.
+ */
 const maxJoinBytes = 256 * 1024
 
-/** Enough for the longest announcement of each of 64 validators. */
+/** The maximum size of `/announcements`, enough for the longest announcement of each of 64 validators. */
 const maxAnnouncementsBytes = 4 * 1024 * 1024
 
 const send = <A, E>(request: Effect.Effect<A, E, HttpClient.HttpClient>): Effect.Effect<A, E | RequestFailure> => {

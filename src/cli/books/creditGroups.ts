@@ -28,7 +28,10 @@ export const creditsIn = (events: ReadonlyArray<L1Event>): ReadonlyArray<Credite
   return events.filter((event) => event._tag === "Credited")
 }
 
-/** A redundant proof and a late payment of a debt bring credits, but are no updates. */
+/**
+ * Whether a transaction's events are those of a state update. A redundant proof and the late payment of a debt also
+ * bring credits, but do not count.
+ */
 const isUpdate = (events: ReadonlyArray<L1Event>): boolean => {
   const paidLate = new Set(events.flatMap((event) => event._tag === "DebtPaid" ? [event.block] : []))
   return creditsIn(events).some(({ block, kind }) => kind !== "redundancy" && !(kind === "leaf" && paidLate.has(block)))
@@ -58,6 +61,7 @@ export class CreditGroups {
     }
   }
 
+  /** Returns the group to which a credit belongs, and creates it if needed. */
   #groupOf({ at, block }: Credited): Group {
     const key = this.#by === "day" ? dateOf(dayOf(at.timestamp)) : at.transaction
     const group = this.#groups.get(key) ??
@@ -67,7 +71,7 @@ export class CreditGroups {
   }
 
   /**
-   * One row for each group, with the amount of each kind that occurs.
+   * Returns a table with one row for each group, and one column for each kind of credit that occurs.
    *
    * @param unit the word for the rollup's blocks
    */
@@ -85,7 +89,10 @@ export class CreditGroups {
     return [[isDaily ? "day" : "time", unit, ...kinds, "total", isDaily ? "updates" : "transaction"], ...rows]
   }
 
-  /** One line for each kind of each group. Only the first has the gas, so that the column can be added up. */
+  /**
+   * One CSV line for each kind of credit in each group. Only a group's first line has the gas, so that the column can
+   * be added up.
+   */
   get csvLines(): ReadonlyArray<CsvLine> {
     return [...this.#groups].flatMap(([key, { amounts, at, gasCost }]) => {
       const place = this.#by === "day"

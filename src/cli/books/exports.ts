@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { inUnit } from "../../domain/Ether.ts"
 import { toJson } from "../support/output.ts"
 
-/** Waits until a slow reader, such as a pipe, has taken the text. Ends the command if that reader has left. */
+/** Writes to standard output, and waits for backpressure. Interrupts the command if the reader has closed the pipe. */
 const write = (text: string): Effect.Effect<void> =>
   Effect.callback((resume) => {
     const isTaken = text === "" || process.stdout.write(text, (error) => resume(error ? Effect.interrupt : Effect.void))
@@ -19,10 +19,13 @@ export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effe
   return write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
 }
 
-/** Most cells of a statement are zero, and a year has millions of lines. */
+/**
+ * The cells of a zero amount. They are shared, because most cells of a statement are zero, and a year has millions of
+ * lines.
+ */
 const zero: ReadonlyArray<Cell> = ["0", "0"]
 
-/** Spreadsheets keep only 15 digits of a number, so each amount stands in wei and in ether. */
+/** Returns an amount as two cells, in wei and in ether, because spreadsheets keep only 15 digits of a number. */
 export const amountCells = (wei: bigint | null | undefined): ReadonlyArray<Cell> => {
   if (wei === null || wei === undefined) return ["", ""]
   return wei === 0n ? zero : [`${wei}`, inUnit(wei, "ETH")]

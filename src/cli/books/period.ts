@@ -32,6 +32,7 @@ interface Given extends Configuration {
   readonly days: Option.Option<number>
 }
 
+/** Connects to L1, and resolves the flags to a prover, its gas account and a range of L1 blocks. */
 export const openBooks = Effect.fnUntraced(function*({ days, from, to, ...given }: Given) {
   const { contracts, node, payer, prover } = yield* watched(given)
   const asked = { from: Option.getOrUndefined(from), to: Option.getOrUndefined(to), days: Option.getOrUndefined(days) }
@@ -39,7 +40,11 @@ export const openBooks = Effect.fnUntraced(function*({ days, from, to, ...given 
   return { history, node, owner: { payer, prover }, period: yield* findPeriod(history, asked) }
 })
 
-/** @param now L1's time in seconds */
+/**
+ * Formats a period, like "from 2027-01-01 to the end of 2027-01-07 UTC".
+ *
+ * @param now L1's time in seconds
+ */
 export const periodText = ({ first, isOpen, last }: Period, now: bigint): string =>
   `from ${dateOf(first)} to ${isOpen ? moment(1_000 * Number(now)).slice(0, 16) : `the end of ${dateOf(last)}`} UTC`
 

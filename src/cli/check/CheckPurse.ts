@@ -1,12 +1,13 @@
 /**
- * The purse of `lignum check prover`. The check makes one proof after another, and repeats none. So it stores nothing.
+ * The budget for bought proofs in `lignum check prover`. It stores nothing, because the check makes one proof after
+ * another and repeats none.
  */
 import { Effect } from "effect"
 import { shortAmount } from "../../domain/AmountText.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import type { Purse } from "../../proofs/Purse.ts"
 
-/** Counts each purchase with its highest cost, and logs that. */
+/** Returns a purse that subtracts each purchase's maximum cost from `budget`, and refuses one that exceeds the rest. */
 export const checkPurse = (budget: bigint): Purse => {
   let left = budget
   return {

@@ -1,6 +1,6 @@
 /**
- * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most questions go through
- * the client that nodes use, so the answers are judged as nodes judge them.
+ * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most requests go through
+ * the client that nodes use, so responses are validated as nodes validate them.
  */
 import { ByteSize, Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import { type HttpClient, HttpIncomingMessage } from "effect/http"
@@ -50,7 +50,7 @@ type Rule = keyof typeof ledgerRules
 
 const finding = (rule: Rule, problem: string) => new Finding({ problem, advice: { rule: ledgerRules[rule] } })
 
-/** An answer that the client of nodes refused. */
+/** Converts an error of the nodes' ledger client to a finding. */
 const refused = (rule: Rule) => ({ reason }: { readonly reason: string }) => finding(rule, reason)
 
 export interface LedgerCheckOptions {
@@ -60,16 +60,16 @@ export interface LedgerCheckOptions {
   readonly deployed?: Certification | undefined
 }
 
-/** Time for blocks and checkpoints that do not exist yet. */
+/** Timeout for blocks and checkpoints that do not exist yet. */
 const patience = Duration.seconds(30)
 
-/** Time for a line of a stream: ten seconds, and one for the network. */
+/** Timeout for a stream's next line: ten seconds, and one for the network. */
 const lineWithin = Duration.seconds(11)
 
-/** A ledger that replaces blocks may have no witness until the new ones are made. */
+/** The retry policy for witnesses. A ledger that replaces blocks may have no witness until the new blocks are made. */
 const whileReplaced = { what: "read a witness", pause: "1 second", times: 10 } as const
 
-/** No ledger has so many blocks. */
+/** An offset, in blocks, that is beyond the head of any ledger. */
 const farAhead = 1_000_000_000
 
 const decodeRefusal = Schema.decodeUnknownEffect(Schema.Struct({ reason: Schema.NonEmptyString }))
@@ -90,13 +90,13 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   const start = Result.isSuccess(answered) ? answered.success.number : BlockNumber.make(0)
   const farAway = start + farAhead
 
-  /** The chain as the shared stream has told it, from the first block on. */
+  /** The headers received from the shared stream, from the first block on. */
   const chain: Array<Header> = []
   const at = (number: number): Header | undefined => chain[number - start]
   let hasReplaced = false
   const changes = yield* SubscriptionRef.make(0)
 
-  /** Whether something becomes true of the chain in time. */
+  /** Waits until a condition on `chain` holds. Returns false on timeout. */
   const becomes = (condition: () => boolean, within: Duration.Duration) =>
     SubscriptionRef.changes(changes).pipe(
       Stream.filter(condition),
@@ -120,12 +120,13 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       `block ${number} was replaced by the block ${hash}, but a stream that was open did not send the new header`
     )
 
-  /** Fails unless the shared stream has a block, now or soon. */
+  /** Fails unless the shared stream delivers a block within the timeout. */
   const expectTold = Effect.fnUntraced(function*(number: number, hash: BlockHash, otherwise: () => Finding) {
     if (yield* becomes(() => at(number)?.hash === hash, lineWithin)) return
     return yield* (yield* isInNewStream(number, hash)) ? notTold(number, hash) : otherwise()
   })
 
+  /** Validates a header of the shared stream, and adds it to `chain`. */
   const hear = Effect.fnUntraced(function*(header: Header) {
     const { hash, number, parentHash } = header
     const next = start + chain.length
@@ -192,7 +193,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       )
   }).pipe(whileFollowing)
 
-  /** Starts at once to wait for lines of a stream that has nothing to send. */
+  /** Forks a check that an idle stream sends keep-alive lines, and returns an effect that awaits its result. */
   const linesOf = (stream: "blocks" | "checkpoints", question: string) =>
     RemoteLedger.request(client, `${stream}?${question}=${farAway}`).pipe(
       Stream.filter((bytes) => bytes.includes(10)),

@@ -42,7 +42,11 @@ const durationsCheck = ({ durations, timeouts }: CommandManifest): Check => {
   }
 }
 
-/** @param machine the MiB of this machine */
+/**
+ * Returns the checks of a manifest's memory figures and durations.
+ *
+ * @param machine this machine's memory, in MiB
+ */
 export const manifestChecks = (manifest: CommandManifest, machine: number): ReadonlyArray<Check> => [
   ...manifest.memory === undefined ? [] : [memoryCheck(manifest.memory, machine)],
   ...manifest.durations === undefined ? [] : [durationsCheck(manifest)]

@@ -1,5 +1,5 @@
 /**
- * The warning of `lignum check deployment` while a successor is named.
+ * The warning of `lignum check deployment` while a successor contract is pending.
  */
 import { Effect } from "effect"
 import type { PublicClient } from "viem"

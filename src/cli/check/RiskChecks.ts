@@ -1,6 +1,6 @@
 /**
- * The unsafe values of a deployed rollup. Its team can cure each with one step, so the team's check fails on it.
- * A prover cannot, and loses nothing by them, so it gets a warning.
+ * Checks a deployed rollup for unsafe values. The team's check fails on one, because the team can fix it in one step. A
+ * prover gets a warning, because it cannot fix the value and loses nothing by it.
  */
 import { Effect, type FileSystem } from "effect"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
@@ -40,7 +40,10 @@ export interface RiskOptions {
   readonly maxBlockGas: number | undefined
 }
 
-/** Judges the newest terms, and the parameters in `join.json`, because `rollup.json` may be a draft. */
+/**
+ * Returns a check for each unsafe value. It reads the newest terms and the parameters in `join.json`, because
+ * `rollup.json` may be a draft.
+ */
 export const riskChecks = Effect.fnUntraced(
   function*(
     file: string,

@@ -1,5 +1,6 @@
 /**
- * Tells which part of the work a running node can expect (OC-3). Only the node knows how fast the other provers are.
+ * Reports which share of the work a running node can expect (OC-3). Only the node has measured the other provers'
+ * speed.
  */
 import { Effect, type FileSystem, Option } from "effect"
 import { unitFor } from "../../domain/BatchWords.ts"

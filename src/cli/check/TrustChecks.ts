@@ -1,5 +1,5 @@
 /**
- * The checks of `lignum check deployment` that ask whom a rollup's bridges trust.
+ * The checks of `lignum check deployment` that find out which contracts a rollup's bridges trust.
  */
 import { Effect, Schema } from "effect"
 import { deploymentRules } from "../../chains/l1/contracts/DeploymentCheck.ts"
@@ -18,7 +18,10 @@ const unverified: Readonly<Record<Doubt["about"], string>> = {
   verifierCode: "whether a verifier accepts false proofs"
 }
 
-/** The text has all doubts. A warning does not hide a skipped check, because the checked party can cause both. */
+/**
+ * Returns the check for one kind of doubt, whose text lists all doubts of that kind. A warning does not hide a skipped
+ * check, because the checked party can cause both.
+ */
 const checkOf = (subject: string, about: Doubt["about"], all: Effect.Effect<ReadonlyArray<Doubt>, Error>): Check => {
   const own = Effect.map(all, (doubts) => doubts.filter((doubt) => doubt.about === about))
   const textIf = (worst: Doubt["level"], doubts: ReadonlyArray<Doubt>): string | undefined =>
@@ -41,7 +44,11 @@ const checkOf = (subject: string, about: Doubt["about"], all: Effect.Effect<Read
   return { subject, needs: "their code", look, caution: Effect.map(Effect.orDie(own), cautionOf), remark }
 }
 
-/** @param office the state update that the file describes */
+/**
+ * Returns the checks of the contracts' creation, their upgrades and their verifiers' code.
+ *
+ * @param office the state update contract that the file describes
+ */
 export const trustChecks = Effect.fnUntraced(function*(
   options: LineageOptions,
   office: Address = options.deployment.stateUpdate
@@ -64,7 +71,10 @@ export class ContractsUnverified extends Schema.TaggedError<ContractsUnverified>
   }
 }
 
-/** A script takes exit code 0 for trust. So a check of the contracts that could not be made does not pass. */
+/**
+ * Fails if a check of the contracts could not be made, because a script takes exit code 0 to mean that the rollup is
+ * trustworthy.
+ */
 export const expectVerified = (results: ReadonlyArray<Result>): Effect.Effect<void, ContractsUnverified> => {
   const open = results.find(({ unverified }) => unverified !== undefined)
   return open === undefined

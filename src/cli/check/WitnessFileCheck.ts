@@ -9,7 +9,10 @@ import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { explainCondition } from "../../domain/Condition.ts"
 import { endBeyond } from "../../prover/witnesses/WitnessDownload.ts"
 
-/** Says what is wrong with a block's file. Undefined if nothing is, or if the block has no file. */
+/**
+ * Streams a block's witness file, and returns how it differs from its size and hash. Returns undefined if it matches,
+ * or if the block has no file.
+ */
 export const faultOfFile = Effect.fnUntraced(function*(
   ledger: LedgerSource["Service"],
   block: BlockNumber

@@ -16,13 +16,16 @@ import { ledgerChecks } from "./LedgerChecks.ts"
 import * as Shared from "../support/sharedFlags.ts"
 import { withScheme } from "../../domain/HostAndPort.ts"
 
-/** Names the server in a check's subject. */
+/** Prefixes a check's subject with the server's host. */
 const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
   const named = (subject: string): string => `${new URL(url).host}: ${subject}`
   return { ...check, subject: named(check.subject), ...(check.needs !== undefined && { needs: named(check.needs) }) }
 }
 
-/** With a URL, only `--config` adds a rollup: the one in the working directory may have nothing to do with that URL. */
+/**
+ * Resolves the ledger's URL and the rollup. With an explicit URL, only `--config` adds a rollup, because the one in the
+ * working directory may be unrelated.
+ */
 const withDefaults = Effect.fnUntraced(function*(url: Option.Option<string>, config: Option.Option<string>) {
   const named = Option.getOrUndefined(url) ?? (yield* ledgerVariable)
   if (named !== undefined) return { url: named, config }

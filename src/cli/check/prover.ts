@@ -47,7 +47,7 @@ const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
   )
 )
 
-/** The file is parsed as a whole, which takes up to ten times its size in memory. */
+/** The maximum size of a witnesses file. It is parsed as a whole, which takes up to ten times its size in memory. */
 const maxWitnessesBytes = 16 * 2 ** 20
 
 const readWitnessesText = async (file: string): Promise<string> => {
@@ -67,7 +67,7 @@ const readWitnesses = (file: string) =>
     )
   )
 
-/** The ledger's first three blocks, or as many as it has. */
+/** Fetches the witnesses of the ledger's first three blocks, or of as many as it has. */
 const fetchWitnesses = Effect.fnUntraced(function*(url: string) {
   const { genesis, witness } = yield* RemoteLedger.make(url)
   const { number } = yield* genesis
@@ -100,7 +100,10 @@ const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<Block
   )
 })
 
-/** In a node's folder, the program runs as it would for that node, with the same refusal. The flags allow more. */
+/**
+ * Returns the sandbox settings for the proving program. In a node's folder, they are that node's, and the same refusals
+ * apply. The flags add permissions.
+ */
 const readConfinement = Effect.fnUntraced(function*(keys: string, allowed: Allowed) {
   if (!existsSync(usualFile)) {
     const obstacle = yield* findObstacle

@@ -21,7 +21,10 @@ import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Fin
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
 import * as Shared from "../support/sharedFlags.ts"
 
-/** A team can check its chain before it has validators or keys. */
+/**
+ * The sections of `rollup.json` that this check reads. All are optional, so that a team can check its chain before it
+ * has validators or keys.
+ */
 const Sections = Schema.Struct({
   source: Schema.optionalKey(StatedSource),
   proofSystems: Schema.optionalKey(Schema.Array(Schema.Struct({ keys: Schema.optionalKey(Schema.String) }))),

@@ -9,11 +9,11 @@ import { maskUrl } from "../../platform/errors/MaskedUrl.ts"
 import { configuration, readConfiguration, readConfigurationSources } from "../support/configuration.ts"
 import { json, print, table } from "../support/output.ts"
 
-/** Leaves out the parts of addresses that may hold passwords or API keys. */
+/** Masks the parts of URLs that may hold passwords or API keys. */
 const mask = (value: unknown): unknown =>
   Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value
 
-/** The values in a JSON object with their names, like `l1.url`. */
+/** Flattens a JSON object into values with dotted names, like `l1.url`. */
 const valuesIn = (value: unknown, name = ""): ReadonlyArray<{ readonly name: string; readonly value: unknown }> =>
   isObject(value)
     ? Object.entries(value).flatMap(([key, inner]) => valuesIn(inner, name === "" ? key : `${name}.${key}`))

@@ -1,5 +1,5 @@
 /**
- * What `configure` says of a key folder that is for development only.
+ * The warnings of `configure` about a key folder that is for development only.
  */
 import { Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
@@ -9,10 +9,15 @@ import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { Step } from "../init/questions.ts"
 
-/** The verifier's code may come later. */
+/**
+ * Whether a key folder holds the mock. An unreadable verifier counts as no mock, because its code may be added later.
+ */
 export const hasMock = (keys: string): Effect.Effect<boolean> => Effect.orElseSucceed(holdsMock(keys), () => false)
 
-/** These do not stop `configure`, because a team may take a mock only to see a forecast. */
+/**
+ * Returns the warnings about a key folder. They do not stop `configure`, because a team may use a mock only to see a
+ * forecast.
+ */
 export const keyWarnings = Effect.fnUntraced(function*(
   folder: string,
   chainId: number,

@@ -12,7 +12,10 @@ import { readValidatorKey, writeValidatorKey } from "../../rollup/ValidatorKeyFi
 import { InitStopped, type Step } from "../init/questions.ts"
 import { typedFlag } from "../support/typedFlag.ts"
 
-/** The validator listens at the URL's port, unless a proxy stands before it. */
+/**
+ * Whether others could connect to a URL. It needs a port, at which the validator listens, unless it is that of an HTTPS
+ * proxy.
+ */
 const isReachable = (text: string): boolean => {
   const url = URL.parse(text)
   if (url === null) return true
@@ -40,6 +43,10 @@ export interface OwnValidator {
   readonly save: Effect.Effect<void, Error, FileSystem.FileSystem>
 }
 
+/**
+ * Returns the entry of this machine's validator, with a new key if the folder has none. Fails on a chain with real
+ * money.
+ */
 export const ownValidator = Effect.fnUntraced(function*(
   config: string,
   url: string,

@@ -12,7 +12,7 @@ import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import type { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { InitStopped, type Step } from "../init/questions.ts"
 
-/** The fields of `source` that follow from the key folder. */
+/** Reads the fields of `source` that follow from the key folder. */
 export const sourceOfKeys = Effect.fnUntraced(
   function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
     const readsNone = yield* Effect.match(readCommandManifest(folder), {

@@ -14,7 +14,7 @@ export const trafficFlag: Flag.Flag<string | undefined> = Flag.String("traffic")
   Flag.withDefault(undefined)
 )
 
-/** The value of `source.traffic`. */
+/** Parses `--traffic` into the value of `source.traffic`. */
 export const trafficJson = Effect.fnUntraced(function*(text: string): Effect.fn.Return<object, ConfigurationUnusable> {
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--traffic", reason })
   const [amount = "", time, ...rest] = text.split(/\bevery\b/i).map((part) => part.trim())

@@ -40,9 +40,9 @@ export const newKey = Effect.fnUntraced(function*(
 })
 
 /**
- * Opens the key, or makes one if its file does not exist.
+ * Opens the key, or generates one if its file does not exist. Writes nothing.
  *
- * @param worthless whether the account will only have test ether, so that a password would be in the way
+ * @param worthless whether the account will only have test ether, so that no password is asked for
  */
 export const prepareKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolean): Step<PreparedKey> {
   const { keyFile, passwordFile } = files

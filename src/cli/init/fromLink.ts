@@ -18,7 +18,10 @@ interface Linked {
   readonly provingKeys: ReadonlyArray<string>
 }
 
-/** Returns the flags that name the copy. A command that fails has written nothing, so it then removes a new copy. */
+/**
+ * Fetches `join.json` into the configuration's folder, and returns the flags that point to the copy. Removes a new copy
+ * if the command fails.
+ */
 export const fetchBeside = Effect.fnUntraced(function*(given: Linked): ScopedStep<Omit<Linked, "config">> {
   const beside = (name: string): string => joinPaths(dirname(given.config), name)
   const join = beside("join.json")

@@ -11,6 +11,7 @@ import { packageRoot } from "../../platform/process/Folders.ts"
 import type { PreparedKey } from "./accountKey.ts"
 import { InitStopped, type Step } from "./questions.ts"
 
+/** Fails if the configuration file exists, or has the same path as the key file. */
 export const expectNew = Effect.fnUntraced(
   function*({ config, keyFile }: Record<"config" | "keyFile", string>): Step<void> {
     if (yield* (yield* FileSystem.FileSystem).exists(config)) {
@@ -24,8 +25,9 @@ export const expectNew = Effect.fnUntraced(
 )
 
 /**
- * Writes both files or neither. The key comes after all that is likely to fail, so that no command ever has to delete
- * a key. The configuration gets its name last, so that a crash leaves none without its key.
+ * Writes the configuration and the key, or neither. The key is written after all that is likely to fail, so that no
+ * command ever has to delete a key. The configuration is renamed into place last, so that a crash leaves none without
+ * its key.
  */
 export const writeFiles = Effect.fnUntraced(function*(
   config: string,

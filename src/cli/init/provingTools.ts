@@ -1,5 +1,5 @@
 /**
- * Finds what a proof system needs beside its key folder, and this machine lacks. Starts no program.
+ * Finds the programs and setup files that a proof system needs and this machine lacks. Starts no program.
  */
 import { Effect } from "effect"
 import { findCommand } from "../../proofs/command/CommandProofs.ts"

@@ -20,28 +20,35 @@ export type Step<A> = Effect.fn.Return<A, Error, Prompt.Environment>
 /** A step that undoes its work if the command fails. */
 export type ScopedStep<A> = Effect.fn.Return<A, Error, Prompt.Environment | Scope.Scope>
 
-/** Returns undefined without a terminal. Ctrl-C stops `init`: taking it for an empty answer would write a plain key. */
+/**
+ * Runs a prompt, or returns undefined without a terminal. Ctrl-C stops `init`, because an empty answer would write an
+ * unencrypted key.
+ */
 export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {
   if (!(yield* canAsk)) return undefined
   if (explanation !== undefined) yield* Console.log(explanation)
   return yield* Effect.mapError(Prompt.run(prompt), () => new InitStopped({ reason: "a question got no answer" }))
 })
 
-/** Whether a person types yes. */
+/** Asks a yes-or-no question. Returns false without a terminal. */
 export const agrees = Effect.fnUntraced(function*(explanation: string, question: string): Step<boolean> {
   if (!(yield* canAsk)) return false
   yield* Console.log(explanation)
   return yield* mayGoOn(question)
 })
 
-/** A question shows its example in quotes, and people type those, too. */
+/** Strips quotes from an answer. A question shows its example in quotes, and people type those, too. */
 export const unquoted = (answer: string): string => answer.trim().replace(/^["'`“‘](.*)["'`”’]$/, "$1").trim()
 
 const accepting = (isRight: (text: string) => boolean, expected: string) => (text: string) => {
   return isRight(text) ? Effect.succeed(text) : Effect.fail(expected)
 }
 
-/** @param reason why `init` stops if there is no terminal */
+/**
+ * Prompts for URLs, separated by commas.
+ *
+ * @param reason why `init` stops if there is no terminal
+ */
 const askForUrls = Effect.fnUntraced(function*(message: string, reason: string): Step<string> {
   const validate = (text: string): Effect.Effect<string, string> => {
     return Effect.mapError(decodeConfiguration(UrlsText, "the answer")(unquoted(text)), ({ reason }) => reason)
@@ -75,7 +82,7 @@ export const askForTrust = Effect.fnUntraced(function*(
   return yield* new InitStopped({ reason: `${commands.join("\n")} If you trust it, add ${flags}` })
 })
 
-/** Asks twice. Returns undefined for an empty answer. */
+/** Prompts twice for a new password. Returns undefined for an empty answer. */
 export const askNewPassword = Effect.fnUntraced(function*(file: string): Step<Redacted.Redacted<string> | undefined> {
   const first = yield* ask(Prompt.Hidden({
     message: `New password for ${file} (empty: do not encrypt the key)`,

@@ -1,5 +1,5 @@
 /**
- * The limits of spending that `lignum init` writes, and what it says about them.
+ * The spending limits that `lignum init` writes, and their explanation.
  */
 import { Struct } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -37,6 +37,7 @@ const sectionOf = (limits: Partial<OperatorLimits>): Limits["settling"] => {
   return fields.length === 0 ? undefined : Object.fromEntries(fields)
 }
 
+/** Derives a node's spending limits from the rollup, and overrides them with the operator's flags. */
 export const chooseLimits = (join: JoinFile, { dailyBudget, grossDailyBudget, ...chosen }: ChosenLimits): Limits => {
   const highestBaseFee = chosen.highestBaseFee ?? refundedUpTo(join)
   const own = {
@@ -49,12 +50,12 @@ export const chooseLimits = (join: JoinFile, { dailyBudget, grossDailyBudget, ..
   return { highestBaseFee, settling: sectionOf(withOwnLimits(written, own)) }
 }
 
-/** What the node may spend, as a clause. */
+/** Describes the node's daily budgets, as a clause. */
 export const explainBudgets = ({ settling }: NodeConfig): string =>
   `the node spends at most ${exactEther(settling.dailyBudget)} a day beyond what it earns, ` +
   `and ${exactEther(grossBudgetOf(settling))} a day including what it earns`
 
-/** The lines about limits that were derived from a base fee. */
+/** Describes the limits that were derived from a base fee. */
 export const explainLimits = (
   node: NodeConfig,
   join: JoinFile,
@@ -95,7 +96,10 @@ export const explainLimits = (
   ]
 }
 
-/** The warning for a node whose earnings can offset nothing. */
+/**
+ * Returns a warning if the node has only one L1 provider. Its earnings are then unconfirmed, and do not offset its
+ * spending.
+ */
 export const explainOneProvider = ({ l1 }: Pick<NodeConfig, "l1">): ReadonlyArray<string> =>
   confirmsEarnings(l1.url)
     ? []

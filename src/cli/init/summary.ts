@@ -39,10 +39,10 @@ export const plainKeyWarning = "The key is not encrypted, so anyone who gets the
 const withoutPeers = "join.json names no peer, so the node would repeat the work of other provers. " +
   "Ask the rollup's team for the section `gossip`."
 
-/** `register` refuses a bond above the default unless it is named. */
+/** Returns `--max-bond` if the bond is above the default, which `register` would refuse. */
 const bondFlags = (bond: bigint): Lines => bond > defaultParameters.bond ? ["--max-bond", exactEther(bond)] : []
 
-/** `init` does not read L1, so it assumes a calm day's price of gas, in wei. */
+/** The gas price of a calm day, in wei. `init` assumes it, because it does not read L1. */
 const assumedGasPrice = 2n * 10n ** 9n
 
 const fundingStep = (rollup: JoinFile): string => {
@@ -71,7 +71,7 @@ const nextSteps = ({ address, config, key, node, rollup }: NewNode): Lines => [
   ].map((step, i) => `${i + 1}. ${step}`)
 ]
 
-/** `init` reads only files, and the rollup's team wrote those. */
+/** Returns the advice to check the contracts. `init` reads only files, which the rollup's team wrote. */
 const uncheckedContracts = ({ node }: NewNode): string => {
   const keys = keyFolders(node.proving).flatMap((folder) => ["--keys", folder])
   const check = shellCommand(
@@ -92,7 +92,10 @@ const advice = ({ node, rollup }: NewNode): Lines => [
   ...node.gossip === undefined ? [withoutPeers] : []
 ]
 
-/** These do not stop `init`, because an operator may fetch large keys and programs later. */
+/**
+ * Returns what keeps the node from proving. It does not stop `init`, because an operator may fetch large keys and
+ * programs later.
+ */
 export const obstacles = Effect.fnUntraced(function*({ node, rollup }: Pick<NewNode, "node" | "rollup">): Step<Lines> {
   const fault = yield* faultOfKeys(node, rollup)
   return fault === undefined ? yield* missingTools(node.proving) : fault.split("\n")

@@ -50,7 +50,7 @@ export const flags = {
 }
 export type Flags = Command.Command.Config.Infer<typeof flags>
 
-/** Returns the node's fields that the flags set. As with `lignum node`, a flag goes before the file. */
+/** Returns the node's fields that the flags set. As with `lignum node`, a flag overrides the file. */
 export const fieldsOf = (given: Flags): Texts => {
   const fields = {
     "l1.url": given.l1,

@@ -1,5 +1,6 @@
 /**
- * Opens a prover's folder for `lignum join`, or drafts a new one. It fetches again what the link or lignum can give.
+ * Opens a prover's folder for `lignum join`, or drafts a new one. Missing files are restored from the link or from this
+ * installation.
  */
 import { Effect, Exit, Record } from "effect"
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -38,11 +39,13 @@ export interface JoiningProver extends Prover {
   readonly write: ProverDraft["write"]
 }
 
-/** Returns the fields that the flags, the variables and `prover.json` state. It needs no `join.json`. */
+/** Returns the fields from the flags, the variables and `prover.json`. It needs no `join.json`. */
 const readOwnFields = (given: Flags) =>
   Effect.map(readOwnSources(existsSync(config) ? config : undefined, fieldsOf(given)), merged)
 
-/** Returns undefined if only a terminal, or a development chain's `join.json`, names the providers. */
+/**
+ * Returns the configured L1 URLs. Undefined if they must come from a prompt, or from a development chain's `join.json`.
+ */
 export const readProviders = Effect.fnUntraced(function*(given: Flags): Step<string | undefined> {
   const url = valueAt(yield* readOwnFields(given), "l1.url")
   return url === undefined ? undefined : yield* decodeConfiguration(HttpUrls, "`l1.url`")(url)
@@ -63,7 +66,7 @@ const newProver = Effect.fnUntraced(
   }
 )
 
-/** A link that turns out to be of another rollup must leave the folder as it was. */
+/** Restores the files' current content if the scope fails. A link of another rollup must leave the folder as it was. */
 const restoreOnFailure = (paths: ReadonlyArray<string>) => {
   const before = paths.map((path) => ({ path, bytes: existsSync(path) ? readFileSync(path) : undefined }))
   const restore = (): void => {
@@ -75,20 +78,20 @@ const restoreOnFailure = (paths: ReadonlyArray<string>) => {
   return Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : Effect.ignore(Effect.try(restore)))
 }
 
-/** Provides the copy of `join.json` that the configuration names, also if it is lost or damaged. */
+/** Ensures that the configured copy of `join.json` exists, and fetches it again if it is lost or damaged. */
 const provideKnownCopy = Effect.fnUntraced(function*(given: Flags): ScopedStep<void> {
   const node = yield* Effect.orElseSucceed(readNodeConfig(config, fieldsOf(given)), () => undefined)
   if (node !== undefined) return yield* provideCopy(given.link, node.l1.addressesFile, node.l1.url)
   const path = valueAt(yield* readOwnFields(given), "join")
   const l1 = yield* readProviders(given)
-  // The reading of the whole configuration then names its mistake.
+  // Reading the whole configuration will report the mistake.
   if (typeof path !== "string" || l1 === undefined) return
   if (isLink(path)) return yield* Effect.asVoid(joinPathOf(path, l1))
   yield* restoreOnFailure(filesOfCopy(path))
   yield* provideCopy(given.link, path, l1)
 })
 
-/** Other commands read only the file, so an operator who has changed providers must know of the old ones there. */
+/** Warns if `--l1` differs from `l1.url` in the file, which other commands still use. */
 const noteStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<void> {
   const stated = valueAt((yield* readOwnFile(config)).json, "l1.url")
   if (l1 === undefined || stated === undefined || urlsOf([stated].flat().join()).join() === urlsOf(l1).join()) return
@@ -104,7 +107,10 @@ const knownProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<J
   return { node, address, rollup: yield* readJoinFile(node.l1.addressesFile), remarks: [], write: Effect.void }
 })
 
-/** If the scope closes with a failure, it removes what it has fetched. */
+/**
+ * Opens or drafts the prover in the working directory. If the scope closes with a failure, it removes what it has
+ * fetched.
+ */
 export const openProverFolder = Effect.fnUntraced(function*(given: Flags): ScopedStep<JoiningProver> {
   const bondFile = yield* openBondFile(".")
   if (!existsSync(config)) return { ...yield* newProver(given), bondFile }

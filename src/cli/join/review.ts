@@ -1,5 +1,6 @@
 /**
- * What a newcomer reads before it locks a bond: L1's verdict on the rollup, what is at stake, and whether proving pays.
+ * The review that a new prover reads before it locks a bond: the check of the contracts, the amounts at stake, and the
+ * expected profit.
  */
 import { Array, Effect, Option } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -40,7 +41,9 @@ const check = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<Rea
   return yield* new InitStopped({ reason })
 }, waitingFor("L1 to confirm the rollup's contracts"))
 
-/** It makes no proof, so it names the most that the machine may cost. */
+/**
+ * Returns a sentence on whether proving pays. It makes no proof, so it states the maximum that the machine may cost.
+ */
 const forecast = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
   // Before a rollup's first block, its genesis stands for empty ones.
   const orElse = () => LedgerSource.use(({ genesis }) => Effect.map(genesis, Array.of))

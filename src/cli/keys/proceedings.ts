@@ -1,5 +1,5 @@
 /**
- * Flags of the ceremony's commands, and what they print: where the ceremony stands and what to do next.
+ * The flags that the ceremony's commands share, and their output: the ceremony's status and the next step.
  */
 import { Console, Effect, Schema } from "effect"
 import { Argument, Flag } from "effect/cli"
@@ -26,12 +26,12 @@ export const contribution = digitsFlag("contribution").pipe(
 
 const command = "lignum keys"
 
-/** The options with which every step compiles the circuits and checks the keys. */
+/** Returns the flags with which every step compiles the circuits and checks the keys. */
 export const sources = (
   { circuits: { block: { parameters } } }: Pick<KeyManifest, "circuits"> | CeremonyRecord
 ): string => `${"program" in parameters ? `--circuit ${parameters.program} ` : ""}--ptau PTAU`
 
-/** What has to happen next with a ceremony file. */
+/** Returns the instructions for a ceremony file's next step. */
 const nextStep = (path: string, record: CeremonyRecord): ReadonlyArray<string> => {
   const { ceremony } = record
   const next = nextContributor(ceremony)
@@ -48,7 +48,7 @@ const nextStep = (path: string, record: CeremonyRecord): ReadonlyArray<string> =
     : ["Next: write the keys with", `  ${command} finish ${path} ${sources(record)} --directory KEYS`]
 }
 
-/** Each contributor with the hash of the contribution, and the beacon. */
+/** Lists each contributor with the contribution's hash, and the beacon. */
 export const proceedings = ({ beacon, contributors }: Ceremony): ReadonlyArray<string> => {
   const rows = [
     ...contributors.map(({ hash = "has not contributed yet", name }) => [name, hash] as const),

@@ -1,5 +1,5 @@
 /**
- * `bond.json`, beside `prover.json`: the consent to a prover's bond, and what has become of the bond.
+ * `bond.json`, beside `prover.json`: the operator's consent to a prover's bond, and the bond's status.
  */
 import { Effect, type FileSystem, Option, Schema } from "effect"
 import { dirname, resolve } from "node:path"
@@ -13,15 +13,17 @@ export const BondRecord = Schema.Struct({
   account: Address,
   /** The rollup's `ProverRegistry`. */
   provers: Address,
-  /** The bound of the consent. */
+  /** The maximum bond that the operator has accepted. */
   maxBond: Ether,
   /** The account's nonce at the consent. */
   nonce: Schema.optionalKey(Schema.Int),
-  /** The balance that was enough at the consent. A later rise of the gas price asks for no second transfer. */
+  /**
+   * The balance that was sufficient at the time of consent. A later rise of the gas price requires no second transfer.
+   */
   enough: Schema.optionalKey(Ether),
   /** The address in `l1.earnings` that the operator has confirmed. */
   payee: Schema.optionalKey(Address),
-  /** A block that has shown the registration. */
+  /** An L1 block at which the prover was registered. */
   anchor: Schema.optionalKey(Anchor),
   hasLeft: Schema.optionalKey(Schema.Boolean)
 })

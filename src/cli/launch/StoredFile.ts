@@ -1,5 +1,5 @@
 /**
- * A small JSON file in which `lignum up` or `lignum join` remembers a consent. The folder's lock makes the command its
+ * A small JSON file in which `lignum up` or `lignum join` stores a consent. The folder's lock makes the command its
  * only writer.
  */
 import { Effect, type FileSystem, Schema, SchemaGetter, Semaphore } from "effect"

@@ -30,11 +30,11 @@ export interface Prover extends PlannedNode {
   readonly bondFile: StoredFile<BondRecord>
 }
 
-/** Undefined unless the folder's record is about this account and this rollup. */
+/** Returns the folder's bond record. Undefined unless it belongs to this account and this rollup. */
 export const recordOf = ({ address, bondFile: { value }, rollup }: Prover): BondRecord | undefined =>
   value?.account === address && value.provers === rollup.provers ? value : undefined
 
-/** Changes the prover's record, or begins one whose bound is the rollup's bond. */
+/** Updates the prover's bond record. A new record has the rollup's bond as its maximum. */
 export const updateRecord = (
   prover: Prover,
   changes: Partial<BondRecord>
@@ -45,7 +45,7 @@ export const updateRecord = (
 
 export const hasRun = ({ data }: NodeConfig): boolean => existsSync(resolve(data, storeFile))
 
-/** Reads the prover's standing on L1, and records a registration or a departure if the disk allows it. */
+/** Reads the prover's registration status on L1, and records a registration or a departure if the disk is writable. */
 export const readEnlistment = Effect.fnUntraced(function*(
   prover: Prover
 ): Effect.fn.Return<Enlistment, Error, FileSystem.FileSystem> {
@@ -60,7 +60,10 @@ export const readEnlistment = Effect.fnUntraced(function*(
   return enlistment
 })
 
-/** Returns undefined if L1 cannot be read, and the node has run before. Such a node starts, and waits for L1 itself. */
+/**
+ * Reads the registration status. Returns undefined if L1 cannot be read and the node has run before, because such a
+ * node starts and waits for L1 itself.
+ */
 export const readEnlistmentOrSkip = (
   prover: Prover
 ): Effect.Effect<Enlistment | undefined, Error, FileSystem.FileSystem> => {
@@ -73,7 +76,10 @@ export const readEnlistmentOrSkip = (
 export const holdsBondKey = ({ address }: Prover, account: LocalAccount): boolean =>
   toAddress(account.address) === address
 
-/** The node does not run meanwhile, so an earlier run's transaction may be outbid once it is late. */
+/**
+ * Returns the contracts with the node's fee limits. The node does not run meanwhile, so an earlier run's late
+ * transaction may be replaced.
+ */
 const contractsFor = ({ node: { l1, settling }, rollup }: Prover, account: LocalAccount): PaidContracts => ({
   ...Struct.pick(settling, ["maxFeePerGas", "maxPriorityFeePerGas", "minPriorityFeePerGas", "replaceAfter"]),
   url: urlsOf(l1.url).join(),
@@ -130,8 +136,8 @@ const hasLeft =
   "this prover has left, so it has no bond, leads no runs and gets no turns. `lignum register` bonds it again"
 
 /**
- * Ends once the node may start: the prover is registered, or has left, or another machine has the key of its bond.
- * Returns whether it has become registered meanwhile.
+ * Registers the prover if needed, and returns once the node may start: the prover is registered, or has left, or its
+ * bond's key is on another machine. Returns whether this call registered it.
  */
 export const ensureBond = Effect.fnUntraced(function*(prover: Prover, options: BondOptions): Step<boolean> {
   const { account, fund, obtainConsent, waits } = options
@@ -159,7 +165,10 @@ export const ensureBond = Effect.fnUntraced(function*(prover: Prover, options: B
   return wasNew && enlistment?._tag === "Registered"
 }, (work, { node, rollup }) => withL1Client(work, { url: node.l1.url, deployment: rollup }))
 
-/** Ends if L1 no longer has the registration, and the prover has not left. Its node must then stop for a new one. */
+/**
+ * Completes if L1 no longer has the registration although the prover has not left, as after a reorg. The node must then
+ * stop and register again.
+ */
 export const awaitLostBond = (
   prover: Prover,
   account: LocalAccount

@@ -1,5 +1,5 @@
 /**
- * Makes `lignum up` and `lignum join` daemons from their first second, each the only one in its folder.
+ * Runs `lignum up` and `lignum join` as daemons, at most one in each folder.
  */
 import { Effect, type Scope } from "effect"
 import { existsSync, rmSync } from "node:fs"
@@ -16,7 +16,10 @@ import { keepTrying } from "./keepTrying.ts"
 import { judgeByProbes, probeDisk } from "./outages.ts"
 import { keepingPasswords, type Passwords } from "./passwords.ts"
 
-/** The lock is in the folder, because a service and a shell may have different temporary folders. */
+/**
+ * Locks the folder until the scope closes. The lock file is in the folder, because a service and a shell may have
+ * different temporary folders.
+ */
 const lockFolder = Effect.fnUntraced(function*(folder: string): Effect.fn.Return<void, Error, Scope.Scope> {
   const file = resolve(folder, "lignum.lock")
   const lock = yield* Effect.try({ try: () => tryLockFile(file), catch: writeFailed(file) })
@@ -34,8 +37,8 @@ const lockFolder = Effect.fnUntraced(function*(folder: string): Effect.fn.Return
 }, Effect.uninterruptible)
 
 /**
- * Runs a command in a folder until it is stopped. It ignores SIGHUP, so a closed terminal ends only a question.
- * systemd is told at once that it runs, because a wait for ether may take days.
+ * Runs a command in a folder until it is stopped. It ignores SIGHUP, so a closed terminal ends only a prompt. It
+ * notifies systemd at once, because a wait for ether may take days.
  */
 export const runAsDaemon = <E, R>(folder: string, command: (passwords: Passwords) => Effect.Effect<never, E, R>) => {
   const passwords: Passwords = new Map()
@@ -46,6 +49,6 @@ export const runAsDaemon = <E, R>(folder: string, command: (passwords: Passwords
   }).pipe(keepingPasswords(passwords), lasting, withPlainLog)
 }
 
-/** Once the programs run, the log has times, and alarms say what they wait for. */
+/** Switches to the log of running programs: lines have timestamps, and alarms report waits. */
 export const withRunningLog = <A, E, R>(running: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   withPlainLog(Effect.provideService(running, NamedWaits, undefined))

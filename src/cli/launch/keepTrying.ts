@@ -1,8 +1,8 @@
 /**
- * Repeats a step of `lignum up` or `lignum join` until it succeeds, and says what it waits for.
+ * Retries a step of `lignum up` or `lignum join` until it succeeds, and logs what it waits for.
  *
- * Every step first compares what should be with what is, so it may run any number of times. After the consent, no
- * failure ends a step. Before it, a failure ends the command if it is a refusal and not an outage: see `outages.ts`.
+ * Every step is idempotent. After the operator's consent, no failure ends a step. Before it, a failure ends the command
+ * if it is a refusal and not an outage: see `outages.ts`.
  */
 import { Cause, Effect, Exit, Schema } from "effect"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -18,19 +18,19 @@ export class Unavailable extends Schema.TaggedError<Unavailable>()("Unavailable"
   }
 }
 
-/** In milliseconds. */
+/** How often a wait is logged again, in milliseconds. */
 const reminderInterval = 3_600_000
 
-/** Says what a step waits for: once for each cause, and again every hour. */
+/** Logs what a step waits for: once for each cause, and again every hour. */
 export class WaitLog {
   /** Undefined while the step does not wait. */
   reason: string | undefined
   #said = { key: "", at: 0 }
 
   /**
-   * Prints a line about a wait that is part of the usual course.
+   * Prints a line about a wait that is expected.
    *
-   * @param key tells a new cause from the last one. Default: the text without its figures
+   * @param key distinguishes a new cause from the last one. Default: the text without its figures
    */
   announce(line: string, key?: string): Effect.Effect<void> {
     return this.#sayOnce(line, printLines([line]), key)
@@ -66,22 +66,26 @@ export const explainFailure = (error: unknown): string => {
   return text.replace(/\s*\n\s*/g, " ").replace(/\.( Nothing was written\.)?$/, "")
 }
 
-/** `suspect`: the failure is final if the next attempt fails in the same way. */
+/**
+ * How a failure is classified. `passing`: retry. `final`: give up. `suspect`: give up if the next attempt fails in the
+ * same way.
+ */
 export type Judgement = "final" | "suspect" | "passing"
 
 export interface StepOptions<R> {
   /** Completes "cannot …", as "deploy the rollup" does. */
   readonly what: string
-  /** Default: every failure passes. */
+  /** Classifies a failure. Default: every failure is retried. */
   readonly judge?: (cause: Cause.Cause<unknown>) => Effect.Effect<Judgement, never, R>
   readonly waits?: WaitLog
 }
 
 const backoff = { first: "500 millis", longest: "15 seconds" } as const
 
-/** In milliseconds. After an attempt that has lasted so long, the backoff begins anew. */
+/** An attempt that has run so many milliseconds resets the backoff. */
 const steadyAfter = 300_000
 
+/** Retries `attempt` with backoff until it succeeds, or until `judge` finds a failure final. */
 export const keepTrying = Effect.fnUntraced(function*<A, E, R, R2 = never>(
   attempt: Effect.Effect<A, E, R>,
   { judge = () => Effect.succeed("passing"), waits = new WaitLog(), what }: StepOptions<R2>
@@ -101,5 +105,5 @@ export const keepTrying = Effect.fnUntraced(function*<A, E, R, R2 = never>(
   }
 })
 
-/** How often a step that waits for ether or for cheaper gas asks L1. */
+/** How often a step that waits for ether or for cheaper gas polls L1. */
 export const pollInterval = "3 seconds"

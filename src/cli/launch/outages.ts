@@ -1,8 +1,8 @@
 /**
- * Tells an outage from a refusal, for the steps before the consent.
+ * Distinguishes an outage from a refusal, for the steps before the operator's consent.
  *
  * An error does not say which it is: "L1 does not confirm the contracts" may be either. So after a failure, the command
- * probes what the step depends on. The failure is a refusal if it repeats while all of that works.
+ * probes the step's dependencies. The failure is a refusal if it repeats while all of them work.
  */
 import { Cause, Effect, Exit } from "effect"
 import { rmSync, writeFileSync } from "node:fs"
@@ -17,7 +17,7 @@ import { exitCode } from "../../platform/process/RunMain.ts"
 import { NoConsent } from "../support/goOn.ts"
 import { type Judgement, Unavailable } from "./keepTrying.ts"
 
-/** Returns whether something works. */
+/** A health check of one dependency. Returns whether it works. */
 export type Probe<R = never> = Effect.Effect<boolean, never, R>
 
 export const succeedsInTime = <R>(work: Effect.Effect<unknown, unknown, R>): Probe<R> => {
@@ -57,11 +57,15 @@ const isKnownToPass = (error: unknown): boolean => {
   return error instanceof Unavailable || (error instanceof DeploymentFailed && error.isPassing === true)
 }
 
-/** After the consent, only a further question that gets no answer ends a command. */
+/** Classifies a failure after the consent: only a further prompt without an answer ends the command. */
 export const judgeAfterConsent = (cause: Cause.Cause<unknown>): Effect.Effect<Judgement> =>
   Effect.succeed(Cause.squash(cause) instanceof NoConsent ? "final" : "passing")
 
-/** @param isUnattended false if the command will need an answer, so that waiting would help no one */
+/**
+ * Classifies a failure before the consent. It is transient while any probe fails.
+ *
+ * @param isUnattended false if the command will need an answer, so that waiting is pointless
+ */
 export const judgeByProbes = <R>(isUnattended: boolean, probes: ReadonlyArray<Probe<R>>) =>
   Effect.fnUntraced(function*(cause: Cause.Cause<unknown>): Effect.fn.Return<Judgement, never, R> {
     const error = Cause.squash(cause)
@@ -71,12 +75,12 @@ export const judgeByProbes = <R>(isUnattended: boolean, probes: ReadonlyArray<Pr
     return results.every(Boolean) ? "suspect" : "passing"
   })
 
-/** Another program or a reorg causes these, and not the configuration. */
+/** The conditions that another program or a reorg causes, and not the configuration. */
 const passingConditions: ReadonlyArray<string> = ["PortUnusable", "ContractsMissing"]
 
 /**
- * Judges why a node has not started. Until it has run once, a mistake in its configuration ends the command, as it
- * ends `lignum node`, because only another start can bring the missing flag.
+ * Classifies why a node has not started. Until the node has run once, a mistake in its configuration ends the command,
+ * as it ends `lignum node`, because only another start can add a missing flag.
  */
 export const judgeFirstStart = (folder: string) => (cause: Cause.Cause<unknown>): Effect.Effect<Judgement> => {
   const error = Cause.squash(cause)

@@ -6,10 +6,10 @@ import { Effect, type FileSystem, Option, type Redacted } from "effect"
 import { readAccountKey } from "../../chains/l1/account/AccountKey.ts"
 import { AskPassword } from "../../platform/config/AskPassword.ts"
 
-/** By the path of the key's file. */
+/** Passwords by the path of the key's file. */
 export type Passwords = Map<string, Redacted.Redacted<string>>
 
-/** Records the typed passwords. A key that an earlier password opens needs no question. */
+/** Caches typed passwords. A key that an earlier password opens needs no prompt. */
 export const keepingPasswords = (passwords: Passwords) =>
   Effect.provideServiceEffect(
     AskPassword,

@@ -1,5 +1,5 @@
 /**
- * Tries out what a prover's node will need, so that nothing is paid for a node that cannot run.
+ * Checks what a prover's node will need, so that nothing is paid for a node that cannot run.
  */
 import { Effect } from "effect"
 import type { Prompt } from "effect/cli"
@@ -38,7 +38,7 @@ const checkProviders = (
 
 export interface PlannedNode {
   readonly node: NodeConfig
-  /** It need not be deployed yet. */
+  /** The rollup, which need not be deployed yet. */
   readonly rollup: JoinFile
   /** The account that holds the bond. */
   readonly address: Address

@@ -1,6 +1,6 @@
 /**
- * Notices that a reorg has dropped a payment, without reading logs: the command remembers a block in which L1 showed
- * the payment, and asks whether L1 still has that block.
+ * Detects that a reorg has dropped a payment, without reading logs. The command stores a block at which the payment was
+ * visible, and checks that this block is still canonical.
  */
 import { Effect, Schema } from "effect"
 import type { PublicClient } from "viem"
@@ -13,14 +13,17 @@ export const newestAnchor = async (client: PublicClient): Promise<Anchor> => {
   return { number: Number(number), hash }
 }
 
-/** Rejects if the provider lacks a block of that number, because a provider that is syncing proves nothing. */
+/**
+ * Whether the block is on L1's canonical chain. Rejects if the provider has no block of that number, because a syncing
+ * provider proves nothing.
+ */
 export const isCanonical = async (client: PublicClient, { hash, number }: Anchor): Promise<boolean> =>
   (await client.getBlock({ blockNumber: BigInt(number) })).hash === hash
 
-/** In milliseconds. Reorgs come early, so the pauses grow. */
+/** The poll intervals, in milliseconds. They grow, because reorgs come early. */
 const pauses = { first: 2_000, growth: 1.15, longest: 600_000 }
 
-/** Ends once a check finds a payment lost. A check that fails is repeated, because the programs report an outage. */
+/** Polls until `isLost` is true. A failed check is repeated, because the running programs report an outage. */
 export const awaitLoss = Effect.fnUntraced(function*<R>(
   isLost: Effect.Effect<boolean, unknown, R>
 ): Effect.fn.Return<void, never, R> {

@@ -1,5 +1,5 @@
 /**
- * What an operator tells `lignum price` about its costs.
+ * The flags with which an operator states its costs to `lignum price`.
  */
 import { Effect, Schema } from "effect"
 import { Flag } from "effect/cli"
@@ -39,7 +39,7 @@ export const costFlags = {
 
 type Given = Readonly<Record<keyof typeof costFlags, string | undefined>>
 
-/** In wei. */
+/** An operator's costs, in wei. */
 export interface Costs {
   readonly costPerHour: bigint
   readonly costPerProof: bigint | undefined

@@ -1,5 +1,5 @@
 /**
- * What `lignum price` adds if the blocks that it looked at are empty.
+ * The note that `lignum price` adds if the sampled blocks are empty.
  */
 import { ProverGas, Wei } from "../../domain/Amount.ts"
 import { shortAmount } from "../../domain/Ether.ts"
@@ -7,7 +7,10 @@ import type { Outlook, OutlookOptions } from "../../domain/planning/pay/Outlook.
 import { leafPay } from "../../domain/planning/pay/ReservationPrice.ts"
 import { blockUnit, type Unit } from "../../domain/BatchWords.ts"
 
-/** Without traffic, an outlook is for full blocks. These lines say so, and what an empty block pays. */
+/**
+ * Returns lines that say what an empty block pays, and that the outlook assumes full blocks. Returns none if there is
+ * traffic.
+ */
 export const explainEmptyBlocks = (
   { headers, pay }: Pick<OutlookOptions, "headers" | "pay">,
   { price, proverGas }: Pick<Outlook, "price" | "proverGas">,

@@ -21,7 +21,10 @@ export interface UpdateGas {
   readonly gasOrigin: string
 }
 
-/** join.json has an upper bound for the newest fork, which may not be L1's yet. So it is only the last resort. */
+/**
+ * Reads an update's gas from recent receipts, or else estimates it. `join.json` is the last resort, because it has an
+ * upper bound for the newest fork, which may not be active yet.
+ */
 export const readGas = async (
   client: PublicClient,
   deployment: Deployment,

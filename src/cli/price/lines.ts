@@ -16,7 +16,7 @@ import type { Speed } from "./speed.ts"
 
 const timeText = (time: number): string => time < 120_000 ? `${Number((time / 1_000).toFixed(1))} s` : spanText(time)
 
-/** What an update's cost is computed from. Fees are in wei per gas. */
+/** The inputs of an update's cost. Fees are in wei per gas. */
 export interface GasAssumptions {
   readonly updateGas: bigint
   readonly gasOrigin: string
@@ -40,7 +40,7 @@ const gasRows = (
   ]
 ]
 
-/** The node raises a low offer that no builder takes. */
+/** Returns the profit if the node must raise its low first offer to the suggested priority fee. */
 export const highTipLine = ({ suggestedPriorityFee }: GasAssumptions, { profit }: Day): string =>
   `If builders demand a priority fee of ${gwei(suggestedPriorityFee, 3)}, expect ` +
   (profit >= 0n ? `a profit of ${shortAmount(profit)} a day.` : `a loss of ${shortAmount(-profit)} a day.`)
@@ -130,7 +130,10 @@ export const dayLines = (
   ]
 }
 
-/** The section replaces the one that `init` has written, so it repeats that one's setting. */
+/**
+ * Returns the configuration that skips unprofitable blocks. It replaces the section that `init` has written, so it
+ * repeats that section's setting.
+ */
 export const skippingLines = (reservationPrice: bigint, unit: Unit): ReadonlyArray<string> => [
   `To also skip ${unit.many} that pay less, add this to the configuration:`,
   `  "work": { "reservationPrice": "${reservationPrice}", "unblockAtLoss": true }`,

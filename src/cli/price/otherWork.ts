@@ -12,7 +12,7 @@ export interface WorkFacts {
   /** What the key folder's manifest says. */
   readonly stated: Partial<ProofSpeed>
   /**
-   * A usual block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed.
+   * A typical block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed.
    */
   readonly gas: number
   readonly workerTime: number
@@ -20,6 +20,7 @@ export interface WorkFacts {
   readonly mergeWork: boolean
 }
 
+/** Returns the work of a merge or a final proof, in block proofs. */
 export const workOf = (kind: "mergeTime" | "encodeTime", facts: WorkFacts): Work => {
   const { gas, hasBatches, mergeWork, stated, workerTime } = facts
   if (kind === "mergeTime" && !mergeWork) return { blocks: 0, isAssumed: false }

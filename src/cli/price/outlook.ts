@@ -1,5 +1,5 @@
 /**
- * Gathers what a prover's outlook follows from: L1's market, the ledger's traffic, and the machine's speed.
+ * Reads the inputs of a prover's outlook: L1's market, the ledger's traffic, and the machine's speed.
  */
 import { Duration, Effect, Option } from "effect"
 import { marketOf } from "../../chains/l1/account/L1Account.ts"
@@ -24,7 +24,10 @@ import type { GasAssumptions } from "./lines.ts"
 import { sampleHeaders } from "./sample.ts"
 import { findSpeed, type SpeedOptions } from "./speed.ts"
 
-/** An operator may ask before it has a key. It then counts as a further prover. */
+/**
+ * Reads the number of other provers, the gas price and an update's gas. An operator without a key counts as an
+ * additional prover.
+ */
 const readMarket = Effect.fnUntraced(function*({ l1, rollup }: NodeConfig, { deployment }: RollupContracts) {
   const own = l1.prover?.account ?? Option.getOrUndefined(yield* Effect.option(accountOf(l1)))
   return yield* readL1("reading the rollup's provers and its newest checkpoint", async (client) => {
@@ -45,7 +48,7 @@ export interface OutlookQuestion {
   readonly speed: Omit<SpeedOptions, "hasBatches">
   /** Default: those registered on L1. */
   readonly otherProvers?: number | undefined
-  /** How long to wait for the ledger's blocks, and what to go by without them. */
+  /** The timeout for the ledger's blocks, and the fallback after it. */
   readonly patience: {
     readonly duration: Duration.Input
     readonly orElse: () => Effect.Effect<ReadonlyArray<Header>, Error, LedgerSource>

@@ -1,6 +1,6 @@
 /**
- * The blocks from which `lignum price` learns a rollup's traffic. Like that of `configure`, the sample spans a day if
- * it can, because the newest minutes could be a night's lull.
+ * Samples the blocks from which `lignum price` measures a rollup's traffic. Like that of `configure`, the sample spans
+ * a day if it can, because the newest minutes could be a night's lull.
  */
 import { Effect, Stream } from "effect"
 import type { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -15,7 +15,7 @@ const shortestSpan = 3_600_000
 export interface SampleOptions {
   /** The block of L1's newest checkpoint. */
   readonly checkpointed: number
-  /** In milliseconds, as planned. */
+  /** The planned block time, in milliseconds. */
   readonly blockTime: number
   readonly hasBatches: boolean
 }
@@ -24,7 +24,7 @@ export const isSmallSample = (blocks: number, blockTime: number): boolean => {
   return blocks < fewestBlocks || (blocks < mostBlocks && blocks * blockTime < shortestSpan)
 }
 
-/** Waits for the first block. */
+/** Fetches the headers of up to a day before the newest checkpoint. Waits for the first block. */
 export const sampleHeaders = Effect.fnUntraced(function*(
   ledger: LedgerSource["Service"],
   { blockTime, checkpointed, hasBatches }: SampleOptions

@@ -8,7 +8,7 @@ import { complete } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { writeDurably } from "../../platform/files/DurableFile.ts"
 
-/** Texts that may have the new cost in the right place. */
+/** Returns candidate edits of the text. The caller parses each to find the one that sets only the cost. */
 const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
   const field = `"provingCost": "${cost}"`
   const at = (pattern: RegExp, replace: (found: string) => string) =>

@@ -1,5 +1,5 @@
 /**
- * How fast an operator's proofs are: as it states, or as `lignum price` measures.
+ * The speed of an operator's proofs, as stated by flags or as measured by `lignum price`.
  */
 import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
 import { Flag } from "effect/cli"
@@ -57,7 +57,7 @@ export interface Speed {
   readonly workers: number
   /** Whether the prover's command has stated them, which overrides `proving.workers`. */
   readonly areWorkersOffered: boolean
-  /** The milliseconds that one worker needs for a usual block. 0 for a service of unknown speed. */
+  /** The milliseconds that one worker needs for a typical block. 0 for a service of unknown speed. */
   readonly workerTime: number
   readonly isMeasured: boolean
   readonly merge: Work
@@ -65,20 +65,21 @@ export interface Speed {
 }
 
 /**
- * As the node, this takes the count of a prover that stays running. One job of its capacity is for the proof for L1.
+ * Returns the number of workers that a resident prover offers, as the node counts them: one job of its capacity is
+ * reserved for the final proof.
  */
 const offeredWorkers = ({ resident }: ProofSystem["Service"]): Effect.Effect<number | undefined> => {
   const offer = Stream.runHead(resident?.offers ?? Stream.empty)
   return Effect.map(offer, Option.match({ onNone: () => undefined, onSome: ({ capacity }) => capacity - 1 }))
 }
 
-/** A ledger keeps only recent witnesses. Of those blocks, the ones nearest to the usual gas come first. */
+/** Sorts the newest 16 blocks by how close they are to the typical gas. A ledger keeps only recent witnesses. */
 const mostUsual = (headers: ReadonlyArray<Header>, gas: number): ReadonlyArray<Header> => {
   const distance = ({ proverGasUsed }: Header): number => Math.abs(Number(proverGasUsed) - gas)
   return headers.slice(-16).toReversed().toSorted((one, other) => distance(one) - distance(other))
 }
 
-/** A proof takes the same time in any name. */
+/** The prover's address in measured proofs. It does not affect their time. */
 const anyProver = zeroAddress
 
 /** Proves the first blocks as the node would, several at once if it does. */
@@ -108,14 +109,17 @@ const measure = Effect.fnUntraced(function*(
   return { mergeWork: system.mergeWork, workers, workerTime: Duration.toMillis(time) / runs }
 })
 
-/** The time of one worker for a usual block. Undefined if it must be measured. */
+/** Returns the stated time of one worker for a typical block, in milliseconds. Undefined if it must be measured. */
 const statedTime = ({ gasPerSecond, isService, proofTime }: SpeedOptions, gas: number): number | undefined => {
   if (proofTime !== undefined) return Duration.toMillis(proofTime)
   if (gasPerSecond !== undefined) return 1_000 * gas / gasPerSecond
   return isService ? 0 : undefined
 }
 
-/** A stated speed needs no proving keys. Without them, the rollup's first proof system tells whether proofs merge. */
+/**
+ * Returns the stated or measured speed. A stated speed needs no proving keys: without them, the rollup's first proof
+ * system decides whether proofs merge.
+ */
 export const findSpeed = Effect.fnUntraced(function*(
   node: NodeConfig,
   deployment: Deployment,

@@ -22,15 +22,16 @@ import { withoutTypedSecrets } from "./typedSecrets.ts"
 import { OnSecretRead } from "../../platform/config/OnSecretRead.ts"
 import { NamedWaits } from "../../platform/telemetry/NamedWaits.ts"
 
-/** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
+/**
+ * Returns the exit code of the process. Help and a wrong command line end with the same kind of error, but exit with 0
+ * and 2.
+ */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
   return error instanceof CliError.ShowHelp ? (error.errors.length === 0 ? 0 : 2) : exitCodeOf(exit)
 }
 
-/**
- * The flag that was probably meant, if it has a longer name, or is one for a node's configuration that no help lists.
- */
+/** Suggests the flag that was probably meant: one with a longer name, or a hidden flag of a node's configuration. */
 const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
   if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0) return ""
   const typed = error.option.replace(/^-+/, "")
@@ -81,7 +82,7 @@ const withHome = (word: string): string =>
 const withFlagsForWords = (words: ReadonlyArray<string>): ReadonlyArray<string> =>
   words[0] === "help" || words[0] === "version" ? [...words.slice(1), `--${words[0]}`] : words
 
-/** A checkout asks git for its commit, so that is done only if the version may be shown. */
+/** Returns the version string. A checkout runs git for its commit, so that happens only if the version may be shown. */
 const versionFor = (words: ReadonlyArray<string>): string =>
   words.some((word) => ["version", "--version", "-v"].includes(word))
     ? withCommit(packageJson.version)

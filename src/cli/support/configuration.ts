@@ -63,21 +63,21 @@ export interface Configuration {
   readonly fields: Readonly<Record<string, Option.Option<string>>>
 }
 
-/** The file that `lignum init` writes, unless it is told another one. */
+/** The default configuration file, which `lignum init` writes. */
 export const usualFile = "prover.json"
 
-/** Fields that say which node is meant. */
+/** The fields that identify a node. */
 const identifying = nodeFields.filter(({ name }) => ["join", "data", "rollup"].includes(name))
 
-/** Whether a flag or a variable says which node is meant, so that no file is needed. */
+/** Whether a flag or a variable identifies the node, so that no file is needed. */
 export const namesNode = ({ fields }: Configuration): boolean =>
   identifying.some(({ name, variable }) =>
     Option.isSome(fields[name] ?? Option.none()) || readVariable(variable) !== undefined
   )
 
 /**
- * The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a
- * node.
+ * Returns the configuration file: that of `--config`, or else `prover.json` in the working directory, if nothing else
+ * identifies a node.
  */
 export const fileOf = (flags: Configuration): Option.Option<string> =>
   Option.orElse(flags.config, () => !namesNode(flags) && existsSync(usualFile) ? Option.some(usualFile) : Option.none())
@@ -88,8 +88,8 @@ const mayBeSecret = (field: Field, text: string): boolean =>
   (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
 
 /**
- * The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are
- * masked.
+ * Returns the flags that select this configuration, for commands in messages. Those reach the log and the API, so
+ * secrets are masked.
  */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
   ...Option.toArray(fileOf({ config, fields })).flatMap((file) => ["--config", file]),
@@ -102,7 +102,7 @@ export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string
   )
 ]
 
-/** Lets commands in messages name the configuration as the user did. */
+/** Provides the user's configuration flags to messages that suggest a command. */
 export const nameConfiguration = (flags: Configuration) => Effect.provideService(ConfigFlags, flagsOf(flags))
 
 const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), Record.getSomes(flags.fields)] as const

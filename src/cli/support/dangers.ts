@@ -1,6 +1,6 @@
 /**
- * Asks about rare steps that can lose money for good. `--yes` consents to none of them, because every service passes
- * it at every start. Each danger needs a typed yes, or a flag that names its value.
+ * Confirms rare steps that can lose money for good. `--yes` consents to none of them, because every service passes it
+ * at every start. Each danger needs a typed yes, or a flag that states its value.
  *
  * Example: `--max-leave-delay "365 days"` accepts a bond that is locked for a year, and not one locked for a century.
  */
@@ -63,7 +63,7 @@ export const confirmUnusedAddress = (
 export const confirmGovernor = (governor: Address, consent: AddressConsent): Effect.Effect<void, NoConsent> =>
   confirmUnusedAddress("Deploy in spite of a `governor` that may not exist?", governor, consent)
 
-/** Asks before L1 pays all rewards to an unused address, because only that address can undo its naming. */
+/** Asks before L1 pays all rewards to an unused address, because only that address can change the payee again. */
 export const confirmEarnings = Effect.fnUntraced(function*(
   { account, deployment }: PaidContracts,
   earnings: Address,
@@ -73,7 +73,7 @@ export const confirmEarnings = Effect.fnUntraced(function*(
     kind: await readAccountKind(client, earnings),
     payee: await readOne(client, "latest", vaultGetters(deployment).payeeOf(toAddress(account.address)))
   }))
-  // Once a payee is named, the prover's account cannot change it.
+  // Once a payee is set, the prover's account cannot change it.
   if (payee !== account.address) return
   if (kind.is !== "unused") {
     return yield* Effect.logInfo(`on this L1, ${earnings} of l1.earnings is ${accountText(kind)}`)

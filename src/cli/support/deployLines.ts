@@ -10,7 +10,7 @@ import { capFacts } from "../../rollup/forecast/CapFacts.ts"
 import { worstDayFacts } from "../../rollup/forecast/WorstDay.ts"
 import { table } from "./output.ts"
 
-/** What follows from a rollup's file for provers with default settings. */
+/** The forecast for a rollup's provers, if they use default settings. */
 export interface Outlook {
   readonly risks: ReadonlyArray<string>
   readonly nodes: LivenessTerms | undefined
@@ -58,7 +58,7 @@ export const permanentLines = (facts: ReadonlyArray<Fact> | undefined): Lines =>
 
 const headlines = ["cost a day", "cost in a spike", "cost to deploy", "cryptography"]
 
-/** The figures that a team must see before it pays, and those of other names. */
+/** Returns the figures that a team must see before it pays, and those listed in `others`. */
 export const headlinesOf = (facts: ReadonlyArray<Fact>, ...others: Lines): ReadonlyArray<Fact> => {
   return facts.filter(([name]) => [...headlines, ...others].includes(name))
 }
@@ -75,12 +75,16 @@ const opening = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyA
   ]
 }
 
-/** @param payments what the command pays besides */
+/**
+ * Returns the short preview: the verdict, the warnings and the headline figures.
+ *
+ * @param payments the command's other payments
+ */
 export const briefLines = (preview: Preview, outlook: Outlook, payments: ReadonlyArray<Fact> = []): Lines => {
   return inParagraphs([...opening(preview, outlook, false), table([...headlinesOf(preview.facts), ...payments])])
 }
 
-/** With all figures. */
+/** Returns the full preview, with all figures. */
 export const deployLines = (preview: Preview, outlook: Outlook, dryRun: boolean): Lines => {
   const { facts, plan } = preview
   const { nodes } = outlook

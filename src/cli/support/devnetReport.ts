@@ -31,7 +31,11 @@ export const requireOutcome = ({ missing, name }: ScenarioReport): Effect.Effect
   return missing === null ? Effect.void : Effect.fail(new ScenarioFailed({ name, missing }))
 }
 
-/** @param lines the report as text. Undefined: it is printed as JSON. */
+/**
+ * Prints the report, and fails if an invariant is broken or the scenario is incomplete.
+ *
+ * @param lines the report as text. Undefined prints it as JSON.
+ */
 export const printReport = Effect.fnUntraced(function*(
   report: DevnetReport,
   lines: ReadonlyArray<string> | undefined

@@ -10,7 +10,10 @@ import { bold, dim, green, wrap } from "../../platform/monitor/Terminal.ts"
 type Lines = ReadonlyArray<string>
 type Entry = readonly [name: string, description: string]
 
-/** A name that is wider than a third of the terminal has its description below it. */
+/**
+ * Lays out names and descriptions in two columns. A name that is wider than a third of the terminal has its description
+ * below it.
+ */
 const entryLines = (entries: ReadonlyArray<Entry>, columns: number): Lines => {
   const width = Math.max(4, ...entries.map(([{ length }]) => length).filter((length) => length <= columns / 3))
   const start = width + 4
@@ -35,7 +38,7 @@ const argumentEntry = ({ description, name, required, type, variadic }: HelpDoc.
   Option.getOrElse(description, () => "") + (required ? "" : " (optional)")
 ]
 
-/** Breaks with a backslash, and never within quotes or after a flag's name, so that the command can be copied. */
+/** Wraps a command with backslashes, never within quotes or after a flag's name, so that it can be copied. */
 const commandLines = (command: string, columns: number): Lines => {
   const lines = [" "]
   for (const [part] of command.matchAll(/(?:--\S+ (?!-))?(?:"[^"]*"|'[^']*'|\S)+/g)) {

@@ -104,7 +104,7 @@ const placeOf = (text: string): Address => {
 export const isJoining = (flags: Omit<Joining, "data">): boolean =>
   Object.values(flags).some((flag) => Option.isOption(flag) ? Option.isSome<unknown>(flag) : flag.length > 0)
 
-/** The fields of a node's configuration that the flags stand for, as texts. */
+/** Converts the flags to fields of a node's configuration, as texts. */
 export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Record<string, string>> => {
   const list = (entries: ReadonlyArray<string>) =>
     entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))

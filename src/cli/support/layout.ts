@@ -9,19 +9,22 @@ type Row = ReadonlyArray<string>
 
 const gap = "  "
 
-/** A narrower column would have about one word in each line. */
+/** The minimum width of a column. A narrower one would have about one word in each line. */
 const narrowest = 20
 
 export const columnsOf = ({ columns, isTTY }: NodeJS.WriteStream): number => (isTTY && columns) || Infinity
 
 export const fitLine = (line: string, stream: NodeJS.WriteStream): Lines => wrap(plainText(line), columnsOf(stream))
 
-/** A table may go to either stream, and may be indented. */
+/** Returns the width available to a table, which may go to either stream and may be indented. */
 const tableColumns = (): number => Math.max(columnsOf(process.stdout), columnsOf(process.stderr)) - gap.length
 
 const widthOf = (cells: Lines): number => Math.max(0, ...cells.map(({ length }) => length))
 
-/** Narrows the widest columns first. Undefined if words that cannot break, such as hashes, leave too little room. */
+/**
+ * Returns column widths that fit, narrowing the widest columns first. Undefined if unbreakable words, such as hashes,
+ * leave too little room.
+ */
 const fitWidths = (cells: ReadonlyArray<Lines>, columns: number): ReadonlyArray<number> | undefined => {
   const room = columns - gap.length * (cells.length - 1)
   const fits = (widths: ReadonlyArray<number>): boolean => widths.reduce((sum, width) => sum + width, 0) <= room
@@ -42,7 +45,7 @@ const rowLines = (row: Row, widths: ReadonlyArray<number>): Lines => {
   })
 }
 
-/** The lines of each row. A last cell that cannot fit beside the others stands below them. */
+/** Returns the lines of each row. A last cell that cannot fit beside the others goes below them. */
 const layOut = (rows: ReadonlyArray<Row>, columns: number): ReadonlyArray<Lines> => {
   const cells = (rows[0] ?? []).map((_, i) => rows.map((row) => row[i]!))
   const widths = cells.length < 2 ? [Math.min(columns, widthOf(cells.flat()))] : fitWidths(cells, columns)

@@ -41,7 +41,10 @@ const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): Lo
   }
 }
 
-/** Programs read the number of a batch as `block`, so an event has both facts. People need only one. */
+/**
+ * Formats a line's facts. An event has a batch's number as both `batch` and `block`, for programs, and this shows only
+ * one.
+ */
 const factsText = (facts: NonNullable<LogLine["facts"]>): string => {
   const shown = Object.entries(facts).filter(([name]) => name !== "block" || !("batch" in facts))
   return shown.map(([name, fact]) => `${name} ${fact}`).join(", ")
@@ -54,7 +57,7 @@ export const plainLine = ({ code, facts, level, message, time }: LogLine): strin
       (facts === undefined ? "" : ` (${factsText(facts)})`)
   )
 
-/** The same for a terminal, where an alarm's remedy has lines of its own. */
+/** Formats a message for a terminal, where an alarm's remedy has lines of its own. */
 export const terminalLines = (line: LogLine, remedy: string | undefined, columns: number): ReadonlyArray<string> => {
   const { facts: { subject, ...facts } = {}, message, ...head } = line
   const remedyAt = remedy === undefined ? -1 : message.lastIndexOf(remedy)
@@ -76,7 +79,7 @@ const textOf: Writer<string> = (line, remedy) => {
 /**
  * Runs a program and sends its log to `write`.
  *
- * @param usual the lowest level, unless `--log-level` names another
+ * @param usual the default minimum level, which `--log-level` overrides
  */
 export const withLog = (usual: LogLevel.LogLevel, write: Writer) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.flatMap(Effect.serviceOption(GlobalFlag.LogLevel), (flag) =>
@@ -97,7 +100,7 @@ export const toStderr = (line: string) => {
   process.stderr.write(`${fitLine(line, process.stderr).join("\n")}\n`)
 }
 
-/** Writes a log to a stream. After a gap, it says how many lines the stream did not take. */
+/** Writes a log to a stream. After backpressure has dropped lines, it logs how many. */
 const logTo = (stream: NodeJS.WriteStream, format: Writer<string>): Writer => {
   const write = logWriter(stream, (lost) => {
     const message = `the log has lost ${countOf(lost, "line")}, because its file or its reader did not take them`
@@ -111,7 +114,7 @@ export const logToStderr: Writer = logTo(process.stderr, textOf)
 /** Runs a program and writes its log as text to standard error. */
 export const withPlainLog = withLog("Info", logToStderr)
 
-/** The same without times, for a command that ends soon. */
+/** Runs a short command, and writes its log to standard error without timestamps. */
 export const withSentences = withLog("Info", ({ level, message }) => {
   toStderr(level === "INFO" ? message : `${level} ${message}`)
 })

@@ -14,7 +14,7 @@ export const printLines = (lines: ReadonlyArray<string>) => {
   return Console.log(lines.flatMap((line) => fitLine(line, process.stdout)).join("\n"))
 }
 
-/** Amounts become decimal strings. */
+/** Serialises a result as JSON, with bigints as decimal strings. */
 export const toJson = (result: object): string =>
   JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 

@@ -8,7 +8,7 @@ import { Prompt, TerminalCapabilities } from "effect/cli"
 import { readFileSync } from "node:fs"
 import { readVariable } from "../../platform/config/Variables.ts"
 
-/** A pipe can be read only once. */
+/** The cached password, because a pipe can be read only once. */
 let piped: Redacted.Redacted<string> | undefined
 
 /** Asks for the password of a file. Returns none without a terminal. */

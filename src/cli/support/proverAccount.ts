@@ -88,8 +88,8 @@ interface Given extends Configuration {
 }
 
 /**
- * The key that signs. The configured password belongs to the node's key, so another key gets only that of
- * `--l1-password-file`.
+ * Returns the signing key's configuration. The configured password belongs to the node's key, so another key gets only
+ * that of `--l1-password-file`.
  */
 const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
   Option.isNone(keyFile) || resolve(keyFile.value) === l1.keyFile

@@ -1,5 +1,5 @@
 /**
- * `lignum devnet --source URL`: checks a team's chain, settles it on a local L1, and tells what happens.
+ * `lignum devnet --source URL`: checks a team's chain, settles it on a local L1, and logs the progress.
  */
 import { Console, Effect, Option, Schema, Stream } from "effect"
 import { existsSync } from "node:fs"
@@ -30,7 +30,7 @@ export interface RehearsalFlags extends RehearsalConfig {
   readonly json: boolean
 }
 
-/** With a fault in one of these, no batch would settle. `deploy` warns of the others. */
+/** The checks whose failure keeps every batch from settling. `deploy` warns of the others. */
 const vital: ReadonlyArray<string> = ["final block", "start", "client", "witnesses"]
 
 const finalityText = ({ finality = "finalized", kind }: SourceRules): string => {
@@ -68,7 +68,7 @@ const settledLine = ({ provers, settling }: Summary): string => {
 const updatesIn = (status: Status | undefined): number =>
   status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
 
-/** Logs what has changed since the last look, and returns the newest status of `watch`. */
+/** Returns a poll that logs what has changed since its last run, and gives the newest status of `watch`. */
 const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
   let newest: Status | undefined
   let warned: ReadonlySet<string> = new Set()
@@ -93,7 +93,7 @@ const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effe
   })
 }
 
-/** A busy chain passes most steps in a moment, so only a wait that lasts so many looks is logged. */
+/** The number of polls that a wait must last to be logged. A busy chain passes most steps in a moment. */
 const lastingLooks = 3
 
 /** Returns a function that logs what the rehearsal waits for, whenever that changes. */
@@ -121,7 +121,7 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
   })
 })
 
-/** Mock proofs need no witness, so the rehearsal goes on. */
+/** The note for a node that serves no witnesses. Mock proofs need none, so the rehearsal continues. */
 const aboutRealProofs = "mock proofs work with this node. `lignum check source` says what real proofs would need of it"
 
 const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {

@@ -1,5 +1,5 @@
 /**
- * The flag that names a rollup's configuration.
+ * The flag that selects a rollup's configuration.
  */
 import { Effect, Option } from "effect"
 import { Flag } from "effect/cli"
@@ -15,7 +15,7 @@ export const rollupFile: Flag.Flag<string> = Shared.config.pipe(
 )
 
 /**
- * Applies the default, for a command whose other arguments could have named the rollup, and did not.
+ * Returns `--config`, or else `rollup.json`. Fails if that file does not exist.
  *
  * @param alternative what the user can give instead
  */

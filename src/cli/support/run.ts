@@ -14,7 +14,7 @@ import { OnGoal, runsUntilStopped, stopCodes, type StopSignal } from "./stopping
 
 const words = process.argv.slice(2)
 let mayStop = runsUntilStopped(fromNoun(words), process.stdout.isTTY === true)
-/** The first one. In a prompt or a live view, Ctrl-C comes as a key. */
+/** The first stop signal. In a prompt or a live view, Ctrl-C arrives as a key instead. */
 let signal: StopSignal | undefined
 
 const finalCode = (exit: Exit.Exit<unknown, unknown>): number => {

@@ -5,7 +5,10 @@ import { Cause, Deferred, Duration, Effect, Exit, Fiber, Option } from "effect"
 import { exitCode as codeOf, reportFailure } from "../../platform/process/RunMain.ts"
 import { toStderr } from "./log.ts"
 
-/** npm forwards a signal that the terminal has already sent to every process. The copy arrives within milliseconds. */
+/**
+ * The time within which a second signal counts as a duplicate. npm forwards a signal that the terminal has already sent
+ * to every process.
+ */
 const echo = Duration.millis(250)
 
 /** Ends the process without its clean-up, and says why. */

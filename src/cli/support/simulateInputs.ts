@@ -50,7 +50,7 @@ const withFieldOf = (other: Scenario, field: string, scenario: Scenario): Scenar
   return { ...scenario, [name]: inner === undefined ? value : complete({ [inner]: value }, scenario[name]) }
 }
 
-/** The scenario of the file, with the values of the flags in their places. */
+/** Reads the scenario file, and overrides its fields with the flags. */
 export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   const { fees, scenario: path } = given
   let scenario = path === undefined
@@ -71,7 +71,10 @@ export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   return isStated ? scenario : yield* fittedToFees(scenario)
 })
 
-/** Warns of doubtful files. A simulation risks nothing, so only a person is asked. */
+/**
+ * Warns of doubtful files, and asks for confirmation in a terminal. A script continues, because a simulation risks
+ * nothing.
+ */
 export const confirmInputs = Effect.fnUntraced(function*({ read, warnings }: Study, mayAsk: boolean) {
   for (const warning of warnings) yield* Console.error(plainText(`WARN ${warning}`))
   if (warnings.length === 0 || !mayAsk || !(yield* canAsk)) return

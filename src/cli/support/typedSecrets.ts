@@ -7,10 +7,12 @@ import { existsSync } from "node:fs"
 import { normalize } from "node:path"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 
-/** Also `https:/`, `https//` and `://`, and after a stray quote or a variable's name. */
+/**
+ * Matches a URL's scheme, also mistyped as `https:/`, `https//` or `://`, and after a stray quote or a variable's name.
+ */
 const scheme = /^(?:[^/@]*?[:;][/\\]+|(?:https?|wss?)[:/]+|\/\/)/i
 
-/** Tells `l1.example/KEY` and `user:password@host` from a relative path. */
+/** Distinguishes `l1.example/KEY` and `user:password@host` from a relative path. */
 const startsWithHost = (text: string): boolean => {
   const [first = ""] = text.split("/", 1)
   return /\w[.:]\S|^localhost$/.test(first) && !existsSync(first)

@@ -18,12 +18,14 @@ export const required = (flag: Flag.Flag<string | undefined>, variable: Variable
       Effect.mapError((cause) => new CliError.UserError({ cause, userMessage: cause.message }))
     ))
 
-/** A list of URLs has commas, or repeats its flag. */
+/** Makes a flag for a list of URLs, which has commas or repeats the flag. */
 export const urlList = (flag: Flag.Flag<string>): Flag.Flag<string | undefined> => {
   return Flag.map(Flag.atLeast(flag, 0), (urls) => urls.length === 0 ? undefined : urls.join(","))
 }
 
-/** Only what was typed. The command decides whether {@link l1Variable} or one of its files comes next. */
+/**
+ * The `--l1` flag, without a fallback. The command decides whether {@link l1Variable} or one of its files comes next.
+ */
 export const l1Flag: Flag.Flag<string | undefined> = Shared.l1.pipe(
   Flag.withSchema(UrlsText),
   Flag.withDescription("JSON-RPC URL of L1; repeatable (or set LIGNUM_L1_URL or LIGNUM_L1_URL_FILE)"),

@@ -59,7 +59,7 @@ export const watchLines = (status: Status, columns: number): ReadonlyArray<strin
   return allLines(withPlainTexts(status), columns).flatMap((line) => wrap(line, columns))
 }
 
-/** A terminal that is too low would scroll the verdict away, so the view loses its end instead. */
+/** Cuts the view to the terminal's height, so that the verdict does not scroll away. */
 export const fitted = (lines: ReadonlyArray<string>, rows: number): ReadonlyArray<string> => {
   return lines.length <= rows ? lines : [...lines.slice(0, rows - 1), dim("… enlarge the terminal, or use --once")]
 }

@@ -23,7 +23,10 @@ interface Watched {
   readonly states: Stream.Stream<NodeState, Error>
 }
 
-/** Connects only when it is asked, so that the status of a single node does not load the code for Postgres. */
+/**
+ * Reads the state through a cluster's database. It connects lazily, so that the status of a single node does not load
+ * the code for Postgres.
+ */
 const throughDatabase = (url: Redacted.Redacted<string>): Watched => {
   const open = Effect.gen(function*() {
     const { layer } = yield* Effect.promise(() => import("../../prover/store/PostgresDatabase.ts"))
@@ -38,7 +41,7 @@ const throughDatabase = (url: Redacted.Redacted<string>): Watched => {
   }
 }
 
-/** The database in the configuration, unless the operator names an API. */
+/** Returns the configured database's URL, unless the operator has given an API's address. */
 const configuredDatabase = Effect.fnUntraced(function*(given: Given) {
   if ((yield* namedUrl(given)) !== undefined) return undefined
   const database = valueAt(merged(yield* readConfigurationSources(given)), "cluster.database")
@@ -47,7 +50,10 @@ const configuredDatabase = Effect.fnUntraced(function*(given: Given) {
 
 const isSilent = (error: unknown): boolean => error instanceof NodeSilent
 
-/** A cluster's API on this machine comes first, because it also answers while the database is down. */
+/**
+ * Returns the state of the selected node. A cluster's API on this machine is tried first, because it also answers while
+ * the database is down.
+ */
 export const watchNode = Effect.fnUntraced(function*({ databaseFile, ...given }: Selection) {
   if (Option.isSome(databaseFile)) {
     const named = yield* readDatabaseFile(databaseFile.value)

@@ -32,7 +32,10 @@ export interface FetchedChanges {
 
 const refuse = (reason: string): TermsUnchanged => new TermsUnchanged({ reason })
 
-/** Takes the first answer of the link's server and the validators. A typed link goes before the copy's own. */
+/**
+ * Fetches the changes from the first server that answers: the link's, and then the validators'. A link on the command
+ * line overrides the stored one.
+ */
 export const fetchChanges = Effect.fnUntraced(function*(
   { from, given, join, joinPath }: Sources
 ): Effect.fn.Return<FetchedChanges, ConfigurationUnusable | TermsUnchanged, FileSystem.FileSystem> {

@@ -29,20 +29,24 @@ export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, sche
   ...schedule && { schedule }
 })
 
-/** When a batch that is still to come is due. */
+/** Formats when a future batch is due. */
 export const dueText = (survey: Survey, batch: number): string => {
   const batches = batch - (survey.newest ?? Infinity)
   return batches > 0 ? `in about ${spanText(batches * batchTimeOf(survey))}` : ""
 }
 
-/** Says where each schedule begins. A rollup that has never had one gets no line. */
+/** Returns a line for the first batch of each gas schedule. A rollup that has never had one gets no line. */
 const scheduleLines = (all: ReadonlyArray<TermChange>): ReadonlyArray<string> =>
   all.flatMap(({ fromBatch, schedule }, i) => {
     const text = scheduleText(schedule)
     return text === scheduleText(all[i - 1]?.schedule) ? [] : [`Surcharges from batch ${fromBatch} on: ${text}`]
   })
 
-/** @param rows terms with a remark each */
+/**
+ * Formats terms as a table.
+ *
+ * @param rows terms with a remark each
+ */
 export const termsTable = (
   plan: Plan | undefined,
   rows: ReadonlyArray<readonly [TermChange, string]>
@@ -67,7 +71,7 @@ export const forecastLines = (forecast: RollupForecast | undefined): ReadonlyArr
   return ["With the last of these terms, at the recent traffic:", ...table(forecast.facts), ""]
 }
 
-/** The values that were derived from the first terms, and that no change reaches. */
+/** Returns the values that were derived from the first terms, and that no change affects. */
 export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly lines: ReadonlyArray<string> } => {
   const { checkpointInterval, parameters } = rollup
   const { minPot, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)

@@ -1,5 +1,5 @@
 /**
- * Keeps the programs of `lignum up` running, asks each for its health, and reports the machine's.
+ * Supervises the programs of `lignum up`, polls their health, and reports the machine's.
  *
  * One program serves the machine's page. It gets the health of all others, and adds that to its page, its `/readyz` and
  * its metrics.
@@ -14,7 +14,7 @@ import { hasStarted, machineHealth, obstacleOf, type ProgramState } from "./verd
 
 const askInterval = "500 millis"
 
-/** In seconds. A silent program counts as down after the first time, and is restarted after the second. */
+/** Timeouts in seconds. An unresponsive program counts as down after `down`, and is restarted after `restart`. */
 const silence = { down: 15, restart: 90, restartAtStart: 300 }
 
 const nothing: Health = { starting: undefined, alarms: [] }
@@ -23,14 +23,14 @@ type Slot = { -readonly [Field in keyof Omit<ProgramState, "waitsFor">]: Program
   readonly waits: WaitLog
 }
 
-/** Runs a program until it ends or stays silent, and then fails. */
+/** Runs a program until it exits or stops answering, and then fails. */
 export type RunProgram = (words: ReadonlyArray<string>, secrets: Secrets) => Effect.Effect<never, Error, Scope.Scope>
 
 export interface MachineOptions {
   readonly programs: Programs
   /** The name of the program that serves the machine's page. */
   readonly page: string
-  /** The URLs that may have secrets, because the page is public. */
+  /** The URLs that may contain secrets. They are masked, because the page is public. */
   readonly privateUrls: ReadonlyArray<string>
 }
 
@@ -39,7 +39,7 @@ export class Machine {
   readonly #slots: Array<Slot> = []
   /** Why the rollup as a whole is not confirmed to run. Undefined once {@link report} has checked it. */
   #unconfirmed: string | undefined = "`lignum up` is checking its programs"
-  /** Whether the page has last been told that all others are ready. */
+  /** Whether the last health sent to the page said that all other programs are ready. */
   #isPageReady = false
 
   constructor(options: MachineOptions) {
@@ -47,9 +47,9 @@ export class Machine {
   }
 
   /**
-   * Repeats a program's life until the scope closes. Each life has its own scope.
+   * Restarts a program until the scope closes. Each run has its own scope.
    *
-   * @param life prepares the program and runs it. If it succeeds, the next one begins at once
+   * @param life prepares the program and runs it. If it succeeds, the next run begins at once
    */
   keepRunning<R>(name: string, life: (run: RunProgram, waits: WaitLog) => Effect.Effect<void, Error, R>) {
     return Effect.gen({ self: this }, function*() {
@@ -69,7 +69,10 @@ export class Machine {
     })
   }
 
-  /** Waits until a program has started, for at most half a minute. It ends at once for a program that is not here. */
+  /**
+   * Waits until a program has started, for at most half a minute. Returns at once for a program that this machine does
+   * not run.
+   */
   awaitStart(name: string): Effect.Effect<void> {
     const isStarted = Effect.sync(() => this.#slots.every((slot) => slot.name !== name || hasStarted(slot)))
     const polling = Effect.repeat(isStarted, { until: (is) => is, schedule: Schedule.spaced("200 millis") })
@@ -79,7 +82,7 @@ export class Machine {
   /**
    * Logs the programs' alarms, and announces each time that all programs have become ready. Never ends.
    *
-   * @param confirm checks what no single program knows
+   * @param confirm checks what no single program can check
    */
   report<R>(confirm: Effect.Effect<void, Error, R>, announce: Effect.Effect<void>): Effect.Effect<never, never, R> {
     return Effect.raceFirst(this.#logAlarms(), this.#announceReadiness(confirm, announce))
@@ -114,6 +117,7 @@ export class Machine {
     })
   }
 
+  /** Requests a program's health, and kills the program if it does not answer in time. */
   readonly #ask = Effect.fnUntraced(function*(this: Machine, slot: Slot, program: RunningProgram) {
     const isPage = slot.name === this.#options.page
     const { alarms, starting } = isPage ? yield* this.#healthOf(this.#slots.filter((each) => each !== slot)) : nothing
@@ -131,7 +135,7 @@ export class Machine {
     if (isPage) this.#isPageReady = obstacleOf(others) === undefined
   })
 
-  /** A program's failure is logged where it is restarted. */
+  /** Logs each alarm when it begins and ends. A program's failure is logged where it is restarted. */
   readonly #logAlarms = Effect.fnUntraced(function*(this: Machine): Effect.fn.Return<never> {
     const keyOf = ({ code, severity, since }: ShownAlarm): string => `${code} ${severity} ${since}`
     let logged = new Map<string, ShownAlarm>()
@@ -155,7 +159,7 @@ export class Machine {
     return Effect.map(this.#healthOf(this.#slots), obstacleOf)
   }
 
-  /** Ends once the programs are ready and the rollup is confirmed, and the page shows that. */
+  /** Waits until the programs are ready, the rollup is confirmed, and the page shows that. */
   readonly #awaitReadiness = Effect.fnUntraced(function*<R>(this: Machine, confirm: Effect.Effect<void, Error, R>) {
     const waits = new WaitLog()
     const page = this.#slots.find(({ name }) => name === this.#options.page)!

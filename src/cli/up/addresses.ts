@@ -9,7 +9,10 @@ import { replaceJoinFile } from "../../rollup/decisions/ReplacedFiles.ts"
 import type { Step } from "../init/questions.ts"
 import type { TeamFolder } from "./folder.ts"
 
-/** The set of validators stays, because `rollup.json` may have the draft of a hand-over. */
+/**
+ * Returns `join` with the addresses of `rollup.json`. The set of validators stays, because `rollup.json` may have the
+ * draft of a hand-over.
+ */
 export const withAddressesOf = (file: RollupFile, join: JoinFile): JoinFile => {
   const validators = (join.validators ?? []).map(({ publicKey, url }) => {
     return { publicKey, url: file.validators.find((each) => each.publicKey === publicKey)?.url ?? url }
@@ -20,7 +23,7 @@ export const withAddressesOf = (file: RollupFile, join: JoinFile): JoinFile => {
   return new JoinFile({ ...join, validators, ledger, bootstrap: file.bootstrap, l1 })
 }
 
-/** Returns the content of `rollup.json`. */
+/** Rewrites `join.json` if its addresses differ, and returns the content of `rollup.json`. */
 export const publishAddresses = Effect.fnUntraced(function*({ at, config }: TeamFolder): Step<RollupFile> {
   const { file } = yield* readRollupFileToPublish(config, {})
   const before = yield* readJoinFile(at("join.json"))

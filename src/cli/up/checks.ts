@@ -1,5 +1,6 @@
 /**
- * What `lignum up` tries out itself: before it pays for a deployment, and before it says that the rollup runs.
+ * The checks that `lignum up` makes itself: before it pays for a deployment, and before it reports that the rollup
+ * runs.
  */
 import { Effect, FileSystem, Schema } from "effect"
 import { join } from "node:path"
@@ -31,7 +32,7 @@ import {
   tryOutUrl
 } from "./ownValidator.ts"
 
-/** What the programs of a deployed rollup start with. */
+/** The settings with which the programs of a deployed rollup start. */
 export interface Settings {
   readonly rollup: DeployedRollup
   /** Undefined if the validators run on other machines. */
@@ -48,13 +49,16 @@ const checkSource = Effect.fnUntraced(function*({ config }: TeamFolder, given: F
   yield* Effect.mapError(finalHeight, ({ reason }) => new Unavailable({ reason: `cannot read the L2 node: ${reason}` }))
 }, Effect.scoped)
 
-/** A mistake in the file or in `--source` is no outage. */
+/** Probes the L2 node. A mistake in the file or in `--source` does not count as an outage. */
 export const probeSource = (folder: TeamFolder, given: Flags) =>
   succeedsInTime(
     Effect.catchIf(checkSource(folder, given), (error) => error instanceof ConfigurationUnusable, () => Effect.void)
   )
 
-/** A validator prices its batches by L1's finalized blocks, which a development chain may lack at first. */
+/**
+ * Fails unless L1 serves a finalized block, by which a validator prices its batches. A development chain may lack one
+ * at first, so it is not checked.
+ */
 const checkFinality = (l1: Pick<DeployOptions, "chainId" | "url">): Effect.Effect<unknown, Error> => {
   const finalized = readL1("reading the finalized block", (client) => client.getBlock({ blockTag: "finalized" }))
   return isDevelopmentChain(l1.chainId) ? Effect.void : withL1Client(finalized, l1)

@@ -43,14 +43,14 @@ export const priceOf = Effect.fnUntraced(function*(plan: RollupPlan): Step<Price
   return { ...plan, stage, work, market: preview.plan.gasPrice, firstDay: firstDayOf(preview.plan, isMock), isMock }
 })
 
-/** Hashes what a new deployment follows from: the file's stated values, and the account's first nonce. */
+/** Hashes the inputs of a new deployment: the file's stated values, and the account's first nonce. */
 const hashValues = Effect.fnUntraced(function*(config: string, { creation, preview }: PricedPlan): Step<string> {
   const { json } = yield* readRollupDocument(config)
   const stated = Struct.omit(json as Record<string, unknown>, ["l1", "bootstrap", "ledger"])
   return keccak256(toHex(JSON.stringify([stated, preview.l1.chainId, preview.payer, creation?.started.nonce])))
 })
 
-/** Returns the record of a first consent, or of one to other values. */
+/** Drafts the consent record for a first deployment, or for one with changed values. */
 const proposeRecord = (plan: PricedPlan, stored: UpRecord | undefined, given: Flags): UpRecord => {
   const { bond } = plan.rollup.file.parameters
   const work = plan.stage === "deployed" ? undefined : plan.work
@@ -75,7 +75,7 @@ const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpR
 
 export const boundFlag = (maxCost: bigint): string => `--max-deploy-cost "${exactEther(maxCost)}"`
 
-/** Returns the stored consent, after it has asked for what that lacks. */
+/** Asks for any consent that is missing, stores it, and returns the record. */
 export const obtainConsent = Effect.fnUntraced(function*(
   { config, record: file }: TeamFolder,
   plan: PricedPlan,

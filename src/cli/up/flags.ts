@@ -1,5 +1,5 @@
 /**
- * The flags of `lignum up`. Some are its programs' own, which their alarms and the runbooks name.
+ * The flags of `lignum up`. Some are forwarded to its programs, whose alarms and runbooks refer to them.
  */
 import { Struct } from "effect"
 import { type Command, Flag } from "effect/cli"
@@ -42,6 +42,6 @@ export const flags = {
 }
 export type Flags = Command.Command.Config.Infer<typeof flags>
 
-/** Returns the words that pass a flag on to a program, or none if the flag was not given. */
+/** Returns the arguments that forward a flag to a program, or none if the flag was not given. */
 export const passOn = (flag: string, value: string | undefined): ReadonlyArray<string> =>
   value === undefined ? [] : [`--${flag}=${value}`]

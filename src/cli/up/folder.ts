@@ -58,7 +58,7 @@ const provideProver = Effect.fnUntraced(function*(
   yield* writeFiles(at(proverFile), "prover", json, key)
 })
 
-/** Returns the team's fields that `prover.json` states, by whether `rollup.json` gives the same. */
+/** Returns the team's fields that `prover.json` states, split by whether `rollup.json` gives the same value. */
 const compareWithTeam = Effect.fnUntraced(function*({ at, config }: TeamFolder) {
   const { json } = yield* readOwnFile(at(proverFile))
   const defaults = yield* readTeamDefaults(config)
@@ -99,7 +99,10 @@ const warnOfOwnValues = Effect.fnUntraced(function*(folder: TeamFolder): Step<vo
   }
 })
 
-/** Asks for the password of the rollup's key, if it has one. */
+/**
+ * Opens the folder, and creates the prover's files if they are missing. Prompts for the password of the rollup's key,
+ * if it has one.
+ */
 export const openTeamFolder = Effect.fnUntraced(function*(path: string, passwords: Passwords): ScopedStep<TeamFolder> {
   if (rawFieldsOf(yield* readDocument(path)).source === undefined) {
     const reason = "`lignum up` runs a rollup with a `source`. For a sequencer, see docs/rollup/sequencer.md"

@@ -24,7 +24,10 @@ export interface OwnValidator {
 
 type Listener = Pick<Flags, "host" | "port">
 
-/** An https:// URL is that of a proxy on this machine, so nothing then listens unencrypted in public. */
+/**
+ * Returns the address on which the validator listens. An https:// URL belongs to a proxy on this machine, so the
+ * validator then listens on loopback.
+ */
 export const listenerOf = (url: string, chosen: Listener): OwnValidator => {
   const { hostname, port, protocol } = new URL(url)
   const isProxied = protocol === "https:"
@@ -36,9 +39,9 @@ export const listenerOf = (url: string, chosen: Listener): OwnValidator => {
 }
 
 /**
- * Returns undefined if the validators run on other machines.
+ * Finds the validator whose key is in the folder. Returns undefined if the validators run on other machines.
  *
- * @param validators the present ones first, and then those of a planned hand-over
+ * @param validators the active ones first, and then those of a planned hand-over
  */
 export const readOwnValidator = Effect.fnUntraced(function*(
   at: (name: string) => string,
@@ -75,7 +78,7 @@ const askForRegistry = (url: string, registry: string) =>
     () => ({ reason: "another server answers there" })
   )
 
-/** For a machine without a validator. Fails unless one of the rollup's validators answers. */
+/** Fails unless one of the rollup's validators answers. It is for a machine without a validator. */
 export const checkOtherValidators = (
   { registry, validators = [] }: Pick<JoinFile, "registry" | "validators">
 ): Effect.Effect<void, Unavailable> => {

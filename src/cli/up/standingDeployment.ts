@@ -1,11 +1,11 @@
 /**
- * Decides from L1's state whether a deployment stands, with its payments into the reserve and the fund.
+ * Checks in L1's state that a deployment exists, with its payments into the reserve and the fund.
  */
 import type { PublicClient } from "viem"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readAt, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 
-/** In wei. */
+/** The deployment's payments, in wei. */
 interface Payments {
   readonly reserve: bigint
   readonly advance: bigint

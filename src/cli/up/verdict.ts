@@ -1,12 +1,12 @@
 /**
- * Gives a machine one health, from the states of the programs that `lignum up` runs on it. Pure.
+ * Combines the states of the programs that `lignum up` runs into the machine's health. Pure.
  */
 import { Alarm } from "../../domain/Alarm.ts"
 import { activeAlarm, type Health, isBlocking, type ShownAlarm } from "../../platform/monitor/Health.ts"
 
 export interface ProgramState {
   readonly name: string
-  /** Its newest answer. Undefined while it does not run, or is silent. */
+  /** Its newest health report. Undefined while it does not run, or does not answer. */
   readonly health: Health | undefined
   /** Why it has ended or cannot start. It stays until the program has started again. */
   readonly failure: string | undefined
@@ -16,7 +16,10 @@ export interface ProgramState {
   readonly downSince: number
 }
 
-/** In milliseconds. A first start takes a transfer and a registration, each with its confirmations. */
+/**
+ * Timeout for a program's start, in milliseconds. A first start takes a transfer and a registration, each with its
+ * confirmations.
+ */
 const startTimeout = 300_000
 
 export const hasStarted = ({ health }: Pick<ProgramState, "health">): boolean =>

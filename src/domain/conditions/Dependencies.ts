@@ -41,4 +41,5 @@ export const canBeOutage = (code: Code): boolean => code in outages
 export const outageIn = (condition: Condition): Dependency | undefined =>
   condition._tag === "ProofServiceFailing" && condition.subject !== undefined ? undefined : outages[condition._tag]
 
+/** Returns the dependency whose answers a condition shows to be refused, if any. */
 export const guardIn = ({ _tag }: Condition): Dependency | undefined => guards[_tag]

@@ -39,6 +39,7 @@ export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields>
   readonly usualCure?: string
 }
 
+/** Declares a row of the table of conditions. It only infers the type of the facts. */
 export const kind = <const Facts extends Schema.Struct.Fields>(
   row: Kind<Facts> & { readonly about?: keyof Facts }
 ): Kind<Facts> => row

@@ -1,6 +1,6 @@
 /**
- * Several programs raise the same alarms, and each must use its own words. A validator has `--l1` where a prover's
- * node has `l1.url`, and for a validator's operator, "the node" is the L2 node.
+ * The words with which each program speaks of itself and of its settings in an alarm.
+ * A validator has `--l1` where a prover's node has `l1.url`, and for a validator's operator, "the node" is the L2 node.
  */
 import { Schema } from "effect"
 import { type Unit, unitOf } from "../BatchWords.ts"

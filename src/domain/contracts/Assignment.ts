@@ -29,7 +29,10 @@ export const noAssignment: Assignment = { order: [], among: 0 }
 export const assigneeOf = ({ among, order }: Assignment, block: number): Address | undefined =>
   among === 0 || order.length === 0 ? undefined : order[block % among % order.length]
 
-/** An assignment that agrees with another one from block `first` to `last`, and lists no more provers than blocks. */
+/**
+ * Returns an assignment that agrees with another one from block `first` to `last`, and lists no more provers than
+ * blocks.
+ */
 export const assignmentWithin = (assignment: Assignment, first: number, last: number): Assignment => {
   const among = last - first + 1
   if (assignment.among === 0) return noAssignment

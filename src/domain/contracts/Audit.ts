@@ -7,7 +7,7 @@ import { exactAmount } from "../Ether.ts"
 import { Address, TransactionHash } from "../Hash.ts"
 import { creditKinds, type Reserve } from "./Rewards.ts"
 
-/** Every wei that was paid in was credited, is in a reserve, or is unallocated. */
+/** The vault's totals. Every wei that was paid in was credited, is in a reserve, or is unallocated. */
 export const Books = Schema.Struct({
   funded: Schema.BigIntFromString,
   /** Credited to all accounts since deployment, and what of it they have drawn. */
@@ -47,10 +47,10 @@ export const reserve = (books: Books, which: Reserve, amount: bigint): Books => 
 export const lapse = (books: Books, amount: bigint): Books =>
   reserve(reserve(books, "redundancy", -amount), "protocol", amount)
 
-/** Owed to all accounts now. */
+/** Returns the credit that accounts have not claimed yet. */
 export const owed = ({ claimed, credited }: Books): bigint => credited - claimed
 
-/** Paid in and not in any pot yet. Below zero when more was paid out than came in. */
+/** Returns the money that is paid in and not in any pot yet. Below zero when more was paid out than came in. */
 export const unallocated = (
   { credited, funded, protocolReserve, redundancyReserve, settlementFund = 0n }: Books
 ): bigint => funded - credited - redundancyReserve - protocolReserve - settlementFund

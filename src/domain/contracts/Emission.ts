@@ -1,6 +1,6 @@
 /**
- * What the contracts say: their events as values, by the names and arguments of `contracts/src/interfaces`. Amounts are
- * in wei, times are L1 times in seconds.
+ * The contracts' events as values, by the names and arguments of `contracts/src/interfaces`.
+ * Amounts are in wei, and times are L1 times in seconds.
  */
 import type { BlockNumber } from "../Amount.ts"
 import type { Address, BlockHash, CheckpointId, HexBytes, StateRoot } from "../Hash.ts"
@@ -148,7 +148,7 @@ export type Emission = {
   readonly [Name in keyof EmissionArguments]: { readonly _tag: Name } & EmissionArguments[Name]
 }[keyof EmissionArguments]
 
-/** A part of the state after a call, and what was said on the way, in order. */
+/** A part of the state after a call, and the events that the call emitted, in order. */
 export interface Outcome<State> {
   readonly state: State
   readonly effects: ReadonlyArray<Emission>

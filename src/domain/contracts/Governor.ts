@@ -1,12 +1,12 @@
 /**
- * The optional governor (CP-5): the pure `Governed`.
+ * The model of the contract `Governed`: the optional governor (CP-5).
  */
 import { Result } from "effect"
 import { type Address, zeroAddress } from "../Hash.ts"
 import type { Outcome } from "./Emission.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 
-/** Each is the zero address, or absent, if there is none. */
+/** The governor and the account that may accept the role. Each is the zero address, or absent, if there is none. */
 export interface Governed {
   readonly governor?: Address
   readonly pendingGovernor?: Address
@@ -23,7 +23,7 @@ export const requireGovernor = (
   return isCaller(governor, sender) ? Result.void : refuse("CP5_OnlyGovernor", governor)
 }
 
-/** Decisions expire, so that one that was given up cannot be carried out later. */
+/** Refuses an expired decision, so that one that was given up cannot be executed later. */
 export const requireUnexpired = (validUntil: bigint, now: bigint): Result.Result<void, Refusal> => {
   return now > validUntil ? refuse("CP3_DecisionExpired", validUntil) : Result.void
 }

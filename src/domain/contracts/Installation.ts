@@ -4,7 +4,10 @@
 import type { Address } from "../Hash.ts"
 import { timeOf } from "../SpanText.ts"
 
-/** It has the address, so that it installs no other successor that stolen keys name meanwhile. */
+/**
+ * Returns the command that installs a successor. It has the address, so that it installs no other one that a thief sets
+ * meanwhile.
+ */
 export const installCommand = (successor: Address): string => `\`lignum decide --install ${successor}\``
 
 interface Naming {

@@ -1,5 +1,5 @@
 /**
- * The calls that concern led runs (ST-12): the pure `LedRuns`.
+ * The model of the contract `LedRuns`: the calls that concern led runs (ST-12).
  */
 import { Result } from "effect"
 import { max } from "effect/BigInt"
@@ -69,7 +69,9 @@ export interface Attempt {
   readonly toNumber: number
 }
 
-/** The update must end within the tip's run, and its sender's time must have come. Returns the office after it. */
+/**
+ * Checks that an update ends within the tip's run, and that its sender's time has come. Returns the bookings after it.
+ */
 export const requireLead = (
   chain: Chain,
   { checkpoints, sender, toNumber }: Attempt,

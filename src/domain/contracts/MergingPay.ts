@@ -14,7 +14,7 @@ export interface ProofCosts {
   readonly settlement: number
 }
 
-/** The work of an update for each of its blocks. */
+/** Returns the CPU time per block of an update, by the kind of proof. */
 export const workOf = ({ block, blocksPerMerge, merge, settlement }: ProofCosts, blocks: number) => ({
   block,
   merging: (merge * Math.ceil((blocks - 1) / blocksPerMerge)) / blocks,
@@ -35,8 +35,10 @@ export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: numb
 }
 
 /**
- * Gates of a block circuit from which merged proofs take no more CPU time than a Groth16 proof of each block: those of
- * 4 transfers, computed from measurements with 2 and 16 transfers. With fewer, merging costs provers more than it
+ * The smallest block circuit, in gates, for which merged proofs take no more CPU time than a Groth16 proof of each
+ * block.
+ * That is 4 transfers, computed from measurements with 2 and 16 transfers. With fewer, merging costs provers more than
+ * it
  * saves, and no choice of shares changes that.
  */
 const leastGatesToMerge = 28_000

@@ -21,9 +21,10 @@ export interface Petition {
   readonly carriedAt?: bigint | undefined
 }
 
-/** In basis points of the total reputation. */
+/** The weight that carries a petition, in basis points of the total reputation. */
 const quorum = 6_000n
 
+/** Returns the petition round of a voting epoch. A round lasts six epochs. */
 export const roundOf = (epoch: bigint): bigint => epoch / 6n
 
 export const hasPetitioned = (petition: Petition | undefined, prover: Address, epoch: bigint): boolean =>

@@ -131,9 +131,8 @@ export const defaultParameters = new ProtocolParameters({
 })
 
 /**
- * The same protocol on a faster clock: every duration divided by one factor, rounded up to a whole second. The proof
- * deadline gets the seconds on top that it needs to stay behind the first turn and the full bonus when all of them are
- * rounded.
+ * Returns the parameters for a faster clock: every duration divided by one factor, rounded up to a whole second.
+ * The proof deadline is extended as needed to stay after the first turn and the full bonus.
  */
 export const scaleTime = (parameters: ProtocolParameters, timeScale: number): ProtocolParameters => {
   const scaled = (duration: number) => Math.ceil(duration / timeScale)

@@ -1,5 +1,5 @@
 /**
- * Provers that take part in turns (ST-6): the pure `ProverRegistry`.
+ * The model of the contract `ProverRegistry`: the bonded provers, in the order of turns (ST-6).
  */
 import { Result } from "effect"
 import { max } from "effect/BigInt"
@@ -32,7 +32,7 @@ const placeOf = ({ order }: Provers, prover: Address): number => order.findIndex
 /** Whether a prover takes part in turns. */
 export const isRegistered = (provers: Provers, prover: Address): boolean => placeOf(provers, prover) >= 0
 
-/** Joins the order at its end, for exactly the bond. */
+/** Registers a prover at the end of the order. The value must be exactly the bond. */
 export const register = (
   provers: Provers,
   bond: bigint,
@@ -50,7 +50,7 @@ export const register = (
   })
 }
 
-/** Leaves the order; the last one takes the place. */
+/** Removes a prover from the order, and starts its leave delay. The last prover takes its place. */
 export const deregister = (
   provers: Provers,
   { leaveDelay }: ProtocolParameters,
@@ -92,8 +92,8 @@ export const withdraw = (
 export const noPlace: Place = { prover: zeroAddress, since: 0n }
 
 /**
- * Whose turn it is at a place in the order, which goes round, and since when that is so; the zero address if no prover
- * is registered.
+ * Returns the prover at a position of the cyclic order, and since when it is there. The zero address if none is
+ * registered.
  *
  * @param among how many of the first places go round; those of them that have become empty go round once more among the
  *   rest

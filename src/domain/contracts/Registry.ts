@@ -1,5 +1,5 @@
 /**
- * The chain of checkpoints and the validator set that certifies it (CP-1 to CP-4): the pure `CheckpointRegistry`.
+ * The model of the contract `CheckpointRegistry`: the chain of checkpoints, and its validator set (CP-1 to CP-4).
  */
 import { Result } from "effect"
 import { BlockNumber } from "../Amount.ts"
@@ -36,7 +36,7 @@ export interface Registry extends Governed {
   readonly validators: number
 }
 
-/** A registry as it is deployed. */
+/** Returns the registry's state right after its deployment. */
 export const startRegistry = (genesis: Checkpoint, validators: number, now: bigint): Registry => ({
   records: new Map([[
     genesis.id,
@@ -62,7 +62,9 @@ export const isLive = (registry: Registry, id: CheckpointId): boolean => {
   return fallenTo === undefined || record.depth <= fallenTo
 }
 
-/** Most blocks from one checkpoint to the next, or from the proven tip after a revert (CP-1). */
+/**
+ * The maximum number of blocks from one checkpoint to the next, or from the last settled block after a revert (CP-1).
+ */
 export const mostSpan = 2_048
 
 /** A quorum certificate, and whether its signature is one of its signers over the digest at stake. */
@@ -73,7 +75,7 @@ export interface Signed {
   readonly sender?: Address
 }
 
-/** CP-2: more than two thirds signed. */
+/** Checks that more than two thirds of the validators signed (CP-2). */
 export const requireCertificate = (
   { validators }: Registry,
   { certificate: { signers }, signatureHolds }: Signed
@@ -140,7 +142,10 @@ export interface NewValidator {
   readonly possessionHolds: boolean
 }
 
-/** CP-3, CP-5, ST-10: the governor decides, or else the validators. */
+/**
+ * Checks that a decision is unexpired, and comes from the governor, or else from a quorum of validators (CP-3, CP-5,
+ * ST-10).
+ */
 export const requireDecision = (
   registry: Registry,
   { validUntil, ...signed }: Signed & { readonly validUntil: bigint },
@@ -152,9 +157,9 @@ export const requireDecision = (
   })
 
 /**
- * The set in force appoints the next (CP-3).
+ * Replaces the validator set (CP-3).
  *
- * @param validUntil the last L1 time at which it can be carried out
+ * @param validUntil the last L1 time at which it can be executed
  */
 export const handOver = (
   registry: Registry,
@@ -185,7 +190,9 @@ export const handOver = (
     }
   })
 
-/** Falls back to a live checkpoint (CP-4): its descendants are void, and what follows it lies beyond the tip. */
+/**
+ * Reverts the registry to a live checkpoint (CP-4). Its descendants are void, and the next one must lie beyond the tip.
+ */
 export const revertTo = (registry: Registry, id: CheckpointId, tipNumber: BlockNumber): Outcome<Registry> => {
   const head = registry.records.get(id)!
   const revertedTo = [...registry.revertedTo, head.depth]

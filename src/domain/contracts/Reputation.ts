@@ -25,7 +25,7 @@ export const noReputation: Reputation = { amount: 0n, workedAt: 0n, updates: 0 }
 const highestReputation = (1n << 80n) - 1n
 const highestTotal = (1n << 96n) - 1n
 
-/** After so many half-lives nothing is left, not even of the largest total. */
+/** The number of half-lives after which nothing is left, not even of the largest total. */
 const longestMemory = 96n
 
 /**
@@ -36,10 +36,7 @@ const one = 10n ** 12n
 /** ln 2 in that unit. */
 const ln2 = 693_147_180_559n
 
-/**
- * What is left of an amount of prover gas as a fraction: whole half-lives double what it is divided by, the rest is
- * e^x.
- */
+/** Returns a decayed amount as a fraction. Whole half-lives double the denominator, and the remainder is e^x. */
 const decay = (
   amount: bigint,
   elapsed: bigint,
@@ -89,9 +86,7 @@ export const addWork = (total: TotalReputation, gas: bigint, now: bigint, halfLi
 export const forfeited = (reputation: Reputation, now: bigint, halfLife: bigint): bigint =>
   reputationAt(reputation, now, halfLife) / 2n
 
-/**
- * A prover's reputation after a missed turn (ST-6). Halved in place: when it last worked, and how often, is as before.
- */
+/** Halves a prover's reputation after a missed turn (ST-6). When it last worked, and how often, stays. */
 export const forfeit = (reputation: Reputation): Reputation => ({
   ...reputation,
   amount: reputation.amount - reputation.amount / 2n

@@ -25,6 +25,7 @@ const since = {
   keepsShortLead: 8
 } as const
 
+/** Whether a revision of `StateUpdate` has an ability. */
 export const can = (revision: number, ability: keyof typeof since): boolean => revision >= since[ability]
 
 export const isKnownRevision = (revision: number): boolean => revision <= presentRevision

@@ -14,12 +14,12 @@ export const revivedSystems = (revivals: ReadonlyArray<Revival>): ReadonlyArray<
   return [...new Set(revivals.map(({ system }) => system))]
 }
 
-/** Words that follow the successor's name. */
+/** Says which switch-offs a successor undoes, in words that follow the successor's name. */
 export const explainRevivals = (revivals: ReadonlyArray<Revival>): string =>
   `has a verifier with the same keys as ${revivedSystems(revivals).join(" and ")}, ` +
   "so its installation undoes the switch-off"
 
-/** How to keep the verifiers off. */
+/** Says how to keep the verifiers off. */
 export const revivalCure = (revivals: ReadonlyArray<Revival>): string => {
   const commands = revivedSystems(revivals).map((name) =>
     shellCommand("lignum", "propose", "switch-off", name, "--in-successor", "--out", `${name}-in-successor.json`)
@@ -30,7 +30,10 @@ export const revivalCure = (revivals: ReadonlyArray<Revival>): string => {
     }. Do that before it is due, because any account can install it.`
 }
 
-/** The team's word that the keys are sound. It names the successor, so that a forgotten flag confirms no later one. */
+/**
+ * Returns the `--switch-on` value with which a team confirms that keys are sound.
+ * It has the successor's address, so that a forgotten flag confirms no later one.
+ */
 export const consentTo = (system: string, successor: Address): string => `${system}@${successor}`
 
 export const Consent = Schema.String.check(

@@ -16,7 +16,10 @@ export interface TopUpAllowance {
   readonly left: bigint
 }
 
-/** Adds what the blocks of each new checkpoint lack together. Undefined if the vault sets no limit. */
+/**
+ * Raises the top-up allowance by what the blocks of each new checkpoint lack of `minPot`. Undefined if the vault sets
+ * no limit.
+ */
 export const allowTopUps = (
   before: TopUpAllowance | undefined,
   { minPot, vaultRevision }: MarketRules,

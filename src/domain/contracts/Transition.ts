@@ -43,7 +43,7 @@ export interface StatedTransition {
   readonly settledAt: bigint
 }
 
-/** A transition as the contract takes it. */
+/** Converts a transition to the struct that the contract takes. */
 export const encodeTransition = ({ from, holder, leaves, settledAt, shares, system }: StatedTransition) => ({
   from: from.hash,
   fromNumber: BigInt(from.number),

@@ -47,8 +47,8 @@ export interface IdleClock {
 }
 
 /**
- * The clock runs from the last update, or from when a child of the head of then came. Without a verifier, nothing is
- * provable (ST-11).
+ * Returns the start of the idle clock: the last update, or the first checkpoint after it if none was waiting.
+ * Without a verifier, nothing is provable (ST-11).
  */
 export const idleClock = ({ registry, systems, tip }: Pick<TurnSources, "registry" | "systems" | "tip">): IdleClock => {
   if (systems.size === 0) return { since: 0n, among: 0 }
@@ -98,11 +98,11 @@ const holderOf = (sources: TurnSources, index: number): Place =>
       idleClock(sources).among
     )
 
-/** The turn that goes on although an update came in it. */
+/** Returns the turn in which the last update came, if it has not ended yet. */
 export const runningAt = ({ running }: Tip, now: bigint): RunningTurn | undefined =>
   running !== undefined && now < running.endsAt ? running : undefined
 
-/** Race or turn at a time (ST-5, ST-6). */
+/** Returns whether the race or a turn is on at a time, with its holder and its end (ST-5, ST-6). */
 export const turnAt = (sources: TurnSources, now: bigint): Turn => {
   const { parameters, systems, tip } = sources
   const running = systems.size === 0 ? undefined : runningAt(tip, now)
@@ -132,7 +132,10 @@ export const bountyAt = (
   now: bigint
 ): bigint => now >= endsAt ? 0n : fallbackBounty * (endsAt - now) / BigInt(turnLength)
 
-/** The most turns that an update or a revert punishes. Its work on L1 must be bounded after any idle time. */
+/**
+ * The maximum number of missed turns that an update or a revert punishes. Its work on L1 must be bounded after any idle
+ * time.
+ */
 export const mostMissed = 8
 
 /**

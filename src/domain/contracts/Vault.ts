@@ -90,7 +90,7 @@ export const accountOf = ({ accounts }: Vault, account: Address): Account => acc
 /** Redundancy shares set aside for turn-holders. */
 export const redundancyReserve = ({ old, rolled, young }: Vault): bigint => young + old + rolled
 
-/** The vault holds less than 2^80 wei beside credits. */
+/** The vault's capacity beside credits, in wei. */
 const capacity = (1n << 80n) - 1n
 
 const takeIn = (vault: Vault, amount: bigint): Result.Result<Vault, Refusal> =>
@@ -100,10 +100,10 @@ const takeIn = (vault: Vault, amount: bigint): Result.Result<Vault, Refusal> =>
     ? refuse("RW5_FundTooLarge", amount)
     : Result.succeed({ ...vault, balance: vault.balance + amount })
 
-/** Blocks whose debts a deposit pays at most. */
+/** The maximum number of blocks whose debts one deposit pays. */
 const debtsPerFund = 16
 
-/** Money for future pots, and for debts before them (RW-9). */
+/** Deposits prover fees. They pay debts first, and then future pots (RW-9). */
 export const fund = (
   vault: Vault,
   parameters: ProtocolParameters,
@@ -176,7 +176,7 @@ export const payDebts = (vault: Vault, { shares }: ProtocolParameters, blocks: n
 
 const genesisNumber = BlockNumber.make(0)
 
-/** Money for bonuses and bounties (RW-6, ST-6). */
+/** Deposits into the protocol reserve, which pays bonuses and bounties (RW-6, ST-6). */
 export const endow = (vault: Vault, by: Address, amount: bigint): Result.Result<Outcome<Vault>, Refusal> =>
   Result.map(takeIn(vault, amount), (paid) => ({
     state: { ...paid, protocolReserve: vault.protocolReserve + amount },
@@ -186,7 +186,7 @@ export const endow = (vault: Vault, by: Address, amount: bigint): Result.Result<
     ]
   }))
 
-/** Money for the gas of updates and for small pots (RW-11). */
+/** Deposits into the settlement fund, which pays the gas of updates and fills small pots (RW-11). */
 export const fundSettlement = (
   vault: Vault,
   parameters: ProtocolParameters,
@@ -257,7 +257,7 @@ export const lapse = (vault: Vault, parameters: ProtocolParameters, now: bigint)
     : { state: { ...aged, protocolReserve: vault.protocolReserve + amount }, effects: [{ _tag: "Lapsed", amount }] }
 }
 
-/** Turns that passed without an update cost their holders half of their reputation each, oldest first (ST-6). */
+/** Halves the reputation of each holder of a missed turn, oldest first (ST-6). */
 export const forfeit = (
   vault: Vault,
   { reputationHalfLife }: ProtocolParameters,

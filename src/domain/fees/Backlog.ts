@@ -14,7 +14,7 @@ export interface RegisteredCheckpoint {
   readonly registeredAt: bigint
 }
 
-/** Where settlement stands. */
+/** The last settled block, and the checkpoints that wait. */
 export interface SettlementView {
   /** The last block that L1 knows to be proven. */
   readonly tip: BlockNumber

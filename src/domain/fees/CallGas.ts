@@ -29,7 +29,7 @@ export const callGasOf = (system: ProofSystemId): CallGas => {
     : { update: 340_000n, block: 57_000n, redundant: 211_000n, ancestry: 100_000n }
 }
 
-/** The gas of calls, for a node that can ask L1 where the figures are only a guess. */
+/** Returns the gas of calls, marked as a guess if the proof system was not measured. A node can then ask L1. */
 export const guessedGasOf = (system: ProofSystemId): CallGas => ({ ...callGasOf(system), isGuess: !isMeasured(system) })
 
 export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
@@ -39,13 +39,13 @@ export const redundantGas = (gas: Pick<CallGas, "block" | "redundant" | "redunda
   return gas.redundant + (gas.redundantBlock ?? gas.block) * BigInt(blocks)
 }
 
-/** A redundant proof whose gas L1 has told. */
+/** A redundant proof whose gas L1 has estimated. */
 export interface WeighedProof {
   readonly blocks: number
   readonly gas: bigint
 }
 
-/** No proof system verifies a redundant proof for less. */
+/** The minimum gas of a redundant proof with any proof system. */
 const leastGas = 200_000n
 
 /** The gas of a redundant proof before it is made. For a rollup's own verifier, it is a lower bound. */
@@ -60,7 +60,7 @@ export const expectedRedundantGas = (
   return last.gas * BigInt(Math.min(blocks, last.blocks)) / BigInt(last.blocks)
 }
 
-/** An update that comes after a rival's pays only for its bytes (ST-1). */
+/** Estimates the gas of an update that comes after a rival's, and so pays only for its bytes (ST-1). */
 export const lateUpdateGas = (blocks: number, fork: L1Fork = "Osaka"): bigint => {
   return fork === "Osaka" ? 35_000n + 10_720n * BigInt(blocks) : 62_400n + 20_480n * BigInt(blocks)
 }

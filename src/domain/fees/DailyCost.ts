@@ -11,7 +11,7 @@ import { forkGas, type L1Fork } from "./ForkGas.ts"
 import { depositBatch } from "./FundDeposit.ts"
 import { averaged } from "./RefundSizing.ts"
 
-/** What a mean day brings. The counts need not be whole numbers. */
+/** The load of an average day. The counts need not be whole numbers. */
 export interface DailyLoad {
   readonly blocks: number
   readonly checkpoints: number
@@ -32,7 +32,7 @@ export interface DailyCost {
 }
 
 export interface CostTerms {
-  /** Of a unit of prover gas. */
+  /** The price of a unit of prover gas. */
   readonly price: bigint
   readonly rules: MarketRules
   readonly checkpointInterval: number

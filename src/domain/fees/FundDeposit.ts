@@ -43,7 +43,10 @@ export const depositDue = (rules: MarketRules, { advance, baseFee, fund, waiting
   return fund >= needed ? 0n : needed - fund + depositBatch(rules, baseFee)
 }
 
-/** The grant of older blocks expires, so that a lying provider cannot take that of months at once. */
+/**
+ * The number of blocks whose grant can be saved up. Older grants expire, so that a lying provider cannot take months of
+ * them at once.
+ */
 const rememberedBlocks = 2_048n
 
 /**
@@ -61,7 +64,7 @@ export const depositGrant = (rules: MarketRules, advance: bigint): GrantRule & {
  */
 export const checkpointGas = 600_000n
 
-/** An account that runs low stops its deposits while it can still pay for so many checkpoints. */
+/** The number of checkpoints whose cost an account keeps back. It stops its deposits at that balance. */
 export const keptCheckpoints = 20n
 
 export interface Deposit {

@@ -44,7 +44,7 @@ const fromFund = ({ checkpointInterval, parameters }: DayTerms, blocks: number):
 
 export type Pace = Pick<DayTerms, "blockGas" | "blockTime">
 
-/** A source's batches close early when they are full, so there may be far more than `blockTime` says. */
+/** Returns the terms with the `blockTime` of the measured pace. A source's batches close early when they are full. */
 export const atPaceOf = (terms: DayTerms, blocksADay: number): DayTerms => {
   if (!terms.hasSource || blocksADay <= periodsIn(terms)) return terms
   return { ...terms, blockTime: Duration.millis(day / blocksADay) }
@@ -53,7 +53,8 @@ export const atPaceOf = (terms: DayTerms, blocksADay: number): DayTerms => {
 const periodsIn = ({ blockTime }: Pace): number => Math.ceil(day / Math.max(Duration.toMillis(blockTime), 1))
 
 /**
- * In wei. A rollup without a ceiling counts the highest price that provers can vote for.
+ * Returns the maximum that an honest day pays to provers, in wei. Without a ceiling, it counts the highest price that
+ * provers can vote for.
  *
  * @param first the sizes of the deployment. Smaller or slower batches do not lessen a source's traffic.
  */

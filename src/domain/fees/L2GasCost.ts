@@ -11,7 +11,7 @@ import { topUpDue } from "../contracts/MarketRules.ts"
 import type { Batch } from "../source/Batch.ts"
 import type { SettlementCost } from "./SettlementCost.ts"
 
-/** For each unit of execution gas, rounded up. */
+/** The cost of one unit of L2 execution gas, by its parts, rounded up. */
 export interface L2GasCost {
   readonly proving: bigint
   readonly surcharges: bigint
@@ -20,7 +20,7 @@ export interface L2GasCost {
 }
 
 /**
- * Takes the gas of recent batches, and the price of the newest. Undefined if they have used no gas.
+ * Computes the cost of a unit of L2 gas from recent batches, at the price of the newest. Undefined if they used no gas.
  *
  * @param ofEmpty what an empty batch costs on L1 now
  */

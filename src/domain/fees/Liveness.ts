@@ -51,7 +51,7 @@ export interface LiveLimit {
   readonly limitedBy: "dailyBudget" | "grossDailyBudget" | "maxFeePerGas" | "maxLoss" | "maxBlocks"
 }
 
-/** L1's prices. By default, the tip is a tenth of the base fee. */
+/** Returns L1's gas prices at a base fee. By default, the priority fee is a tenth of it. */
 export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n): GasMarket => ({
   baseFee,
   priorityFee
@@ -60,7 +60,10 @@ export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n
 const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint =>
   gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
 
-/** Where the suggested tip would make a loss, a node offers about the default one (ND-3). */
+/**
+ * Returns the terms with the default priority fee, which a node offers where the suggested one would make a loss
+ * (ND-3).
+ */
 const atLowestTip = (terms: LivenessTerms): LivenessTerms => terms.needsTip ? terms : { ...terms, tip: undefined }
 
 /** The highest base fee, up to 2^50 wei, at which a condition holds that holds at all lower ones. */
@@ -116,7 +119,7 @@ export interface Budgets {
   readonly grossDailyBudget: bigint
 }
 
-/** Earnings are final after about a hundredth of a day on Ethereum. */
+/** How many periods of L1's finality a day has. Earnings are final after about a hundredth of a day on Ethereum. */
 const finalitiesADay = 96n
 
 const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): Budgets => {
@@ -200,7 +203,10 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
       )
   })
 
-/** Both limits for people, for three provers and for one. */
+/**
+ * Describes the base fees up to which the rollup is live, with three provers and with one, and up to which settling
+ * pays.
+ */
 export const explainLiveness = (terms: LivenessTerms): string => {
   const one = liveUpTo(terms, 1)
   const three = liveUpTo(terms, 3)

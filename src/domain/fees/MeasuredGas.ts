@@ -22,7 +22,8 @@ const median = <A>(all: ReadonlyArray<A>, sizeOf: (one: A) => number): A | undef
   all.toSorted((a, b) => sizeOf(a) - sizeOf(b))[Math.floor((all.length - 1) / 2)]
 
 /**
- * The figures as L1 has them. An update's fixed part and its part for each block keep their ratio.
+ * Scales the gas figures to the median of L1's recent receipts. An update's fixed part and its part for each block keep
+ * their ratio.
  * A figure without a sample stays as it is.
  */
 export const measuredGas = (figures: SettlementGas, { checkpoints, updates }: GasSamples): SettlementGas => {

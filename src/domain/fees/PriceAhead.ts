@@ -17,7 +17,11 @@ import { highestPrice } from "./ProverPrice.ts"
 
 type Priced = Pick<Header, "proverPrice" | "signalMultiplier">
 
-/** @param multiplier L1's, in millionths */
+/**
+ * Predicts the price of the next blocks from the newest header and L1's multiplier, within the ceiling.
+ *
+ * @param multiplier L1's, in millionths
+ */
 export const priceAhead = (newest: Priced, multiplier: bigint, ceiling: bigint = highestPrice): bigint => {
   const { proverPrice, signalMultiplier } = newest
   if (signalMultiplier < signalOne) return proverPrice
@@ -36,7 +40,11 @@ export interface PriceNews {
   readonly raise: Pick<FeeSignal, "epoch" | "multiplier"> | undefined
 }
 
-/** @param second L1's time */
+/**
+ * Predicts the price of the next blocks at a time. Undefined before the first header.
+ *
+ * @param second L1's time
+ */
 export const priceAheadAt = (second: bigint, news: PriceNews, rules: PricingRules | undefined): bigint | undefined => {
   const { newest, raise } = news
   if (newest === undefined || raise === undefined || rules === undefined) return newest?.proverPrice

@@ -112,7 +112,7 @@ export class Quote extends Schema.Class<Quote>("lignum/Quote")({
   parts: QuoteParts
 }) {}
 
-/** How far the price may come. */
+/** The assumptions under which a quote bounds the future price. */
 export interface BoundOptions {
   readonly rule: PriceRule
   /** Prover gas of a full block. */
@@ -186,7 +186,10 @@ interface SettlementFacts {
   readonly market?: MarketRules | undefined
 }
 
-/** With a settlement fund, the rollup pays the fund's rules for a block, and not the gas that provers use. */
+/**
+ * Computes a transaction's share of the settlement cost. With a settlement fund, that follows the fund's rules, and not
+ * the gas that provers use.
+ */
 const settlementShare = (
   facts: SettlementFacts,
   proverGas: ProverGas,

@@ -48,11 +48,14 @@ export type GasSimulation = (facts: RefundFacts, verifier: Verifier) => Effect.E
 
 export const isShort = ({ gas, refund }: Cover): boolean => refund < gas
 
-/** For any other verifier, simulation and table give only the gas of lignum's contracts. */
+/**
+ * Whether a verifier's gas is measured or stated. For any other, simulation and table give only the gas of lignum's
+ * contracts.
+ */
 export const isKnown = ({ system, verifierGas }: Verifier): boolean =>
   isMeasured(system.id) || verifierGas !== undefined
 
-/** One update may have paid for a new prover's storage. So all recent ones must fall short. */
+/** Whether the refund fell short for all recent updates. A single one may have paid for a new prover's storage. */
 export const areReceiptsShort = ({ receipts }: RefundFacts): boolean =>
   receipts.length >= samplesWanted && receipts.every(isShort)
 
@@ -74,6 +77,8 @@ export interface FoundGap extends Gap {
 }
 
 /**
+ * Finds a verifier whose updates take more gas than the fund refunds, if there is one.
+ *
  * @param before the gap that the last check of the same contracts found. Only evidence ends it: a simulation may time
  * out, and receipts run out when provers stop
  */

@@ -15,7 +15,10 @@ interface Joined {
   readonly rollup: { readonly parameters: ProtocolParameters; readonly settlementGas: SettlementGas }
 }
 
-/** For a rollup's own verifier, the result is a lower bound, because the file does not tell that one's part. */
+/**
+ * Returns the file's settlement gas under a fork. For a rollup's own verifier, it is a lower bound, because the file
+ * lacks that part.
+ */
 export const repricedGas = (
   { proofSystems, rollup: { parameters, settlementGas } }: Joined,
   fork: L1Fork

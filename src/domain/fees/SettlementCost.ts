@@ -5,7 +5,7 @@ import { type MarketRules, topUpDue } from "../contracts/MarketRules.ts"
 import { blockCost } from "./FundDeposit.ts"
 import { averaged } from "./RefundSizing.ts"
 
-/** In wei. */
+/** A block's cost on L1 by its parts, in wei. */
 export interface SettlementCost {
   /** The block's part in the refund of an update (RW-11). 0 without a settlement fund. */
   readonly refund: bigint
@@ -16,7 +16,11 @@ export interface SettlementCost {
   readonly total: bigint
 }
 
-/** @param proverFees of the block; the default is an empty block, which costs the most */
+/**
+ * Computes what one block costs its rollup on L1 at a base fee, beside its prover fees.
+ *
+ * @param proverFees of the block; the default is an empty block, which costs the most
+ */
 export const settlementCost = (
   rules: MarketRules,
   gas: { readonly checkpoint: bigint; readonly blocksPerCheckpoint: number },

@@ -9,7 +9,10 @@ import { accountOf, type Vault } from "../contracts/Vault.ts"
 import type { Address } from "../Hash.ts"
 import { forkGas, type L1Fork, newestFork } from "./ForkGas.ts"
 
-/** A claim empties the slot of an account that has never proven any prover gas. */
+/**
+ * Whether crediting an account creates storage in the vault. A claim empties the slot of an account that has never
+ * proven any prover gas.
+ */
 export const isNewPayee = (vault: Vault, payee: Address): boolean => {
   const { credit, reputation } = accountOf(vault, payee)
   return credit === 0n && reputation.updates === 0
@@ -21,7 +24,7 @@ export const payeeGas = (fork: L1Fork, vault: Vault, payees: ReadonlyArray<Addre
 /** Returns the wei that a new payee's storage costs. Nodes do not know L1's fork, so this assumes the newest. */
 export const newPayeeCost = (baseFee: bigint): bigint => forkGas[newestFork].newPayee * baseFee
 
-/** The most new payees whose storage a node pays for beyond its usual limit of loss. */
+/** The maximum number of new payees whose storage a node pays for beyond its default limit of loss. */
 const mostFirstPaid = 16
 
 /**
@@ -38,7 +41,11 @@ export const firstPayOf = (
   return BigInt(Math.min(payees.size, mostFirstPaid)) * newPayeeCost(baseFee)
 }
 
-/** @param before the vault before the call that had these effects */
+/**
+ * Returns the gas of the new payees and debts that a call created.
+ *
+ * @param before the vault before the call that had these effects
+ */
 export const storageGas = (fork: L1Fork, before: Vault, effects: ReadonlyArray<Emission>): bigint => {
   const payees = effects.flatMap((effect) => effect._tag === "Credited" ? [effect.account] : [])
   const debts = effects.filter(({ _tag }) => _tag === "PotShort").length

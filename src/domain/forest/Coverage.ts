@@ -14,7 +14,11 @@ export class Coverage {
   /** Whether a node covers all of its blocks, by itself or by its children. */
   #full = new Uint8Array(2 * this.#size)
 
-  /** @param base number of the block before the first one that can be covered */
+  /**
+   * Creates an empty coverage.
+   *
+   * @param base number of the block before the first one that can be covered
+   */
   constructor(base: number) {
     this.#base = base
   }
@@ -45,7 +49,7 @@ export class Coverage {
     return this.#base + 1 + (gap < 0 ? Math.max(start, this.#size) : gap)
   }
 
-  /** Gives room back: no range up to the block `floor` is left, and none will be added. */
+  /** Frees the memory for blocks up to `floor`. No range over them is left, and none will be added. */
   forget(floor: number): void {
     if (2 * (floor - this.#base) < this.#size) return
     const before = { base: this.#base, counts: this.#counts, size: this.#size }
@@ -67,7 +71,7 @@ export class Coverage {
     this.#full = new Uint8Array(2 * size)
   }
 
-  /** The whole tree becomes the left half of one twice the size: level by level, the nodes keep their order. */
+  /** Doubles the tree. The old one becomes its left half: level by level, the nodes keep their order. */
   #double(): void {
     const counts = this.#counts
     const full = this.#full

@@ -10,9 +10,9 @@
 import TinyQueue from "tinyqueue"
 import type { Boundary, Link, Piece } from "./Boundary.ts"
 
-/** Blocks that are solved at first; then twice as many, until the answer is certain. */
+/** The number of blocks that are solved at first. It doubles until the answer is certain. */
 const firstWindow = 64
-/** A window that is more than this part of the tree is not worth looking through: then all of it is solved. */
+/** The share of the tree above which a window is not worth searching, so all of the tree is solved. */
 const largestPart = 1 / 8
 
 /** Whether the tiling that ends with one piece is better than that with another; both end at one boundary. */
@@ -36,7 +36,11 @@ export class FewestPieces<P extends Piece> {
   /** How many blocks the last answers took. */
   #window = firstWindow
 
-  /** @param at the boundary at a number from the tip on */
+  /**
+   * Creates a solver that starts at the tip.
+   *
+   * @param at the boundary at a number from the tip on
+   */
   constructor(tip: number, at: (number: number) => Boundary<P>) {
     this.#at = at
     this.#tip = tip
@@ -52,7 +56,7 @@ export class FewestPieces<P extends Piece> {
     this.#window = firstWindow
   }
 
-  /** Has a boundary looked at again: a piece that leads there was added, or its start was reached or is so no more. */
+  /** Marks a boundary as stale: a piece that leads there was added, or its start came into or fell out of reach. */
   touch(boundary: Boundary<P>): void {
     if (boundary.number > this.#solvedTo || boundary.isStale) return
     boundary.isStale = true

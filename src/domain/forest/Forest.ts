@@ -32,11 +32,15 @@ export class Forest<P extends Piece> {
   #tip: number
   #reach: number
   readonly #links = new Map<ProofId, Link<P>>()
-  /** Of the pieces that start at or beyond the tip. */
+  /** The blocks that the pieces from the tip on cover. */
   readonly #coverage: Coverage
   readonly #best: FewestPieces<P>
 
-  /** @param tip number of the last block that is proven on L1 */
+  /**
+   * Creates an empty forest.
+   *
+   * @param tip number of the last settled block
+   */
   constructor(tip: number) {
     this.#boundaries = [new Boundary<P>(tip, 0n)]
     this.#base = tip
@@ -48,7 +52,7 @@ export class Forest<P extends Piece> {
     this.#support(this.#at(tip))
   }
 
-  /** The proven tip: where the heaviest tree starts. */
+  /** The last settled block, where the heaviest tree starts. */
   get tip(): number {
     return this.#tip
   }
@@ -79,7 +83,7 @@ export class Forest<P extends Piece> {
     return within(to) - within(from)
   }
 
-  /** Takes up the ledger's next block, the one after the head. */
+  /** Appends the ledger's next block, the one after the head. */
   append(proverGas: bigint): void {
     const head = this.#boundaries[this.#boundaries.length - 1]!
     this.#boundaries.push(new Boundary<P>(head.number + 1, head.proverGas + proverGas))
@@ -228,8 +232,8 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * One more piece leads to a boundary from where the tree reaches; with the first one, all that starts there comes
-   * into reach.
+   * Counts one more piece that leads to a boundary from within reach. With the first, all that starts there comes into
+   * reach.
    */
   #support(boundary: Boundary<P>): void {
     const supported = [boundary]
@@ -242,8 +246,8 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * One piece less leads there. Pieces lead forwards only, so that a boundary without support is out of reach, and what
-   * starts there with it.
+   * Counts one piece less that leads to a boundary. Without any, it falls out of reach, and so does all that starts
+   * there.
    */
   #unsupport(boundary: Boundary<P>): void {
     const unsupported = [boundary]

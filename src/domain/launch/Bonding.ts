@@ -8,6 +8,7 @@ import { max, min } from "effect/BigInt"
 import { roundedUp } from "../fees/CostRise.ts"
 import type { GasMarket } from "../outbox/GasPolicy.ts"
 
+/** Whether a prover has a bond, has had one, or has never had one. */
 export type Standing = "Registered" | "Left" | "New"
 
 /** What is known about the past of an account that is not registered, and whose bond L1 does not hold. */
@@ -20,7 +21,10 @@ export interface AccountPast {
   readonly hasRunUnrecorded: boolean
 }
 
-/** If in doubt, a node that has run before counts as one that has left, because that costs nothing. */
+/**
+ * Decides whether an unregistered account has left or is new.
+ * If in doubt, a node that has run before counts as one that has left, because that costs nothing.
+ */
 export const judgePast = ({ departure, hasRunUnrecorded, wasBonded }: AccountPast): Exclude<Standing, "Registered"> => {
   if (wasBonded || departure === "found") return "Left"
   return departure === "unknown" && hasRunUnrecorded ? "Left" : "New"
@@ -52,7 +56,7 @@ export type BondStep =
   | { readonly _tag: "WaitForEther"; readonly amount: bigint }
   | { readonly _tag: "AboveFeeLimit"; readonly price: bigint; readonly cap: bigint }
 
-/** A generous figure for the transactions that name the payee and register. */
+/** A generous estimate of the gas of setting the payee and registering. */
 const registrationGas = 500_000n
 
 const priceOf = ({ baseFee, priorityFee }: GasMarket): bigint => baseFee + priorityFee
@@ -62,6 +66,7 @@ export const enoughBalance = ({ bond, market, startingGas }: Newcomer): bigint =
   return bond + startingGas * priceOf(market) / 2n
 }
 
+/** Decides whether a new prover registers now, or what it waits for. */
 export const nextBondStep = (newcomer: Newcomer, { enough, maxBond, maxFeePerGas }: BondLimits): BondStep => {
   const { balance, bond, market, startingGas } = newcomer
   if (bond > maxBond) return { _tag: "AboveBound" }

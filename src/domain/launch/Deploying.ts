@@ -29,7 +29,10 @@ export interface RemainingWork {
 /** A generous figure for the two transactions that fill the funds. */
 const fundingGas = 600_000n
 
-/** In wei per gas. An idle testnet's price can rise a thousandfold while a faucet pays, and still costs little. */
+/**
+ * The lowest gas price that a proposed bound allows, in wei. An idle testnet's price can rise a thousandfold, and still
+ * costs little.
+ */
 const lowestCap = 10n ** 9n
 
 const offerAt = ({ baseFee, priorityFee }: GasMarket): bigint => 2n * baseFee + priorityFee
@@ -113,6 +116,7 @@ export const stepAtPrice = (state: DeploymentState): DeploymentStep => {
   return { _tag: "AboveBound", price, cap, sufficient: costWithRoom(max(bound.gas, work.gas), work.funds, market) }
 }
 
+/** Decides whether a deployment pays now, or waits for ether or for cheaper gas. */
 export const nextDeploymentStep = (state: DeploymentState): DeploymentStep => {
   const { balance, firstDay, forProver, market, work } = state
   // L1 may already have the payments of a deployment that has all of its contracts.

@@ -35,7 +35,7 @@ export interface SenderLimits {
   readonly grossDailyBudget?: bigint | undefined
 }
 
-/** What gas costs, and what the account has left for it. */
+/** L1's gas prices, the account's balance, and its recent spendings and earnings. */
 export interface Funds {
   /** Milliseconds since 1970. */
   readonly now: number
@@ -163,7 +163,7 @@ export const cancellationBid = (
   )
 
 /**
- * Why a transaction is not replaced although it is late; `undefined` if it may be.
+ * Says why a late transaction is not replaced. Undefined if it may be.
  *
  * Each replacement must raise both fees, so the limits allow only a few. While the pending fees
  * cover the market, the last two are saved for a jump of the base fee and for a cancellation.

@@ -1,8 +1,8 @@
 /**
- * How much L1 may take from the account in a day, and when a kind of transaction rests because L1 reverts it (ND-3).
+ * Limits the gas that the account spends in a day, and pauses a kind of transaction that L1 keeps reverting (ND-3).
  * Pure.
  *
- * One transaction is on its way at a time, and its worst price is checked before it is signed. So what was spent, and
+ * One transaction is pending at a time, and its worst price is checked before it is signed. So what was spent, and
  * the worst price of the next one, are all that the account can lose.
  */
 import { Schema } from "effect"
@@ -41,8 +41,10 @@ export const day = 24 * 60 * 60 * 1_000
 export type Cost = Pick<Spending, "cost" | "at">
 
 /**
- * The cost that counts: what a receipt says, but at least a quarter of the worst cost of anything signed with the
- * nonce. So a provider that invents receipts cannot make the budget more than four times as large. A fair price is
+ * Returns the cost that counts against the budget: what a receipt says, but at least a quarter of the worst cost of
+ * anything
+ * signed with the nonce. So a provider that invents receipts cannot make the budget more than four times as large. A
+ * fair price is
  * seldom less than that.
  *
  * If the provider says that the call was never executed, half counts, because no event of the contracts can confirm
@@ -80,7 +82,8 @@ export const overBudget = (
 }
 
 /**
- * Until when a kind of transaction rests; `undefined` if it does not. Lost races count, too: each one costs gas.
+ * Returns the back-off of a kind of transaction after reverts in a row, if one is on. Lost races count, too: each one
+ * costs gas.
  *
  * @param spendings with all reverts since the last success, also those that are older than a day
  * @param retriedAt when the operator last ended the pauses

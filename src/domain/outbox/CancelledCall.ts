@@ -1,6 +1,6 @@
 /**
- * What the node remembers of a transaction that it cancelled because L1 kept refusing it (ND-3).
- * Without a rest, it would sign and cancel the same again and again. Pure.
+ * Backs off from a transaction that the node cancelled because L1 kept refusing it (ND-3). Pure.
+ * Without the back-off, it would sign and cancel the same transaction again and again.
  */
 import type { Hold } from "./OutboxActivity.ts"
 
@@ -9,7 +9,7 @@ export interface Refusal {
   readonly gas: bigint
   /** L1's words. */
   readonly reason: string
-  /** The length of the rest, and its end, in milliseconds by a clock that is never set. */
+  /** The length of the back-off, and its end, in milliseconds of the monotonic clock. */
   readonly rest: number
   readonly resumesAt: number
 }
@@ -17,14 +17,14 @@ export interface Refusal {
 const firstRest = 5 * 60_000
 const longestRest = 60 * 60_000
 
-/** Starts a rest. It is twice as long as the one before, unless that ended long ago. */
+/** Starts a back-off. It is twice as long as the one before, unless that ended long ago. */
 export const afterRefusal = (before: Refusal | undefined, gas: bigint, reason: string, now: number): Refusal => {
   const isRepeated = before !== undefined && now - before.resumesAt < longestRest
   const rest = isRepeated ? Math.min(2 * before.rest, longestRest) : firstRest
   return { gas, reason, rest, resumesAt: now + rest }
 }
 
-/** Holds back a transaction of the same kind during the rest, unless it is clearly smaller. */
+/** Holds back a transaction of the same kind during the back-off, unless it is clearly smaller. */
 export const restAfterRefusal = (refusal: Refusal | undefined, gas: bigint, now: number): Hold | undefined => {
   if (refusal === undefined || 20n * gas < 19n * refusal.gas) return undefined
   return now < refusal.resumesAt ? { _tag: "TransactionRefused", reason: refusal.reason } : undefined

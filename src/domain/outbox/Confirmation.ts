@@ -23,17 +23,26 @@ export interface Periods {
   readonly periods: ReadonlyArray<Period>
 }
 
-/** A period's credits leave the 24 hours with its first block. On Ethereum, that is at most 20 minutes early. */
+/**
+ * The maximum length of a period, in L1 blocks. Its credits expire with its first block, so at most 20 minutes early on
+ * Ethereum.
+ */
 const longestPeriod = 100
 
-/** A day of blocks of a second. It bounds the requests, even if the blocks' times are wrong. */
+/**
+ * The maximum number of blocks to read: a day of one-second blocks. It bounds the requests, even if the blocks' times
+ * are wrong.
+ */
 const mostBlocks = 86_400
 
 /** The newest block that two providers call finalized. One liar cannot raise it. */
 export const agreedFinalized = (stated: ReadonlyArray<number>): number | undefined =>
   stated.toSorted((a, b) => b - a)[1]
 
-/** What two providers state alike of a period. If there are two such pairs, one has pruned its logs. */
+/**
+ * Returns the earning that two providers agree on. Of two such pairs, one has pruned its logs, so the larger amount
+ * counts.
+ */
 export const agreedEarning = (stated: ReadonlyArray<Earning>): Earning | undefined =>
   stated
     .filter((one, i) => stated.some((other, j) => i < j && one.amount === other.amount && one.at === other.at))
@@ -60,7 +69,7 @@ export const withPeriod = ({ oldest, periods }: Periods, period: Period, now: nu
   return expired < 0 ? { oldest, periods: all } : { oldest: all[expired]!.to + 1, periods: all.slice(expired + 1) }
 }
 
-/** Ethereum finalizes once in an epoch. */
+/** The length of an Ethereum epoch, in which it finalizes once. */
 const epoch = 32 * 12_000
 
 /** The time between two questions while a transaction waits for the answer. */

@@ -38,7 +38,7 @@ interface Totals {
   earned: bigint
 }
 
-/** An entry more than a day ahead was written while a clock was wrong. */
+/** Whether a time is within a day of now. An entry more than a day ahead was written while a clock was wrong. */
 const isWithinDay = (at: number, now: number): boolean => Math.abs(now - at) < day
 
 const totalsOf = (spendings: ReadonlyArray<Cost>, { confirmed, confirmedAt }: Earnings, now: number): Totals => {

@@ -12,6 +12,6 @@ export const Obstacle = Schema.TaggedUnion({
 })
 export type Obstacle = typeof Obstacle.Type
 
-/** An obstacle for people (ND-5). */
+/** Describes an obstacle in a phrase (ND-5). */
 export const explainObstacle = (obstacle: Obstacle): string =>
   obstacle._tag === "Held" ? `${obstacle.subject} waits: ${explainHold(obstacle.hold)}` : obstacle.message

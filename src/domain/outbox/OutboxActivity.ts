@@ -9,7 +9,7 @@ import { OutgoingKind } from "./Outgoing.ts"
 import { explainRevert } from "./Reverts.ts"
 
 const amount = Schema.BigIntFromString
-/** Milliseconds since 1970. */
+/** A time in milliseconds since 1970. */
 const moment = Schema.Finite
 
 /** Why earnings offset no gas, or too little of it. */

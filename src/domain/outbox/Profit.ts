@@ -143,13 +143,15 @@ const withGas = (
   return { ...book, profit: counted, payments: needed.slice(-kept.uncheckedPayments) }
 }
 
-/** Counts a receipt of the outbox. It has none of a foreign transaction, which `withCommands` counts. */
+/**
+ * Adds the gas of one of the outbox's transactions. A foreign one has no receipt here, and `withCommands` counts it.
+ */
 export const withPayment = (book: ProfitBook, payment: Payment, now: number): ProfitBook => {
   const { nonce, outcome, paid } = payment
   return outcome === "foreign" ? book : withGas(book, { nonce, paid, purpose: purposeOf(payment) }, now)
 }
 
-/** The nonces before one that the account has used since the book began, and whose gas the book lacks. */
+/** Returns the nonces before `before` that the account has used since the book began, and whose gas the book lacks. */
 export const unknownNonces = ({ checkedNonce, payments }: ProfitBook, before: number): ReadonlyArray<number> => {
   const known = new Set(payments.map(({ nonce }) => nonce))
   const first = checkedNonce ?? before

@@ -37,16 +37,22 @@ export interface Attempt {
   readonly margin: number
 }
 
-/** So many reverts in a row, and a kind of transaction pauses. */
+/** The number of reverts in a row after which a kind of transaction pauses. */
 export const mostReverts = 3
 
 const widening = 3
-/** A call that burns any limit looks the same as one that needs more, so only the retries before the pause widen. */
+/**
+ * The maximum gas margin. A call that burns any limit looks like one that needs more, so only the retries before the
+ * pause widen it.
+ */
 const widestMargin = usualMargin * widening ** (mostReverts - 1)
 const recentFor = 60 * 60_000
 const firstPause = 10 * 60_000
 
-/** A provider that is wrong about one kind is probably wrong about all, so a kind without a lesson borrows one. */
+/**
+ * Returns the gas margin for a kind of transaction. A kind without its own borrows the widest recent one,
+ * because a provider that is wrong about one kind is probably wrong about all.
+ */
 export const marginFor = (lessons: Lessons, kind: string, now: number): Margin => {
   const own = lessons[kind]
   const recent = Object.values(lessons).filter(({ at, outOfGas }) => outOfGas && Math.abs(now - at) < recentFor)
@@ -57,6 +63,8 @@ export const marginFor = (lessons: Lessons, kind: string, now: number): Margin =
 }
 
 /**
+ * Updates a kind's gas margin from a receipt: wider after it ran out of gas, and narrower after a success.
+ *
  * A provider whose estimate was wrong may also fail to show the lack of gas. Then the receipt decides: a revert within
  * the estimate uses 83 % of the limit at most, so 88 % count as all of it, and a repeated revert widens from 50 % on.
  *

@@ -11,10 +11,12 @@ export const maxCallBytes = 128 * 1_024 - 200
 /** The gas of an empty transaction. */
 export const emptyGas = 21_000n
 
-/** A gas limit in percent of the estimate: a fifth more, because the state can change until the inclusion. */
+/** The default gas limit, in percent of the estimate. The state can change until the inclusion. */
 export const usualMargin = 120
 
-/** A sender offers the wanted margin if it can afford that, and never less than the least one. */
+/**
+ * A gas limit in percent of the estimate. A sender offers `wanted` if it can afford that, and never less than `least`.
+ */
 export interface Margin {
   readonly wanted: number
   readonly least: number

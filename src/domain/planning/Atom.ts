@@ -32,7 +32,7 @@ export const mergeAtom = <P extends Piece>(...parts: MergeParts<P>): MergeAtom<P
   parts
 })
 
-/** More blocks than one proof ever covers. */
+/** A bound above the number of blocks that one proof ever covers. */
 const longest = 2 ** 16
 
 /** Identifies an atom by its range. Two merges of the same range are the same job, even with different parts. */

@@ -32,7 +32,7 @@ const truncate = (chain: Chain, kept: number): void => {
   for (let number = kept + 1; chain.delete(number); number++);
 }
 
-/** Returns false if the chain has the block already. */
+/** Stores a header in place of all from its number on. Returns false if the chain has the block already. */
 const put = (chain: Chain, header: Header): boolean => {
   if (chain.get(header.number)?.hash === header.hash) return false
   truncate(chain, header.number - 1)

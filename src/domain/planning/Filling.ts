@@ -14,7 +14,7 @@ export interface UpdateRule {
 
 export const eachBlock: UpdateRule = { blocksPerUpdate: 1, patience: 0 }
 
-/** So many gaps between blocks make the usual one. */
+/** The number of recent gaps between blocks whose median is the typical one. */
 const remembered = 8
 
 export class Filling {
@@ -34,6 +34,7 @@ export class Filling {
     if (this.#gaps.length === remembered) this.#usualGap = this.#gaps.toSorted((a, b) => a - b)[remembered / 2 - 1]!
   }
 
+  /** Returns the milliseconds for which a block can wait for its proof. */
   slackOf(number: number, { head, tip }: { readonly head: number; readonly tip: number }, now: number): number {
     const { blocksPerUpdate, patience } = this.#rule
     const last = tip + Math.ceil((number - tip) / blocksPerUpdate) * blocksPerUpdate

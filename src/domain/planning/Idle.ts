@@ -23,7 +23,11 @@ export const Idle = Schema.TaggedUnion({
 })
 export type Idle = typeof Idle.Type
 
-/** @param passed the atoms that the planner skips, the most urgent first */
+/**
+ * Returns why a worker is idle, from the atoms that the planner skips.
+ *
+ * @param passed the atoms that the planner skips, the most urgent first
+ */
 export const idleBeside = ([first, ...others]: ReadonlyArray<Decision>): Idle =>
   first === undefined
     ? { _tag: "NothingWaits" }
@@ -35,7 +39,11 @@ export const idleBeside = ([first, ...others]: ReadonlyArray<Decision>): Idle =>
       others: others.length
     }
 
-/** @param waiting the jobs that no host has begun */
+/**
+ * Says in a phrase why a worker is idle.
+ *
+ * @param waiting the jobs that no host has begun
+ */
 export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): string => {
   switch (idle._tag) {
     case "NoHost":

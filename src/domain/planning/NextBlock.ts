@@ -14,7 +14,11 @@ export type Outline = Pick<PlannerView, "next" | "running">
 export const waitingBlocks = ({ next }: Outline): Outline["next"] =>
   next.filter(({ from, reason, take, to }) => to - from === 1 && (take || reason._tag === "LeftTo"))
 
-/** @param place of the worker's present work in `running` */
+/**
+ * Predicts the next block of one busy worker.
+ *
+ * @param place of the worker's current work in `running`
+ */
 export const nextBlockOf = (view: Outline, place: number): BlockNumber | undefined => {
   const waiting = waitingBlocks(view)
   const isQueue = waiting.some(({ reason }) => reason._tag === "Helps" || reason._tag === "Critical")

@@ -53,7 +53,7 @@ export type Activity = typeof Activity.Type
 /** Whether the settler has nothing on its way and nothing to mend. */
 export const isWaiting: (activity: Activity) => boolean = Schema.is(Schema.Union([Waiting, Obstacle.cases.Held]))
 
-/** A state for people. It has no times, so that it stays the same while the state does. */
+/** Describes the settler's state in a phrase. It has no times, so that it stays the same while the state does. */
 export const explainActivity = (activity: Activity, unit: Unit = blockUnit): string => {
   switch (activity._tag) {
     case "Starting":

@@ -7,7 +7,8 @@ import { blocksIn, cutPlan } from "./UpdateChoice.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
 /**
- * What a plan may spend. A short update must not take the last money from the rest of it that is still being proven.
+ * Returns the funds that a plan may spend. A short update must not take the last money from the blocks that are still
+ * being proven.
  */
 export const fundsFor = (
   plan: UpdatePlan,

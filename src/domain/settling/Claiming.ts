@@ -12,10 +12,10 @@ import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 
 const amount = Schema.BigIntFromString
 
-/** The credit from which a node claims, unless its operator has chosen another. */
+/** The default of `claimAtLeast`: the credit from which a node claims, in wei. */
 export const usualClaim = 5n * 10n ** 16n
 
-/** A node claims only a credit of so many times the cost of the claim. */
+/** The default factor by which a credit must exceed the cost of its claim. */
 export const usualClaimGasShare = 20n
 
 /** The account that pays for gas, while it needs ether and a claim would pay it. */
@@ -25,7 +25,10 @@ export interface GasAccount {
   readonly updatesLeft: number
 }
 
-/** L1 wants the balance for an update's gas limit at its fee cap, which is about 2.4 times its cost. */
+/**
+ * The number of affordable updates from which a claim is urgent. L1 wants a balance of about 2.4 times an update's
+ * cost.
+ */
 const lastUpdates = 3
 
 /**
@@ -43,7 +46,7 @@ export const claimWorth = (
   return min(claimable / (account.updatesLeft <= lastUpdates ? 2n : claimGasShare), account.balance * 5n / 6n)
 }
 
-/** Amounts are in wei. */
+/** The state of the node's claiming. Amounts are in wei. */
 export const Claiming = Schema.Union([
   Obstacle,
   Schema.TaggedUnion({

@@ -9,7 +9,7 @@ import type { Address } from "../Hash.ts"
 import { TooSlow } from "../planning/sharing/LeaderPace.ts"
 import { type BookingFacts, Miss, restsUntil, unrepairedMiss } from "./Booking.ts"
 
-/** Times are L1's, in milliseconds since 1970. */
+/** A prover's missed run, for the status. Times are L1's, in milliseconds since 1970. */
 export const MissedRun = Schema.Struct({ ...Struct.omit(Miss.fields, ["waitingSince"]), at: Schema.Finite }).annotate({
   identifier: "MissedRun"
 })
@@ -50,7 +50,7 @@ export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | 
   return null
 }
 
-/** Undefined in an open race. */
+/** Builds the status of led runs for one prover. Undefined in an open race. */
 export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number): Leading | undefined => {
   const { assignment, bookings, me, misses, now, tooSlow } = facts
   if (!rules.leadTime) return undefined

@@ -16,10 +16,10 @@ export interface LostRaces {
   readonly at: number
 }
 
-/** One loss is bad luck. */
+/** The number of lost races in a row after which a node goes last. One loss is bad luck. */
 const mostLosses = 2
 
-/** After this time, the node takes its place once more. */
+/** The time after its last loss at which the node takes its drawn place again. */
 const yieldTime = 6 * 3_600_000
 
 export const afterRace = (before: LostRaces | undefined, won: boolean, now: number): LostRaces | undefined =>

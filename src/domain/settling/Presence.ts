@@ -10,7 +10,7 @@ import type { BlockRef } from "../Block.ts"
 import type { Address } from "../Hash.ts"
 import { isDrawnBefore } from "./RaceOrder.ts"
 
-/** Long enough for a restart of the peer, and for this node to find its peers. */
+/** The time without hints after which a prover may count as absent. It is long enough for the peer to restart. */
 export const silence = 5 * 60_000
 
 const mostMisses = 2

@@ -25,7 +25,7 @@ export interface HoldFacts {
 /** The longest time for which a checkpoint waits because of a hold. It ends well before turns begin. */
 export const longestHold = ({ idleFallback }: ProtocolParameters): bigint => 2n * BigInt(idleFallback) / 5n
 
-/** After a hold without a raise, the node rests so many times as long. Other provers evidently do not flag. */
+/** The factor by which the pause after a hold is longer if it brought no raise. Other provers evidently do not vote. */
 const restAfterFailure = 6n
 
 /** The state of the hold at a time when the node could send an update. Undefined if it neither holds nor rests. */

@@ -48,7 +48,7 @@ export type TurnActivity = typeof TurnActivity.Type
 
 export const isOver: (activity: TurnActivity) => boolean = Schema.is(Over)
 
-/** The transaction as its owner calls it. */
+/** Returns the transaction's name in messages, such as "the redundant proof of blocks 5 to 7". */
 export const redundantSubject = ({ first, last }: TurnBlocks, unit: Unit): string => {
   return `the redundant proof of ${runText({ first, last }, unit)}`
 }

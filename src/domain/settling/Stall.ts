@@ -22,10 +22,10 @@ export interface StallMemory {
 
 export const noStall: StallMemory = { steps: new Map(), stalledAt: undefined, awayFor: 0 }
 
-/** A loop comes back to its step within this many milliseconds. */
+/** The time within which a loop comes back to its step, in milliseconds. */
 const longestLoop = 2 * 60_000
 
-/** Each attempt at an update passes these steps, often too fast to be seen. To reach them is no progress. */
+/** The steps that each attempt at an update passes, often too fast to be seen. To reach them is no progress. */
 const firstSteps = ["assembly", "queue"]
 
 /**
@@ -60,7 +60,7 @@ export const blocksTheTip = (
     ? block === provenTo.number + 1 && quarantined.some((number) => number === block)
     : block > (kind === "merge" ? completeTo : tip.number) && block <= provenTo.number
 
-/** Nodes that wait for their patience need some minutes more for the update itself. */
+/** The time that an update takes after a node's patience has run out. */
 const updateTime = 10 * 60_000
 
 /**

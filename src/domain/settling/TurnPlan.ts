@@ -75,7 +75,8 @@ export interface TurnPlan {
 const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, amount) => total + amount, 0n)
 
 /**
- * Returns undefined if some block would stay without any proof.
+ * Chooses the blocks to prove in a turn, and computes what it is worth. Undefined if some block would stay without any
+ * proof.
  *
  * @param room from {@link blocksThatFit}
  */

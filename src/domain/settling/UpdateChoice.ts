@@ -86,7 +86,9 @@ const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimi
   }
 }
 
-/** An update's gas, from another update that L1 has estimated, because its proof for L1 can take minutes. */
+/**
+ * Estimates an update's gas from another update that L1 has estimated, because making its final proof can take minutes.
+ */
 export const gasFrom = (known: { plan: UpdatePlan; gas: bigint }, plan: UpdatePlan, gas: CallGas): bigint => {
   const before = BigInt(blocksIn(known.plan))
   const blocks = BigInt(blocksIn(plan))
@@ -105,7 +107,7 @@ export interface SizeLimit {
   readonly since: number
 }
 
-/** The limit doubles this often, in milliseconds, because its cause may have passed. */
+/** The interval at which a size limit doubles, in milliseconds, because its cause may have passed. */
 const doublingTime = 10 * 60_000
 
 export const blocksAllowed = (limit: SizeLimit | undefined, now: number): number =>

@@ -48,7 +48,7 @@ export const NoUpdate = Schema.TaggedUnion({
 })
 export type NoUpdate = typeof NoUpdate.Type
 
-/** The reason for people (ND-5). */
+/** Says in a phrase why there is no update to make (ND-5). */
 export const explainNoUpdate = (reason: NoUpdate, unit: Unit): string => {
   switch (reason._tag) {
     case "NoCheckpoint":

@@ -13,7 +13,10 @@ interface CappedSource {
   readonly witnesses?: boolean | undefined
 }
 
-/** It also counts before Amsterdam, because a rollup's sizes outlive the fork. */
+/**
+ * The gas cap of an EVM batch that keeps its witness within the nodes' limit. It also counts before Amsterdam, because
+ * a rollup's sizes outlive the fork.
+ */
 export const evmWitnessCap = 95_000_000
 
 /** The cap that the size of the witness files sets. It ignores the key folder. Infinite if none is known. */

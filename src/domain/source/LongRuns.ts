@@ -11,19 +11,22 @@ import { backlogLeadOf, hasShortLead, type LeadRules } from "../contracts/Lead.t
 import { patienceWithin } from "../fees/MarketSizing.ts"
 import { minute, toWholeMinutes } from "../SpanText.ts"
 
-/** Only with this lead may a run outgrow it. */
+/** The default long lead. Only with this lead may a run outgrow it. */
 const usualLead = 21 * minute
 
-/** With less time in a backlog, a prover that is four times as fast takes its rivals' runs after an outage. */
+/**
+ * The minimum short lead. With less time in a backlog, a prover that is four times as fast takes its rivals' runs after
+ * an outage.
+ */
 const shortestLead = 8 * minute
 
-/** With longer runs, provers need days to earn their vote on the price (FM-3). */
+/** The maximum length of a run. With longer ones, provers need days to earn their vote on the price (FM-3). */
 const longestRun = 80 * minute
 
 /** From a finished update to its block on L1. */
 const inclusionTime = 12_000
 
-/** A leader may need so many times the planned time for a batch. */
+/** The factor by which a leader may exceed the planned time for a batch. */
 const leaderSlack = 3
 
 /**
@@ -38,7 +41,10 @@ export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
 /** The longest time for which an absent leader and its deputy keep a run. */
 export const absenceFor = (lead: number): number => lead + lead / 8
 
-/** The same in a backlog, until another prover's update is on L1. Behind shorter runs, these delays add up. */
+/**
+ * Returns the time for which an absent leader holds up a backlog, until another prover's update is on L1. Behind
+ * shorter runs, these delays add up.
+ */
 export const holdInBacklog = (rules: LeadRules, encodeTime: number): number => {
   return 1_000 * (backlogLeadOf(rules) + (rules.leadTime ?? 0) / 8) + encodeTime + inclusionTime
 }
@@ -81,7 +87,10 @@ export const shortLeadFor = (
   return hasShortLead(rules) && holdInBacklog(rules, encodeTime) <= busyRun ? lead : undefined
 }
 
-/** With a longer proof of a run's last batch, the final proof ends after the lead. In whole seconds. */
+/**
+ * Returns the longest proof of a run's last batch with which the final proof still ends within the lead, in whole
+ * seconds.
+ */
 export const longestProof = (lead: number, encodeTime: number): number => {
   return 1_000 * Math.floor((lead - encodeTime) / 1_000)
 }

@@ -55,7 +55,7 @@ export type Work =
   | { readonly _tag: "Complete"; readonly parent: Batch; readonly open: OpenBatch }
   | { readonly _tag: "Restarting"; readonly anchor: Anchor; readonly height: number }
 
-/** Times are milliseconds of uptime. */
+/** The state of a validator's batch maker. Times are milliseconds of uptime. */
 export interface Making {
   readonly agreement: Agreement
   readonly work: Work
@@ -174,7 +174,7 @@ const firstOpenWork = ({ fixed, restart }: LedgerFacts): Work =>
     ? { _tag: "Restarting", anchor: restart.anchor, height: restart.height }
     : { _tag: "Filling", parent: fixed, open: undefined }
 
-/** After a revert, no checkpoint may be left to show that L1 has settled another batch than the stored one. */
+/** Whether L1 has settled another batch than the stored one. After a revert, no checkpoint may be left to show that. */
 export const contradictsTip = ({ hasOtherTip, syncStatus, tip }: LedgerFacts): boolean =>
   hasOtherTip && tip > syncStatus.confirmed.header.number && tip >= restartedAt(syncStatus)
 
@@ -199,7 +199,10 @@ const computeAgain = (state: Making, facts: Facts): Decision => {
   return { state: { ...state, work, checkUpTo }, step: { _tag: "Forget" } }
 }
 
-/** A checkpoint may be a cut if the node's blocks give another batch with its number, or leave that batch open. */
+/**
+ * Returns the step that checks whether a checkpoint is a cut: the node's blocks give another batch with its number, or
+ * leave that batch open.
+ */
 const possibleCut = ({ noCut, node, work }: Making, { now, syncStatus, unmatched }: Facts): Step | undefined => {
   if (unmatched === undefined || work._tag === "Restarting") return undefined
   if (unmatched.id === noCut?.id && now < noCut.at + times.cut) return undefined
@@ -272,7 +275,11 @@ export const nextStep = (before: Making, facts: Facts): Decision => {
   return { state: withNode(state, { isFresh: false }), step: workOn(state, facts) }
 }
 
-/** @param comparison set if a batch was compared: when, and whether the node has the newest batch */
+/**
+ * Records the node's final height, and the result of a comparison.
+ *
+ * @param comparison set if a batch was compared: when, and whether the node has the newest batch
+ */
 export const afterLook = (
   state: Making,
   finalHeight: number,
@@ -282,7 +289,11 @@ export const afterLook = (
   agreement: comparison?.agrees ? { _tag: "InStep" } : state.agreement
 })
 
-/** @param rules those of the batch in work */
+/**
+ * Adds a final block to the batch in work.
+ *
+ * @param rules those of the batch in work
+ */
 export const afterBlock = (state: Making, rules: BatchRules, block: SourceBlock): Making => {
   const { node, work } = state
   if (work._tag !== "Filling") return state
@@ -293,7 +304,7 @@ export const afterBlock = (state: Making, rules: BatchRules, block: SourceBlock)
   }
 }
 
-/** The node's blocks give the stored batch again. */
+/** Moves on after the node's blocks have given the stored batch again. */
 export const afterSameBatch = (state: Making, batch: Batch, { newest }: SyncStatus): Making =>
   goOnFrom(state, batch.header.number < state.checkUpTo ? batch : newest)
 
@@ -308,7 +319,9 @@ const disputed = (state: Making, news: { readonly dropped?: number | undefined; 
   return { ...state, agreement: { ...known, ...news, _tag: "Disputed" } }
 }
 
-/** The node's blocks give another batch than the stored one. Without a refusal, the stored one gives way. */
+/**
+ * Records that the node's blocks give another batch than the stored one. Without a refusal, the stored one gives way.
+ */
 export const dispute = (
   before: Making,
   facts: Facts,
@@ -348,14 +361,21 @@ export const firstInDispute = (state: Making, facts: LedgerFacts): number =>
     contradictsTip(facts) ? facts.tip : Infinity
   )
 
-/** @param sound a stored batch that the dispute does not touch */
+/**
+ * Goes back to recompute the stored batches after a dispute.
+ *
+ * @param sound a stored batch that the dispute does not touch
+ */
 export const computeFrom = (state: Making, facts: LedgerFacts, sound: Batch | undefined): Making => {
   const work = firstOpenWork(facts)
   const isLater = sound !== undefined && sound.header.number > parentNumber(work)
   return { ...isLater ? goOnFrom(state, sound) : { ...state, work }, checkUpTo: Infinity }
 }
 
-/** After a rollback or a restart, L1 may have batches that no node's blocks give. Says when to ask other validators. */
+/**
+ * Decides whether to ask other validators for batches now. After a rollback or a restart, L1 may have batches that no
+ * node's blocks give.
+ */
 export const searchPeers = (state: Making, facts: Facts): { readonly state: Making; readonly isDue: boolean } => {
   const { head, now, syncStatus: { confirmed, newest }, tip } = facts
   if (confirmed.header.number >= head) return { state: { ...state, lostSince: undefined }, isDue: false }

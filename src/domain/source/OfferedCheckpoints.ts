@@ -27,6 +27,7 @@ export const mostTaken = 1_024
 export const Cut = Schema.Struct({ number: Schema.Int, height: Height })
 export type Cut = typeof Cut.Type
 
+/** A validator's answer to the poster: the checkpoints that it would sign after L1's head, and its state. */
 export const Offer = Schema.Struct({
   publicKey: ValidatorKey,
   /** L1's newest checkpoint, as the validator sees it. */
@@ -97,7 +98,11 @@ export const offeredNumbers = (
   return [...new Set([...multiples, ...others])].sort((one, other) => one - other)
 }
 
-/** @param batches those of {@link offeredNumbers}, as far as they exist */
+/**
+ * Builds the checkpoints that a validator offers after L1's head.
+ *
+ * @param batches those of {@link offeredNumbers}, as far as they exist
+ */
 export const offeredCheckpoints = (
   pace: Pace,
   head: Checkpoint,

@@ -30,7 +30,10 @@ export const plannedWait = (terms: WaitTerms): number => {
   return Math.max(usual, (usual + patienceFor(blocksPerUpdate, Duration.toMillis(blockTime))) / 2)
 }
 
-/** The alarm ends later than it begins, because the wait rises between two updates even while provers catch up. */
+/**
+ * Whether a block is overdue: after twice the planned wait, and until it is back at 1.5 times.
+ * The wait rises between two updates even while provers catch up.
+ */
 export const isOverdue = (wait: number, planned: number, wasOverdue: boolean = false): boolean => {
   return wait > (wasOverdue ? 1.5 : 2) * planned
 }

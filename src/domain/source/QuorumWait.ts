@@ -51,7 +51,11 @@ const answerText = (answer: LastAnswer): string =>
 
 const list = new Intl.ListFormat("en-GB")
 
-/** @param head the number of L1's newest checkpoint */
+/**
+ * Says what the poster waits for, from the validators' last answers.
+ *
+ * @param head the number of L1's newest checkpoint
+ */
 export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, checkpointInterval: number): Wait => {
   const quorum = quorumOf(answers.length)
   const due = checkpointInterval * (Math.floor(head / checkpointInterval) + 1)

@@ -34,7 +34,7 @@ export type RestartPlan =
   /** The stored restart is no longer wanted, or L1 no longer has its parent. */
   | { readonly _tag: "Withdrawn"; readonly batch: number }
 
-/** L1 outranks the store. A restart beyond L1's next batch follows the validator's own batches. */
+/** Returns the batch that a restart follows: L1's, or the validator's own if the restart is beyond L1's next batch. */
 const anchorFor = ({ batch }: Restart, { parentOnL1, syncStatus, storedParent }: RestartFacts): Anchor | undefined => {
   if (parentOnL1 !== undefined) return parentOnL1
   if (storedParent === undefined || (syncStatus.contradicted ?? Infinity) < batch) return undefined
@@ -84,7 +84,7 @@ export const whyIgnored = (facts: RestartFacts, plan: RestartPlan): string | und
   return `L1 shows no checkpoint of batch ${flag.batch - 1}`
 }
 
-/** The contracts count gas in 120 bits. A total near that limit leaves no room for further batches. */
+/** The largest total that a restart takes over. The contracts count gas in 120 bits, and further batches need room. */
 const largestTotal = 1n << 119n
 
 /**

@@ -31,14 +31,14 @@ export type GasSchedule = typeof GasSchedule.Type
 export const Usage = Schema.Record(Schema.String, Uint64)
 export type Usage = typeof Usage.Type
 
-/** Fails with the name of a counter that the node has not stated. Taking that for 0 would be a guess. */
+/** Computes a block's surcharge from its counters. Fails with the name of a counter that the node has not stated. */
 export const surchargeOf = (schedule: GasSchedule, usage: Usage): Result.Result<bigint, string> => {
   const unknown = Object.keys(schedule).find((name) => !Object.hasOwn(usage, name))
   if (unknown !== undefined) return Result.fail(unknown)
   return Result.succeed(cappedGas(sumOf(Object.entries(schedule).map(([name, rate]) => BigInt(rate) * usage[name]!))))
 }
 
-/** The same text for equal schedules. */
+/** Formats a schedule, with the same text for equal schedules. */
 export const scheduleText = (schedule: GasSchedule | undefined): string => {
   if (schedule === undefined) return "none"
   return Object.entries(schedule).map(([name, rate]) => `${name} ${rate}`).toSorted().join(", ")

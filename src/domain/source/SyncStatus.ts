@@ -16,7 +16,10 @@ export interface SyncStatus {
   readonly restarted: Batch | undefined
 }
 
-/** The batches before this number are of the chain before its restart, so the node is not asked about them. */
+/**
+ * Returns the number of the batch at which the ledger last restarted, or 0. The node is not asked about earlier
+ * batches.
+ */
 export const restartedAt = ({ restarted }: Pick<SyncStatus, "restarted">): number => restarted?.header.number ?? 0
 
 const fields = ["blockHash", "stateRoot", "totalProverFees", "totalProverGas"] as const
@@ -35,7 +38,10 @@ export const differences = (checkpoint: Checkpoint, { header, totals }: Batch): 
     .map((field) => ({ field, onL1: checkpoint[field], own: own[field] }))
 }
 
-/** The contracts refuse every update of a ledger whose totals at the tip are below what L1 counts as claimed (RW-8). */
+/**
+ * Returns the totals in which a settled batch is below L1's claims. The contracts refuse every update of such a ledger
+ * (RW-8).
+ */
 export const shortfalls = (claimed: ProverTotals, { totals }: Batch): ReadonlyArray<Difference> => {
   const both = [
     { field: "totalProverFees", onL1: claimed.fees, own: totals.fees },

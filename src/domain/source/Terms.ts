@@ -52,7 +52,11 @@ export const firstRulesOf = <Rules extends BatchRules>(join: {
   schedule: join.source?.schedule
 })
 
-/** @param first the rules that the rollup was deployed with */
+/**
+ * Returns the terms that apply to a batch.
+ *
+ * @param first the rules that the rollup was deployed with
+ */
 export const termsAt = (first: BatchRules, changes: TermChanges, batch: number): TermChange =>
   changes.findLast(({ fromBatch }) => fromBatch <= batch) ?? {
     fromBatch: 1,

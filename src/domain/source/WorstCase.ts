@@ -19,7 +19,10 @@ const Multiple = Schema.Finite.annotate({ typedAs: "factor" }).check(Schema.isGr
 export const Costliest = Schema.Struct({ gas: Multiple, proverGas: Multiple })
 export type Costliest = typeof Costliest.Type
 
-/** For a key folder that does not say. `examples/sp1` has measured 39 to 54. */
+/**
+ * The default multiple of work in the costliest gas, for a key folder that states none. `examples/sp1` has measured 39
+ * to 54.
+ */
 export const assumedCostliestGas = 55
 
 export interface WorstProof {
@@ -46,7 +49,10 @@ export interface WorstTerms {
   readonly schedule: GasSchedule | undefined
 }
 
-/** A key folder states this for its measured rates. Under a lower rate, that counter's work may be the costliest. */
+/**
+ * Returns the most work in one unit of prover gas under a schedule.
+ * A key folder states this for its measured rates. Under a lower rate, that counter's work may be the costliest.
+ */
 const workInProverGas = ({ costliest, measuredRates = {} }: ProofSpeed, schedule: GasSchedule | undefined): number => {
   if (costliest === undefined || schedule === undefined) return costliest?.gas ?? assumedCostliestGas
   const counted = Object.entries(measuredRates).map(([counter, measured]) => {

@@ -17,7 +17,7 @@ export const field = <S extends Schema.Top>(description: string, schema: S): S["
   schema.annotateKey({ description })
 
 /**
- * A field with the path of a file or folder. It is relative to the file that names it, or else to the working
+ * A field with the path of a file or folder. It is relative to the file that contains it, or else to the working
  * directory.
  */
 export const file = <S extends Schema.Top>(description: string, schema: S): S["Rebuild"] =>

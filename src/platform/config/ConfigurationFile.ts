@@ -1,5 +1,5 @@
 /**
- * Reads the JSON files that people write, names each mistake in them with its place, and writes such files.
+ * Reads the JSON files that people write, reports each mistake in them with its place, and writes such files.
  */
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Result, Schema, Struct } from "effect"
@@ -10,7 +10,7 @@ import { readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 
-/** A configuration file, or another source of configuration, cannot be used. The message names each wrong field. */
+/** A configuration file, or another source of configuration, cannot be used. The message lists each wrong field. */
 export class ConfigurationUnusable extends Schema.TaggedError<ConfigurationUnusable>()("ConfigurationUnusable", {
   path: Schema.String,
   reason: Schema.String
@@ -36,7 +36,7 @@ export const documentOf = (name: string, json: unknown): Document => ({
   folder: process.cwd()
 })
 
-/** `$schema` is for editors. Dropping it here keeps it out of everything that lignum derives from a file. */
+/** Removes `$schema`, which is for editors, so that it reaches nothing that lignum derives from a file. */
 const withoutSchema = (json: unknown): unknown => {
   return isObject(json) && "$schema" in json ? Struct.omit(json, ["$schema"]) : json
 }
@@ -93,7 +93,7 @@ export const decodeConfiguration =
   <S extends Schema.Codec<unknown, unknown>>(schema: S, name: string) => (json: unknown) =>
     decodeDocument(schema, documentOf(name, json))
 
-/** Reads and decodes a file that people write. Each mistake is named with its field and its line. */
+/** Reads and decodes a file that people write. Each mistake is reported with its field and its line. */
 export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(
   schema: S,
   path: string,

@@ -15,10 +15,10 @@ const inheritsGroup = 0o2000
 
 const isInPod = (): boolean => Boolean(process.env["KUBERNETES_SERVICE_HOST"])
 
-/** Kubernetes keeps a Secret's files in a folder like `..2026_01_31_12_00_00.123`, which only one pod can see. */
+/** Whether a file is in a Kubernetes Secret's folder, like `..2026_01_31_12_00_00.123`, which only one pod can see. */
 const isInSecretVolume = (realPath: string): boolean => /\/\.\.\d{4}_[\d_.]+\//.test(realPath)
 
-/** A pod's `fsGroup` owns the files and folders of its volumes, and each folder passes the group on. */
+/** Whether a file's group is the pod's `fsGroup`, which owns the files and folders of its volumes. */
 const hasPodsGroup = (realPath: string, { gid }: Stats): boolean => {
   const folder = statSync(dirname(realPath))
   return isInPod() && (folder.mode & inheritsGroup) !== 0 && folder.gid === gid && process.getgroups!().includes(gid)

@@ -13,12 +13,14 @@ export interface Following<A, R> {
   /** The alarm's source. */
   readonly name: string
   readonly read: Effect.Effect<A, { readonly message: string }, R>
-  /** Takes what the program may take. Returns what is wrong with the rest. */
+  /** Applies the parts of the content that the program can take while it runs. Returns what is wrong with the rest. */
   readonly take: (content: A) => Effect.Effect<string | undefined>
   readonly alarm: (reason: string) => Condition
 }
 
-/** Reads now, and then every few seconds until the scope closes. */
+/**
+ * Reads a file now, and then every 3 seconds until the scope closes. Raises its alarm while it cannot be used whole.
+ */
 export const followFile = Effect.fnUntraced(function*<A, R>(
   { alarm, name, read, take }: Following<A, R>
 ): Effect.fn.Return<void, never, R | Scope.Scope> {
@@ -45,7 +47,7 @@ export const isAmong = (names: ReadonlyArray<string>, field: string): boolean =>
   return names.some((name) => field === name || field.startsWith(`${name}.`))
 }
 
-/** Names no values, because a URL may contain a key. */
+/** Says which fields of a file have changed, without their values, because a URL may contain a key. */
 export const explainKept = (path: string, fields: ReadonlyArray<string>): string | undefined => {
   return fields.length === 0 ? undefined : `${path} has changed in ${fields.map((name) => `\`${name}\``).join(", ")}`
 }

@@ -9,7 +9,10 @@ const noSecrets = (): Map<string, Redacted.Redacted<unknown>> => new Map()
 /** The secrets of a program's options, by the names that stand for their files. */
 export const GivenSecrets = Context.Reference("lignum/GivenSecrets", { defaultValue: noSecrets })
 
-/** Returns options that name only files, and the context in which those can be read. */
+/**
+ * Replaces each secret in a program's options by a pseudo file name. Returns those options, and the context in which
+ * the names can be read.
+ */
 export const nameSecrets = (options: unknown): { named: unknown; secrets: Context.Context<never> } => {
   const secrets = noSecrets()
   const rename = (section: unknown, place: string): unknown => {

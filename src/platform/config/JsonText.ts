@@ -20,7 +20,7 @@ export interface ParsedJson {
 }
 
 const maxLevels = 64
-/** With this limit, even a file that has nothing but mistakes is refused quickly. */
+/** The maximum number of values in a file. With it, even a file that has nothing but mistakes is refused quickly. */
 const maxValues = 10_000
 const maxPlaceLength = 1_000
 
@@ -52,7 +52,7 @@ const causeOfWord = (word: string): string => {
   return `names, texts and values with a unit need double quotes, as in "patience": "5 minutes"`
 }
 
-/** Ends the parsing at the first fault. The parser itself would go on. */
+/** Is thrown to end the parsing at the first fault. The parser itself would continue. */
 class Refusal extends Error {}
 
 /** An object or a list that has begun, with its entries so far. */

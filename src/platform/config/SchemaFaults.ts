@@ -36,7 +36,7 @@ const kindOf = (schema: SchemaAST.AST): string => {
   }
 }
 
-/** The schemas' own checks say what they expect: "a finite duration". */
+/** Returns what a failed check expects, such as "a finite duration". */
 const expectationOf = (issue: SchemaIssue.Filter): string =>
   SchemaIssue.defaultCheckHook(issue) ?? inPlainWords(String(issue.filter.annotations?.expected ?? "another value"))
 
@@ -72,7 +72,7 @@ export const faultsOf = (issue: SchemaIssue.Issue, path: Path = []): ReadonlyArr
   }
 }
 
-/** Names the field that was probably meant: one of the same section, or one of the same name in another section. */
+/** Suggests the field that was probably meant: one of the same section, or one of the same name in another section. */
 const hintForUnknown = (root: SchemaAST.AST, path: Path): string => {
   const section = path.slice(0, -1).reduce<SchemaAST.AST | undefined>((ast, key) => ast && schemaWithin(ast, key), root)
   const names = section === undefined ? [] : sectionsOf(section).map(([name]) => name)
@@ -101,7 +101,7 @@ const groupMissing = (faults: ReadonlyArray<Fault>): ReadonlyArray<Fault> =>
 const lineOf = (lines: ParsedJson["lines"], path: Path): number | undefined =>
   path.length === 0 ? undefined : lines.get(placeOf(path)) ?? lineOf(lines, path.slice(0, -1))
 
-/** The end of a message that names a value's line. It is empty if the value is not from a file. */
+/** Returns " (line N)" for a value from a file, and an empty text otherwise. */
 export const lineNote = (lines: ParsedJson["lines"], path: Path): string => {
   const line = lineOf(lines, path)
   return line === undefined ? "" : ` (line ${line})`

@@ -23,14 +23,14 @@ export const Mebibytes = Schema.Int.annotate({ typedAs: "MiB" }).check(Schema.is
  */
 type Rewritten = Result.Result<unknown, string>
 
-/** An annotation of a schema or of its checks. */
+/** Returns the annotation `name` of a schema or of one of its checks. */
 export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
   [ast, ...ast.checks ?? []].map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
 
 export const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
   ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
 
-/** A program may pass a `Redacted` or a `Duration` where a person types a text. */
+/** Unwraps a `Redacted` or formats a `Duration`, which a program may pass where a person types a text. */
 export const withoutWrapper = (value: unknown): unknown => {
   if (Redacted.isRedacted(value)) return Redacted.value(value)
   if (!Duration.isDuration(value)) return value
@@ -39,10 +39,11 @@ export const withoutWrapper = (value: unknown): unknown => {
   return Number.isSafeInteger(millis) ? `${millis} millis` : `${Duration.toNanosUnsafe(value)} nanos`
 }
 
-/** Whether a text must have a unit of ether, or may have one. */
+/** Whether the schema is an amount of ether, whose text may or must have a unit. */
 export const isAmount = (ast: SchemaAST.AST): boolean =>
   annotationOf(ast, "typedAs") === "wei" || String(annotationOf(ast, "expected")).startsWith("an amount with its unit")
 
+/** Rewrites an amount with its unit into digits of wei. Without a unit, it needs at least `leastDigits` digits. */
 const wei = (value: unknown, leastDigits: number): Rewritten => {
   // JSON rounds large numbers, and a small one is hardly meant as wei.
   if (typeof value !== "string" && value !== 0) {
@@ -86,6 +87,7 @@ const switches: ReadonlyMap<string, boolean> = new Map([
 
 const withoutPrefix = (text: string): string => text.trim().replace(/^0x/i, "")
 
+/** Rewrites an address into its checksummed form. Fails for a wrong checksum, a chain prefix or a private key. */
 const address = (value: unknown): Rewritten => {
   const digits = typeof value === "string" ? withoutPrefix(value) : ""
   // Safe copies an address with its chain (EIP-3770). On another chain, the account may not exist.
@@ -111,6 +113,7 @@ const hexadecimal = (text: string): Rewritten => {
   return Result.succeed(`0x${digits}`)
 }
 
+/** Expands `~` and `$HOME` in a text. Fails for control characters, and for anything else that only a shell expands. */
 const text = (typed: string, folder: string): Result.Result<string, string> => {
   const expanded = expandPath(typed, folder)
   if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
@@ -150,7 +153,7 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string,
     case "TemplateLiteral":
       return typeof value === "string" && isHexadecimal(ast.parts[0]) ? hexadecimal(value) : Result.succeed(value)
     case "String":
-      // A schema that names its form says best what a number lacks.
+      // Pass a number on as text, so that the schema's own message explains the expected form.
       if (typeof value === "number" && ast.annotations?.expected !== undefined) return Result.succeed(String(value))
       return typeof value === "string" ? text(value, folder) : Result.succeed(value)
     default:

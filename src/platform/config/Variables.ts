@@ -10,7 +10,7 @@ const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_PROT
 const isServiceLink = ([name, value = ""]: readonly [string, string | undefined]): boolean =>
   serviceLink.test(name) || (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
 
-/** Docker's `--env-file` keeps the quotes around a value, which a shell removes. */
+/** Removes the quotes around a value. A shell removes them itself, but Docker's `--env-file` does not. */
 const unquoted = (value: string): string => /^\s*(["'])((?:(?!\1).)*)\1\s*$/s.exec(value)?.[2] ?? value
 
 /** A variable's value, without quotes or spaces around it. An empty one counts as not set. */

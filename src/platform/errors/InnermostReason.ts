@@ -9,7 +9,7 @@ export const innermostReason = (error: unknown): string => {
   return error.message !== "" ? error.message : "code" in error ? String(error.code) : error.name
 }
 
-/** An error in one line. Many errors only say what failed, and their cause says why. */
+/** Formats an error as one line: its own message, which says what failed, and its innermost cause, which says why. */
 export const describeError = (error: unknown): string => {
   if (Cause.isCause(error)) return describeError(Cause.squash(error))
   const outer = error instanceof Error ? error.message : ""

@@ -22,7 +22,10 @@ export const maskUrl = (text: string): string => {
   }`
 }
 
-/** Keeps the user, the host and the name of a database. The query may hold a password, too. */
+/**
+ * Masks a database URL: keeps the user, the host and the database name, and drops the password and the query, which may
+ * hold one too.
+ */
 export const maskDatabaseUrl = (text: string): string => {
   const url = parse(text)
   if (url === undefined) return hidden
@@ -31,7 +34,7 @@ export const maskDatabaseUrl = (text: string): string => {
   return `${protocol}//${user === "" ? "" : `${user}@`}${host}${pathname}`
 }
 
-/** What may be a secret in a URL, in each form in which a server gets it. Longer ones come first. */
+/** Lists the parts of a URL that may be secrets, in each encoding that a server may receive. Longer ones come first. */
 const secretsOf = (url: string): ReadonlyArray<string> => {
   const { password = "", pathname = "", search = "", username = "" } = URL.parse(url) ?? {}
   const keys = [username, ...(pathname + search).split(/[/?&=]/)].filter((part) => part.length >= 8)
@@ -40,14 +43,18 @@ const secretsOf = (url: string): ReadonlyArray<string> => {
   return [basic, ...forms].filter((form) => form !== "").toSorted((a, b) => b.length - a.length)
 }
 
-/** A short password is also a part of many words. */
+/**
+ * Returns a pattern that matches a secret only as a whole word, because a short password is also a part of many words.
+ */
 const asWord = (secret: string): RegExp => new RegExp(`(?<![a-z\\d])${RegExp.escape(secret)}(?![a-z\\d])`, "g")
 
 /** Removes the password and what may be an API key of a URL from a server's answer, which may repeat the request. */
 export const withoutKeysOf = (url: string, answer: string): string =>
   secretsOf(url).reduce((text, secret) => text.replaceAll(secret.length < 8 ? asWord(secret) : secret, "…"), answer)
 
-/** For a text that strangers read. Any failure may quote a URL, or a part of one of the program's own. */
+/**
+ * Masks every URL in a public text, and removes the passwords and API keys of `ownUrls`. Any failure may quote them.
+ */
 export const withoutSecrets = (text: string, ownUrls: ReadonlyArray<string>): string => {
   const masked = text.replace(/\b[a-z]+:\/\/\S*[^\s.,:;)"`]/gi, maskUrl)
   return ownUrls.reduce((rest, url) => withoutKeysOf(url, rest), masked)

@@ -12,7 +12,10 @@ const colours = /\u001b\[[\d;]*m/g
 /** One line without colours, with a space in the place of control characters. */
 export const plainText = (text: string): string => text.replace(colours, "").replace(controls, " ")
 
-/** A message of several lines, such as a compiler's. Later lines are indented, so none passes for a new message. */
+/**
+ * Cleans a message of several lines, such as a compiler's. Indents the later lines, so that none looks like a new
+ * message.
+ */
 export const plainParagraph = (text: string): string => {
   return text.split("\n").map(plainText).join("\n").replace(/\n {0,2}(?=.)/g, "\n  ")
 }

@@ -1,10 +1,10 @@
 /**
- * Quotes the answer with which a server or a proxy refuses a request. Often nothing else names the cause.
+ * Quotes the answer with which a server or a proxy refuses a request. Often only that answer gives the cause.
  */
 import { excerpt } from "./Excerpt.ts"
 import { withoutKeysOf } from "./MaskedUrl.ts"
 
-/** A web page says in its title what has failed. */
+/** Returns the title of an HTML error page, which says what failed. Returns any other body unchanged. */
 const gistOf = (body: string): string =>
   /^\s*</.test(body) ? /<(?:title|h1)[^<>]*>([^<]*)/i.exec(body)?.[1] ?? body.replace(/<[^<>]*>/g, " ") : body
 

@@ -1,5 +1,5 @@
 /**
- * The result of a check that has nothing to look at. It must not count as passed.
+ * The result of a check that lacks its input. It must not count as passed.
  */
 import { Schema } from "effect"
 

@@ -3,14 +3,17 @@
  */
 import { createReadStream, statSync } from "node:fs"
 
-/** A year has 2,628,000 of L1's blocks. */
+/** The maximum number of lines in a CSV file. It allows one row for each of a year's 2,628,000 L1 blocks. */
 export const mostLines = 3_000_000
 
 export const tooManyLines = `it has over ${
   mostLines.toLocaleString("en")
 } lines: keep the days that you need, or one row a minute`
 
-/** Counting is a hundred times as fast as parsing. A pipe can be read only once, so it counts as short. */
+/**
+ * Whether a file has more lines than the limit. It only counts line breaks, which is a hundred times as fast as
+ * parsing. Returns false for a pipe, which can be read only once.
+ */
 export const hasTooManyLines = async (path: string): Promise<boolean> => {
   const stats = statSync(path)
   if (!stats.isFile() || stats.size <= mostLines) return false

@@ -12,6 +12,7 @@ type Cells = ReadonlyArray<string>
 /** The place of a value in a row. A date may have its time of day in a second place. */
 export type Places = readonly [value: number, timeOfDay?: number]
 
+/** Returns the text of a value in a row. A date and its time of day are joined. */
 export const textAt = (cells: Cells, [value, timeOfDay]: Places): string => {
   const text = cells[value] ?? ""
   if (timeOfDay === undefined || text === "") return text
@@ -19,7 +20,11 @@ export const textAt = (cells: Cells, [value, timeOfDay]: Places): string => {
   return clock === "" ? "" : `${text} ${/^\d\d?$/.test(clock) ? `${clock}:00` : clock}`
 }
 
-/** @param candidates the places of the columns whose names fit. Among equally fine ones, the first wins. */
+/**
+ * Chooses the column, or the pair of date and time columns, that gives the most distinct times.
+ *
+ * @param candidates the indexes of the columns whose headings match. In a tie, the first wins.
+ */
 export const finestTime = (candidates: ReadonlyArray<number>, rows: ReadonlyArray<Cells>, style: CsvStyle): Places => {
   const few = candidates.slice(0, 4)
   const choices: ReadonlyArray<Places> = [

@@ -12,7 +12,7 @@ export interface CsvStyle {
   readonly likelyMark: "." | "," | undefined
 }
 
-/** Spaces, apostrophes and underscores between digits can only group them. */
+/** Removes spaces, apostrophes and underscores that separate thousands. */
 const ungrouped = (text: string): string => text.replace(/(?<=\d)[\s'’_](?=\d{3}(\D|$))/g, "")
 
 const withPoint = /^\+?(\d+|[1-9]\d{0,2}(,\d{2,3})*,\d{3}|(?=\.))(\.\d+)?(e[+-]?\d+)?$/i
@@ -30,7 +30,7 @@ const readingsOf = (text: string) => {
 
 const dayAndMonth = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?!\d)(.*)$/
 
-/** The only one of two things that the cells show. */
+/** Returns the value on which all findings agree, or undefined if they differ or there are none. */
 const agreed = <A>(found: ReadonlyArray<A>): A | undefined => new Set(found).size === 1 ? found[0] : undefined
 
 /** Whether a cell is a date like 01/02/2024, which needs the order of day and month. */
@@ -45,6 +45,7 @@ export const ordersIn = (cells: ReadonlyArray<string>): ReadonlyArray<boolean> =
 
 type Rows = ReadonlyArray<ReadonlyArray<string>>
 
+/** Guesses the decimal mark from the delimiter and the shape of the numbers. */
 const likelyMarkOf = (rows: Rows, delimiter: string): CsvStyle["likelyMark"] => {
   const hasThreeDecimals = (_: string, place: number) => rows.every((cells) => /^\d+\.\d{3}$/.test(cells[place] ?? ""))
   if (delimiter === "," || (rows.length >= 10 && rows[0]!.some(hasThreeDecimals))) return "."
@@ -52,6 +53,7 @@ const likelyMarkOf = (rows: Rows, delimiter: string): CsvStyle["likelyMark"] => 
   return delimiter === ";" && rows[0]?.length !== 1 ? "," : undefined
 }
 
+/** Infers a file's decimal mark and its order of day and month from sample rows. */
 export const styleOf = (rows: Rows, delimiter: string): CsvStyle => ({
   likelyMark: likelyMarkOf(rows, delimiter),
   decimalMark: agreed(
@@ -116,7 +118,10 @@ const clearDates = [
   /^(?:[a-z]+,? )?(?<month>[a-z]{3,})\.? (?<day>\d{1,2}),? (?<year>\d{4})(?<time>.*)$/i
 ]
 
-/** Seconds or milliseconds since 1970, or days since 1900 as spreadsheets count them. Each has its range of years. */
+/**
+ * Converts a number into seconds since 1970. It may count seconds or milliseconds since 1970, or days since 1900 as
+ * spreadsheets do. The reading that falls between 2015 and 2100 is used.
+ */
 const countedTime = (count: number): number | undefined => {
   const readings = [count, count / 1_000, Math.round((count - 25_569) * 86_400)]
   return readings.find((seconds) => seconds >= Date.UTC(2015) / 1_000 && seconds < Date.UTC(2100) / 1_000)

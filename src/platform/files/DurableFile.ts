@@ -13,7 +13,10 @@ const flush = async (path: string): Promise<void> => {
   await handle.sync().finally(() => handle.close())
 }
 
-/** Flushes a folder's names. Some file systems cannot do that, and a user may write to a folder without reading it. */
+/**
+ * Flushes a folder's entries to disk, and ignores a failure: some file systems cannot do it, and a folder may be
+ * unreadable.
+ */
 export const flushFolder = (folder: string): Promise<void> => flush(folder).catch(() => undefined)
 
 /**

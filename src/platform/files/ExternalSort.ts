@@ -2,7 +2,7 @@
  * Sorts more strings than fit in memory, in the order of `Array.prototype.sort`, and keeps duplicates.
  *
  * It is an external merge sort. Whenever it holds enough strings, it writes them to a file as a sorted run. In the end
- * it merges the runs, and holds one page of each. With the usual sizes, that is about 1 % of the strings.
+ * it merges the runs, and holds one page of each. With the default sizes, that is about 1 % of the strings.
  */
 import { Effect, Order, type Scope, Stream } from "effect"
 import { deserialize, serialize } from "node:v8"
@@ -10,7 +10,7 @@ import TinyQueue from "tinyqueue"
 import type { WriteFailed } from "./HashedFile.ts"
 import { ScratchFile } from "./ScratchFile.ts"
 
-/** In bytes. */
+/** The sizes of a sorted run and of one page of it, in bytes. */
 export interface SortSizes {
   readonly run: number
   readonly page: number
@@ -29,7 +29,7 @@ interface Run {
 
 const usualSizes: SortSizes = { run: 2 ** 24, page: 2 ** 17 }
 
-/** What a string takes in memory. */
+/** Estimates the bytes that a string takes in memory. */
 const bytesOf = (text: string): number => text.length + 32
 
 function* pagesOf(texts: Page, pageBytes: number): Generator<Page> {
@@ -55,7 +55,9 @@ export class ExternalSort {
     return Effect.map(ScratchFile.in(folder), (file) => new ExternalSort(file, sizes))
   }
 
-  /** Strings that come all at once never reach the disk. */
+  /**
+   * Adds strings. If the strings held so far fill a run, it first writes them to disk, so a single call never writes.
+   */
   readonly add = Effect.fnUntraced(function*(this: ExternalSort, texts: Page): Step {
     if (this.#heldBytes >= this.#sizes.run) yield* this.#storeRun()
     for (const text of texts) {
@@ -81,6 +83,7 @@ export class ExternalSort {
     return held.sort()
   }
 
+  /** Sorts the held strings, and writes them to the file as one run. Its first page stays in memory. */
   readonly #storeRun = Effect.fnUntraced(function*(this: ExternalSort): Step {
     const [first = [], ...others] = pagesOf(this.#takeHeld(), this.#sizes.page)
     const stored: Run["stored"] = []
@@ -92,6 +95,7 @@ export class ExternalSort {
     this.#runs.push({ page: first, at: 0, stored })
   })
 
+  /** Takes the next page of strings, in order, from all runs. */
   readonly #mergePage = Effect.fnUntraced(function*(this: ExternalSort): Step<Page> {
     const merged: Array<string> = []
     for (let bytes = 0; bytes < this.#sizes.page && this.#runs.length > 0;) {

@@ -1,6 +1,6 @@
 /**
- * SQLite's lock on an empty database. The system releases it when its process ends, even if the
- * process is killed.
+ * An exclusive lock between processes: SQLite's lock on an empty database file. The system releases it when its process
+ * ends, even if the process is killed.
  */
 import { writeFileSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"

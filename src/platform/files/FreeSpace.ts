@@ -10,7 +10,7 @@ export const diskFull = "the disk is nearly full"
 /** The bytes that even the most urgent file leaves free. */
 export const leastFree = 2e8
 
-/** Fails unless the disk of a path has more than so many bytes free. */
+/** Fails unless the disk that holds `path` has more than `bytes` free. */
 export const expectFree = (path: string, bytes: number): Effect.Effect<void, WriteFailed> =>
   Effect.flatMap(writing(path, () => statfs(path)), ({ bavail, bsize }) => {
     if (bavail * bsize > bytes) return Effect.void

@@ -31,7 +31,8 @@ export interface Written {
 }
 
 /**
- * Replaces the file's content. After a failure, the file has the bytes up to there.
+ * Replaces a file's content with a stream, and returns its size and SHA-256. After a failure, the file has the bytes up
+ * to there.
  *
  * @param durable whether the bytes must survive a power cut
  */

@@ -4,10 +4,13 @@
 import { closeSync, constants, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, writeFileSync } from "node:fs"
 import { dirname } from "node:path"
 
-/** In bytes. `NAME.log.1` has as much again. */
+/** The maximum size of a log file, in bytes. The rotated `NAME.log.1` may be as large again. */
 export const maxLogSize = 10 * 2 ** 20
 
-/** Without `O_NONBLOCK`, a named pipe in the file's place would block the process once it is full. */
+/**
+ * The flags with which a log is opened. Without `O_NONBLOCK`, a named pipe in the file's place would block the process
+ * once it is full.
+ */
 const flags = constants.O_RDWR | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK
 
 /** Moves the newest part of a log into `PATH.1`. It empties the log even if the disk has no room for that copy. */
@@ -18,7 +21,10 @@ const rotate = (path: string, descriptor: number, size: number, limit: number): 
   writeFileSync(`${path}.1`, newest)
 }
 
-/** It opens the file for each text, so an operator may delete or move the file, or its folder, at any time. */
+/**
+ * Appends a text to a log, and rotates the log at `limit` bytes. It opens the file each time, so an operator may delete
+ * or move the file or its folder. It never throws.
+ */
 export const appendToLog = (path: string, text: string, limit: number = maxLogSize): void => {
   let descriptor: number | undefined
   try {

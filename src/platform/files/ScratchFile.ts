@@ -26,7 +26,7 @@ export class ScratchFile {
     return Effect.acquireRelease(Effect.sync(() => new ScratchFile(folder)), (file) => file.clear)
   }
 
-  /** Fails before the disk is full, because databases may share it. */
+  /** Appends bytes. Fails before the disk is full, because databases may share it. */
   append(bytes: Uint8Array): Effect.Effect<void, WriteFailed> {
     const write = writing(this.#folder, async () => {
       await (this.#handle ?? await this.#open()).appendFile(bytes)

@@ -20,7 +20,10 @@ const lock = (folder: string): FileLock | undefined => tryLockFile(join(folder, 
 
 const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 2 })
 
-/** Where a process without a data folder keeps large files. /tmp is often in memory, /var/tmp is not. */
+/**
+ * Returns the folder in which a process without a data folder keeps large files: `TMPDIR` if set, else /var/tmp,
+ * because /tmp is often in memory.
+ */
 export const temporaryDisk = (): string => {
   if (process.env["TMPDIR"]) return tmpdir()
   try {
@@ -58,7 +61,8 @@ export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed
 const deleteAtEnd = `read -r _; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`
 
 /**
- * A scratch folder that also goes at once if this process is killed. If the watcher fails, the next start deletes it.
+ * Makes a scratch folder, and starts a shell that deletes it at once if this process is killed. If that shell fails,
+ * the next start deletes the folder.
  */
 const watchedFolder = Effect.fnUntraced(function*(parent: string) {
   const folder = yield* scratchFolder(parent)
@@ -71,7 +75,10 @@ const watchedFolder = Effect.fnUntraced(function*(parent: string) {
   return folder
 })
 
-/** Returns the way to one scratch folder, which is made when it is first needed, and again if it was deleted. */
+/**
+ * Deletes abandoned scratch folders in `parent`, and returns an effect that gives the path of this process's own. That
+ * folder is made at first use, and again if it was deleted.
+ */
 export const lastingScratchFolder = Effect.fnUntraced(function*(
   parent: string
 ): Effect.fn.Return<Effect.Effect<string, WriteFailed>, never, Scope.Scope> {
@@ -87,7 +94,10 @@ export const lastingScratchFolder = Effect.fnUntraced(function*(
   }))
 })
 
-/** Returns a maker of many short-lived folders, which lie in `files` of a scratch folder. */
+/**
+ * Returns an effect that makes a new short-lived folder below `files` of a scratch folder, and deletes it with its
+ * scope.
+ */
 export const foldersIn = (
   scratch: Effect.Effect<string, WriteFailed>
 ): Effect.Effect<string, WriteFailed, Scope.Scope> => {
@@ -100,7 +110,10 @@ export const foldersIn = (
   return Effect.acquireRelease(make, (folder) => Effect.ignore(writing(folder, () => remove(folder))))
 }
 
-/** Returns a maker of many short-lived folders. They share one scratch folder in `parent`. */
+/**
+ * Returns an effect that makes a new short-lived folder each time it runs. All of them share one scratch folder in
+ * `parent`.
+ */
 export const scratchFolders = (
   parent: string
 ): Effect.Effect<Effect.Effect<string, WriteFailed, Scope.Scope>, never, Scope.Scope> =>

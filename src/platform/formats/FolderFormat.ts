@@ -40,7 +40,10 @@ const readMark = (folder: string): WithFolder<number> =>
     })
   )
 
-/** The format that a folder's mark or else its database has. Undefined if that database cannot be read now. */
+/**
+ * Reads a data folder's format from its mark, or else from its database. Returns undefined if that database cannot be
+ * read now.
+ */
 const formatOfFolder = (folder: string, database: string): WithFolder<number | undefined> =>
   Effect.suspend(() => {
     if (existsSync(join(folder, formatFile))) return readMark(folder)

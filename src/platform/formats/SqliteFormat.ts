@@ -17,6 +17,7 @@ export const formatOf = (db: DatabaseSync): number => {
   return hasColumn(db, "job_needs", "need") || hasColumn(db, "block", "excess") ? firstFormat : unmarkedFormat
 }
 
+/** Writes the current format into a database's format table. */
 export const markDatabase = (db: DatabaseSync): void =>
   db.exec(`BEGIN IMMEDIATE;
     CREATE TABLE IF NOT EXISTS ${formatTable} (format INTEGER NOT NULL);
@@ -45,7 +46,10 @@ export const readUntouched = <A>(file: string, read: (db: DatabaseSync) => A): A
   }
 }
 
-/** The format of a file that is not open. Undefined if it cannot be read now; opening it then says why. */
+/**
+ * Reads the format of a database file without changing the file. Returns undefined if it cannot be read now; opening it
+ * then reports why.
+ */
 export const formatOfFile = (file: string): number | undefined => {
   try {
     return readUntouched(file, formatOf)

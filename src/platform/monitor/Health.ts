@@ -1,5 +1,6 @@
 /**
- * How a program is, as pages, terminals and probes show it. It imports only types, so that the pages stay small.
+ * A program's health, as pages, terminals and probes show it. This module imports only types, so that the pages stay
+ * small.
  */
 import type { Alarm } from "../../domain/Alarm.ts"
 import type { ConditionCode, Severity } from "../../domain/Condition.ts"
@@ -35,6 +36,7 @@ export const withOthers = (own: Health, others: Health): Health => {
   return { starting: own.starting ?? others.starting, alarms }
 }
 
+/** Converts an alarm into the form that pages and probes show. */
 export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm): ShownAlarm<ConditionCode> => {
   return { code: cause._tag, severity, message, cure, since }
 }
@@ -45,6 +47,7 @@ export const isBlocking = ({ severity }: Pick<ShownAlarm, "severity">): boolean 
 export const gravestFirst = (alarms: ReadonlyArray<ShownAlarm>): ReadonlyArray<ShownAlarm> =>
   alarms.toSorted((left, right) => Number(isBlocking(right)) - Number(isBlocking(left)))
 
+/** Formats a count with its noun: "one batch", "3 provers". */
 export const counted = (count: number, noun: string): string => count === 1 ? `one ${noun}` : `${count} ${noun}s`
 
 /** The milliseconds after its due time for which a batch is not shown as overdue, because L1's slots cause such delays. */
@@ -54,4 +57,5 @@ export const dueTolerance = 12_000
 export const overdueBy = (dueIn: number | undefined): number | undefined =>
   dueIn !== undefined && dueIn < -dueTolerance ? -dueIn : undefined
 
+/** The remedy for an L1 head that no longer advances. */
 export const frozenCure = "Unless L1 itself has stopped, its provider is stuck: check it, or add another one."

@@ -2,7 +2,7 @@
  * Renders a page of the installed manual as HTML, with links that work on a program's own server.
  *
  * The server gives out only the manual and the package's other pages. A checkout may have a user's files beside the
- * examples, so a link to any other file becomes text that names it.
+ * examples, so a link to any other file becomes text with the file's path.
  *
  * Example: `docs/prover/keys.md` is at `/docs/prover/keys.md`, and `SECURITY.md` is under `/docs/-/`.
  */
@@ -20,7 +20,7 @@ const addressOf = (file: string): string | undefined => {
   return otherPage.test(file) ? `/docs/-/${file}` : undefined
 }
 
-/** Returns the file of the package that has an address. */
+/** Returns the package file that a URL path serves, or undefined if there is none. */
 export const fileAt = (address: string): string | undefined => {
   const file = address.replace(/^\/(docs\/-\/)?/, "")
   return addressOf(file) === address ? file : undefined
@@ -44,9 +44,10 @@ img { max-width: 100% }
 :target { background: #f2cf7e55 }
 `
 
-/** Relative, so that the links also work behind a proxy that adds a prefix. */
+/** Returns the URL of `address` relative to a page, so that links also work behind a proxy that adds a prefix. */
 const pathFrom = (page: string, address: string): string => posix.relative(posix.dirname(addressOf(page)!), address)
 
+/** Rewrites a Markdown link to its URL on this server, or to plain text if the server does not serve its target. */
 const redirectLink = (page: string, link: Tokens.Link): void => {
   const [path = "", anchor] = link.href.split("#")
   if (path === "" || URL.canParse(path)) return
@@ -60,7 +61,11 @@ const redirectLink = (page: string, link: Tokens.Link): void => {
   Object.assign(link, { type: "em", tokens: [...link.tokens, place] })
 }
 
-/** @param page its path in the package */
+/**
+ * Renders a Markdown page as an HTML document.
+ *
+ * @param page its path in the package
+ */
 export const renderPage = (page: string, markdown: string): string => {
   const walkTokens = (token: Token): void => {
     if (token.type === "link") redirectLink(page, token as Tokens.Link)

@@ -8,11 +8,12 @@ import { packageRoot } from "../process/Folders.ts"
 
 const missing = HttpServerResponse.text("The manual has no such page.\n", { status: 404 })
 
-/** By file. Strangers may ask for a page, so each one is rendered only once. */
+/** The cache of rendered pages, by file. Anyone may request a page, so each is rendered only once. */
 const rendered = new Map<string, string>()
 
 export const manualPath = "/docs/*"
 
+/** Handles a request for a page, an image or the style sheet of the manual. Answers 404 for anything else. */
 export const answerManual = Effect.gen(function*() {
   // Loaded on demand, so that no start waits for the Markdown library.
   const { fileAt, renderPage, style, styleAddress } = yield* Effect.promise(() => import("./ManualPage.ts"))

@@ -10,6 +10,7 @@ import type { ShownAlarm } from "./Health.ts"
 type Value = number | bigint
 export type Labels = Readonly<Record<string, string>>
 
+/** A Prometheus metric family whose values are read from a program's state. */
 export interface Family<State> {
   readonly type: "gauge" | "counter"
   readonly help: string
@@ -31,9 +32,10 @@ export const counter = <State>(help: string, read: Family<State>["read"]): Famil
   read
 })
 
-/** By the metric's name. */
+/** Metric families, by name. */
 export type Families<State> = Readonly<Record<string, Family<State>>>
 
+/** Makes the gauge that has one series for each alarm code and severity: 1 while that alarm is on, else 0. */
 export const conditionFamily = <State>(alarmsOf: (state: State) => ReadonlyArray<ShownAlarm>): Family<State> =>
   gauge("Whether a condition that needs the operator is on, by `code` and `severity`.", (state) => {
     const on = new Set(alarmsOf(state).map(({ code, severity }) => `${code} ${severity}`))

@@ -18,7 +18,7 @@ export interface Page {
 
 const partOf = ({ folder }: Page, name: "browser" | "built"): string => fileURLToPath(new URL(name, folder))
 
-/** What all pages use. */
+/** The browser code and the shared modules that all pages use. */
 const common: Page = {
   folder: new URL(".", import.meta.url),
   shared: [
@@ -30,7 +30,7 @@ const common: Page = {
   ]
 }
 
-/** The page cannot be built. Fix the source that the message names. If a package is missing, run `npm ci`. */
+/** The page cannot be built. Fix the source in the message. If a package is missing, run `npm ci`. */
 export class PageNotBuilt extends Schema.TaggedError<PageNotBuilt>()("PageNotBuilt", { reason: Schema.String }) {
   override get message() {
     return `the page cannot be built: ${this.reason}\nFix the source that this names; if a package is missing, run \`npm ci\`.`

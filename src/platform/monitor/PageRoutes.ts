@@ -10,6 +10,7 @@ import { answerManual, manualPath } from "./ManualRoute.ts"
 const missing = HttpServerResponse.empty({ status: 404 })
 const broken = HttpServerResponse.text("The page cannot be built. The log says why.\n", { status: 500 })
 
+/** Adds the routes that serve a page's files at `paths`, and the manual at `/docs`. */
 export const pageRoutes = (page: Page, paths: ReadonlyArray<`/${string}`>): Layer.Layer<never, never, RouteServices> =>
   HttpRouter.use(Effect.fnUntraced(function*(router) {
     const services = yield* Effect.context<FileSystem.FileSystem | Path.Path | HttpPlatform.HttpPlatform>()

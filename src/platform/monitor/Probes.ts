@@ -7,7 +7,7 @@ import { Launcher } from "../process/Launcher.ts"
 import { type Health, withOthers } from "./Health.ts"
 import { plainText } from "../errors/PlainText.ts"
 
-/** A program is ready once it has started, unless a blocking alarm is on. */
+/** Answers `/readyz`: 200 once the program has started and has no blocking alarm, else 503 with the reasons. */
 const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
   const { accept = "" } = (yield* HttpServerRequest.HttpServerRequest).headers
   const reasons = [

@@ -1,6 +1,6 @@
 /**
- * Refuses requests that a web page of another site makes through the operator's browser. They reach even a port that
- * only this machine can.
+ * Refuses requests that a web page of another site makes through the operator's browser. Such requests reach even a
+ * loopback port.
  */
 import { isIP } from "node:net"
 

@@ -17,13 +17,13 @@ export const label = (text: string) => dim(text.padEnd(9))
 export const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> =>
   lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
 
-/** An amount with its unit, code, and a bare command. */
+/** Matches what `wrap` keeps on one line: an amount with its unit, code, and a bare command. */
 const unbreakable = /\d (?:ETH|g?wei|%)|`[^`]*`|(?<=^| {2}|: )(?:lignum|npm|npx|cd) [^`]* --.*/g
 
 /**
  * Breaks a line between words. A command stays whole even if it is too long, so that it can be copied.
  *
- * @param hanging the indent of further lines. By default, they go on below the line's last column.
+ * @param hanging the indent of further lines. By default, they continue below the line's last column.
  */
 export const wrap = (line: string, columns: number, hanging?: number): ReadonlyArray<string> => {
   if (line.length <= columns) return [line]
@@ -35,6 +35,7 @@ export const wrap = (line: string, columns: number, hanging?: number): ReadonlyA
   return [sliceAnsi(line, 0, end), ...wrap(" ".repeat(indent) + sliceAnsi(line, end + 1), columns, indent)]
 }
 
+/** Colours a verdict and prefixes its sign, by level. */
 export const marked: Readonly<Record<Verdict["level"], (text: string) => string>> = {
   well: (text) => green(`● ${text}`),
   starting: (text) => yellow(`○ ${text}`),
@@ -42,6 +43,7 @@ export const marked: Readonly<Record<Verdict["level"], (text: string) => string>
   blocked: (text) => red(`✗ ${text}`)
 }
 
+/** Formats alarms for a terminal, the blocking ones first, each with its remedy. */
 export const alarmLines = (alarms: ReadonlyArray<ShownAlarm>): ReadonlyArray<string> =>
   gravestFirst(alarms).flatMap((alarm) =>
     isBlocking(alarm)

@@ -4,7 +4,7 @@
 
 export const tooLarge = (limit: number): string => `the answer exceeds the limit of ${limit / 2 ** 20} MiB`
 
-/** The same response, whose body fails after so many bytes. The failure also closes the connection. */
+/** Returns a copy of a response whose body fails after `limit` bytes. The failure also closes the connection. */
 export const limitBody = (response: Response, limit: number): Response => {
   if (response.body === null) return response
   let received = 0

@@ -1,5 +1,5 @@
 /**
- * Keeps the names that a stranger has given from leading into the operator's own network.
+ * Keeps host names from untrusted sources from resolving into the operator's own network (DNS rebinding).
  *
  * A name that is public when it is checked can be private a moment later. So each connection checks the addresses that
  * it is about to use. The table is one for the process, as DNS is, so that no reader of an address can miss the rule.
@@ -17,10 +17,16 @@ export type Confinements = typeof Confinements.Type
 
 const confined = new Map<string, ReadonlyArray<Zone>>()
 
-/** A hostile validator can announce new names without end. Each reading of `join.json` renews the names in use. */
+/**
+ * The maximum number of confined host names. A hostile validator can announce new ones without end. Each reading of
+ * `join.json` renews those in use.
+ */
 const maxConfined = 10_000
 
-/** An IP address cannot change, so it needs no entry. */
+/**
+ * Restricts a host name to IP addresses in `zones`, for the whole process. Does nothing for an IP address, which cannot
+ * change.
+ */
 export const confine = (host: string, zones: ReadonlyArray<Zone>): void => {
   if (isIP(host) !== 0) return
   // Deleting first moves the name to the end of the map, whose start is evicted.
@@ -35,11 +41,12 @@ export const confineAll = (all: Confinements): void => Object.entries(all).forEa
 
 export const isConfined = (host: string): boolean => confined.has(host.toLowerCase())
 
+/** Whether `host` may be reached at `ip`. Always true for a host that is not confined. */
 export const mayConnect = (host: string, ip: string): boolean => {
   return confined.get(host.toLowerCase())?.includes(zoneOf(ip)) ?? true
 }
 
-/** The option `lookup` of a socket or an agent. */
+/** A DNS `lookup` for sockets and agents that drops the addresses outside a confined host's zones. */
 export const lookup: LookupFunction = (host, options, done) => {
   if (!isConfined(host)) return dns.lookup(host, options, done)
   dns.lookup(host, { ...options, all: true }, (error, found) => {
@@ -51,7 +58,7 @@ export const lookup: LookupFunction = (host, options, done) => {
   })
 }
 
-/** All IP addresses of a host. A name that cannot be resolved has none. */
+/** Resolves a host to all of its IP addresses. Returns none if the lookup fails. */
 export const addressesOf = (host: string): Effect.Effect<ReadonlyArray<string>> =>
   Effect.callback((resume) => {
     dns.lookup(host, { all: true }, (_error, found = []) => resume(Effect.succeed(found.map(({ address }) => address))))

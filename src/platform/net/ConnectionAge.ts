@@ -8,12 +8,14 @@
 import type { Agent } from "node:http"
 import type { Duplex } from "node:stream"
 
-/** In milliseconds. */
+/** The age at which a connection is closed, in milliseconds. */
 const longestUse = 20_000
 
 const firstAnswerAt = new WeakMap<Duplex, number>()
 
-/** Call it after each answer. */
+/**
+ * Whether a connection has reached the maximum age, counted from the first call for it. Call it after each response.
+ */
 const isOld = (socket: Duplex): boolean => {
   const now = performance.now()
   return now - firstAnswerAt.getOrInsert(socket, now) >= longestUse

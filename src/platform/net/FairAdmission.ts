@@ -4,7 +4,7 @@
  */
 import type { Socket } from "node:net"
 
-/** Returns a listener for a server's `connection` event. */
+/** Returns a listener for a server's `connection` event that keeps at most `max` connections open. */
 export const admitFairly = (most: number): (socket: Socket) => void => {
   const byAddress = new Map<string, Set<Socket>>()
   let count = 0

@@ -15,8 +15,8 @@ export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> =
 }
 
 /**
- * Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such
- * a port in use.
+ * A random port below 32768. Linux gives higher ports to outgoing connections, so a server that starts later or
+ * restarts could find one of those in use.
  */
 const unassignedPort = Random.nextIntBetween(12_000, 32_767)
 

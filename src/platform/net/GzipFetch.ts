@@ -9,10 +9,12 @@ import { pipeline, Readable } from "node:stream"
 import { createGunzip } from "node:zlib"
 import { limitAgeIn } from "./ConnectionAge.ts"
 
-/** Node gives only its global agent the proxy, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` asks for one. */
+/**
+ * The proxy settings. Node gives them only to its global agent, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` is set.
+ */
 export const { proxyEnv } = (Http.globalAgent as { readonly options?: Http.AgentOptions }).options ?? {}
 
-/** An idle connection is closed before a usual server would close it. */
+/** The agents' options. An idle connection is closed after 4 seconds, before a typical server would close it. */
 const kept = { proxyEnv, keepAlive: true, timeout: 4_000 }
 const agents = { http: new Http.Agent(kept), https: new Https.Agent(kept) }
 Object.values(agents).forEach(limitAgeIn)
@@ -29,14 +31,19 @@ const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
   return Readable.toWeb(isGzip ? pipeline(answer, createGunzip(), () => {}) : answer) as ReadableStream
 }
 
-/** Other redirects would turn a request with a body into one without. */
+/** Whether a redirect is followed. Those that would turn a request with a body into one without are not. */
 const isFollowed = (status: number, method: string): boolean =>
   [307, 308].includes(status) || (method === "GET" && [301, 302, 303].includes(status))
 
 const bytesOf = async (body: RequestInit["body"]): Promise<string | Buffer | undefined> =>
   typeof body === "string" || body == null ? body ?? undefined : Buffer.from(await new Response(body).arrayBuffer())
 
-/** @param isDirect whether to avoid a proxy for plain HTTP */
+/**
+ * Sends an HTTP request as `fetch` does, but decodes only gzip. Follows up to five redirects, and drops `authorization`
+ * when the origin changes.
+ *
+ * @param isDirect whether plain HTTP bypasses the proxy
+ */
 export const gzipFetch = async (address: URL | string, init: RequestInit = {}, isDirect = false): Promise<Response> => {
   const { method = "GET", signal } = init
   const body = await bytesOf(init.body)

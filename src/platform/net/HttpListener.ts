@@ -9,13 +9,13 @@ import { innermostReason } from "../errors/InnermostReason.ts"
 import { admitFairly } from "./FairAdmission.ts"
 import { type Address, ListenFailed } from "./SecureSocket.ts"
 
-/** The largest request. Valid requests are short. */
+/** The maximum size of a request's body. */
 const maxRequest = ByteSize.kibibytes(64)
 
 export interface ListenerLimits {
-  /** The most connections. Further ones are refused. */
+  /** The maximum number of connections. Further ones are refused. */
   readonly connections: number
-  /** Whether a further connection takes the place of another one instead. */
+  /** Whether a further connection evicts another one, instead of being refused. */
   readonly evicts?: boolean
   /**
    * How long a connection may transfer nothing, in milliseconds. This drops clients that have stopped reading. Default:
@@ -25,9 +25,9 @@ export interface ListenerLimits {
 }
 
 /**
- * A request must arrive completely within ten seconds. Each connection serves one request: HTTP/1.1 lets a client send
- * any number of them without waiting for an answer, and each would start a stream. Nor may a client upgrade its
- * connection, because that would end all limits.
+ * Makes an HTTP server with limits. A request must arrive completely within ten seconds. Each connection serves one
+ * request: HTTP/1.1 lets a client send any number of them without waiting for an answer, and each would start a stream.
+ * Nor may a client upgrade its connection, because that would end all limits.
  */
 const limitedServer = ({ connections, evicts = false, silence = 0 }: ListenerLimits) =>
   Object.assign(

@@ -1,8 +1,8 @@
 /**
  * Asks this machine's own servers without a proxy.
  *
- * With `NODE_USE_ENV_PROXY`, Node sends every request to the proxy unless `NO_PROXY` names the host. Hardly any
- * `NO_PROXY` names 0.0.0.0, where a node in a container listens. So `lignum status` would not find its node, and
+ * With `NODE_USE_ENV_PROXY`, Node sends every request to the proxy unless `NO_PROXY` lists the host. Hardly any
+ * `NO_PROXY` lists 0.0.0.0, where a node in a container listens. So `lignum status` would not find its node, and
  * `lignum jobs retry` would show the node's token to the proxy.
  */
 import { networkInterfaces } from "node:os"
@@ -14,10 +14,13 @@ export const isOwnHost = (hostname: string): boolean => {
   return ["localhost", "0.0.0.0", "::", ...addresses].includes(hostname.replace(/^\[|\]$/g, ""))
 }
 
-/** The longest real answers are a job's input and a proof file. */
+/** The maximum size of a response, in bytes. The largest real ones are a job's input and a proof file. */
 const answerLimit = 2 ** 27
 
-/** A caller that asks for server-sent events holds only one at a time, and its parser limits that. */
+/**
+ * Whether a response is a requested stream of server-sent events. Its size is not limited here, because its parser
+ * limits each event.
+ */
 const isEventStream = (init: RequestInit | undefined, { status }: Response): boolean =>
   status === 200 && new Headers(init?.headers).get("accept") === "text/event-stream"
 

@@ -25,5 +25,8 @@ const layerOf = (send: typeof fetch): Layer.Layer<HttpClient.HttpClient> => {
 
 export const layer = layerOf(fetchWithPassword)
 
-/** For servers that answer at once, and whose streams have a heartbeat. */
+/**
+ * The same client, which fails after 20 seconds without a byte. It is for servers that answer at once, and whose
+ * streams have a heartbeat.
+ */
 export const layerUnlessSilent = layerOf(unlessSilent(fetchWithPassword))

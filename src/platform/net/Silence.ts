@@ -6,14 +6,17 @@
 /** The milliseconds without a byte after which a server counts as silent. */
 export const silenceLimit = 20_000
 
-/** The milliseconds between two signs of life in a stream that has nothing to tell. */
+/** The milliseconds between two heartbeats of an idle stream. */
 export const heartbeatInterval = 5_000
 
 export class ServerSilent extends Error {
   override readonly message = `it has sent nothing for ${silenceLimit / 1_000} seconds`
 }
 
-/** Fails with `ServerSilent` if the answer, or the next part of its body, does not come in time. */
+/**
+ * Wraps a `fetch` so that it fails with `ServerSilent` if the response, or the next part of its body, does not arrive
+ * within `silenceLimit`.
+ */
 export const unlessSilent = (send: typeof fetch): typeof fetch => async (address, init) => {
   const silence = new AbortController()
   const inTime = <A>(awaited: Promise<A>): Promise<A> =>

@@ -1,16 +1,23 @@
 /**
  * Keeps urgent requests from waiting behind bulk ones, on a port that anyone can reach.
  *
- * Each kind of work has its own queue, and only the head of each queue runs before the process looks at its sockets
- * again. So a signature waits for one page of history, and not for the pages of a thousand readers.
+ * Each kind of work has its own queue, and only the head of each queue runs before the process polls its sockets again.
+ * So a signature waits for one page of history, and not for the pages of a thousand readers.
  */
 import { Effect, Option, Semaphore } from "effect"
 import { HttpRouter } from "effect/http"
 
-/** Node accepts one connection in each round of its event loop. A burst of them must not take a page for each. */
+/**
+ * The event loop rounds between two pages. Node accepts one connection in each round, so a burst of connections would
+ * otherwise wait one page for each.
+ */
 const roundsPerPage = 16
 
-/** @param rounds of the event loop for each turn, while others wait */
+/**
+ * Makes a queue, and returns the effect that waits in it.
+ *
+ * @param rounds the event loop rounds that each waiter yields while others wait
+ */
 const queueOf = (rounds: number): Effect.Effect<void> => {
   const head = Semaphore.makeUnsafe(1)
   let queued = 0
@@ -24,15 +31,18 @@ const queueOf = (rounds: number): Effect.Effect<void> => {
   )
 }
 
-/** For each page that a stream sends to a reader that is behind. */
+/** Waits in the queue of history pages. A stream runs it before each page for a reader that is behind. */
 export const pageTurn: Effect.Effect<void> = queueOf(roundsPerPage)
 
-/** For each part of a file. */
+/** Waits in the queue of file chunks. A download runs it before each chunk. */
 export const fileTurn: Effect.Effect<void> = queueOf(1)
 
 const byRoute = new Map<string, Effect.Effect<void>>()
 
-/** For the start of each answer. Only requests of the same route wait for each other. */
+/**
+ * Waits in the queue of the request's route, before a response starts. Only requests of the same route wait for each
+ * other.
+ */
 export const requestTurn: Effect.Effect<void> = Effect.flatMap(
   Effect.serviceOption(HttpRouter.RouteContext),
   (context) => {

@@ -22,7 +22,10 @@ const commitOfCheckout = (): string | undefined => {
   return git("status", "--porcelain", "--untracked-files=no") === "" ? commit : `${commit}-dirty`
 }
 
-/** The commit's hash, with `-dirty` if files were changed after it. Undefined for a plain copy of the sources. */
+/**
+ * Returns the hash of the commit that this program was built from, with `-dirty` if files were changed after it.
+ * Returns undefined for a plain copy of the sources.
+ */
 export const findCommit = (): string | undefined => {
   const text = existsSync(recorded) ? readFileSync(recorded, "utf8").trim() : ""
   return /^[0-9a-f]{40,64}(-dirty)?$/.test(text) ? text : commitOfCheckout()

@@ -15,7 +15,7 @@ export const packageRoot = fileURLToPath(new URL("../../..", import.meta.url))
  */
 export const isInstalled = packageRoot.includes(`${sep}node_modules${sep}`)
 
-/** The user's home folder. Node throws if neither `HOME` nor `/etc/passwd` names one. Docker then takes the root. */
+/** Returns the user's home folder, or `/` as Docker does if neither `HOME` nor `/etc/passwd` has one. */
 export const homeFolder = (): string => {
   try {
     return homedir()
@@ -24,7 +24,10 @@ export const homeFolder = (): string => {
   }
 }
 
-/** Node starts no worker thread once the working directory is deleted, as a new release's installation may do. */
+/**
+ * Changes to `/` if the working directory was deleted, as a new release's installation may do. Node would start no
+ * worker thread there.
+ */
 export const leaveDeletedFolder = (): void => {
   try {
     realpathSync.native(".")
@@ -36,7 +39,10 @@ export const leaveDeletedFolder = (): void => {
 /** The `RuntimeDirectory` of `ops/lignum.service`. */
 const runtimeFolder = "/run/lignum"
 
-/** systemd's `PrivateTmp` gives each service a /tmp of its own, so a user's services meet in their runtime folder. */
+/**
+ * Returns the folder that all of a user's processes share: the service's runtime folder if this user owns it, else the
+ * temporary folder. systemd's `PrivateTmp` gives each service its own /tmp.
+ */
 const sharedFolder = (): string => {
   try {
     accessSync(runtimeFolder, constants.W_OK)

@@ -3,7 +3,7 @@
  *
  * A process whose parent has ended passes to process 1, which must collect its exit code. Node collects only those of
  * its own children. So each cancelled proof would leave zombies, until the container may start no more processes.
- * Ending a prover's processes in order is no cure, because a prover can leave orphans of its own.
+ * Ending a prover's processes in order does not help, because a prover can leave orphans of its own.
  *
  * A shell collects every child while it waits. So process 1 becomes a shell, which starts lignum again.
  */
@@ -20,7 +20,10 @@ const init = [
   `exit $code`
 ].join("\n")
 
-/** Does not return in process 1, unless the container has no shell. lignum can then start no prover either. */
+/**
+ * If this is process 1, replaces it with a shell that runs the same command and reaps orphans, and never returns. Does
+ * nothing in any other process, or in a container without a shell.
+ */
 export const restartBelowInit = (): void => {
   if (process.pid !== 1 || !existsSync(shell)) return
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]

@@ -18,13 +18,16 @@ const onSignal = Effect.fnUntraced(function*(
   )
 })
 
-/** A closed terminal sends SIGHUP, and so do tools that rotate logs. Node would end at it, even under `nohup`. */
+/**
+ * Ignores SIGHUP until the scope closes. A closed terminal and log rotation send it, and Node would exit, even under
+ * `nohup`.
+ */
 export const outliveTerminal: Effect.Effect<void, never, Scope.Scope> = onSignal(
   "SIGHUP",
   Effect.logInfo("got SIGHUP, and goes on; SIGTERM stops this program")
 )
 
-/** Runs a command whose output is only a log. The log says which signal stops it. */
+/** Runs a command as a daemon: its output is only a log, it ignores SIGHUP, and it logs the signal that stops it. */
 export const lasting = <A, E, R>(command: Effect.Effect<A, E, R>): Effect.Effect<A, E, Exclude<R, Scope.Scope>> =>
   Effect.scoped(Effect.gen(function*() {
     printOnlyLog()

@@ -18,7 +18,7 @@ export interface LauncherConnection {
   own: Effect.Effect<Health>
 }
 
-/** Undefined in a program that runs by itself. */
+/** The connection to the launcher. Undefined in a program that runs by itself. */
 export const Launcher = Context.Reference<LauncherConnection | undefined>("lignum/Launcher", {
   defaultValue: () => undefined
 })

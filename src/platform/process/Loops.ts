@@ -9,7 +9,7 @@ import { type Child, supervise, type SupervisorOptions } from "./Supervisor.ts"
 /** Restarts a failed child alone, after 250 ms at first and without a limit. Other children keep running. */
 export const supervision: SupervisorOptions = { backoff: "250 millis", maxBackoff: "15 seconds", window: "5 minutes" }
 
-/** Raises an alarm for as long as a child is unhealthy. */
+/** Returns supervisor options that raise `RoleFailing` for as long as a child is unhealthy. */
 export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = supervision): SupervisorOptions => ({
   ...options,
   onUnhealthy: (role, failure) =>

@@ -27,7 +27,7 @@ const tryLock = (name: string): TryLock =>
     return Effect.try({ try: lock, catch: writeFailed(file) })
   })
 
-/** Keeps a lock, if it gets it. Returns whether it did. */
+/** Tries a lock once, and holds it until the scope closes. Returns whether it got the lock. */
 const untilScopeCloses = (lock: TryLock): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
   Effect.uninterruptible(Effect.flatMap(
     lock,

@@ -21,11 +21,11 @@ export interface MemoryNeed {
   readonly onBusy: Effect.Effect<void>
 }
 
-/** A container may have less than its machine. */
+/** Returns the memory of the machine, or of its container if that is less, in MiB. */
 export const machineMebibytes = (): number =>
   Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20)
 
-/** Deletes the file of work that has ended. */
+/** Whether a process still locks a reservation file. Deletes the file if none does. */
 const isHeld = (file: string): boolean => {
   const lock = tryLockFile(file)
   if (lock === undefined) return true
@@ -34,7 +34,10 @@ const isHeld = (file: string): boolean => {
   return false
 }
 
-/** Work that needs more than the machine has runs alone. */
+/**
+ * Reserves `mebibytes` by locking a file, or returns undefined if they do not fit beside the other reservations. Work
+ * that needs more than the machine has runs alone.
+ */
 const reserve = (folder: string, mebibytes: number): FileLock | undefined => {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const held = readdirSync(folder).filter((name) => isHeld(join(folder, name)))
@@ -45,7 +48,7 @@ const reserve = (folder: string, mebibytes: number): FileLock | undefined => {
   return tryLockFile(join(folder, `${mebibytes}-${number}`))
 }
 
-/** Waits until so much memory is not reserved, and reserves it until the scope closes. */
+/** Waits until `mebibytes` of the machine's memory are unreserved, and reserves them until the scope closes. */
 export const reserveMemory = Effect.fnUntraced(function*(
   { mebibytes, onBusy, urgent }: MemoryNeed
 ): Effect.fn.Return<void, never, Scope.Scope> {

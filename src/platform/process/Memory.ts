@@ -13,8 +13,10 @@ export const newSpaceBytes = (): number =>
   getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space")?.space_size ?? 0
 
 /**
- * A running program cannot set the space's limit, but only whether the space may grow. To forbid growth for good fails:
- * V8 shrinks the space to 2 MiB while a node is idle, and the node then spends a sixth of its CPU time on garbage.
+ * Lets V8's space for new objects grow only while it is below `enoughNewSpace`.
+ *
+ * A running program cannot set that space's limit. Forbidding growth for good fails: V8 shrinks the space to 2 MiB
+ * while a node is idle, and the node then spends a sixth of its CPU time on garbage.
  */
 const limitNewSpace = (): void => {
   setFlagsFromString(`--semi-space-growth-factor=${newSpaceBytes() < enoughNewSpace ? 2 : 1}`)
@@ -42,7 +44,7 @@ const collectEvery = 8 * 2 ** 20
 
 let collector: NodeJS.GCFunction | undefined
 
-/** V8 gives its collector to contexts that are made while the flag is set. */
+/** Returns V8's `gc` function. V8 exposes it to contexts that are made while the flag is set. */
 const takeCollector = (): NodeJS.GCFunction => {
   setFlagsFromString("--expose-gc")
   return runInNewContext("gc")

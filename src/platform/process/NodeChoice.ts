@@ -22,7 +22,10 @@ const parse = (version: string): Version => version.split(".").map((part) => par
 const isAtLeast = (version: Version, least: Version): boolean =>
   (version[0] - least[0] || version[1] - least[1] || version[2] - least[2]) >= 0
 
-/** Says that lignum does not run on a version of Node, and what to install. Undefined if it runs there. */
+/**
+ * Returns the message that lignum does not run on a version of Node, and what to install. Returns undefined for a
+ * supported version.
+ */
 export const oldNodeRefusal = (version: string): string | undefined =>
   parse(version)[0] >= minimumLine ? undefined : (
     `lignum needs Node ${minimumLine} or newer, and this is Node ${version}. Install it from https://nodejs.org`

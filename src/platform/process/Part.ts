@@ -1,10 +1,10 @@
 /**
- * Tells code when the part of the program that runs it has stopped. A part is a role or a loop, which
- * may restart, or move to another host, while its process goes on.
+ * Tells code when the part of the program that runs it has stopped. A part is a role or a loop, which may restart, or
+ * move to another host, while its process keeps running.
  */
 import { Context, Deferred, Effect, type Scope } from "effect"
 
-/** Waits until the present part has stopped. */
+/** An effect that completes when the current role or loop has stopped. */
 export const PartStopped = Context.Reference<Effect.Effect<void>>("lignum/PartStopped", {
   defaultValue: () => Effect.never
 })

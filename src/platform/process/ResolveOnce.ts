@@ -8,8 +8,9 @@
 import module, { type ResolveFnOutput, type ResolveHookContext, type ResolveHookSync } from "node:module"
 
 /**
- * Imports with the same key lead to the same file. A relative import depends only on where it points, and a package's
- * name on the importer's folder. An importer with a query gets no key, because other loaders mark their wrappers so.
+ * Returns the cache key of an import: those with the same key resolve to the same file. A relative import depends only
+ * on where it points, and a package's name on the importer's folder. An importer with a query gets no key, because
+ * other loaders mark their wrappers so.
  */
 const keyOf = (specifier: string, context: ResolveHookContext): string | undefined => {
   const { conditions, importAttributes, parentURL } = context

@@ -1,5 +1,5 @@
 /**
- * Runs the loops of a role, each under its name. The role fails when any of them fails, and the failure names the loop.
+ * Runs the loops of a role, each under its name. The role fails when any of them fails, and the failure says which.
  */
 import { Cause, Context, Effect, FiberSet, Layer } from "effect"
 import { oneLine } from "../errors/Failure.ts"

@@ -10,7 +10,7 @@ import path from "node:path"
 import type { Readable } from "node:stream"
 
 /**
- * Finds the executable file that a command names, or undefined.
+ * Finds the executable file of a command, or undefined.
  *
  * @param command a path, or a name on PATH
  * @param folder the folder that a relative path starts from
@@ -54,7 +54,7 @@ export interface ProgramResult {
   readonly lastWords: string
 }
 
-/** How a program that failed ended, for people. */
+/** Describes how a program ended: its exit code or signal, and the end of its standard error. */
 export const explainEnd = ({ exitCode, lastWords }: Omit<ProgramResult, "output">): string => {
   const [signal] = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128) ?? []
   const end = signal === undefined
@@ -80,7 +80,7 @@ export interface ProgramOptions {
   readonly onLine?: (line: string) => Effect.Effect<unknown>
 }
 
-/** The longest standard output, in characters. */
+/** The maximum length of standard output, in characters. */
 export const longestOutput = 2 ** 20
 
 /**

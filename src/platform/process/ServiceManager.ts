@@ -8,8 +8,8 @@ import { once } from "node:events"
 import { innermostReason } from "../errors/InnermostReason.ts"
 
 /**
- * In milliseconds. `systemd-notify` itself waits five seconds for systemd's receipt, but without a limit for a full
- * socket.
+ * The timeout of `systemd-notify`, in milliseconds. It waits five seconds for systemd's receipt, but without a limit
+ * for a full socket.
  */
 const notifyWithin = 6_000
 

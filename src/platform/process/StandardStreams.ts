@@ -2,20 +2,23 @@
  * Keeps the faults of standard output and standard error from ending a program, and from going unnoticed.
  *
  * Node ends a process whose write fails, unless the write came from `console`, which hides the failure. Neither is
- * right. A node must go on when its log's disk is full, and a command must not succeed when its result is lost.
+ * right. A node must keep running when its log's disk is full, and a command must not succeed when its result is lost.
  */
 import { writeFileSync } from "node:fs"
 import { Socket } from "node:net"
 import type { Writable } from "node:stream"
 import { hasCode, reasonOf } from "../errors/SystemFault.ts"
 
-/** A program drops lines while so many bytes wait for a reader that does not read. */
+/** The maximum bytes that may wait for a stream's reader. Beyond it, lines are dropped. */
 const longestBacklog = 2 ** 20
 
 let isGuarded = false
 let printsResult = true
 
-/** Node takes a write to a file for complete even if the disk had room for only a part of it. */
+/**
+ * Makes a file stream report a partial write as a failure. Node treats it as complete, even if the disk had room for
+ * only a part.
+ */
 const writeCompletely = (stream: Writable & { readonly fd: number }): void => {
   stream._write = (chunk: Buffer, _, done) => {
     try {
@@ -28,7 +31,7 @@ const writeCompletely = (stream: Writable & { readonly fd: number }): void => {
 }
 
 /**
- * Lets the process go on when a write fails. Later writes are tried again. If the program's result was lost, the
+ * Lets the process keep running when a write fails. Later writes are tried again. If the program's result was lost, the
  * process says so at its end, and exits with 2. A reader that has left, as `head` does, has all that it wants.
  */
 export const guardStandardStreams = (program: string): void => {

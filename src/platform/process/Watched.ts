@@ -35,7 +35,7 @@ export interface WatchedOptions {
   readonly hasChannel?: boolean
 }
 
-/** The watchdog uses 3. */
+/** The file descriptor from which a child reads its secret. The watchdog uses 3. */
 export const secretDescriptor = 4
 
 export const channelDescriptor = 5

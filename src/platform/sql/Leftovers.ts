@@ -7,7 +7,7 @@
 import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs"
 import { hasLog } from "../formats/SqliteFormat.ts"
 
-/** Bytes beyond the file's end are zeros. */
+/** Reads `length` bytes of a file. Bytes beyond its end are zeros. */
 const bytesOf = (file: string, position: number, length: number): Buffer => {
   const bytes = Buffer.alloc(length)
   const descriptor = openSync(file, "r")
@@ -25,7 +25,10 @@ const inDatabase = { writeVersion: 18, changeCounter: 24 }
 const inJournal = { records: 8, pagesBefore: 16, sectorSize: 20, pageSize: 24 }
 const journalMagic = "d9d505f920a163d7"
 
-/** A journal has the file's size and pages from before an unfinished transaction. */
+/**
+ * Whether a rollback journal belongs to this database file, judged by the size and the change counter that it recorded
+ * before its transaction.
+ */
 const fitsJournal = (file: string, journal: string): boolean => {
   const pageSize = numberAt(journal, inJournal.pageSize)
   if (statSync(file).size < numberAt(journal, inJournal.pagesBefore) * pageSize) return false
@@ -39,7 +42,10 @@ const fitsJournal = (file: string, journal: string): boolean => {
   return true
 }
 
-/** Closing a file releases all locks of the process on it, so call this only for a file that is not open. */
+/**
+ * Whether the write-ahead log or journal beside a database file belongs to another copy of it. Call it only for a file
+ * that is not open: closing a file releases all of the process's locks on it.
+ */
 export const hasForeignLog = (file: string): boolean => {
   if (!existsSync(file) || statSync(file).size === 0) return false
   // lignum leaves the mode of write-ahead logs when it closes a file, so such a file has no log of its own.

@@ -20,9 +20,10 @@ export type EventCode =
   | "RewardCredited"
   | "RewardFinal"
 
-/** Logs an event that an operator may want to see.
+/**
+ * Logs an event that an operator may want to see.
  *
- * @param message always the same for a code, but for names of the node's own
+ * @param message fixed for a code, apart from the node's own identifiers
  */
 export const logEvent = (
   code: EventCode,

@@ -1,6 +1,6 @@
 /**
- * Measures what no role's state tells: counts and durations, in the process where they happen. `prover/api/Metrics.ts`
- * publishes them.
+ * Measures what is not in any role's state: counts and durations, in the process where they happen.
+ * `prover/api/Metrics.ts` publishes them.
  */
 import { Clock, Effect, Exit, Metric } from "effect"
 
@@ -56,7 +56,7 @@ export const measures = {
   })
 }
 
-/** Counters that exist from the start, so that their first increase is seen. */
+/** Creates the proof and gas counters with the value 0, so that Prometheus sees their first increase. */
 export const countFromZero: Effect.Effect<void> = Effect.all([
   ...(["made", "failed", "stopped"] as const).flatMap((outcome) => [
     Metric.update(Metric.withAttributes(measures.proofs, { kind: "block", outcome }), 0),

@@ -3,13 +3,13 @@
  */
 import { Context, Effect } from "effect"
 
-/** The waits that a command has named so far. Undefined in a daemon, whose alarms say what it lacks. */
+/** The waits that a command has already logged. Undefined in a daemon, whose alarms say what it waits for. */
 export const NamedWaits = Context.Reference<Set<string> | undefined>("lignum/NamedWaits", {
   defaultValue: () => undefined
 })
 
 /**
- * Names a wait once. The waits inside it stay silent.
+ * Logs "waiting for …" once if the work takes over two seconds. Nested waits log nothing.
  *
  * @param what follows "waiting for"
  */

@@ -1,6 +1,6 @@
 /**
- * The only way to retry. It backs off by the Clock, keeps the last error, and reports a failure
- * that lasts: as an alarm where the program has `Alarms`, and otherwise in the log.
+ * Retries effects and streams. It backs off by the Clock, keeps the last error, and reports a failure that lasts: as an
+ * alarm where the program has `Alarms`, and otherwise in the log.
  */
 import { Context, Duration, Effect, Function, Option, Result, Schedule, Stream } from "effect"
 import { type Condition, timesOf } from "../../domain/Condition.ts"
@@ -27,20 +27,21 @@ export interface RetryForeverOptions<E> extends FailureReport<E> {
 export interface RetryOptions<E> extends RetryForeverOptions<E> {
   /** Whether another attempt may succeed after this error. Default: after every error. */
   readonly while?: (error: E) => boolean
-  /** The most attempts after the first one. Default: no limit. */
+  /** The maximum number of attempts after the first one. Default: no limit. */
   readonly times?: number
 }
 
 const millis = (duration: Duration.Input) => Duration.toMillis(Duration.fromInputUnsafe(duration))
 
-/** The pause in milliseconds after so many failures in a row. */
+/** Returns the backoff in milliseconds after `failures` consecutive failures. */
 export const pauseAfter = (pause: Pause, failures: number): number =>
   typeof pause === "object" && "longest" in pause
     ? Math.min(millis(pause.first) * 2 ** Math.min(failures - 1, 40), millis(pause.longest))
     : millis(pause)
 
 /**
- * Hears of each failed attempt, once the failure has lasted as long as its alarm needs. A caller may then stop waiting.
+ * A callback for each failed attempt after the failure has lasted long enough for its alarm. A caller may then stop
+ * waiting.
  */
 export const OnLastingFailure = Context.Reference<(condition: Condition) => Effect.Effect<void>>(
   "lignum/OnLastingFailure",
@@ -51,10 +52,13 @@ export const OnLastingFailure = Context.Reference<(condition: Condition) => Effe
 
 const logAgainAfter = millis("10 minutes")
 
-/** Reports the attempts at one step. Only a loop that changes its request after a failure needs this class itself. */
+/**
+ * Tracks the consecutive failures of one step, and raises its alarm or logs a warning when they last. Only a loop that
+ * changes its request after a failure uses this class directly.
+ */
 export class Attempts<E> {
   readonly #report: FailureReport<E>
-  /** By `uptime`. Undefined while attempts succeed. */
+  /** When the failures began and were last logged, by `uptime`. Undefined while attempts succeed. */
   #failing: { readonly since: number; loggedAt?: number } | undefined
 
   constructor(report: FailureReport<E>) {
@@ -81,7 +85,7 @@ export class Attempts<E> {
       yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`)
     })
 
-  /** Call it after a success, and when the loop ends. */
+  /** Clears the failure and its alarm. Run it after a success, and when the loop ends. */
   readonly ended: Effect.Effect<void> = Effect.suspend(() => {
     const failing = this.#failing
     this.#failing = undefined
@@ -127,7 +131,10 @@ export const retryForever: {
   <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryForeverOptions<E>) => Effect.orDie(retry(attempt, options))
 )
 
-/** A stream that has run for so long works, although it has nothing to say. Silent connections break sooner. */
+/**
+ * How long a restarted stream must run without an error to count as recovered, even without an element. Silent
+ * connections break sooner.
+ */
 const steadyAfter = Duration.seconds(45)
 
 /** Starts a stream again when it fails. An element ends the failure, and resets pause and count. */

@@ -7,4 +7,5 @@ import type { Speaker } from "../../domain/conditions/Words.ts"
 
 export const CurrentSpeaker = Context.Reference<Speaker>("lignum/CurrentSpeaker", { defaultValue: () => ({}) })
 
+/** The noun for the ledger's unit in messages: "batch" for a rollup with a source, else "block". */
 export const ledgerUnit: Effect.Effect<Unit> = Effect.map(CurrentSpeaker, ({ hasSource }) => unitOf(hasSource))

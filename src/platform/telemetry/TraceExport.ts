@@ -2,8 +2,8 @@
  * Exports the traces of blocks by OTLP over HTTP.
  *
  * An operator's hosts share the parent of their spans: the span of the stage "seen", whose id follows from the block
- * and the operator. Spans wait in memory for a few seconds at most. If the receiver does not take them, they are lost,
- * and no role waits.
+ * and the operator. Spans wait in memory for a few seconds at most. If the receiver does not accept them, they are
+ * lost, and no role waits.
  */
 import { Config, Context, Effect, Layer, Option, Schema } from "effect"
 import { HttpClient } from "effect/http"
@@ -43,7 +43,10 @@ const encode = (operator: Address, host: string) => ({ block, end, facts, stage,
   }
 }
 
-/** OpenTelemetry's words ignore case, and one that is unknown must not stop a program. */
+/**
+ * Whether the variable `name` matches `words`, ignoring case. An unknown value is false, because it must not stop a
+ * program.
+ */
 const says = (name: string, words: RegExp): Config.Config<boolean> =>
   Config.map(Config.withDefault(Config.String(name), ""), (word) => words.test(word.trim().toLowerCase()))
 
@@ -62,7 +65,7 @@ const environment = Config.all({
 
 const tracesBelow = (url: string) => `${url.replace(/\/+$/, "")}/v1/traces`
 
-/** Gives a request up after ten seconds, so that spans do not pile up. */
+/** An HTTP client with a timeout of ten seconds, so that spans do not pile up. */
 const patientClient = Layer.effect(
   HttpClient.HttpClient,
   Effect.map(

@@ -1,9 +1,9 @@
 /**
- * The way of a block as a trace: from the ledger through proof and settlement to the claim of its reward.
+ * Records a block's progress as a trace: from the ledger through proof and settlement to the claim of its reward.
  *
- * The trace's id is the second half of the block's hash. So hosts and provers that have never heard of each other add
- * to the same trace, and an operator finds a block's trace by its hash. OpenTelemetry asks for ids that are unique and
- * evenly distributed, and hashes are both.
+ * The trace's id is the second half of the block's hash. So hosts and provers that do not know each other add to the
+ * same trace, and an operator finds a block's trace by its hash. OpenTelemetry asks for ids that are unique and evenly
+ * distributed, and hashes are both.
  */
 import { Clock, Context, Effect } from "effect"
 import type { BlockHash } from "../../domain/Hash.ts"
@@ -41,7 +41,7 @@ export interface Span {
   readonly facts: Readonly<Record<string, string | number>>
 }
 
-/** Takes spans to export, without waiting. By default there is none, and blocks are not traced. */
+/** The function that queues a span for export. Undefined by default, so that blocks are not traced. */
 export const SpanSink = Context.Reference<((span: Span) => void) | undefined>("lignum/SpanSink", {
   defaultValue: () => undefined
 })

@@ -4,7 +4,7 @@
  */
 import { Clock, Duration, Effect } from "effect"
 
-/** Runs `work`, and goes on with `orElse` instead once the work has not called `progress` for `duration`. */
+/** Runs `work`, and replaces it with `orElse` once it has not called `progress` for `duration`. */
 export const unlessStalled = <A, E, R, E2>(
   work: (progress: () => void) => Effect.Effect<A, E, R>,
   { duration, orElse }: { readonly duration: Duration.Input; readonly orElse: () => Effect.Effect<never, E2> }

@@ -1,8 +1,8 @@
 /**
- * Lets a loop sleep until something has changed, or until its next deadline. A loop that looks every second
- * spends most of an idle node's CPU on finding that nothing is new.
+ * Lets a loop sleep until something has changed, or until its next deadline. A loop that polls every second spends most
+ * of an idle node's CPU on finding that nothing is new.
  *
- * A ring is kept until the next sleep, so a change that comes while the loop works is not missed.
+ * A notification is kept until the next sleep, so a change that comes while the loop works is not missed.
  */
 import { type Duration, Effect, Latch, Stream } from "effect"
 
@@ -11,7 +11,7 @@ export class Wakeup {
 
   readonly ring: Effect.Effect<void> = Effect.asVoid(this.#bell.open)
 
-  /** Rings for each element of a stream. */
+  /** Wakes the loop for each element of a stream. */
   follow<A, E, R>(changes: Stream.Stream<A, E, R>): Effect.Effect<void, E, R> {
     return Stream.runForEach(changes, () => this.ring)
   }

@@ -21,7 +21,7 @@ export const defaultBuildDirectory = path.join(buildFolder, "circuits")
 /** Where the circuits' sources are. */
 export const circuitsDirectory = path.join(packageRoot, "circuits")
 
-/** circom refused a program, or its output could not be used. Fix what the message names. */
+/** circom refused a program, or its output could not be used. The message has circom's output. */
 export class CircuitCompileFailed extends Schema.TaggedError<CircuitCompileFailed>()("CircuitCompileFailed", {
   /** The main program. */
   program: Schema.String,
@@ -62,7 +62,7 @@ export interface CompileOptions {
    * does not fit any keys.
    */
   readonly unoptimised?: boolean
-  /** Hears what circom prints, line by line. */
+  /** Receives what circom prints, line by line. */
   readonly onLine?: (line: string) => void
 }
 
@@ -208,7 +208,7 @@ const hashSources = async (program: string): Promise<string> => {
   return sha256(Buffer.from([program, ...await Promise.all(files.map((file) => hashFile(file)))].join("\n")))
 }
 
-/** The circuit that a folder has from before, if it was compiled from the same sources and is not damaged. */
+/** Returns the cached circuit in a folder, if it was compiled from the same sources and is not damaged. */
 const keptIn = async (directory: string, name: string, sources: string): Promise<CompiledCircuit | undefined> => {
   const r1cs = path.join(directory, `${name}.r1cs`)
   const wasm = path.join(directory, `${name}.wasm`)
@@ -226,7 +226,7 @@ const keptIn = async (directory: string, name: string, sources: string): Promise
 }
 
 /**
- * Compiles one of the project's circuits for the given sizes, or takes it from the last time. Its main program and the
+ * Compiles one of the project's circuits for the given sizes, or returns the cached result. Its main program and the
  * output go to a directory below `directory` that is named after the sizes, so that builds of different sizes stay
  * apart.
  */

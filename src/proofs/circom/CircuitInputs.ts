@@ -11,7 +11,7 @@ import type { CircuitInput, Signal } from "./WitnessCalculator.ts"
 
 const zeros = (count: number): ReadonlyArray<bigint> => Array.from({ length: count }, () => 0n)
 
-/** The most dimensions of an input. */
+/** The maximum number of dimensions of an input. */
 const mostDimensions = 8
 
 const isNumber = (value: Schema.Json) =>
@@ -32,7 +32,7 @@ const signalOf = (name: string, value: Schema.Json, dimensions = 0): Result.Resu
  * The inputs of the block circuit, or why the witness has none. The node adds the public inputs and both headers to the
  * rollup's own inputs.
  *
- * Whether the witness satisfies the circuit is not looked at here: the witness generator does.
+ * It does not check that the witness satisfies the circuit: the witness generator does.
  */
 export const blockInput = (
   { data, header, parent }: BlockWitness,

@@ -13,7 +13,7 @@ export type CircuitName = typeof CircuitName.Type
 /** Every circuit, in the order in which they are built and listed. */
 export const circuitNames: ReadonlyArray<CircuitName> = ["block", "ancestry"]
 
-/** The most levels of the account tree. */
+/** The maximum number of levels of the account tree. */
 export const maxDepth = 16
 
 /**
@@ -102,7 +102,7 @@ export const mainProgram = <Name extends CircuitName>(name: Name, parameters: Ci
     ""
   ].join("\n")
 
-/** The options of `lignum keys` that name these circuits. */
+/** Formats the options of `lignum keys` that select these circuits. */
 export const circuitOptions = ({ ancestry, block }: KeyParameters): string =>
   [
     "program" in block

@@ -42,8 +42,8 @@ export const measureCircuit = (r1cs: string): Promise<CircuitSize> =>
   })
 
 /**
- * A power of two that holds constraints, public inputs and the constant one: the power that a circuit needs, and with
- * it the least powers of tau.
+ * Returns the exponent of the smallest power of two that holds a circuit's constraints, public inputs and the constant
+ * one. Its powers of tau need at least that size.
  */
 export const powerOf = ({ constraints, publicInputs }: Pick<CircuitSize, "constraints" | "publicInputs">): number =>
   Math.ceil(Math.log2(constraints + publicInputs + 1))
@@ -61,7 +61,10 @@ export const provingKeyBytes = (size: CircuitSize): number => {
   return header + coefficients + points
 }
 
-/** What Node reads and WebAssembly proves with in one piece is 2 GiB. The last MiB is left for contributions. */
+/**
+ * The maximum size of a proving key, in bytes. Node reads and WebAssembly proves with at most 2 GiB in one piece, and
+ * the last MiB is left for contributions.
+ */
 const largestKey = 2 ** 31 - 2 ** 20
 
 const remedies: Readonly<Record<string, string>> = {

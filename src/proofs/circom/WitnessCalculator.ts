@@ -72,7 +72,7 @@ const instantiate = (circuit: WebAssembly.Module): Exports => {
   return exports
 }
 
-/** Names are addressed by their 64-bit FNV-1a hash, as two words. */
+/** Returns the 64-bit FNV-1a hash by which the generator addresses an input, as two words. */
 const hashName = (name: string): readonly [high: number, low: number] => {
   let hash = 0xcbf29ce484222325n
   for (let i = 0; i < name.length; i++) {
@@ -97,7 +97,7 @@ const flatten = (
 /**
  * The witness in snarkjs' `wtns` format.
  *
- * @throws WitnessError when the inputs do not satisfy the circuit; the message names templates and lines.
+ * @throws WitnessError when the inputs do not satisfy the circuit; the message lists templates and lines.
  */
 export const calculateWitness = (circuit: WebAssembly.Module, input: CircuitInput): Uint8Array => {
   // A fresh instance each time: a failed run leaves the generator's stack where it was.
@@ -132,7 +132,10 @@ export const calculateWitness = (circuit: WebAssembly.Module, input: CircuitInpu
   return encodeWitness(wasm, words)
 }
 
-/** Sections 1 (field and count) and 2 (values), each with its number and 64-bit length before it. */
+/**
+ * Serializes the computed witness as a `wtns` file: sections 1 (field and count) and 2 (values), each after its number
+ * and 64-bit length.
+ */
 const encodeWitness = (wasm: Exports, words: number): Uint8Array => {
   const size = wasm.getWitnessSize()
   const file = new Uint32Array(11 + words + size * words)

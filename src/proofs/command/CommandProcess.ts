@@ -37,7 +37,7 @@ export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost"
 
 export interface ProcessOptions extends CommandSettings {
   readonly role: Role
-  /** Hears of a line that states a cost, and that is no message. */
+  /** Is called with a line that states a cost but is not a valid message. */
   readonly onUnreadCost?: (line: string) => void
 }
 
@@ -45,8 +45,8 @@ export interface CommandProcess {
   /** Its answer to `start`. */
   readonly ready: Ready
   /**
-   * Returns the answer, or undefined if the process takes no more requests. Interrupting it cancels the
-   * request, and waits until the process has answered or is lost.
+   * Sends a request, and returns the answer, or undefined if the process takes no more requests. Interrupting it
+   * cancels the request, and waits until the process has answered or is lost.
    */
   readonly ask: (
     request: Request,
@@ -170,7 +170,10 @@ export const startProcess = Effect.fnUntraced(function*(
       yield* "buy" in line ? purse.buy(line.buy, line.cost) : purse.correct(line.bought, line.cost)
       send(storedLine(id))
     })
-    /** A request that fails at its deadline needs more time at its next attempt. */
+    /**
+     * Records an answer's cost and outcome in the job budget. A failure at the deadline gets a remark about the time
+     * limit, because the next attempt needs more time.
+     */
     const conclude = Effect.fnUntraced(function*(last: Answer) {
       if (last.cost !== undefined) yield* purse.correct(undefined, last.cost)
       if ("done" in last) yield* purse.conclude("delivered")

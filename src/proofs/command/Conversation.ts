@@ -1,6 +1,5 @@
 /**
- * What one process of protocol 2 has been asked, what it still owes, and by when. It is pure: the caller
- * gives it the time.
+ * Tracks the open requests of one process of protocol 2, and their deadlines. It is pure: the caller passes the time.
  */
 import { Duration, Option, Result, Schema } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
@@ -15,7 +14,7 @@ import {
 } from "./ProtocolLines.ts"
 import { manifestRemark, type RequestLimit } from "./RequestLimit.ts"
 
-/** Who waits for a request. */
+/** The callbacks for one request's messages. */
 export interface Listener {
   readonly onAnswer: (answer: Answer) => void
   readonly onProgress: (progress: Progress) => void
@@ -26,7 +25,7 @@ interface OpenRequest {
   readonly kind: Request["request"]
   readonly listener: Listener
   readonly limit: RequestLimit
-  /** When it became the oldest open request, or last got further. */
+  /** When it became the oldest open request, or last made progress. */
   turnSince: number
   /** The highest progress that it has reported. */
   furthest: number
@@ -94,7 +93,7 @@ export class Conversation {
     return request !== undefined
   }
 
-  /** Takes a line of the process. Fails with how it breaks the protocol. */
+  /** Handles one output line of the process. Fails with the reason if the line breaks the protocol. */
   hear(line: string, now: number): Result.Result<void, string> {
     const message = Option.getOrUndefined(decodeLine(line))
     if (message === undefined) {

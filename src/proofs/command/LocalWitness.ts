@@ -20,7 +20,7 @@ export const LocalWitness = Schema.Struct({
 })
 export type LocalWitness = typeof LocalWitness.Type
 
-/** Gives a file a second name. Only a file on another file system is copied. */
+/** Makes a hard link to a file, or a copy on another file system. */
 const linkOrCopy = (from: string, to: string): Effect.Effect<void, WriteFailed> =>
   writing(to, () => link(from, to).catch(() => copyFile(from, to, constants.COPYFILE_FICLONE)))
 

@@ -1,8 +1,8 @@
 /**
  * Repeats a request to prove until the command lacks no part of the witness.
  *
- * A chain's client puts into a witness what it has read itself. The proven program is another EVM, and may read more.
- * No list of such cases lasts beyond the next release of either one. So the command says what it lacks.
+ * An L2 client puts into a witness what it has read itself. The proven program is another EVM, and may read more. No
+ * list of such cases lasts beyond the next release of either one. So the command says what it lacks.
  */
 import { Context, Effect, Predicate } from "effect"
 import { appendFile, writeFile } from "node:fs/promises"
@@ -24,10 +24,15 @@ export const WitnessParts = Context.Reference<FetchParts | undefined>("lignum/Wi
   defaultValue: () => undefined
 })
 
-/** Only the validators of a source serve parts. */
+/** Whether missing parts can be fetched for a witness. Only the validators of a source serve them. */
 const hasParts = ({ data }: LocalWitness): boolean => Predicate.hasProperty(data, "source")
 
-/** @param file where the command finds the parts */
+/**
+ * Sends a request to prove, fetches the witness parts that the command reports as missing, and repeats until it gives
+ * another answer.
+ *
+ * @param file where the command finds the parts
+ */
 export const askWithParts = Effect.fnUntraced(function*(
   witness: LocalWitness,
   file: string,

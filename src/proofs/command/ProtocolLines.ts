@@ -72,7 +72,7 @@ const yes = Schema.Literal(true)
 
 const answer = { id, cost: Schema.optionalKey(Wei) }
 
-/** The last word on a request. Refusals come first, so that they win in a line that says both. */
+/** The final answer to a request. Refusals come first, so that they win in a line that has both. */
 const Answer = Schema.Union([
   Schema.Struct({ ...answer, invalid: Schema.String }),
   Schema.Struct({ ...answer, failed: Schema.String, unavailable: Schema.optionalKey(Schema.Boolean) }),

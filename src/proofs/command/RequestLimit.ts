@@ -14,7 +14,7 @@ export interface RequestLimit {
   readonly remark: string
 }
 
-/** Gives the limit of the running attempt, from the manifest's. It is undefined outside a job. */
+/** Maps the manifest's timeout to that of the running attempt. Undefined outside a job. */
 export const AttemptLimit = Context.Reference<((usual: Duration.Duration) => RequestLimit) | undefined>(
   "lignum/AttemptLimit",
   { defaultValue: () => undefined }
@@ -29,6 +29,7 @@ export const manifestRemark = (keys: string, limit: keyof Timeouts): string => {
   return `; \`timeouts.${limit}\` in ${keys}/manifest.json can allow more`
 }
 
+/** Returns the timeout of a request: the running attempt's, or the manifest's for a verification and outside a job. */
 export const limitOfRequest = Effect.fnUntraced(function*(
   { keys, timeouts }: { readonly keys: string; readonly timeouts: Timeouts },
   kind: Request["request"]

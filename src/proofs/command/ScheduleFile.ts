@@ -3,7 +3,7 @@
  * rates.
  *
  * A program without that file demands that prover gas equals execution gas, so it could prove no batch with a
- * surcharge. The file therefore names its keys, and a copy in another folder is refused.
+ * surcharge. The file therefore contains the hash of its keys, and a copy in another folder is refused.
  */
 import { Effect, FileSystem, Schema } from "effect"
 import { join } from "node:path"
@@ -20,7 +20,7 @@ export const ScheduleFile = Schema.Struct({
 })
 export type ScheduleFile = typeof ScheduleFile.Type
 
-/** Undefined if the folder has none. */
+/** Reads a folder's `schedule.json`, or returns undefined if it has none. Fails if the file is for other keys. */
 export const readScheduleFile = Effect.fnUntraced(function*(
   folder: string
 ): Effect.fn.Return<ScheduleFile | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
@@ -36,7 +36,10 @@ export const readScheduleFile = Effect.fnUntraced(function*(
   )
 })
 
-/** Says which key folder could not prove a batch with a surcharge. Undefined if all can. */
+/**
+ * Returns a message about the first folder that has no `schedule.json`, and so could prove no batch with a surcharge.
+ * Returns undefined if all have one.
+ */
 export const findUnscheduled = Effect.fnUntraced(function*(
   folders: ReadonlyArray<string>
 ): Effect.fn.Return<string | undefined, ConfigurationUnusable, FileSystem.FileSystem> {

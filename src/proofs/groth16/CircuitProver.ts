@@ -7,7 +7,7 @@ import type { WorkerReply, WorkerRequest } from "./Groth16Worker.ts"
 import type { CircuitInput } from "../circom/WitnessCalculator.ts"
 import type { JobRefused, OnJobProgress, WorkerLost, WorkerPool } from "../WorkerPool.ts"
 
-/** No proof came out. `retry` tells whether the same inputs may succeed another time. */
+/** The prover made no proof. `retry` tells whether the same inputs may succeed on another attempt. */
 export class NotProved extends Schema.TaggedError<NotProved>()("NotProved", {
   reason: Schema.String,
   retry: Schema.Boolean
@@ -19,7 +19,7 @@ export class NotProved extends Schema.TaggedError<NotProved>()("NotProved", {
 
 /** Proves one circuit at a time, several beside each other. Nothing that comes out is verified yet. */
 export interface CircuitProver {
-  /** How many proofs run at once; further calls wait their turn. */
+  /** How many proofs run at once. Further calls queue. */
   readonly capacity: number
   /**
    * The proof in L1's encoding. Progress runs from 0 to below 1.
@@ -36,17 +36,17 @@ export interface CircuitProver {
 /** Threads that run `Groth16Worker.ts`. */
 export type Groth16Workers = WorkerPool<WorkerRequest, WorkerReply>
 
-/** How a worker's failure counts: a lost worker says nothing about the inputs, a refusal says everything. */
+/** Converts a worker's failure into `NotProved`. A lost worker may be retried, and a refusal of the inputs may not. */
 export const notProved = (error: WorkerLost | JobRefused): NotProved =>
   new NotProved({ reason: error.reason, retry: error._tag === "WorkerLost" })
 
-/** The bytes that a worker answered. */
+/** Returns a worker's reply as bytes. Dies for any other reply. */
 export const expectBytes = (reply: WorkerReply): Effect.Effect<Uint8Array> =>
   reply instanceof Uint8Array
     ? Effect.succeed(reply)
     : Effect.die(new Error("the worker answered something else than bytes"))
 
-/** snarkjs on worker threads. */
+/** Makes a prover that runs on the given worker threads. */
 export const workerProver = (workers: Groth16Workers): CircuitProver => ({
   capacity: workers.size,
   prove: (circuit, input, onProgress) =>

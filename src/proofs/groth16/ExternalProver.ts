@@ -1,8 +1,8 @@
 /**
  * A prover with rapidsnark's command line: `<command> <zkey> <wtns> <proof.json> <public.json>`.
  *
- * It only proves. The witness is computed on our threads before it, and what it writes is decoded and verified like a
- * stranger's proof.
+ * It only proves. The witness is computed on our threads before it, and what it writes is decoded and verified like an
+ * untrusted proof.
  */
 import { Effect, FileSystem, Schema, Semaphore } from "effect"
 import { tmpdir } from "node:os"
@@ -16,7 +16,7 @@ import { encodeProof, MalformedProof } from "./Groth16Encoding.ts"
 
 /**
  * The external prover cannot be used: the command is `missing`, its `files` cannot be written, it ended with an `exit`
- * code other than 0, or its `output` is not a proof. Fix what `detail` names, or take the prover out of the
+ * code other than 0, or its `output` is not a proof. Fix the cause in `detail`, or take the prover out of the
  * configuration: the built-in one proves the same.
  */
 export class ExternalProverFailed extends Schema.TaggedError<ExternalProverFailed>()("ExternalProverFailed", {
@@ -79,7 +79,7 @@ const longestProofFile = 16_384
 const keptOutput = 2_000
 
 /**
- * The path of the program that a command names.
+ * Returns the path of a command's executable file.
  *
  * @throws ExternalProverFailed when there is no such program.
  */
@@ -94,10 +94,11 @@ export const find = Effect.fnUntraced(function*(command: string): Effect.fn.Retu
 })
 
 /**
- * Lays the proving keys out for the program, in a directory that goes away with the scope.
+ * Makes a prover that runs the external program. It writes the proving keys into a temporary folder, which is deleted
+ * with the scope.
  *
- * @param program what {@link find} answered.
- * @param workers compute the witnesses.
+ * @param program the result of {@link find}
+ * @param workers compute the witnesses
  */
 export const make = Effect.fn("ExternalProver.make")(function*(
   program: string,
@@ -138,7 +139,7 @@ export const make = Effect.fn("ExternalProver.make")(function*(
       const witnessFile = path.join(job, "witness.wtns")
       const proofFile = path.join(job, "proof.json")
       yield* files.writeFile(witnessFile, witness).pipe(failing("files"))
-      // The public signals that it writes are not looked at: they are recomputed from the statement.
+      // The public signals that it writes are ignored: they are recomputed from the statement.
       yield* run(keyFile(circuit), witnessFile, proofFile, path.join(job, "public.json"))
       return yield* readProof(proofFile)
     }).pipe(Effect.scoped)

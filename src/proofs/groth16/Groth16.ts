@@ -36,7 +36,7 @@ export interface Groth16Options {
   readonly workers?: number
   /** Niceness of the threads that prove, 0 to 19; verification is not slowed down. */
   readonly niceness?: number
-  /** Leaves the proving step to another program; `workers` is then of no account. */
+  /** Leaves the proving step to another program. `workers` is then ignored. */
   readonly externalProver?: ExternalProver.ExternalProverOptions
   /**
    * Blocks that one update may hold: what L1 verifies in one transaction at 57,000 gas a block. The same for every node
@@ -51,8 +51,8 @@ const defaultMaxLeaves = builtInSystems.groth16.maxBlocks
 const defaultMemoryLimit = 1_000_000_000
 
 /**
- * snarkjs drags a browser-worker emulation along that takes any thread for one of its own and runs the script named
- * here. An empty one keeps it quiet.
+ * Worker data that disables snarkjs' emulation of browser workers. That emulation treats any thread as its own, and
+ * runs the script in `mod`, which is empty here.
  */
 const quietEmulation = { mod: "data:text/javascript," }
 
@@ -72,14 +72,15 @@ const startWorkers = (name: string, size: number, keys: WorkerKeys, memoryLimit:
     memoryLimit
   })
 
-/** A claim as text: equal texts are equal claims, so one that was verified need not be verified again. */
+/** Returns the cache key of a verified claim: its circuit, public signals and proof. */
 const claimText = (circuit: CircuitName, signals: ReadonlyArray<bigint>, proof: string) =>
   `${circuit} ${signals.join(" ")} ${proof}`
 
 type Signals = ReadonlyArray<ReadonlyArray<bigint>>
 
 /**
- * Verifies bundles on a thread of its own, so that neither proofs in the making nor the event loop stand in the way.
+ * Makes the function that verifies bundles. It runs on its own thread, so that neither proving nor the event loop
+ * delays it, and caches valid claims.
  */
 const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifiers: Groth16Workers) {
   const scope = yield* Scope.Scope
@@ -164,7 +165,7 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
     yield* verifyBundle("ancestry", ancestrySignals(proof), proof.bytes)
   })
 
-  // The built-in prover is deterministic in what matters: inputs whose proof does not verify will not do better again.
+  // The built-in prover would give an invalid proof for the same inputs again, so only an external one is retried.
   const unverified = (subject: string) => (error: ProofInvalid) =>
     new ProvingFailed({ subject, reason: `what came out does not verify: ${error.reason}`, retry: !provesHere })
 
@@ -241,7 +242,7 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
       })
     }
     const proof = new Proof({ system: "groth16", statement: statement.value, bytes: concat([left.bytes, right.bytes]) })
-    // Free for leaves that were verified here before; the others would be found out by L1 otherwise, for gas.
+    // This is free for leaves that were verified here before. For the others, it saves the gas of a revert on L1.
     yield* verify(proof).pipe(Effect.mapError(toProvingFailed(subject)))
     return proof
   })
@@ -273,7 +274,8 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
 })
 
 /**
- * A proof's time grows with its key: a slow machine needs about half a second for each MB. The limit is 30 times that.
+ * Returns the timeout of a proof: 15 seconds for each MB of its key, and at least 5 minutes. A slow machine needs about
+ * half a second for each MB.
  */
 const timeLimitFor = (keyBytes: number): Duration.Duration =>
   Duration.max(Duration.minutes(5), Duration.seconds(Math.ceil(15 * keyBytes / 1e6)))
@@ -283,7 +285,7 @@ const provingShare = 0.99
 
 const concat = (parts: ReadonlyArray<HexBytes>): HexBytes => `0x${parts.map((part) => part.slice(2)).join("")}`
 
-/** Why the headers are no chain that needs a proof. */
+/** Returns why the headers are not a chain of two or more blocks, or undefined if they are. */
 const chainFault = (headers: ReadonlyArray<Header>): string | undefined => {
   if (headers.length < 2) return "a block needs no proof that it descends from itself"
   const stray = headers.find((header, index) => index > 0 && header.parentHash !== headers[index - 1]!.hash)
@@ -291,7 +293,8 @@ const chainFault = (headers: ReadonlyArray<Header>): string | undefined => {
 }
 
 /**
- * The chain cut into links of at most `maxHeaders` steps; each starts with the header that the one before ended with.
+ * Splits a chain of headers into links of at most `maxHeaders` steps. Each link starts with the last header of the
+ * previous one.
  */
 const linksOf = (headers: ReadonlyArray<Header>, maxHeaders: number): ReadonlyArray<ReadonlyArray<Header>> =>
   Array.from(

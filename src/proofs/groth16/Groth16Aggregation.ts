@@ -1,5 +1,6 @@
 /**
- * Groth16 proofs as L1 takes them: A and B of every proof, but of all C of a circuit one sum (ST-3).
+ * Aggregates Groth16 proofs for the verifier contract: A and B of every proof, and one sum of all C for each circuit
+ * (ST-3).
  *
  * The sum has random coefficients, a hash over everything else. `Groth16BatchVerifier.sol` works them out again, and
  * says why nothing but the C of valid proofs adds up.
@@ -36,7 +37,10 @@ const seedAbi = [
   { type: "bytes" }
 ] as const
 
-/** What coefficients are drawn from. All but C goes into it: keys, the account that is paid, public inputs, A and B. */
+/**
+ * Returns the seed of the random coefficients: a hash of everything but C, namely the keys, the paid account, the
+ * public inputs, A and B.
+ */
 const seedOf = (
   verifyingKeysHash: Bytes32,
   submitter: Address,

@@ -1,6 +1,7 @@
 /**
  * Groth16 proofs as provers exchange them: eight 32-byte words A.x A.y B.x1 B.x0 B.y1 B.y0 C.x C.y, in the order of the
- * EVM's pairing precompile, which wants the imaginary part first. `Groth16Aggregation.ts` makes of them what L1 takes.
+ * EVM's pairing precompile, which wants the imaginary part first. `Groth16Aggregation.ts` converts them for the
+ * verifier contract.
  *
  * Loaded by worker threads: imports types only.
  */
@@ -22,7 +23,7 @@ export interface ProofPoints {
   readonly c: G1
 }
 
-/** Not the encoding of a proof; no proof that anyone can make is refused with it. */
+/** The bytes do not encode a proof. No valid proof causes this error. */
 export class MalformedProof extends Error {
   override readonly name = "MalformedProof"
 }
@@ -37,7 +38,7 @@ const g2 = ([x, y, [zReal, zImaginary]]: G2Decimal): G2 => {
   return [[BigInt(x[0]), BigInt(x[1])], [BigInt(y[0]), BigInt(y[1])]]
 }
 
-/** What snarkjs and rapidsnark write, as the 256 bytes. */
+/** Encodes a proof, as snarkjs and rapidsnark write it, into 256 bytes. */
 export const encodeProof = (proof: Groth16Proof): Uint8Array =>
   encodePoints({ a: g1(proof.pi_a), b: g2(proof.pi_b), c: g1(proof.pi_c) })
 
@@ -53,7 +54,7 @@ export const encodePoints = ({ a, b, c }: ProofPoints): Uint8Array => {
 }
 
 /**
- * The points behind 256 bytes.
+ * Decodes 256 bytes into a proof's three points.
  *
  * Coordinates must be canonical, or one proof would have several encodings and several identities. The point at
  * infinity (all zero) is refused: only a forger could hit it.

@@ -11,7 +11,7 @@ import type { Curve, CurvePoint } from "snarkjs"
 import { encodePoints } from "./Groth16Encoding.ts"
 import { makeMultiExponentiation } from "./MultiExponentiation.ts"
 
-/** Hears which stage of a proof begins, and how much of the time is over by then. */
+/** Receives the stage that a proof begins, and the share of its time that has passed. */
 export type OnStage = (fraction: number, stage: string) => void
 
 /** A proving key in use. */
@@ -74,8 +74,10 @@ const readHeader = (section: Uint8Array) => {
 }
 
 /**
- * @param curve BN254, single-threaded.
- * @param zkey snarkjs' proving key; it stays where it is, only what a step needs is copied into the curve's memory.
+ * Makes a Groth16 prover for one proving key.
+ *
+ * @param curve BN254, single-threaded
+ * @param zkey snarkjs' proving key. It stays where it is, and only what a step needs is copied into the curve's memory.
  */
 export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
   const { Fr, G1, G2, tm } = curve

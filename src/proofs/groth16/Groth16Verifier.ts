@@ -31,7 +31,11 @@ interface Points {
 
 const randomCoefficient = (): bigint => BigInt(`0x${randomBytes(16).toString("hex")}`)
 
-/** @param curve BN254, single-threaded: its pairings run on the calling thread. */
+/**
+ * Makes a batch verifier for one verifying key.
+ *
+ * @param curve BN254, single-threaded: its pairings run on the calling thread
+ */
 export const makeVerifier = (curve: Curve, key: Groth16VerifyingKey): Verifier => {
   const { G1, G2 } = curve
   const g1 = ([x, y, z]: G1Decimal) => G1.fromObject([BigInt(x), BigInt(y), BigInt(z)])
@@ -54,7 +58,7 @@ export const makeVerifier = (curve: Curve, key: Groth16VerifyingKey): Verifier =
     }
     if (!G1.isValid(points.a) || !G2.isValid(points.b) || !G1.isValid(points.c))
       throw new MalformedProof("a point is not on the curve")
-    // The curve of B has more points than its subgroup; L1's precompile refuses the rest, snarkjs does not look.
+    // The curve of B has more points than its subgroup; L1's precompile refuses the rest, snarkjs does not check.
     if (!G2.isZero(G2.timesScalar(points.b, curve.r))) throw new MalformedProof("a point is not in the subgroup")
     return points
   }

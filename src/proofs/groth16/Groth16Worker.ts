@@ -80,7 +80,7 @@ const start = async (port: NonNullable<typeof parentPort>, keys: WorkerKeys): Pr
 
 if (parentPort !== null) {
   const { keys, niceness } = workerData as { readonly keys: WorkerKeys; readonly niceness: number }
-  // On Linux it is this thread's alone, and those that it starts: the process's others answer as fast as ever.
+  // On Linux, the priority applies only to this thread and those that it starts, so the process stays responsive.
   if (niceness > 0 && process.platform === "linux") setPriority(niceness)
   await start(parentPort, keys)
 }

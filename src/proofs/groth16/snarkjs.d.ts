@@ -13,7 +13,7 @@ declare module "snarkjs" {
   export type Source = string | Uint8Array | MemoryFile
   export type Target = string | MemoryFile
 
-  /** Hears what snarkjs is doing, as sentences. */
+  /** Receives snarkjs' progress messages. */
   export interface Logger {
     readonly debug: (message: string) => void
     readonly info: (message: string) => void

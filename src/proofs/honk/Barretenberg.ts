@@ -29,7 +29,7 @@ const targets: Readonly<Record<Verifier, string>> = { proof: "noir-recursive-no-
 /** How much of what `bb` printed goes into an error, in characters. */
 const keptOutput = 2_000
 
-/** What `bb` prints if this machine is at fault, and not the proof. */
+/** Matches the output of `bb` that shows a fault of this machine, and not of the proof. */
 const troubleHere = /Unable to open file|HTTP request failed|bad_alloc|Resource temporarily unavailable|No space left/
 
 export interface BarretenbergOptions {
@@ -46,7 +46,7 @@ export interface ProvingKey {
   readonly verifier: Verifier
   /** Path of the verifying key. */
   readonly key: string
-  /** The key's hash, by which other circuits name it. */
+  /** The key's hash, by which other circuits refer to it. */
   readonly hash: Uint8Array
 }
 
@@ -56,7 +56,7 @@ export interface HonkProof {
   readonly proof: Uint8Array
 }
 
-/** Finds `bb`. Its files are in a folder of their own that is deleted with the scope. */
+/** Finds `bb`, checks the setup, and returns its operations. Their temporary files are deleted with the scope. */
 export const make = Effect.fn("Barretenberg.make")(
   function*({ niceness = 0, setup: folder = trustedSetup }: BarretenbergOptions = {}) {
     const files = yield* FileSystem.FileSystem
@@ -191,7 +191,7 @@ export const make = Effect.fn("Barretenberg.make")(
             targets[verifier]
           ])
           if (exitCode === 0) return true
-          // The proof may come from a stranger. `bb` has many messages for proofs that it cannot read.
+          // The proof is untrusted. `bb` has many messages for proofs that it cannot read.
           if (exitCode === 1 && !troubleHere.test(printed)) return false
           return yield* new BarretenbergFailed({ task: "verify", detail: `exit code ${exitCode}: ${printed}` })
         }).pipe(Effect.scoped, failing("verify"))

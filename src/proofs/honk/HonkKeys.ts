@@ -69,12 +69,13 @@ const gatesForBlocks = 800_000
 /** The gates that the append circuit takes for the digests of a block, beside those of the block circuit. */
 const gatesForDigests = 10_000
 
-/** More blocks at once would hardly save work, and the first of them would wait longer. */
+/**
+ * The maximum number of blocks that one proof appends. More would hardly save work, and the first of them would wait
+ * longer.
+ */
 const mostUseful = 8
 
-/**
- * The most blocks that one proof can add to another. It is 0 if fewer than two fit, because then a merge costs no more.
- */
+/** Returns how many blocks one proof can append. It is 0 if fewer than two fit, because a merge then costs no more. */
 const maxAppendedOf = (blockGates: number): number => {
   const fitting = Math.min(Math.floor(gatesForBlocks / (blockGates + gatesForDigests)), mostUseful)
   return fitting < 2 ? 0 : fitting
@@ -93,7 +94,7 @@ export interface HonkKeysOptions {
   readonly parameters: BlockProgram
   /** Folder of the setup, with two million points. */
   readonly setup: string
-  /** The most headers between the last block of an update and its checkpoint. */
+  /** The maximum number of headers between the last block of an update and its checkpoint. */
   readonly maxHeaders?: number
   readonly onProgress?: (stage: typeof honkKeyStages[number]) => Effect.Effect<void>
 }
@@ -171,7 +172,7 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
   })
 }, Effect.scoped)
 
-/** Checks all files of a key folder against its manifest. */
+/** Checks all files of a key folder against its manifest, and returns the paths and hashes of its keys. */
 export const loadHonkKeys = Effect.fn("loadHonkKeys")(function*(directory: string) {
   const manifest = yield* readHonkManifest(directory)
   const { append, block, merge, settle } = manifest.circuits

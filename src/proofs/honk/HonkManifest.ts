@@ -19,7 +19,7 @@ export const mergePoints = 2 ** 21
 const Circuit = Schema.Struct({
   program: KeyFile,
   verifyingKey: KeyFile,
-  /** The verifying key's hash, by which other circuits name it. */
+  /** The verifying key's hash, by which other circuits refer to it. */
   keyHash: Sha256
 })
 
@@ -32,11 +32,11 @@ export const HonkManifest = Schema.Struct({
   parameters: BlockProgram,
   /** Size of the block circuit. */
   blockGates: Schema.Int,
-  /** The most headers between the last block of an update and its checkpoint. */
+  /** The maximum number of headers between the last block of an update and its checkpoint. */
   maxHeaders: Schema.Int,
   /**
-   * The most blocks that the append circuit adds to a proof; 0 if there is no such circuit, because the blocks are too
-   * large.
+   * The maximum number of blocks that the append circuit adds to a proof; 0 if there is no such circuit, because the
+   * blocks are too large.
    */
   maxAppended: Schema.Int,
   circuits: Schema.Struct({ block: Circuit, merge: Circuit, append: Schema.optionalKey(Circuit), settle: Circuit }),

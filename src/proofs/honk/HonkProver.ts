@@ -122,7 +122,7 @@ export const makeBlockProver = Effect.fn("HonkProver.makeBlockProver")(
   Effect.provide(NodeServices.layer)
 )
 
-/** Proves everything that an update takes. Its threads stop with the scope. */
+/** Makes the prover of blocks, merges, appends and final proofs. Its threads stop with the scope. */
 export const make = Effect.fn("HonkProver.make")(function*(
   barretenberg: Barretenberg,
   { append, block, manifest: { maxAppended, maxHeaders }, merge, settle }: HonkKeys,
@@ -253,7 +253,7 @@ export const make = Effect.fn("HonkProver.make")(function*(
 })
 
 export interface HonkProver {
-  /** The most headers between the last block of an update and its checkpoint. */
+  /** The maximum number of headers between the last block of an update and its checkpoint. */
   readonly maxHeaders: number
   /** Proves a block, given the inputs of `circuits/block.circom`. The proof is not verified yet. */
   readonly proveBlock: (input: CircuitInput) => Effect.Effect<HexBytes, NotProved>
@@ -262,7 +262,7 @@ export interface HonkProver {
    * merge.
    */
   readonly merge: (left: ProvenRange, right: ProvenRange, merger: Address) => Effect.Effect<ProofTree, NotProved>
-  /** The most blocks that `append` takes; 0 if the rollup's blocks are too large. */
+  /** The maximum number of blocks that `append` takes; 0 if the rollup's blocks are too large. */
   readonly maxAppended: number
   /**
    * Adds the next blocks to a verified range, in the name of a prover. They are proven inside. The proof is not

@@ -10,7 +10,11 @@ import type { HonkManifest } from "./HonkManifest.ts"
 import { noirBlockInput } from "./NoirInputs.ts"
 import { loadProgram } from "./NoirProgram.ts"
 
-/** @param directory the folder of the keys */
+/**
+ * Returns a check that executes the Noir block circuit on a witness, and says whether it holds.
+ *
+ * @param directory the proving-key folder
+ */
 export const makeNoirBlockCheck = (directory: string, { circuits: { block } }: HonkManifest) => {
   let execute: ReturnType<typeof loadProgram> | undefined
   return (witness: BlockWitness): Effect.Effect<boolean> => {

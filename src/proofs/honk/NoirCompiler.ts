@@ -19,7 +19,7 @@ const sourcesDirectory = path.join(packageRoot, "circuits", "noir")
 /** Default folder for compiled programs. */
 const defaultBuildDirectory = path.join(buildFolder, "noir")
 
-/** The Noir compiler refused the sources, or a file could not be read or written. Fix what the message names. */
+/** The Noir compiler refused the sources, or a file could not be read or written. The message has the details. */
 export class NoirCompileFailed
   extends Schema.TaggedError<NoirCompileFailed>()("NoirCompileFailed", { output: Schema.String })
 {
@@ -45,7 +45,7 @@ const readPoseidonConstants = async (): Promise<string> => {
   }).join("\n")
 }
 
-/** Inner nodes of the lowest tree with four children a node that has room for the leaves. */
+/** Returns the number of inner nodes of the smallest quaternary tree with room for `leaves` leaves. */
 const innerNodes = (leaves: number): number => {
   let room = 1
   while (room < leaves) room *= 4
@@ -187,7 +187,7 @@ export const compileBlock = Effect.fn("compileBlock")(
   }
 )
 
-/** Hashes of verifying keys, by which circuits name each other. */
+/** Hashes of verifying keys, by which circuits refer to each other. */
 export interface KeyHashes {
   readonly block: Uint8Array
   readonly merge: Uint8Array
@@ -221,7 +221,7 @@ export const compileAppend = Effect.fn("compileAppend")(function*(
 /**
  * Compiles the program whose proofs L1 verifies.
  *
- * @param headers the most headers between END and a checkpoint
+ * @param headers the maximum number of headers between END and a checkpoint
  */
 export const compileSettlement = (
   { append, block, merge }: KeyHashes,

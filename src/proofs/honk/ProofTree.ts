@@ -27,7 +27,7 @@ export interface ProofTree extends WorkTree {
 export const encodeTree = (tree: ProofTree): HexBytes =>
   concat([numberToHex(partCircuits.indexOf(tree.circuit), { size: 1 }), encodeWorkTree(tree), tree.proof])
 
-/** Reads the tree of so many blocks. Fails with what is wrong. */
+/** Decodes the proof tree of `blocks` blocks. Fails with the reason if its size, circuit or shape is wrong. */
 export const decodeTree = (bytes: HexBytes, blocks: number): Result.Result<ProofTree, string> => {
   const mergersEnd = 1 + workTreeLength(blocks)
   if (size(bytes) !== mergersEnd + proofLength)

@@ -64,11 +64,17 @@ const reading = <A>(file: string, read: () => Promise<A>) =>
     catch: (error) => new SetupUnusable({ path: file, reason: systemFault(error)?.reason ?? String(error) })
   })
 
-/** pnpm reaches a package through a link. */
+/**
+ * Whether a folder is the setup that comes with lignum. It compares real paths, because pnpm reaches a package through
+ * a link.
+ */
 export const isPackaged = (folder: string): boolean =>
   existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
 
-/** Reads what a setup is. `bb` would download missing points, so all files are checked here. */
+/**
+ * Reads a setup's size and whether it is the canonical one. It checks that all files exist, because `bb` would download
+ * missing points.
+ */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
   // The package has only compressed points. In another folder, they may be an unchecked download.
   const isCompressed = isPackaged(folder) && !existsSync(path.join(folder, setupFiles.g1))

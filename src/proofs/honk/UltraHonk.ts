@@ -54,8 +54,8 @@ const make = Effect.fn("UltraHonk.make")(
     const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
 
     /**
-     * Merges and proofs for L1 take 2 GB and all cores. An update is already worth money, so it does not wait for
-     * merges.
+     * Runs work under the machine's lock for large proofs, because merges and final proofs take 2 GB and all cores.
+     * `settling` has priority, because an update is already worth money.
      */
     const merging = withMachineLock("proof")
     const settling = withMachineLock("proof", true)
@@ -74,7 +74,10 @@ const make = Effect.fn("UltraHonk.make")(
       if (!(yield* Effect.orDie(prover.verify(range)))) return yield* invalid("it does not verify")
     })
 
-    /** A proof that was made here and does not verify will not do better again. */
+    /**
+     * Verifies a proof that was made here, and returns it. A failure is not retried, because the result would be the
+     * same.
+     */
     const verified = (subject: string, proof: Proof) =>
       Effect.as(
         Effect.mapError(

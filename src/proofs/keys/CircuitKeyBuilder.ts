@@ -123,8 +123,7 @@ export const buildKeys = Effect.fn("buildKeys")(
     const { begin, tell } = progress
 
     const scratch = yield* scratchBeside(directory)
-    // A file that is none is told of before anything takes time; whether it is large enough, only the circuits can
-    // tell.
+    // Reject a wrong file before the slow steps. Only the compiled circuits show whether it is large enough.
     if (options.ptau !== undefined) yield* checkPowersOfTau(options.ptau, 1)
     const { ancestry, block } = yield* compileBoth(parameters, progress)
     const power = Math.max(powerOf(block), powerOf(ancestry))

@@ -25,7 +25,9 @@ export const fileStep = <A>(step: string, task: () => Promise<A>): Effect.Effect
     catch: (error) => new KeySetupFailed({ step, reason: error instanceof Error ? error.message : String(error) })
   })
 
-/** A folder that is gone with its scope. Its name begins with `prefix`, and its parent is made if necessary. */
+/**
+ * Makes a temporary folder whose path begins with `prefix`, and its parent if necessary. It is deleted with the scope.
+ */
 export const scratchFolder = (prefix: string): Effect.Effect<string, KeySetupFailed, Scope.Scope> =>
   Effect.acquireRelease(
     fileStep("making a directory", async () => {
@@ -35,7 +37,10 @@ export const scratchFolder = (prefix: string): Effect.Effect<string, KeySetupFai
     (scratch) => Effect.promise(() => fs.rm(scratch, { recursive: true, force: true }))
   )
 
-/** A scratch folder beside a new file or folder, so that the last step is a rename within one file system. */
+/**
+ * Makes a temporary folder beside `target`, so that the last step is a rename within one file system. Fails if `target`
+ * exists.
+ */
 export const scratchBeside = Effect.fnUntraced(function*(target: string) {
   const taken = yield* Effect.promise(() => fs.access(target).then(() => true, () => false))
   if (taken) return yield* new KeysExist({ path: target })

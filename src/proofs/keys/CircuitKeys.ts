@@ -108,7 +108,7 @@ const readKey = Effect.fnUntraced(function*(directory: string, name: CircuitName
 /**
  * Reads all keys of a directory into memory, some 50 MB for the devnet, and checks every file against the manifest.
  *
- * Fails with `KeyFileMissing` or `KeyFileDamaged`, which name the file and the way to restore it. Says nothing of
+ * Fails with `KeyFileMissing` or `KeyFileDamaged`, which give the file and the way to restore it. Says nothing of
  * whether the keys are for the sources beside them: {@link verifyKeys} does.
  */
 export const loadKeys = Effect.fn("loadKeys")(function*(
@@ -158,7 +158,7 @@ export class KeysDoNotMatch extends Schema.TaggedError<KeysDoNotMatch>()("KeysDo
   }
 }
 
-/** What was found right about a key directory. */
+/** The result of a successful check of a key directory. */
 export interface KeyReport {
   readonly manifest: KeyManifest
   readonly circuits: ReadonlyArray<{
@@ -181,7 +181,10 @@ const expectSame = (
     ? Effect.void
     : Effect.fail(new KeysDoNotMatch({ directory, circuit, subject, expected: String(expected), found: String(found) }))
 
-/** Both circuits' keys must share phase 1: the L1 verifier checks all proofs of an update in one pairing equation. */
+/**
+ * Fails unless both circuits' keys share phase 1, because the verifier contract checks all proofs of an update in one
+ * pairing equation.
+ */
 const expectSharedPhase1 = (directory: string, { ancestry, block }: CircuitKeys) =>
   Effect.forEach(["vk_alpha_1", "vk_beta_2", "vk_gamma_2"] as const, (point) =>
     expectSame(

@@ -1,7 +1,7 @@
 /**
  * A key directory: what is in it, and its files read and checked.
  *
- * `manifest.json` names every other file with size and SHA-256, so that a damaged or exchanged one is noticed before
+ * `manifest.json` lists every other file with size and SHA-256, so that a damaged or exchanged one is noticed before
  * anything is proved or verified with it.
  */
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
@@ -184,7 +184,7 @@ export const paymentParametersOf = (
 ): Effect.Effect<BlockParameters, KeysNotForPayments> =>
   "program" in parameters ? Effect.fail(new KeysNotForPayments(parameters)) : Effect.succeed(parameters)
 
-/** How a key file is had again. Only the development keys come with lignum. */
+/** Returns the advice on how to restore a key file. Only the development keys come with lignum. */
 const restoring = (path: string): string =>
   path.startsWith(devnetKeysDirectory)
     ? `Restore it with ${shellCommand("git", "checkout", "--", path)}, or install lignum again.`
@@ -205,7 +205,7 @@ export class KeyFileMissing extends Schema.TaggedError<KeyFileMissing>()("KeyFil
   }
 }
 
-/** A file of the key directory is not what the manifest names. Do not use it: copy it again. */
+/** A file of the key directory is not what the manifest lists. Do not use it: copy it again. */
 export class KeyFileDamaged extends Schema.TaggedError<KeyFileDamaged>()("KeyFileDamaged", {
   path: Schema.String,
   /** What the manifest promises: mostly a SHA-256. */
@@ -221,7 +221,7 @@ export class KeyFileDamaged extends Schema.TaggedError<KeyFileDamaged>()("KeyFil
   }
 }
 
-/** A key folder's `manifest.json` has a mistake. The message names each wrong field. */
+/** A key folder's `manifest.json` has a mistake. The message lists each wrong field. */
 export class ManifestInvalid extends Schema.TaggedError<ManifestInvalid>()("ManifestInvalid", {
   path: Schema.String,
   reason: Schema.String
@@ -267,7 +267,7 @@ export const readManifest = Effect.fn("readManifest")(function*(
 const decompress = promisify(brotliDecompress)
 const compress = promisify(brotliCompress)
 
-/** Reads a file that the manifest names, checks both hashes, and answers its decompressed contents. */
+/** Reads a file that the manifest lists, checks both hashes, and returns its decompressed contents. */
 export const readKeyFile = Effect.fn("readKeyFile")(function*(
   directory: string,
   entry: KeyFile
@@ -291,7 +291,7 @@ export const readKeyFile = Effect.fn("readKeyFile")(function*(
 })
 
 /**
- * Writes a file into a key directory and answers its entry for the manifest. `.br` names are compressed: proving keys
+ * Writes a file into a key directory and returns its entry for the manifest. `.br` names are compressed: proving keys
  * to about a third, in the seconds that it takes to build them anyway.
  */
 export const writeKeyFile = async (directory: string, file: string, contents: Uint8Array): Promise<KeyFile> => {

@@ -29,7 +29,7 @@ export const makeInitialKey = (
     )
   )
 
-/** Adds a contribution with a fresh secret, and answers its hash. */
+/** Adds a contribution with a fresh secret, and returns its hash. */
 export const contribute = (
   { entropy = "", from, name, onMessage, step, to }: StepOptions & {
     readonly from: string
@@ -51,7 +51,7 @@ export const contribute = (
 /** Name of the beacon among the contributions. */
 export const beaconName = "beacon"
 
-/** Adds the beacon as the last contribution, and answers its hash. */
+/** Adds the beacon as the last contribution, and returns its hash. */
 export const applyBeacon = (
   { beacon, from, onMessage, step, to }: StepOptions & {
     readonly from: string
@@ -95,7 +95,7 @@ const listener = () => {
 
 /**
  * Checks that a key was made from this constraint system, or from its initial key, and these powers of tau by
- * contributions alone, each on top of the one before. Answers the contributions in their order.
+ * contributions alone, each on top of the one before. Returns the contributions in their order.
  */
 export const verifyPhaseTwo = Effect.fnUntraced(function*(
   { onMessage, ptau, provingKey, start, step }: StepOptions & {

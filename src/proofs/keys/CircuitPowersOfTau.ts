@@ -7,13 +7,13 @@ import type { Logger, Source } from "snarkjs"
 import { withSections } from "../circom/SectionedFile.ts"
 
 /**
- * The given file is no help for these circuits. Give one over BN254 that is prepared for phase 2 and has the named
- * power or a higher one.
+ * The given powers of tau cannot be used for these circuits. They must be over BN254, prepared for phase 2, and of at
+ * least `powerNeeded`.
  */
 export class PowersOfTauUnusable extends Schema.TaggedError<PowersOfTauUnusable>()("PowersOfTauUnusable", {
   path: Schema.String,
   reason: Schema.String,
-  /** The least power that the circuits need. */
+  /** The minimum power that the circuits need. */
   powerNeeded: Schema.Int
 }) {
   override get message() {
@@ -85,7 +85,7 @@ const inspect = (path: string): Promise<{ power: number; prepared: boolean }> =>
     return { power: header.readUInt32LE(36), prepared: file.at(lagrangeSection) !== undefined }
   })
 
-/** Checks that a file can serve circuits of the given power, and answers its own power. */
+/** Checks that a file can serve circuits of the given power, and returns its own power. */
 export const checkPowersOfTau = Effect.fn("checkPowersOfTau")(function*(
   file: string,
   powerNeeded: number

@@ -13,7 +13,10 @@ import { type CircuitUnsuitable, compileOwnCircuit } from "./OwnCircuit.ts"
 /** Why the circuits for keys may not compile. */
 export type KeyCircuitError = CircuitCompileFailed | CircuitUnsuitable | KeySetupFailed | KeyTooLarge
 
-/** Circuits that repeat a part more often are measured at small sizes first. */
+/**
+ * The number of repeated parts up to which a circuit is compiled directly. A larger one is first measured at small
+ * sizes.
+ */
 const compiledAtOnce = 16
 
 /**

@@ -1,18 +1,18 @@
 /**
- * Tells how far a long command on keys has come.
+ * Reports the progress of a long `lignum keys` command.
  */
 
-/** Hears what a long command on keys is doing. */
+/** Receives the progress of a long `lignum keys` command. */
 export type OnKeyProgress = (progress: {
   /** The step at work, counted from 1. */
   readonly step: number
   readonly steps: number
   readonly stage: string
-  /** The latest word of circom or snarkjs within the step. */
+  /** The latest message of circom or snarkjs within the step. */
   readonly detail?: string
 }) => void
 
-/** Tells what a command does. */
+/** The functions with which a command reports its steps. */
 export interface KeyProgress {
   /** Starts the next step. */
   readonly begin: (stage: string) => void

@@ -73,7 +73,7 @@ const publicSignals = async ({ publicInputs, sym }: CompiledCircuit): Promise<Re
   return beginning.split("\n").slice(0, publicInputs).map((line) => line.slice(line.indexOf(".") + 1))
 }
 
-/** What L1 or the node would miss in a circuit, and how to mend it. */
+/** Checks a circuit's public signals and header inputs. Returns the first problem with its remedy, or undefined. */
 const faultOf = async (circuit: CompiledCircuit): Promise<Pick<CircuitUnsuitable, "reason" | "remedy"> | undefined> => {
   const found = await publicSignals(circuit)
   const due = publicInputNames.block

@@ -24,8 +24,8 @@ export const verifyingKeyWords = (key: VerifyingKey): ReadonlyArray<bigint> =>
   ].map(BigInt)
 
 /**
- * Whether anyone can forge proofs, as the end of a sentence. Before the first contribution, delta is gamma.
- * Contributions with one secret to both circuits make their deltas equal.
+ * Returns why anyone can forge proofs with these keys, as the end of a sentence, or undefined. Before the first
+ * contribution, delta equals gamma. Contributions with one secret to both circuits make their deltas equal.
  */
 export const forgeable = ({ ancestry, block }: VerifyingKeys): string | undefined => {
   const same = (a: VerifyingKey["vk_delta_2"], b: VerifyingKey["vk_delta_2"]) => isDeepStrictEqual(a, b)

@@ -59,7 +59,7 @@ const StreamedChange = Schema.Union(
   )
 )
 
-/** The most entries of a list in one answer. */
+/** The maximum number of entries of a list in one answer. */
 export const mostListed = 1_000
 
 const most = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: mostListed }))

@@ -1,5 +1,5 @@
 /**
- * Asks a running node through its HTTP API.
+ * The client of a running node's HTTP API.
  */
 import { Effect, flow, Option, type Redacted, Runtime, Schema, Stream } from "effect"
 import { HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
@@ -30,7 +30,7 @@ export class NodeSilent extends Schema.TaggedError<NodeSilent>()("NodeSilent", {
   }
 }
 
-/** A node has its state in memory. The limit leaves a command time to ask a cluster's database instead. */
+/** Timeout for the state, which a node has in memory. It leaves a command time to try a cluster's database instead. */
 const stateSeconds = 10
 
 const silenceAt = (url: string, error: unknown): NodeSilent => {
@@ -57,7 +57,7 @@ const Readiness = Schema.Struct({
   reasons: Schema.Array(Schema.Struct({ code: Schema.String, message: Schema.String, cure: Schema.String }))
 })
 
-/** Asks a starting node what it waits for. */
+/** Reads from a starting node's `/readyz` what it waits for. */
 const explainStart = (url: string): Effect.Effect<NodeStarting> =>
   HttpClient.get(new URL("/readyz", url), { acceptJson: true }).pipe(
     Effect.flatMap(HttpClientResponse.schemaBodyJson(Readiness)),
@@ -80,7 +80,7 @@ export class TokenRefused extends Schema.TaggedError<TokenRefused>()("TokenRefus
 const withToken = (token: Redacted.Redacted<string> | undefined) => (client: HttpClient.HttpClient) =>
   token === undefined ? client : HttpClient.mapRequest(client, HttpClientRequest.bearerToken(token))
 
-/** The stream of events has no end, so it must not count against the limit on an answer's size. */
+/** Marks the request for events as a stream, so that the limit on an answer's size does not apply. */
 const markEvents = (request: HttpClientRequest.HttpClientRequest): HttpClientRequest.HttpClientRequest =>
   request.url.endsWith("/events") ? HttpClientRequest.accept(request, "text/event-stream") : request
 

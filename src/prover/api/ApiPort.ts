@@ -15,7 +15,7 @@ import { activeAlarm, isBlocking, type ShownAlarm } from "../../platform/monitor
 import { conditionFamily, formatMetrics, metricsType, processFamilies } from "../../platform/monitor/Metrics.ts"
 import { NotReady } from "./Api.ts"
 
-/** A client that stops reading is disconnected after a minute. It can resume. */
+/** The limits of the API's server. A client that stops reading is disconnected after a minute, and can resume. */
 const limits = { connections: 256, silence: 60_000, evicts: true }
 
 /** The answer to a request that comes before the node's roles run. */
@@ -74,7 +74,10 @@ const guard = (hostNames: ReadonlyArray<string>) =>
     global: true
   })
 
-/** Without a blocking alarm, a start that hangs shows only in that Prometheus cannot read the metrics. */
+/**
+ * Serves the metrics of a starting node. Without a blocking alarm it answers 503, so a start that hangs shows as a
+ * failed scrape.
+ */
 const startMetrics = (alarms: ReadonlyArray<ShownAlarm>) => {
   if (!alarms.some(isBlocking)) return Effect.succeed(refuse(503, starting))
   const text = formatMetrics({ lignum_condition: conditionFamily(() => alarms), ...processFamilies }, undefined)
@@ -83,7 +86,10 @@ const startMetrics = (alarms: ReadonlyArray<ShownAlarm>) => {
 
 type Routes = Layer.Layer<never, never, RouteServices>
 
-/** A job's id has several hashes, so it is longer than the 100 characters that the router allows by default. */
+/**
+ * The router's options. A job's id has several hashes, so it is longer than the 100 characters that are allowed by
+ * default.
+ */
 const routerConfig = { maxParamLength: 1_000 }
 
 const handlerOf = (routes: Routes) =>

@@ -28,7 +28,7 @@ import type { Health } from "../../platform/monitor/Health.ts"
 import { probes } from "../../platform/monitor/Probes.ts"
 import { heartbeatInterval } from "../../platform/net/Silence.ts"
 
-/** Tells a quiet stream from a dead connection. */
+/** The keep-alive comment, by which a client tells a quiet stream from a dead connection. */
 const comment = new TextEncoder().encode(":\n\n")
 
 const eventStream = (events: Stream.Stream<Uint8Array>) =>

@@ -1,5 +1,5 @@
 /**
- * Tells the debug log what a node does and what it waits for, in the words of its page.
+ * Writes to the debug log what a node does and what it waits for, in the words of its page.
  */
 import { Effect, Stream } from "effect"
 import { unitFor } from "../../domain/BatchWords.ts"

@@ -7,10 +7,7 @@ import { superviseLoops } from "../../platform/process/Loops.ts"
 import { afterChange } from "./afterChange.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
 
-/**
- * The most events that are kept, and the most bytes in all of them. A reader that missed more gets the whole state
- * again.
- */
+/** The maximum number and total size of the buffered events. A reader that missed more gets the whole state again. */
 const kept = { events: 1_024, bytes: 4_000_000 }
 
 const encodeState = Schema.encodeSync(Schema.toCodecJson(NodeState))

@@ -8,10 +8,10 @@ import type { SettledRange } from "../roles/watcher/L1View.ts"
 import type { KeptProof } from "../roles/planner/TreePlanner.ts"
 import type { Forest, ForestBlock, ForestChange } from "./NodeState.ts"
 
-/** The most blocks in the forest: those that are settled, up to the tip, and those after it. */
+/** The maximum number of blocks in the forest: those that are settled, up to the tip, and those after it. */
 export const shown = { settled: 64, open: 192 }
 
-/** The most proofs in the forest. */
+/** The maximum number of proofs in the forest. */
 const shownProofs = 4_096
 
 export const noForest: Forest = { blocks: [], proofs: [], heaviest: [], updates: [] }
@@ -39,7 +39,7 @@ export class ForestHistory {
     for (const proof of proofs) this.#proofs.set(proof.id, proof)
   }
 
-  /** The forest as of the last call of `look`. */
+  /** The forest as of the last call of `update`. */
   get shown(): Forest {
     return this.#shown
   }
@@ -76,7 +76,7 @@ const newIn = <A, K>(before: ReadonlyArray<A>, after: ReadonlyArray<A>, keyOf: (
   return after.filter((item) => !known.has(keyOf(item)))
 }
 
-/** The change that leads from one forest to the next. Undefined if both are the same. */
+/** Returns the change that leads from one forest to the next. Undefined if both are the same. */
 export const changeBetween = (before: Forest, after: Forest, oldest: BlockNumber): ForestChange | undefined => {
   const idOf = ({ id }: Forest["proofs"][number]): string => id
   const transactionOf = ({ transaction }: SettledRange): string => transaction

@@ -1,5 +1,5 @@
 /**
- * Says in a few words how a node is. `lignum status` and the page begin with it.
+ * Summarises a node's health in a few words. `lignum status` and the page begin with it.
  */
 import { unitFor } from "../../domain/BatchWords.ts"
 import { spanText } from "../../domain/SpanText.ts"
@@ -17,7 +17,7 @@ const lacksSpare = ({ hosts = [] }: Pick<Node, "hosts">): boolean => {
   return control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2
 }
 
-/** A reason why not all is well, which no alarm may have yet. */
+/** A warning that no alarm may cover yet. */
 export interface Doubt {
   readonly text: string
   readonly cure: string
@@ -44,7 +44,11 @@ export const doubtsOf = ({ freshness, settledHeight, tip }: Chain): ReadonlyArra
 /** Returns the last block that L1 is known to have. The node is still catching up while its head is lower. */
 export const newestOnL1 = ({ checkpoints, tip }: Chain): number => checkpoints.at(-1)?.number ?? tip.number
 
-/** @param chain `null` until the node has read L1 and has begun to plan */
+/**
+ * Returns a node's overall verdict.
+ *
+ * @param chain `null` until the node has read L1 and has begun to plan
+ */
 export const verdictOf = (
   { alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">,
   chain: Chain | null
@@ -78,7 +82,7 @@ const restartCure = "The node stops if its last control host fails. Start this h
 
 const replacedCure = "Start it again, unless you have retired it. It leaves this list after a day."
 
-/** They stand below the verdict, which does not name them. */
+/** Lists the hosts that have stopped. They are shown below the verdict, which does not list them. */
 export const goneHostsOf = (cluster: Pick<Node, "hosts">): ReadonlyArray<GoneHost> => {
   const isMissed = lacksSpare(cluster)
   const cure = isMissed ? restartCure : replacedCure
@@ -96,7 +100,7 @@ export const hostText = ({ goneSince, kinds, roles }: ClusterHost): string => {
 
 export const lacksText = (lacks: ReadonlyArray<string>): string => `cannot use ${lacks.join(" and ")}`
 
-/** The outage of a host whose work others do is only a warning. */
+/** Whether one of these alarms is blocking. The outage of a host whose work others do is only a warning. */
 const isBlockedBy = ({ alarms }: Pick<Node, "alarms">, ...codes: ReadonlyArray<string>): boolean =>
   alarms.some((alarm) => isBlocking(alarm) && codes.includes(alarm.code))
 
@@ -106,10 +110,10 @@ export const lacksLedger = (node: Pick<Node, "alarms">): boolean => isBlockedBy(
 /** Whether the node cannot read L1, so that more may be settled than it knows. */
 export const lacksL1 = (node: Pick<Node, "alarms">): boolean => isBlockedBy(node, "L1Unavailable", "L1Unreadable")
 
-/** Whether a host cannot use its database, so that it hears nothing of the roles. */
+/** Whether a host cannot use its database, so that it has no status of the roles. */
 export const lacksDatabase = ({ hosts }: Pick<Node, "hosts">): boolean => hosts?.length === 0
 
-/** Says what a statement is worth while the node cannot read the ledger, L1 or the cluster's database. */
+/** Qualifies a statement while the node cannot read the ledger, L1 or the cluster's database. */
 export const asFarAsKnown = (node: Pick<Node, "alarms" | "hosts">, statement: string): string => {
   const lacking = [
     ...lacksLedger(node) ? ["the ledger"] : [],
@@ -119,7 +123,10 @@ export const asFarAsKnown = (node: Pick<Node, "alarms" | "hosts">, statement: st
   return lacking.length === 0 ? statement : `${statement}, as far as the node knows without ${lacking.join(" and ")}`
 }
 
-/** The settler's last answer from L1 may be missing, outdated, or older than the checkpoints that wait. */
+/**
+ * Whether the phase is known. The settler's last read of L1 may be missing, stale, or older than the checkpoints that
+ * wait.
+ */
 export const knowsPhase = (node: Pick<Node, "alarms">, settling: Settling, waiting: number): boolean => {
   return settling.isPhaseUnknown !== true && !lacksL1(node) && (settling.phase !== "idle" || waiting === 0)
 }
@@ -128,7 +135,7 @@ export const auditText = ({ agrees, isUnknown, l1Block, reason }: Earnings["audi
   return agrees ? `correct as of L1 block ${l1Block}` : `${isUnknown ? "not possible now" : "failed"}: ${reason}`
 }
 
-/** What the profit leaves out. */
+/** Lists what the profit leaves out. */
 export const profitCaveats = ({ hasGap, uncounted }: Pick<Profit, "hasGap" | "uncounted">): ReadonlyArray<string> => [
   ...uncounted === 0 ? [] : [`without the gas of ${counted(uncounted, "transaction")} whose receipt the node lacks`],
   ...hasGap ? ["credits may be missing, because the node has skipped events of L1"] : [],

@@ -4,7 +4,7 @@
  */
 import type { Forest, ForestChange, NodeState, StateChange } from "./NodeState.ts"
 
-/** The forest after a change. */
+/** Applies a change to the forest. */
 export const afterForestChange = (
   forest: Forest,
   { blocks, dropped, heaviest, oldest, proofs, updates }: ForestChange
@@ -20,7 +20,7 @@ export const afterForestChange = (
   }
 }
 
-/** The state after a change. The first change is of the kind `state`; until then, there is none. */
+/** Applies a change to the state. The first change is of the kind `state`. Until then, the state is undefined. */
 export const afterChange = (state: NodeState | undefined, change: StateChange): NodeState | undefined => {
   if (change.event === "state") return change.data
   if (state === undefined) return undefined

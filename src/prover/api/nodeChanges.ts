@@ -18,7 +18,7 @@ import { viewChanges } from "./viewChanges.ts"
 /** The minimum time between two changes of a section, in milliseconds. Proofs report their progress more often. */
 const pause = 250
 
-/** The views that no role has. Only the API polls for them. */
+/** The views that no role publishes. Only the API polls for them. */
 export const PolledViews = Context.Reference<Stream.Stream<Views>>("lignum/PolledViews", {
   defaultValue: () => Stream.empty
 })
@@ -40,7 +40,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
     let state: NodeState | undefined
     const tipNow = () => views.l1?.tip.number ?? 0
 
-    /** A defect in a forked loop fails the whole stream. Otherwise one section would stand still without a word. */
+    /** Forks a loop whose defect fails the whole stream. Otherwise one section would silently go stale. */
     const fork = <R>(loop: Effect.Effect<void, never, R>) =>
       Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
     const follow = <A, R>(news: Stream.Stream<A, never, R>, take: (news: A) => void) =>

@@ -20,7 +20,7 @@ export const SourceHeights = Context.Reference<HeightOf | undefined>("lignum/Sou
   defaultValue: () => undefined
 })
 
-/** The chain's height at each tip. It is `null` until a validator has told it. */
+/** Streams the L2's height at each tip. It is `null` until a validator has answered. */
 const settledHeights = (views: Stream.Stream<L1View>, heightOf: HeightOf): Stream.Stream<number | null> =>
   views.pipe(
     Stream.changesWith((one, other) => one.tip.hash === other.tip.hash),
@@ -34,7 +34,7 @@ const named = <Name extends keyof Views>(name: Name, views: Stream.Stream<Views[
   return Stream.map(views, (view) => ({ [name]: view }))
 }
 
-/** Each role's present view, and then every change. An element has only the view that changed. */
+/** Each role's current view, and then every change. An element has only the view that changed. */
 export const viewChanges: Stream.Stream<Views, never, Roles | NodeService> = Stream.unwrap(Effect.gen(function*() {
   const watcher = yield* CheckpointWatcher
   const heightOf = yield* SourceHeights

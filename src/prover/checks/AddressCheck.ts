@@ -9,7 +9,7 @@ import type { Caution, Check } from "./Check.ts"
 
 type Gossip = Pick<NonNullable<NodeConfig["gossip"]>, "announce" | "listen">
 
-/** libp2p leaves out link-local addresses, too. */
+/** Lists this machine's IP addresses, without the link-local ones, which libp2p leaves out too. */
 const machineIps = (): ReadonlyArray<string> => {
   const ips = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
   return ips.filter((ip) => !/^(169\.254\.|fe80)/.test(ip))
@@ -29,7 +29,11 @@ const changingPort: Caution = {
   cure: "Set `gossip.listen` to a fixed port, like /ip4/0.0.0.0/tcp/7720, and open that port in the firewall."
 }
 
-/** @param ips the machine's IP addresses */
+/**
+ * Returns the check that lists the node's advertised addresses, and warns if its public port changes at each start.
+ *
+ * @param ips the machine's IP addresses
+ */
 export const addressChecks = (gossip: Gossip | undefined, ips = machineIps()): ReadonlyArray<Check> => {
   if (gossip === undefined) return []
   const listening = gossip.listen.flatMap((address) => onInterfaces(address, ips))

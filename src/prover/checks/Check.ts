@@ -1,5 +1,5 @@
 /**
- * A check looks at one thing that a node needs, and returns the condition that it finds.
+ * A check tests one thing that a node needs, and returns the condition that it finds.
  */
 import { Duration, Effect } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
@@ -16,9 +16,9 @@ export interface Check<R = never> {
   readonly subject: string
   /** The subject of an earlier check without which this one makes no sense. */
   readonly needs?: string
-  /** Returns undefined if all is well. */
+  /** Runs the check. Returns the fault, or undefined if all is well. */
   readonly look: Effect.Effect<Condition | undefined, never, R>
-  /** What `lignum doctor` adds if `look` found nothing. It fails if that was because there was nothing to look at. */
+  /** What `lignum doctor` adds if `look` found nothing. It fails with `Unchecked` if there was nothing to test. */
   readonly remark?: Effect.Effect<string | undefined, Unchecked, R>
   /** What `lignum doctor` warns of, without failing. */
   readonly caution?: Effect.Effect<Caution | undefined, Unchecked>
@@ -28,8 +28,8 @@ export interface Check<R = never> {
 export const answerWithin = Duration.seconds(4)
 
 /**
- * Looks again if a look has found something, and believes the second one. A process that is busy for a few seconds, as
- * at its start, misses the time limit of a sound server, and takes the server's clock for late.
+ * Runs a check again if it has found a fault, and returns the second result. A process that is busy for a few seconds,
+ * as at its start, misses the time limit of a sound server, and takes the server's clock for late.
  */
 export const lookTwice = <A, E, R>(look: Effect.Effect<A | undefined, E, R>): Effect.Effect<A | undefined, E, R> =>
   Effect.flatMap(look, (found) => found === undefined ? Effect.undefined : look)

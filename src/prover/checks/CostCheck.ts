@@ -1,5 +1,5 @@
 /**
- * Tells whether the node knows its cost of proving. Without it, the node never asks for a higher price (FM-3).
+ * Checks whether the node's cost of proving is set. Without it, the node never asks for a higher price (FM-3).
  */
 import { Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
@@ -10,7 +10,11 @@ import { ConfigFlags } from "../node/ConfigFlags.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
 
-/** @param flags that name the node's configuration */
+/**
+ * Returns the instruction to measure and save the cost of proving.
+ *
+ * @param flags the flags that select the node's configuration
+ */
 export const costCure = (flags: ReadonlyArray<string>): string =>
   `To measure and save it, run ${shellCommand("lignum", "price", ...flags, "--cost-per-hour", "YOUR_COST", "--save")}.`
 

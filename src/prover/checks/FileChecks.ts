@@ -20,7 +20,7 @@ import type { Check } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 
-/** An error whose message may end with a cure. */
+/** An error whose message may end with a remedy. */
 interface Failure {
   readonly message: string
   readonly cure?: string | undefined
@@ -48,7 +48,9 @@ export const attemptCheck = <R>(
   look: Effect.match(attempt, { onSuccess: () => undefined, onFailure: conditionOf })
 })
 
-/** For checks that pass over the key folders which cannot be read. */
+/**
+ * Fails with `Unchecked` unless one of the proving-key folders can be read. Checks that skip unreadable folders use it.
+ */
 export const expectKeyFolder = (proving: NodeConfig["proving"]): Effect.Effect<undefined, Unchecked> =>
   Effect.flatMap(Effect.forEach(keyFolders(proving), (folder) => Effect.isSuccess(readKeyFolder(folder))), (read) => {
     return read.includes(true)
@@ -110,7 +112,7 @@ const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployme
   )
 })
 
-/** Checks the files that the configuration names, except for the L1 key. */
+/** Returns the checks of the files in the configuration, except for the L1 key. */
 export const fileChecks = (
   { data, l1, proving, rpc }: NodeConfig,
   deployment: Deployment

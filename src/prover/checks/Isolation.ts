@@ -10,7 +10,10 @@ import { ProofExchange } from "../roles/exchange/ProofExchange.ts"
 import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
 import { type SettledRange } from "../roles/watcher/L1View.ts"
 
-/** Isolated provers win the race by turns, so the newest update alone would switch the alarm on and off. */
+/**
+ * How many recent updates are searched for another prover's. Isolated provers win the race alternately, so the newest
+ * one alone would switch the alarm on and off.
+ */
 const recentUpdates = 3
 
 const isolationOf = (account: Address, peers: number, updates: ReadonlyArray<SettledRange>): Condition | undefined => {

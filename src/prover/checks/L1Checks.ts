@@ -32,7 +32,7 @@ type Urls = NodeConfig["l1"]["url"]
 
 const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` })
 
-/** A provider's time, in milliseconds since 1970. It is in the header of each answer. */
+/** Fetches a provider's time from the `Date` header of its answer, in milliseconds since 1970. */
 const timeAt = (url: string) =>
   Effect.gen(function*() {
     let date: string | null = null
@@ -61,7 +61,7 @@ export const clockCheck = (urls: Urls): Check => ({
   }).pipe(Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))))
 })
 
-/** Looks at L1 through its providers. If none answers, that is the condition. */
+/** Runs a check with an L1 client. Its finding is `L1Unavailable` if no provider answers. */
 const answered = <R>(
   url: Urls,
   { chainId }: Pick<Deployment, "chainId">,

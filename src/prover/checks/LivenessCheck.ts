@@ -1,5 +1,5 @@
 /**
- * Tells up to which base fee nodes with this configuration keep the rollup live, and warns if L1's is higher.
+ * Computes the base fee up to which nodes with this configuration keep the rollup live, and warns if L1's is higher.
  */
 import { Duration, Effect } from "effect"
 import { presentFork, readFork } from "../../chains/l1/gas/PresentFork.ts"
@@ -30,7 +30,7 @@ import { answerWithin, type Caution, type Check } from "./Check.ts"
 type Settings = Pick<NodeConfig, "l1" | "rollup" | "settling">
 type Contracts = Pick<Deployment, "chainId" | "proofSystems">
 
-/** What the usual update adds if it ends as far from a checkpoint as it can. */
+/** The gas that an ancestry proof adds to a typical update that ends as far from a checkpoint as it can. */
 const worstAncestry = ({ rollup, settling }: Settings, system: string, fork: L1Fork): bigint => {
   const { headers } = worstShape(Math.min(settling.blocksPerUpdate, settling.maxBlocks), rollup.checkpointInterval)
   const measured = BigInt(ancestryIn(refundFigures(rulesOf(rollup.parameters)), headers))
@@ -70,7 +70,10 @@ const raising = (terms: LivenessTerms, limit: LiveLimit["limitedBy"], baseFee: b
   return `Raise settling.${limit}: at this base fee, each of three provers needs about ${shortAmount(needed)}.`
 }
 
-/** The limits that `init` derives are enough only if a fund refunds gas and two providers confirm that. */
+/**
+ * The advice to derive the limits with `init`. They are enough only if a fund refunds gas and two providers confirm
+ * that.
+ */
 const deriving = "For a rollup with a settlement fund and a node with two L1 providers, `lignum init` derives the " +
   "limits: let it write another file with --config, and copy the section `settling`."
 
@@ -102,7 +105,10 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
   )
 })
 
-/** The limits above assume that the fund refunds an update's gas. */
+/**
+ * Returns the check that the fund's refund covers an update, which the limits above assume. A rollup without a fund has
+ * none.
+ */
 export const refundChecks = ({ l1: { url }, rollup }: Settings, deployment: Deployment): ReadonlyArray<Check> => {
   if (!hasFund(rollup.parameters)) return []
   const caution = Effect.flatMap(commandClient({ url, deployment }), ({ reader: client }) => {

@@ -77,7 +77,7 @@ const refusals = {
   stranger: "has another peer id"
 } as const
 
-/** Returns undefined if one of the peers completes a handshake. */
+/** Tries a libp2p handshake with the peers. Returns undefined if one completes it, and `PeersUnreachable` otherwise. */
 const greetAny = Effect.fnUntraced(
   function*(peers: ReadonlyArray<string>): Effect.fn.Return<Condition | undefined, never, Scope.Scope> {
     const greet = yield* makeGreeter(greetingTime)
@@ -111,7 +111,7 @@ const machineHosts = (): ReadonlyArray<string> => {
   return ["localhost", ...addresses]
 }
 
-/** Whether an address names this node: by its peer id, or by a host and a port that it announces or listens on. */
+/** Whether an address is this node's own: by its peer id, or by a host and a port that it announces or listens on. */
 const isOwn = (address: string, { announce = [], listen }: Gossip, peerId: string | undefined): boolean => {
   if (peerId !== undefined && address.endsWith(`/p2p/${peerId}`)) return true
   const at = tcpAddressOf(address)
@@ -123,7 +123,7 @@ const isOwn = (address: string, { announce = [], listen }: Gossip, peerId: strin
 
 /**
  * Checks whether at least one of the peers can be reached that the node should stay connected to. A list that all
- * operators share names the node itself, too.
+ * operators share contains the node itself, too.
  */
 export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefined): Check => {
   const peers = gossip?.bootstrap.filter((address) => !isOwn(address, gossip, peerId)) ?? []
@@ -140,7 +140,7 @@ export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefine
   }
 }
 
-/** Fails if the node cannot listen at an address, which the configuration names in `field`. */
+/** Fails with `PortUnusable` if the node cannot listen at an address. `field` is its field in the configuration. */
 export const expectFree = (address: Address | undefined, field: string) =>
   address === undefined ? Effect.void : Effect.tryPromise({
     try: () => tryPort(address.port, address.host),

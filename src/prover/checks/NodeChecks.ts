@@ -103,11 +103,11 @@ const peerIdOf = ({ data, peerKey }: Surroundings): Effect.Effect<string | undef
     return key && (yield* Effect.try(() => peerIdFromPrivateKey(identityFrom(key)).toString()))
   }).pipe(Effect.orElseSucceed(() => undefined))
 
-/** Signal 0 only asks. A process of another user refuses it. */
+/** Whether a process exists. Signal 0 sends nothing, and a process of another user refuses it. */
 const exists = (pid: number): boolean =>
   Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
 
-/** Whether the data folder names a host at this port, whose process exists. */
+/** Whether the data folder's `rpc.json` has this port, and its process still exists. */
 const isHostAt = (data: string, port: number) =>
   readIn(data, rpcFile).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(RpcFile)),
@@ -181,8 +181,8 @@ export const allChecks = Effect.fnUntraced(
 )
 
 /**
- * Makes the checks that a starting node does not make by itself, beside it. Fails if waiting cannot cure what they
- * find.
+ * Runs beside a node the checks that it does not make at its start, and raises their alarms. Fails with `NodeUnfit` on
+ * a finding that waiting cannot fix.
  *
  * @param sender the account that sends the node's transactions
  * @param shared whether other hosts use the account, too
@@ -195,7 +195,7 @@ export const watchNode = (
 ): Effect.Effect<never, NodeUnfit, Files | Alarms | Scope.Scope> => {
   const { addresses, gossip, l1 } = config
   const [providers, contracts] = identityChecks(config, deployment)
-  /** Makes each look at the addresses of that moment. */
+  /** Wraps a check so that each run uses the current addresses. */
   const following = (check: (present: Addresses) => Check): Check => {
     const present = addresses === undefined ? Effect.succeed(addressesIn(config)) : SubscriptionRef.get(addresses)
     return { ...check(addressesIn(config)), look: Effect.flatMap(present, (each) => check(each).look) }
@@ -203,7 +203,7 @@ export const watchNode = (
   const ledger = following((present) => ledgerCheck(present.ledger, deployment))
   const together = { concurrency: "unbounded", discard: true } as const
   const onL1 = Effect.gen(function*() {
-    // One provider of the right chain is enough to go on. The others are checked when they answer.
+    // One provider of the right chain is enough to continue. The others are checked when they answer.
     yield* awaitSound({
       ...providers,
       look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found)

@@ -1,5 +1,6 @@
 /**
- * Tells whether L1 can follow the rollup's checkpoints. A prover is paid only for blocks that L1 has a checkpoint of.
+ * Checks whether the rollup's checkpoints come slowly enough for L1 to register them. A prover is paid only for blocks
+ * with a checkpoint on L1.
  */
 import { Effect, type FileSystem } from "effect"
 import { paceWarning } from "../../domain/CheckpointPace.ts"
@@ -8,7 +9,10 @@ import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
 
-/** Returns no check if the pace is fine. A development chain has a pace of its own, and gets only a remark. */
+/**
+ * Returns a check that warns if checkpoints come too fast, or none if they do not. A development chain gets only a
+ * remark.
+ */
 export const paceChecks = Effect.fnUntraced(function*(
   { join: path, rollup }: Pick<NodeConfig, "join" | "rollup">,
   chainId: number

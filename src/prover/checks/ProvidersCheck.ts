@@ -46,7 +46,7 @@ const conditionOf = (findings: ReadonlyArray<Finding>, providers: number, expect
   return { _tag: "L1Unavailable", reason: reasons.join("; ") }
 }
 
-/** One sound provider is enough: a fault of the others is only a warning. */
+/** Returns the check of the L1 providers. One sound provider is enough, and a fault of the others is only a warning. */
 export const providersCheck = (urls: ProviderUrls, deployment: Deployment): Check => {
   const { chainId } = deployment
   const pool = new Pool(urlsOf(urls).map((url) => httpProvider(url)), { chainId, timeout: answerWithin })

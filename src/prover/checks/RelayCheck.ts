@@ -21,7 +21,7 @@ const listedTwice: Caution = {
   cure: "Name only public providers in l1.url."
 }
 
-/** Returns no check if there is no relay. */
+/** Returns the check of the private relay, or none if no relay is set. */
 export const relayChecks = (
   { sendUrl, url }: { readonly url: ProviderUrls; readonly sendUrl?: string | undefined },
   chainId: number

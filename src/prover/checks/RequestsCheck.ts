@@ -8,7 +8,7 @@ import { ProviderOf } from "../../chains/l1/providers/HttpProvider.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Check } from "./Check.ts"
 
-/** The node needs one provider for each request. It need not be the same one for all. */
+/** Turns the providers' refusals into a finding. It is blocking only if no provider serves some kind of request. */
 const conditionOf = (byProvider: ReadonlyArray<ReadonlyArray<Refusal>>): Condition | undefined => {
   const first = byProvider.find(({ length }) => length > 0)
   if (first === undefined) return undefined

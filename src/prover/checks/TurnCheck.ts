@@ -1,5 +1,5 @@
 /**
- * Tells whether this node's proof for L1 fits into a turn (ST-6).
+ * Checks whether this node's final proof fits into a turn (ST-6).
  */
 import { Effect } from "effect"
 import { turnWarning } from "../../domain/ProofTimes.ts"
@@ -7,7 +7,7 @@ import { readProofTimes } from "../../proofs/KeyFolder.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
 
-/** Returns no check if it fits. */
+/** Returns a warning for each proving-key folder whose final proof takes too long for a turn. */
 export const turnChecks = Effect.fnUntraced(
   function*({ proving, rollup }: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>> {
     const stated = yield* Effect.forEach(keyFolders(proving), readProofTimes)

@@ -1,6 +1,6 @@
 /**
- * Checks whether L1 takes proofs with the node's keys, and whether the node is ready for a named successor (ST-10,
- * ST-11).
+ * Checks whether the active contract accepts proofs with the node's keys, and whether the node is ready for a scheduled
+ * successor (ST-10, ST-11).
  */
 import { Array, Effect } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"

@@ -16,7 +16,11 @@ const acceptsNothing = Layer.succeed(
   ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this client accepts no results" }))
 )
 
-/** @param secret the cluster's secret. `SharedConfig.read` returns it for hosts that `lignum node` started. */
+/**
+ * Connects a tool to a cluster's roles and jobs.
+ *
+ * @param secret the cluster's secret. `SharedConfig.read` returns it for hosts that `lignum node` started.
+ */
 export const layer = (
   database: Redacted.Redacted<string>,
   secret: Secret

@@ -24,5 +24,8 @@ const migrations = Migrator.fromRecord({
   })
 })
 
-/** Run this only while a host starts. It takes a lock that waits for a running `pg_dump`. */
+/**
+ * Creates the cluster's tables. Run it only while a host starts, because it takes a lock that waits for a running
+ * `pg_dump`.
+ */
 export const migrateCluster: Effect.Effect<void, never, Database> = migrate(migrations, "cluster_migrations")

@@ -1,6 +1,6 @@
 /**
- * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`) names the
- * host that serves it. When a role moves, its connections are closed, and new ones go to the new host.
+ * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`)
+ * identifies the host that serves it. When a role moves, its connections are closed, and new ones go to the new host.
  */
 import { Context, Effect, Layer, Option, Semaphore, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -16,7 +16,7 @@ export class RoleHolders extends Context.Service<RoleHolders, {
   readonly locate: (service: ServiceName) => Effect.Effect<Located>
   /**
    * Completes when a lease has ended, and returns the role's holder, if it has one. To wait for the next holder would
-   * not do: another host may take the role and release it between two looks, and then no host would run the role.
+   * not do: another host may take the role and release it between two queries, and then no host would run the role.
    */
   readonly lost: (service: ServiceName, epoch: number) => Effect.Effect<Holder | undefined>
 }>()("lignum/RoleHolders") {

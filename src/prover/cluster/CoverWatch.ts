@@ -16,7 +16,10 @@ import { MarkOutages } from "./SharedAlarms.ts"
 
 const interval = "5 seconds"
 
-/** A worker needs the ledger only for witness files, and says so when it waits for one. */
+/**
+ * Whether a host's outage delays jobs that no other host can do. A worker needs the ledger only for witness files, and
+ * reports when it waits for one.
+ */
 const holdsUpJobs = (
   host: string,
   dependency: Dependency,
@@ -45,7 +48,10 @@ const coveredOutages = Effect.fnUntraced(function*(
   return lacksOf(host, alarms).filter((each) => !needed.includes(each) && !holdsUpJobs(host, each, hosts, alarms))
 })
 
-/** Runs for ever. It reads the database only while the host lacks something. */
+/**
+ * Marks this host's alarms as covered while other hosts do its work. Runs for ever, and reads the database only while
+ * the host lacks something.
+ */
 export const watchCover: Effect.Effect<void, never, Alarms | Jobs | RoleLeases> = Effect.gen(function*() {
   const { name } = yield* ProvingHost
   const mark = yield* MarkOutages

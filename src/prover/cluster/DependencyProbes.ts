@@ -10,10 +10,12 @@ import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 
-/** Returns undefined if the dependency works. */
+/** Tests a dependency, and returns the alarm's condition, or undefined if it works. */
 export type Probe = Effect.Effect<Condition | undefined>
 
-/** A host has no probe for a dependency that its operator does not use, such as a remote signer. */
+/**
+ * A host's probes by dependency. It has none for a dependency that its operator does not use, such as a remote signer.
+ */
 export type Probes = Readonly<Partial<Record<Dependency, Probe | undefined>>>
 
 const answerWithin = "1 minute"
@@ -21,7 +23,7 @@ const answerWithin = "1 minute"
 const orSilent = (silence: Condition) => (probe: Probe): Probe =>
   Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
 
-/** Providers often refuse only one kind of request. */
+/** Tests L1 with several kinds of request, because providers often refuse only one kind. */
 const l1Probe = (l1: L1["Service"]): Probe =>
   l1.latest.pipe(
     Effect.flatMap(({ number }) =>

@@ -18,6 +18,7 @@ const probationTime = 15 * 60_000
 /** An outage is over for good once no host has had its alarm for this time. */
 const calmTime = 5 * 60_000
 
+/** What one poll has found about a dependency. */
 export interface Sight {
   /** Whether this host has an alarm about the dependency. */
   readonly hasAlarm: boolean
@@ -33,6 +34,7 @@ interface Outage {
   readonly seenAt: number
 }
 
+/** Tracks, for each dependency, whether this host's probe has missed an outage, and for how long it is distrusted. */
 export class Doubts {
   readonly #vainTakeovers = new Streaks()
   readonly #takenAt = new Map<Dependency, number>()
@@ -44,6 +46,7 @@ export class Doubts {
     this.#takenAt.set(dependency, now)
   }
 
+  /** Records a poll's findings about a dependency. */
   saw(dependency: Dependency, { hasAlarm, hasFailed, isSuspect }: Sight, now: number): void {
     if (isSuspect) this.#suspectAt.set(dependency, now)
     else if (now - (this.#suspectAt.get(dependency) ?? now) >= calmTime) this.#outages.delete(dependency)
@@ -58,6 +61,7 @@ export class Doubts {
     }
   }
 
+  /** Whether the probe of a dependency is distrusted now, because it has missed a recent outage. */
   doubts(dependency: Dependency, now: number): boolean {
     const outage = this.#outages.get(dependency)
     const vain = this.#vainTakeovers.of(dependency)?.count ?? 0

@@ -25,7 +25,10 @@ import { rosterChanges } from "./Roster.ts"
 
 const lookEvery = Schedule.spaced("500 millis")
 
-/** Why the host is cut off, at each look. A request that fails once, as in a conflict, does not count. */
+/**
+ * Streams why the host is cut off from its database, at each poll. A request that fails once, as in a conflict, does
+ * not count.
+ */
 const outages: Stream.Stream<string | undefined, never, Database> = Stream.fromEffectSchedule(
   Database.use(({ trouble }) => trouble),
   lookEvery

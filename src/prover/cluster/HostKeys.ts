@@ -1,5 +1,5 @@
 /**
- * Names the hosts that lack the keys of an upgrade (ST-10) which other hosts have. The settler's alarms and `doctor`
+ * Finds the hosts that lack the keys of an upgrade (ST-10) which other hosts have. The settler's alarms and `doctor`
  * know only their own host's keys, so a forgotten host would show only after the installation.
  */
 import { Effect, Equal, Stream } from "effect"
@@ -17,11 +17,14 @@ import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
 
 interface Host {
   readonly name: string
-  /** As jobs name them. */
+  /** Its proof systems with their keys, as jobs identify them. */
   readonly systems: ReadonlyArray<string>
 }
 
-/** Empty if all hosts lack them, because the node as a whole has alarms for that. */
+/**
+ * Lists the hosts that have no keys for the active contract, or for `successor`. Returns none if all hosts lack them,
+ * because the node as a whole has alarms for that.
+ */
 const hostsWithoutKeys = Effect.fnUntraced(function*(
   hosts: ReadonlyArray<Host>,
   successor?: Address
@@ -36,7 +39,9 @@ const hostsWithoutKeys = Effect.fnUntraced(function*(
   return hosts.filter(({ systems }) => !systems.some((each) => taken.includes(each))).map(({ name }) => name)
 })
 
-/** Runs on each control host, and looks at that host and at all that prove. */
+/**
+ * Raises `HostLacksKeys` for this control host and for each proving host that lacks an upgrade's keys. Runs for ever.
+ */
 export const watchHostKeys = Effect.gen(function*() {
   const withL1 = Effect.provideService(L1, yield* L1)
   const alarms = yield* Alarms

@@ -50,6 +50,7 @@ export const probedOutagesOf = (host: string, alarms: ReadonlyArray<Alarm>): Dep
 export const suspectsIn = (alarms: ReadonlyArray<Alarm>): Dependencies =>
   Array.dedupe(alarms.flatMap(({ cause }) => cause._tag === "NodeIsolated" ? "its peers" : outageIn(cause) ?? []))
 
+/** The dependencies that a host cannot reach, and those whose answers it refuses. */
 export interface DependencyState {
   readonly lacks: Dependencies
   readonly guards: Dependencies

@@ -29,7 +29,7 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
   publications: Schema.Int,
   /** The limits that apply where the operator states none. They outlast the first host's data folder. */
   limits: Schema.optionalKey(NodeLimits),
-  /** The zones of the names that the first host has from a link's server. */
+  /** The address zones to which the first host confines the names that it has from a link's server. */
   confined: Schema.optionalKey(Confinements)
 }) {
   get clusterSecret(): Secret {
@@ -50,7 +50,7 @@ export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMi
 
 const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 
-/** Reads the shared configuration. A reader makes no table. */
+/** Reads the shared configuration, without creating a table. Fails with `ConfigMissing` if there is none. */
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.gen(function*() {
   const { read, sql } = yield* Database
   const made = yield* Effect.orDie(read(sql`SELECT 1 WHERE to_regclass('operator_config') IS NOT NULL`))
@@ -65,7 +65,10 @@ const decodeOwner = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Stru
   secret: Schema.Uint8ArrayFromHex
 })))
 
-/** Why a database with this configuration is not the one that a host started with. A damaged one shows nothing. */
+/**
+ * Says why a database with the configuration `body` is not the one that this host started with. Returns undefined if it
+ * is, or if `body` is damaged.
+ */
 const whyForeign = ({ deployment, secret }: SharedConfig, body: unknown): string | undefined => {
   if (body === undefined) return "it has no operator's configuration"
   const found = Option.getOrUndefined(decodeOwner(body))
@@ -134,7 +137,7 @@ export const readdress = ({ bootstrap, ledger: url }: Addresses): Effect.Effect<
     return new SharedConfig({ ...rest, confined: confinements(), ledger: { ...ledger, url }, ...peers })
   })))
 
-/** The addresses for this host. The names from a link are confined here as on the first host. */
+/** Returns the addresses in a shared configuration, and confines the names from a link as the first host does. */
 export const takeAddresses = (config: SharedConfig): Addresses => {
   confineAll(config.confined ?? {})
   return addressesIn(config)

@@ -61,7 +61,7 @@ const textOf = (
     ])
   )
 
-/** The text of a claim. Its first word keeps it apart from every hint. */
+/** The text that the hint key signs to claim a peer. Its first word keeps it apart from every hint. */
 const claimText = (
   { chainId, stateUpdate }: HintDomain,
   { issuedAt, peer, prover }: Pick<PeerClaim, "issuedAt" | "peer" | "prover">
@@ -87,12 +87,14 @@ type VouchedKeys = Map<Address, { readonly voucher: string; readonly key: KeyObj
 
 const vouchedKeys = new WeakMap<HintDomain, VouchedKeys>()
 
-/** Checking a voucher takes milliseconds, so a node's checks of hints and of claims share their results. */
+/**
+ * Returns the cache of checked vouchers for a rollup. A check takes milliseconds, so hints and peer claims share it.
+ */
 export const vouchedKeysOf = (domain: HintDomain): VouchedKeys => {
   return vouchedKeys.getOrInsertComputed(domain, () => new Map())
 }
 
-/** Makes a function that checks whether the named prover signed a message. */
+/** Makes a function that checks whether a message is signed by the prover that it contains. */
 const makeCheck = <M extends HintMessage | PeerClaim>(
   domain: HintDomain,
   text: (domain: HintDomain, message: M) => Uint8Array,

@@ -2,14 +2,14 @@
  * Queues messages that wait for validation. The queue is limited in total and per peer, and peers take turns, so a
  * flooding peer delays only itself.
  *
- * Identities are free. So peers with merits get every other turn, however many strangers there are.
+ * Identities are free. So peers with merits get every other turn, however many unknown peers there are.
  */
 import type { PeerId } from "./ProofGossip.ts"
 
 export interface InboxOptions {
-  /** The most messages of one peer that may wait. */
+  /** The maximum number of waiting messages of one peer. */
   readonly perPeer: number
-  /** The most messages that may wait in total. */
+  /** The maximum number of waiting messages in total. */
   readonly total: number
 }
 

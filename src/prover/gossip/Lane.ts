@@ -9,7 +9,7 @@ export interface LaneOptions {
   readonly inbox: InboxOptions
   /** Number of messages that are validated at once. */
   readonly workers: number
-  /** The most workers that one peer may occupy. */
+  /** The maximum number of workers that one peer may occupy. */
   readonly perPeer: number
 }
 

@@ -18,7 +18,7 @@ const fileVersion = 2
 /** The largest message. A Groth16 proof of 64 blocks, the most in one update, takes 50 kB. */
 export const maxMessageBytes = 128 * 1024
 
-/** The most concurrent proofs that a hint may announce, which is about what one machine can run. */
+/** The maximum number of concurrent proofs that a hint may announce, which is about what one machine can run. */
 export const maxCapacity = 64
 
 /** The longest lifetime of a hint, in milliseconds. */
@@ -79,7 +79,7 @@ export class HintMessage extends Schema.Class<HintMessage>("lignum/HintMessage")
   signature: HexBytes
 }) {}
 
-/** A prover's statement that a peer is its node. It is signed like a hint. */
+/** A prover's signed declaration that a peer is its node. It is signed like a hint. */
 export const PeerClaim = Schema.Struct({
   prover: Address,
   peer: Schema.String.check(Schema.isPattern(/^\w{1,64}$/)),
@@ -98,7 +98,7 @@ export type GossipMessage = typeof GossipMessage.Type
 export const proofMessage = (proof: Proof): ProofMessage =>
   new ProofMessage({ version: proof.files === undefined ? messageVersion : fileVersion, kind: "proof", proof })
 
-/** Whether a message names a file that must be fetched. */
+/** Whether a message refers to a file that must be fetched. */
 export const isAnnouncement = ({ version }: GossipMessage): boolean => version === fileVersion
 
 /** Requests the file of a proof. */
@@ -113,7 +113,7 @@ export type FileRequest = typeof FileRequest.Type
 
 export const fileRequest = ({ files, id }: Proof): FileRequest => ({ version: fileVersion, id, size: files![0].size })
 
-/** The most peers that a referral names, and the bytes that suffice for them. */
+/** The maximum number of peers in a referral, and the bytes that suffice for them. */
 export const maxHolders = 8
 export const maxReferralBytes = 1_024
 

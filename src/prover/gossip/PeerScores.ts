@@ -108,7 +108,7 @@ export class PeerScores {
     return this.#cutOff
   }
 
-  /** What all faults have cost so far. Merits hide them in the scores. */
+  /** The total points that faults have cost all peers so far. Merits hide them in the scores. */
   get pointsLost(): number {
     return this.#pointsLost
   }

@@ -21,7 +21,10 @@ interface Blocks {
   readonly last: number
 }
 
-/** A job's id names only its last block. A job whose input cannot be read counts as covering the earlier ones. */
+/**
+ * Whether a job covers all of these blocks. Its id has only its last block, so its input is read. If that fails, it
+ * counts as covering them.
+ */
 const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effect.Effect<boolean> => {
   const about = Option.getOrUndefined(aboutOf(id))
   if (about === undefined || about.block.number < last) return Effect.succeed(false)
@@ -33,7 +36,7 @@ const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effe
   )
 }
 
-/** Whether the tip cannot pass a quarantined job. A merge is not needed once a peer's proof has all of its blocks. */
+/** Whether a quarantined job blocks settlement. A merge does not, once a peer's proof has all of its blocks. */
 export const holdsUpTip = (jobs: Jobs["Service"], id: JobId, planner: PlannerView): Effect.Effect<boolean> => {
   const about = Option.getOrUndefined(aboutOf(id))
   if (about === undefined || !blocksTheTip({ ...about, block: about.block.number }, planner))

@@ -29,7 +29,10 @@ export const cancel = (
     return { result: undefined, news: transaction.news }
   })).pipe(Effect.orDie)
 
-/** Resets a job's attempts, so that it runs again. The planner hears of it, and has the job's input read again. */
+/**
+ * Queues a quarantined or cancelled job again, with its attempts reset. The planner is notified, and reads the job's
+ * input again.
+ */
 export const retry = (database: Database["Service"], job: JobId): Effect.Effect<void, JobUnknown> =>
   database.commit(Effect.gen(function*() {
     const transaction = new Transaction(database)

@@ -45,18 +45,21 @@ export interface FreeHost {
   readonly idleFor: number
 }
 
-/** After so many failures, speed no longer counts, because the fast host may be the one that cannot do the job. */
+/** After how many failures of a job speed no longer counts, because the fast host may be the one that cannot do it. */
 const mostTroubles = 2
 
 /** A host waits for this part of a job's time before it takes one over. In a backlog, the next job comes sooner. */
 const idlePart = 0.25
 
-/** A job that has run for so many times the host's own time is taken over even in a backlog. */
+/** After how many multiples of a host's own time it takes over a running job, even in a backlog. */
 const mostPatience = 10
 
 const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submission"
 
-/** The slot for the proofs that L1 verifies is no worker. Any other job in it would only wait for one. */
+/**
+ * Counts a host's free workers. The slot that is reserved for final proofs is not one, because any other job in it
+ * would only wait.
+ */
 export const freeWorkers = (
   { forUpdates = 0, slots }: Capabilities,
   held: ReadonlyArray<Pick<JobSpec, "kind">>
@@ -73,7 +76,7 @@ type Peer = Pick<HostView, "can" | "draining">
 
 const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(can, []) > 0
 
-/** Only a block has a witness file. */
+/** Whether a job needs a dependency. All need the proving service, and only a block needs a witness file. */
 const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean =>
   kind === "block" || dependency === "the proving service" satisfies Dependency
 
@@ -88,7 +91,7 @@ export const standsAside = (
 ): boolean =>
   isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
 
-/** Whether a host is worth leaving a job to, after so many failures of its prover at it. */
+/** Whether a job should still be left to a host that has failed at it `failures` times. */
 export const isWorthATry = (failures: number = 0): boolean => failures < mostTroubles
 
 /** The number of other hosts that can do all that one can, lack nothing, and are not among the `failing` ones. */
@@ -109,7 +112,10 @@ export const standIns = (
 export const workingHosts = (hosts: ReadonlyArray<HostView>): ReadonlyArray<HostView> =>
   hosts.filter(({ can, name }) => !can.lacks?.length || standIns(name, hosts, []) === 0)
 
-/** What a host can begin at once. A job beyond that would wait in it, while another host may be free. */
+/**
+ * What a host can begin at once: its free workers, and whether it has room for a final proof. A job beyond that would
+ * wait in it, while another host may be free.
+ */
 export interface Room {
   readonly workers: number
   readonly forL1: boolean
@@ -120,7 +126,10 @@ export const roomOf = (can: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kin
   forL1: held.filter(isForL1).length < (can.forUpdates || Infinity)
 })
 
-/** Whether a host has to choose. Among equals, it takes the most urgent jobs without a look at the others. */
+/**
+ * Whether a host must compare itself with the others before it takes a job. Among equal hosts, it just takes the most
+ * urgent ones.
+ */
 export const mustChoose = ({ lacks = [], times = {} }: Capabilities, others: ReadonlyArray<HostView>): boolean =>
   lacks.length > 0 || others.some((other) =>
     Object.keys(times).some((jobClass) => {
@@ -129,6 +138,7 @@ export const mustChoose = ({ lacks = [], times = {} }: Capabilities, others: Rea
     })
   )
 
+/** Whether a free host should take over a job that a much slower host is running. */
 const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJob): boolean => {
   const both = timesOf(holder, can, classOf(job))
   // An equal that is late has met a hard block. To begin again would only lose its work.
@@ -144,7 +154,11 @@ const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJo
   return isWanted && isMuchLonger(rest, own)
 }
 
-/** @param vacancies the free workers of each other host. One is booked if the job is left to it. */
+/**
+ * Whether a free host leaves a job to a much faster one.
+ *
+ * @param vacancies the free workers of each other host. One is booked if the job is left to it.
+ */
 const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJob): boolean => {
   if (job.troubles >= mostTroubles) return false
   const faster = [...vacancies.keys()].filter((host) => {
@@ -162,7 +176,10 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
 const promisingFor = (job: OpenJob, hosts: ReadonlyArray<OtherHost>): ReadonlyArray<OtherHost> =>
   hosts.filter(({ session }) => isWorthATry(job.ownFailures?.get(session)))
 
-/** A broken host is always free, so it would use up the attempts of a job that a sound host could do. */
+/**
+ * Whether this host has failed at a job more often than another that could do it. A broken host is always free, so it
+ * would use up the job's attempts.
+ */
 const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
   const own = job.failures?.get(session) ?? 0
   const doesBetter = (other: OtherHost): boolean =>
@@ -172,7 +189,11 @@ const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>,
   return own >= mostTroubles && others.some(doesBetter)
 }
 
-/** @param jobs the most urgent first. The result has the same order. */
+/**
+ * Chooses the jobs that a free host should begin or take over.
+ *
+ * @param jobs the most urgent first. The result has the same order.
+ */
 export const chooseJobs = <J extends OpenJob>(
   me: FreeHost,
   others: ReadonlyArray<OtherHost>,

@@ -39,7 +39,7 @@ export class HostHealth {
     return { failures, lastFailure }
   }
 
-  /** Returns the consecutive failures in the job's class. */
+  /** Records a failure, and returns the consecutive failures in the job's class. */
   failed(attempt: FailedAttempt, lastFailure: string): number {
     const jobClass = classOf(attempt.spec)
     const { count } = this.#streaks.extend(jobClass, attempt.ended)
@@ -47,7 +47,10 @@ export class HostHealth {
     return count
   }
 
-  /** Also stops reporting classes that the host no longer gets. Their counts resume with their next failure. */
+  /**
+   * Records a success, which ends its class's failures. Also stops reporting classes that the host no longer gets.
+   * Their counts resume with their next failure.
+   */
   succeeded(spec: JobSpec, now: number): void {
     this.#streaks.end(classOf(spec))
     for (const [jobClass, { until }] of this.#reported) {

@@ -2,7 +2,7 @@
  * Tells the other hosts what this worker lacks, and frees the jobs that wait for it (ND-4).
  *
  * A job waits for its witness file for as long as the ledger or the disk is away. That is right on a single node. In a
- * cluster, the job must leave once the wait is an alarm, if another host has no such alarm. The download goes on
+ * cluster, the job must leave once the wait is an alarm, if another host has no such alarm. The download continues
  * without the job. Otherwise this host would look sound at once, and get the job back.
  *
  * Example: A waits 30 seconds for the file of block 7, and B takes the job. If B waits too, the job stays with B, and
@@ -23,7 +23,10 @@ import type { Capabilities, Host, Jobs, JobSpec, Lease } from "./Jobs.ts"
 /** The job waits for something that another host has. */
 export class JobHandedOver extends Schema.TaggedError<JobHandedOver>()("JobHandedOver", { reason: Schema.String }) {}
 
-/** For how long a download outlasts its job. The ledger may then prune the file, so only a new job can show more. */
+/**
+ * For how long a download continues after its job has ended. The ledger may then prune the file, so only a new job can
+ * show whether it is back.
+ */
 const downloadLingers = "4 minutes"
 
 /** For how long a refusal of the proving service holds. Only an order can show that the service is back. */
@@ -41,7 +44,7 @@ interface Parts {
 export interface HostOutages {
   /** Runs a job's work, and ends it if it waits for its witness file while another host can do the job. */
   readonly guard: <A, E>(lease: Lease, work: Effect.Effect<A, E>) => Effect.Effect<A, E | JobHandedOver>
-  /** Notes whether the proving service has refused this host's orders for long enough to raise an alarm. */
+  /** Records whether the proving service has refused this host's orders for long enough to raise an alarm. */
   readonly hearOfService: (isDown: boolean) => Effect.Effect<void>
 }
 

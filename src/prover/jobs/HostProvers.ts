@@ -26,7 +26,8 @@ export class HostProvers {
   }
 
   /**
-   * Jobs require the stated memory. So a host whose prover needs less, and fits, says that it has the stated amount.
+   * The host's capabilities. Jobs require the manifest's memory, so a host whose prover needs less, and fits, reports
+   * that it has that amount.
    */
   get can(): Capabilities {
     const systems = this.#systems
@@ -61,7 +62,10 @@ export class HostProvers {
     }
   )
 
-  /** After an upgrade, the prover of the former keys would keep the GPUs for ever. */
+  /**
+   * Stops the idle provers of a system's other keys. After an upgrade, the prover of the former keys would keep the
+   * GPUs for ever.
+   */
   makeRoomFor(system: System): Effect.Effect<void> {
     const twins = this.#systems.filter((other) => other !== system && other.id === system.id)
     return Effect.forEach(twins, ({ resident }) => resident?.release ?? Effect.void, { discard: true })

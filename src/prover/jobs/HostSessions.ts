@@ -110,7 +110,7 @@ export const unregisterFormerHosts = Effect.fnUntraced(function*(
   for (const host of former) yield* Effect.forkScoped(Effect.ignoreCause(unregister(database, host), { log: "Warn" }))
 })
 
-/** Skips the expiry of hosts in this sweep. */
+/** Aborts a sweep in which this process may have lost contact with the database, so that no host expires. */
 class OutOfTouch extends Data.TaggedError("OutOfTouch") {}
 
 const warnOfDeath = ({ name }: SessionName): Effect.Effect<void> =>
@@ -142,7 +142,7 @@ export const sweep = (
     const news = dead.length === 0
       ? []
       : yield* loseLeases(database, dead.map(({ session }) => session), "its host was silent for too long")
-    // A host that died within a transaction may have locked jobs, so other hosts must look again.
+    // A host that died within a transaction may have locked jobs, so other hosts must query again.
     const told: ReadonlyArray<News> = dead.length === 0
       ? []
       : [...news, ["jobs-ready", ""], ...dead.map(({ name }) => ["hosts", name] as const)]
@@ -182,7 +182,7 @@ export const hostViews = (database: Database["Service"]) =>
     Effect.map((found) => found.flatMap(Option.toArray))
   )
 
-/** Lets a running attempt begin now. */
+/** Sets a running attempt's start time to now. */
 export const redate = (
   database: Database["Service"],
   { attempt, job }: Pick<Lease, "attempt" | "job">
@@ -193,7 +193,7 @@ export const redate = (
     return { result: undefined, news: [] }
   })).pipe(Effect.orDie)
 
-/** The leases, among those that a host believes to hold, that have ended. */
+/** Selects the leases among `leases` that have ended. */
 export const endedLeases = (
   { sql }: Database["Service"],
   leases: ReadonlyArray<{ readonly job: string; readonly attempt: number }>

@@ -1,5 +1,5 @@
 /**
- * The purse of one attempt at a job (OC-8).
+ * Approves and records what one attempt at a job spends on a proving service (OC-8).
  */
 import { Effect, Option } from "effect"
 import { explainDeclined } from "../../domain/planning/pay/Buying.ts"
@@ -11,7 +11,9 @@ import type { Purchase, PurchaseBook } from "../store/Purchases.ts"
 import type { Jobs, JobSpec } from "./Jobs.ts"
 import { aboutOf, proverGasOf } from "./ProofJobs.ts"
 
-/** Two provers that begin the same work notice it within the grace period, and one stops. No money is spent before. */
+/**
+ * The delay before a purchase. Two provers that begin the same work notice it within the grace period, and one stops.
+ */
 const coolingOff = defaultHintRules.grace
 
 const refusals = {
@@ -24,6 +26,7 @@ const refusals = {
   }
 }
 
+/** Creates the `Purse` of one attempt, which checks each purchase against the operator's limits and stores it. */
 export const purseOf = Effect.fnUntraced(function*(
   book: PurchaseBook,
   jobs: Jobs["Service"],

@@ -10,7 +10,7 @@ import type { Capabilities, JobSpec } from "./Jobs.ts"
 
 type Timed = Pick<Capabilities, "times">
 
-/** So many jobs of a class make a figure. */
+/** How many recent jobs of a class count for its median. */
 const remembered = 7
 
 interface Classified extends Pick<JobSpec, "kind" | "size"> {
@@ -19,7 +19,7 @@ interface Classified extends Pick<JobSpec, "kind" | "size"> {
 
 export const classOf = ({ kind, requires, size }: Classified): string => `${kind} ${requires.proofSystem} ${size}`
 
-/** Hosts count as equals unless one needs over twice as long, because blocks differ as much. */
+/** Whether one time is over twice another. Hosts count as equals below that, because blocks differ as much. */
 export const isMuchLonger = (time: number, other: number): boolean => isMuchLater(time, other, defaultHintRules.grace)
 
 /** The times of two hosts for a class, or else for another one that both have timed. Both choose the same one. */
@@ -58,8 +58,8 @@ export class JobTimer {
   }
 
   /**
-   * Notes a job that was taken from the host. A host that never finishes one would never be known as slow. So if it was
-   * late, it counts as having been half done.
+   * Records the time of a job that was taken from the host. A host that never finishes one would never be known as
+   * slow. So if it was late, it counts as having been half done.
    */
   stopped(jobClass: string, elapsed: number, others: ReadonlyArray<Timed>): void {
     const usual = this.#median(jobClass)
@@ -67,7 +67,7 @@ export class JobTimer {
     if (isLate) this.#add(jobClass, 2 * elapsed)
   }
 
-  /** A host that keeps failing forgets its times, so that no other host leaves jobs to it. */
+  /** Records a failure. After two in a row the host forgets its times, so that no other host leaves jobs to it. */
   failed(): void {
     if (++this.#failuresInRow < 2) return
     this.#samples.clear()

@@ -86,7 +86,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
       })
     }
 
-    /** Returns whether the job exists. */
+    /** Queries a job for the first time, and returns whether it exists. */
     const { ask: firstLook } = yield* makeBatches((ids: ReadonlyArray<string>) =>
       Effect.map(look([...new Set(ids)]), (rows) => {
         tell(rows)

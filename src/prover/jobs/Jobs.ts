@@ -11,7 +11,7 @@
  *
  * The invariants (ND-3, ND-4):
  * - A submitted job is not lost, and at most one living host has its lease.
- * - An id names what is proven. So a caller that restarts submits the same job, and finds the work where it was.
+ * - An id identifies what is proven. So a caller that restarts submits the same job, and finds the work where it was.
  * - The newest request decides on the input and the requirements (`Submissions.ts`).
  * - An output counts only after `OutputCheck` has verified it. Then it counts even if its lease has ended (OC-5).
  *
@@ -90,12 +90,12 @@ export const Capabilities = Schema.Struct({
   sizes: Schema.Array(JobSize),
   /** Number of concurrent jobs. */
   slots: Schema.Int,
-  /** Slots that are kept free for the proofs that L1 verifies. Default: none. */
+  /** Slots that are kept free for final proofs. Default: none. */
   forUpdates: Schema.optionalKey(Schema.Int),
   cores: Schema.Int,
   /** MiB. */
   memory: Schema.Int,
-  /** Its usual milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
+  /** Its median milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
   times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0)))),
   /** The dependencies for which its jobs have waited long enough to raise an alarm (`HostOutages.ts`). */
   lacks: Schema.optionalKey(Schema.Array(Schema.String)),

@@ -26,7 +26,10 @@ export class JobDetails extends Schema.Class<JobDetails>("lignum/JobDetails")({
 export const Forgotten = Schema.Struct({ jobs: Schema.Array(JobId), proofs: Schema.Int })
 export type Forgotten = typeof Forgotten.Type
 
-/** The jobs go first. The store tells the planner, whose next request must not find a job with the old proof. */
+/**
+ * Deletes a block's jobs and proofs. The jobs go first, because the store notifies the planner, whose next request must
+ * not find a job with the old proof.
+ */
 const forgetBlock = Effect.fnUntraced(function*(jobs: Jobs["Service"], store: Store["Service"], block: BlockNumber) {
   const dismissed = yield* dismissJobs(jobs, { first: block, last: block }, () => true, "the operator has deleted it")
   const beyond = yield* store.proofsBeyond(BlockNumber.make(Math.max(block - 1, 0)))
@@ -52,7 +55,7 @@ export const JobsRpcs = RpcGroup.make(
   Rpc.make("forget", { payload: { block: BlockNumber }, success: Forgotten }),
   /** A job as its hosts get it, with its input. */
   Rpc.make("spec", { payload: { job: JobId }, success: JobSpec, error: JobUnknown }),
-  /** The file of a large proof that a job's input names. */
+  /** The file of a large proof that a job's input refers to. */
   Rpc.make("proofFile", { payload: { id: ProofId }, success: Schema.Option(Schema.Uint8Array) })
 )
 

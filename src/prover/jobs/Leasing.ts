@@ -21,9 +21,11 @@ export interface Take {
   readonly holds: (lease: Lease) => boolean
   /** Whether the caller still waits for the lease. */
   readonly wanted: () => boolean
-  /** Undefined while the operator's hosts are about equally fast. */
+  /** Returns what the host needs to choose among jobs. Undefined while the operator's hosts are about equally fast. */
   readonly chooser: () => Chooser | undefined
-  /** Undefined for the only host, whose jobs could not begin elsewhere either. */
+  /**
+   * Returns what the host can begin at once. Undefined for the only host, whose jobs could not begin elsewhere either.
+   */
   readonly room: () => Room | undefined
 }
 
@@ -56,12 +58,14 @@ const readable = (
     (found) => found.flatMap(Option.toArray)
   )
 
-/** The most urgent first. */
+/** Converts claimed rows to leases, the most urgent first. */
 const leasesOf = (rows: ReadonlyArray<Claimed>): ReadonlyArray<Lease> =>
   [...rows].sort((left, right) => right.priority - left.priority || left.position - right.position)
     .map(({ attempts, spec }) => ({ job: spec.id, attempt: attempts, spec }))
 
-/** The most attempts of a job. A larger number is damaged, and the next one might not fit into its column. */
+/**
+ * The maximum number of a job's attempts. A larger number is damaged, and the next one might not fit into its column.
+ */
 const mostAttempts = 1_000_000_000
 
 const fitting = (room: Room | undefined): string => {
@@ -69,6 +73,7 @@ const fitting = (room: Room | undefined): string => {
   return `CASE WHEN kind = 'submission' THEN ${room.forL1} ELSE ${room.workers > 0} END`
 }
 
+/** Builds the statement that marks the most urgent ready jobs that a host can do as running. */
 const claim = (database: Database["Service"], { can, most, only, session, within }: Claiming) => {
   const { dialect, sql } = database
   const shared = dialect === "postgres"

@@ -76,8 +76,8 @@ export const ancestryBytes = bytesOf(AncestryProof)
 export const submissionBytes = bytesOf(HexBytes)
 
 /**
- * Names the job of a prover's own proof of a block. A redundant proof may use another system than the first (RW-4), and
- * is another job.
+ * Returns the id of the job for a prover's own proof of a block. A redundant proof may use another system than the
+ * first (RW-4), and is another job.
  */
 export const blockJobId = ({ hash, number }: BlockRef, prover: Address, system: ProofSystemId): JobId =>
   JobId.make(`block:${number}:${hash}:${prover}:${system}`)
@@ -85,7 +85,7 @@ export const blockJobId = ({ hash, number }: BlockRef, prover: Address, system: 
 export const ancestryJobId = (end: BlockRef, checkpoint: BlockRef): JobId =>
   JobId.make(`ancestry:${end.number}:${end.hash}:${checkpoint.hash}`)
 
-/** Names a merge by its last block and its parts. */
+/** Identifies a merge by its last block and its parts. */
 export const MergeRef = Schema.Struct({ to: BlockRef, parts: Schema.Array(ProofId) })
 export type MergeRef = typeof MergeRef.Type
 
@@ -123,7 +123,7 @@ export const proverGasOf = ({ input, kind }: JobSpec): Effect.Effect<bigint> => 
   })
 }
 
-/** The first block that a merge or a proof for L1 covers. */
+/** Reads from a job's input the first block that a merge or a final proof covers. */
 export const firstBlockOf = (
   kind: "merge" | "submission",
   input: Uint8Array
@@ -138,7 +138,7 @@ export const defaultBigFrom = ProverGas.make(1_000_000n)
 /** The prover gas from which a job is big. Only hosts that accept big jobs get it. */
 export const BigFrom = Context.Reference<ProverGas>("lignum/BigFrom", { defaultValue: () => defaultBigFrom })
 
-/** A proof uses at least one thread. */
+/** The cores that a job requires. A proof uses at least one thread. */
 const cores = 1
 /**
  * The largest number of MiB that the table can store. No host has that much memory, so a block that claims so much gas
@@ -184,9 +184,14 @@ const spec = (
     input: options.input
   })
 
-/** Proofs that an update waits for come first. Its blocks were already proven. */
+/**
+ * The priority of each kind of job. Proofs that an update waits for come first, because its blocks are already proven.
+ */
 const priorities = { block: 0, merge: 1, ancestry: 2, submission: 2 } as const
-/** Redundant proofs of another system may take much longer. The chain does not wait for them. */
+/**
+ * The priority of redundant proofs. With another system they may take much longer, and settlement does not wait for
+ * them.
+ */
 export const leastPriority = -1
 
 /** A job for a prover's own proof of a block. */
@@ -225,7 +230,8 @@ export const ancestryJob = Effect.fnUntraced(
 )
 
 /**
- * A job that works on other proofs: a merge, or the proof for L1. It is only for proof systems in which that is work.
+ * Builds a job that works on other proofs: a merge, or a final proof. It is only for proof systems in which that is
+ * work.
  */
 const recursiveJob = Effect.fnUntraced(function*(
   kind: "merge" | "submission",
@@ -258,7 +264,7 @@ export const mergeJob = (
     inputs.merge.encode({ parts, witnesses, merger })
   )
 
-/** A job that makes the proof of an update for L1. */
+/** A job that makes the final proof of an update. */
 export const submissionJob = (system: ProofSystem["Service"], submission: Submission) =>
   recursiveJob(
     "submission",
@@ -268,7 +274,10 @@ export const submissionJob = (system: ProofSystem["Service"], submission: Submis
     inputs.submission.encode(submission)
   )
 
-/** Another version wrote the input, or it is damaged. Another host may be able to read it. */
+/**
+ * Builds the failure for an input that cannot be decoded. Another version wrote it, or it is damaged, so another host
+ * may be able to read it.
+ */
 const unreadable = (subject: string) => ({ message }: Schema.SchemaError) =>
   new ProvingFailed({ subject, reason: `the input cannot be read: ${message}`, retry: true })
 

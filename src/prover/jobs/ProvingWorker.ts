@@ -100,7 +100,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const provers = new HostProvers(systems, machine)
       const { slots } = provers.can
       const host = yield* jobs.host({ name, can: provers.can })
-      /** Why each attempt would be interrupted. A command hears of it after the attempt's fiber has ended. */
+      /** Why each attempt would be interrupted. A proving program is told after the attempt's fiber has ended. */
       const endings = new Map<string, { reason: CancelReason }>()
       let lacking: Lacking = {}
       const announce = Effect.suspend(() => host.resize({ ...provers.can, ...lacking }))
@@ -150,8 +150,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       })
 
       /**
-       * The job keeps its slot while it backs off. Otherwise it would take the other slots, too, and no other job could
-       * show that the service is up.
+       * Handles a refusal of the proving service: backs off, and then returns the job. The job keeps its slot
+       * meanwhile. Otherwise it would take the other slots, too, and no other job could show that the service is up.
        */
       const awaitService = Effect.fnUntraced(function*(lease: Lease, attempt: FailedAttempt, reason: string) {
         const { isDown, isJobAtFault, refusals } = yield* service.refused(attempt, reason)

@@ -29,7 +29,7 @@ export const makePulse = Effect.fnUntraced(function*(
   let inTouchSince = yield* uptime
   let touched = inTouchSince
   let nextBeat = inTouchSince
-  /** The most by which the database's clock was ahead of `uptime` at the last sweep. */
+  /** An upper bound on how far the database's clock was ahead of `uptime` at the last sweep. */
   let offset = Infinity
   let steppedAt = Number.NEGATIVE_INFINITY
 
@@ -44,7 +44,10 @@ export const makePulse = Effect.fnUntraced(function*(
   })
   const untilBeat = Effect.map(uptime, (now) => Math.max(nextBeat - now, 0))
 
-  /** A sweep has many round trips, and may wait for locks. A host whose heartbeat waited for it could expire. */
+  /**
+   * Waits for a sweep, and sends heartbeats meanwhile. A sweep has many round trips and may wait for locks, so a host
+   * could otherwise expire.
+   */
   const beatDuring = <A>(sweeping: Fiber.Fiber<A>): Effect.Effect<A> =>
     Effect.flatMap(untilBeat, (duration) =>
       Effect.timeoutOrElse(Fiber.join(sweeping), {

@@ -15,10 +15,13 @@ import type { JobId, JobSpec, Lease, OutputInvalid } from "./Jobs.ts"
 import { classOf } from "./JobTimes.ts"
 import { type Streak, Streaks } from "./Streaks.ts"
 
-/** In milliseconds. A start may take minutes, so a few quick failures do not justify one. */
+/**
+ * For how many milliseconds a program must fail before it is restarted. A start may take minutes, so a few quick
+ * failures do not justify one.
+ */
 const patience = 2 * 60_000
 
-/** A host gives up on its programs after so many failures in a row, or repeated jobs, even if the next job is new. */
+/** After how many failures in a row, or repeated jobs, a host restarts its programs, even if the next job is new. */
 const tolerated = 3
 
 /** The number of finished jobs to remember. */
@@ -37,10 +40,13 @@ export class Restarts {
   readonly #finished = new Set<JobId>()
   #retriedAt = -Infinity
 
-  /** The operator has repaired something, so a program that has failed restarts before its next attempt. */
+  /**
+   * Records that the operator has asked for a retry, so that a program that has failed restarts before its next
+   * attempt.
+   */
   readonly hearRetry: Effect.Effect<void> = Effect.map(uptime, (now) => void (this.#retriedAt = now))
 
-  /** Notes how an attempt ends. */
+  /** Runs an attempt, and records whether it succeeded or failed. */
   watch<E extends ProvingFailed | OutputInvalid | JobHandedOver>(
     spec: JobSpec,
     attempt: Effect.Effect<void, E>
@@ -57,7 +63,10 @@ export class Restarts {
     )
   }
 
-  /** Call it right before an attempt. A program that was started earlier may be from before the repair. */
+  /**
+   * Restarts a system's prover and verifier if they keep failing. Call it right before an attempt, because a program
+   * that was started earlier may be from before a repair.
+   */
   readonly restartIfFailing = Effect.fnUntraced(
     function*(this: Restarts, system: ProofSystem["Service"], lease: Lease) {
       if (system.restart === undefined || !this.#isFailing(lease, yield* uptime)) return

@@ -37,6 +37,7 @@ export class ServiceHealth {
   #upAt = -Infinity
   #isUp = false
 
+  /** Records a refusal, raises `ProofServiceFailing`, and says whether the job or the service is at fault. */
   readonly refused = Effect.fnUntraced(function*(
     this: ServiceHealth,
     attempt: FailedAttempt,

@@ -18,13 +18,13 @@ import { hostViews, type SeenHost } from "./HostSessions.ts"
 import { getJob, listJobs, viewJobs } from "./Views.ts"
 import { makeWaiting } from "./JobWaiters.ts"
 
-/** The most bytes in one transaction, unless a single request has more. */
+/** The maximum bytes in one transaction, unless a single request has more. */
 const batchWeight = 8 << 20
 
 /** The minimum time between two views, in milliseconds. */
 const viewPause = 250
 
-/** Works on either database, and creates missing tables. */
+/** Implements `Jobs` on SQLite or Postgres, and creates missing tables. */
 export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.effect(
   Jobs,
   Effect.gen(function*() {

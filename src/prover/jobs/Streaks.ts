@@ -12,7 +12,7 @@ export interface Streak {
   readonly since: number
 }
 
-/** The most keys to keep. Many failed jobs never come back, because another host or a peer proves them. */
+/** The maximum number of keys to keep. Many failed jobs never come back, because another host or a peer proves them. */
 const remembered = 1_024
 
 export class Streaks {

@@ -1,8 +1,8 @@
 /**
  * Stores new jobs, and brings known ones up to date with the newest request.
  *
- * A job's id names what is proven, but not the witness, the keys or the memory. Each of them can change while the job
- * is stored, and the stored job could then fail for ever, or wait for a host that will never come.
+ * A job's id identifies what is proven, but not the witness, the keys or the memory. Each of them can change while the
+ * job is stored, and the stored job could then fail for ever, or wait for a host that will never come.
  */
 import { Effect } from "effect"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
@@ -13,8 +13,8 @@ import { type JobSpec, JobState } from "./Jobs.ts"
 import type { JobRow, Transaction } from "./Transaction.ts"
 
 /**
- * Serialises submissions over all hosts. If two hosts submitted the same new job at the same time, its input would be
- * counted twice.
+ * The key of the Postgres advisory lock that serialises submissions over all hosts. If two hosts submitted the same new
+ * job at the same time, its input would be counted twice.
  */
 const submissionLock = 0x6c69676e
 

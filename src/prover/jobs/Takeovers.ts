@@ -31,7 +31,7 @@ interface OpenRow extends SpecRow {
 
 interface StoredJob extends OpenJob, Pick<OpenRow, "attempts" | "id" | "position"> {}
 
-/** The most jobs to look at. The planner asks for about as many as the hosts have workers. */
+/** The maximum number of open jobs to read. The planner asks for about as many as the hosts have workers. */
 const mostOpen = 4_096
 
 const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
@@ -75,7 +75,10 @@ const release = Effect.fnUntraced(function*(transaction: Transaction, database: 
   transaction.noteReady()
 })
 
-/** Returns the positions of the jobs that a host should claim in this transaction. */
+/**
+ * Chooses a host's next jobs, takes them from their slower holders if they are running, and returns their positions for
+ * the claim.
+ */
 export const readyFor = Effect.fnUntraced(function*(
   transaction: Transaction,
   database: Database["Service"],

@@ -11,7 +11,7 @@ import type { Attempt } from "./Jobs.ts"
 
 interface JobLimit {
   readonly limit: Duration.Duration
-  /** Takes the limit in a command's manifest. */
+  /** Computes the limit of a request to a proving command, from the limit in its manifest. */
   readonly ofRequest?: (usual: Duration.Duration) => RequestLimit
 }
 
@@ -19,9 +19,9 @@ interface JobLimit {
 const ranOut = "without progress; `proving.timeLimit` can allow more"
 
 /**
- * The limit of an attempt, and the rule for its requests to a command. A default doubles with each attempt that it has
- * ended, in case the proof was only slow. Other failures do not count: after a few crashes, a hang would otherwise hold
- * up the job eight times as long.
+ * Computes the time limit of an attempt, and of its requests to a command. A default doubles with each attempt that it
+ * has ended, in case the proof was only slow. Other failures do not count: after a few crashes, a hang would otherwise
+ * hold up the job eight times as long.
  *
  * @param setting the operator's `proving.timeLimit`
  * @param factor by which the job is larger than the limits assume

@@ -45,7 +45,7 @@ export interface Output {
   readonly bytes: Uint8Array
 }
 
-/** A count from a row, limited because a damaged one could overflow its column. */
+/** Caps a count from a row, because a damaged one could overflow its column. */
 const countOf = (count: number): number => Math.min(Number(count), 1_000_000_000)
 
 interface EndedAttempt {
@@ -73,7 +73,11 @@ export class Transaction {
   private readonly by: string
   private readonly database: Database["Service"]
 
-  /** @param by the author of the transaction, who can ignore the resulting news */
+  /**
+   * Starts collecting changes.
+   *
+   * @param by the author of the transaction, who can ignore the resulting news
+   */
   constructor(database: Database["Service"], by = "") {
     this.by = by
     this.database = database

@@ -10,7 +10,7 @@ import { hostViews } from "./HostSessions.ts"
 
 type Requirements = Pick<JobSpec, "size" | "requires">
 
-/** What all living hosts lack for a job. `undefined` if one of them can do it. */
+/** Says what the hosts lack to do a job. Returns undefined if one of them can do it. */
 export const missingFor = (
   { requires: { cores, memory, proofSystem }, size }: Requirements,
   hosts: ReadonlyArray<Capabilities>
@@ -90,7 +90,7 @@ export const getJob = Effect.fnUntraced(function*(database: Database["Service"],
   return Option.fromNullishOr((yield* readJobs(database, rows))[0])
 })
 
-/** The most jobs to list as unroutable. */
+/** The maximum number of jobs to list as unroutable. */
 const mostUnroutable = 100
 
 export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"]) {

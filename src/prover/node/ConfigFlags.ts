@@ -1,5 +1,5 @@
 /**
- * The flags by which the operator named the node's configuration, for commands in messages.
+ * The flags by which the operator selected the node's configuration, for commands in messages.
  */
 import { Context } from "effect"
 import type { Field } from "../../platform/config/ConfigurationFields.ts"

@@ -22,8 +22,8 @@ const tables: Layer.Layer<Store | Jobs | OutputCheck, never, ProofSystem | Datab
 )
 
 /**
- * Opens the store and the jobs in any database. Starts again if the connection to a server breaks in between. A file
- * that takes no tables, as on a full disk, ends the start instead, because only the operator can make room.
+ * Opens the store and the jobs in any database. Retries if the connection to a server breaks meanwhile. A file that
+ * cannot take the tables, as on a full disk, fails the start instead, because only the operator can make room.
  */
 export const openTables = Effect.flatMap(Database, (database) =>
   database.dialect === "sqlite"

@@ -1,8 +1,8 @@
 /**
- * Keeps the newest view of each role.
+ * Caches the newest view of each role.
  *
- * Asking the roles for each answer would fail just when it matters: a call to a crashed role waits for its restart,
- * and under `TestClock` that is for ever. So answers for programs are made of the views that are kept here.
+ * Calling the roles for each answer would fail just when it matters: a call to a crashed role waits for its restart,
+ * and under `TestClock` that is for ever. So answers for programs are made of the cached views.
  */
 import { type Context, Deferred, Effect, Latch, type Scope, Stream, SubscriptionRef } from "effect"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
@@ -17,9 +17,9 @@ export type NodeClients = Roles | NodeService | LedgerSource
 
 export interface KeptViews {
   readonly clients: Effect.Effect<Context.Context<NodeClients>>
-  /** What is kept now. It is empty until another member is used. */
+  /** The cached views. They are empty until another member is used. */
   readonly present: Effect.Effect<Views>
-  /** The present views, then every change. The stream never ends. */
+  /** The current views, then every change. The stream never ends. */
   readonly changes: Stream.Stream<Views>
   /** Completes when the scope has closed. */
   readonly closed: Effect.Effect<void>

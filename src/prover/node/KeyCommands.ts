@@ -20,7 +20,7 @@ import {
 import { Verbatim } from "../../platform/config/TypedValues.ts"
 import { commandsFile } from "./NodeFiles.ts"
 
-/** The operator decides by this text, so no invisible character may hide or reorder a part of it. */
+/** Escapes invisible characters, so that none can hide or reorder a part of the text that the operator approves. */
 const visible = (text: string): string => {
   return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`)
 }
@@ -62,7 +62,10 @@ export const describeCommands = (
 
 const Accepted = Schema.Struct({ commands: Schema.Array(Schema.Array(Verbatim)) })
 
-/** The code names the commands, so one that stays in a unit file accepts no later ones. */
+/**
+ * Returns the code that accepts these commands. It is their hash, so one that stays in a unit file accepts no later
+ * ones.
+ */
 const codeOf = (commands: ReadonlyArray<Command>): string =>
   createHash("sha256").update(JSON.stringify(commands)).digest("hex").slice(0, 32)
 

@@ -1,6 +1,6 @@
 /**
- * Asks L1 which of a node's key folders it takes: now, and under a successor that a decision has named (ST-10). The
- * addresses file knows only the keys of the day on which it was written.
+ * Reads which of a node's key folders L1 accepts: now, and under a pending successor (ST-10). The addresses file has
+ * only the keys of the day on which it was written.
  */
 import { Effect, Predicate } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -22,7 +22,7 @@ export interface KeyFolder {
 
 export interface TakenKeys {
   readonly now: ReadonlyArray<KeyFolder>
-  /** Undefined while no successor is named. */
+  /** Undefined while no successor is pending. */
   readonly next: NamedSuccessor & { readonly taken: ReadonlyArray<KeyFolder> } | undefined
 }
 

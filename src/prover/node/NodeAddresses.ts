@@ -27,7 +27,10 @@ export const ledgerUrls = (addresses: NodeAddresses): Stream.Stream<string> => {
 /** The fields that only a rollup's own programs use. */
 const forTheTeam = ["validators", "payer", "settleWithin", "source"]
 
-/** Follows the node's `join.json` until the scope closes, and passes each change on. The operator's own values stay. */
+/**
+ * Follows the node's `join.json` until the scope closes, and calls `onMove` at each change. The operator's own values
+ * take precedence.
+ */
 export const followJoinOf = Effect.fnUntraced(function*<R>(
   config: NodeConfig,
   onMove: (addresses: Addresses) => Effect.Effect<void, never, R>

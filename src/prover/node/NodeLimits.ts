@@ -1,7 +1,7 @@
 /**
- * The limits of spending that a node gets where its operator states none.
+ * The default spending limits of a node, where its operator states none.
  *
- * They follow from `join.json`, which a stranger wrote. So a node stores them at its first start, and no later file
+ * They follow from `join.json`, which is not trusted. So a node stores them at its first start, and no later file
  * changes them. A cluster also stores them in its database, because its first host can be replaced.
  */
 import { Duration, Effect, Equal, type FileSystem, Schema, Struct } from "effect"
@@ -24,13 +24,13 @@ import {
 } from "../../platform/config/ConfigurationFile.ts"
 import { identityFile, limitsFile, storeFile } from "./NodeFiles.ts"
 
-/** Test ether costs nothing, and devnets are settled every few seconds. */
+/** The daily budget on a development chain. Test ether costs nothing, and devnets are settled every few seconds. */
 export const testBudget = 100n * 10n ** 18n
 
-/** What the limits follow from. */
+/** The inputs from which the limits are derived. */
 export type Joined = Pick<JoinFile, "chainId" | "proofSystems" | "rollup" | "settling">
 
-/** Keeps three digits. */
+/** Rounds up to three significant digits. */
 const roundedUp = (wei: bigint): bigint => {
   const step = 10n ** BigInt(Math.max(String(wei).length - 3, 0))
   return (wei + step - 1n) / step * step
@@ -40,7 +40,7 @@ const roundedUp = (wei: bigint): bigint => {
 export const refundedUpTo = ({ rollup: { parameters } }: Joined): bigint | undefined =>
   hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined
 
-/** L1 confirms the refund's figures, but not the file's own. */
+/** Caps the file's gas figures at the refund's, because L1 confirms only those. */
 const withinRefund = (joined: Joined): Joined => {
   const { parameters, settlementGas: stated } = joined.rollup
   const { block, update } = refundedGas(parameters) ?? stated
@@ -48,7 +48,7 @@ const withinRefund = (joined: Joined): Joined => {
   return { ...joined, rollup: { ...joined.rollup, settlementGas } }
 }
 
-/** The limits with which one node can settle all blocks at that base fee. They must outlast L1's next fork. */
+/** Derives the limits with which one node can settle all blocks at that base fee. They must outlast L1's next fork. */
 export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joined)): Partial<OperatorLimits> => {
   const least = isDevelopmentChain(joined.chainId) ? testBudget : 0n
   if (highestBaseFee === undefined) return least === 0n ? {} : { dailyBudget: least }
@@ -62,7 +62,10 @@ export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joine
   }
 }
 
-/** The operator's own figures come first. A derived limit on all gas must leave room for its own limit of loss. */
+/**
+ * Overrides derived limits with the operator's own. A derived limit on all gas is raised to the operator's limit of
+ * loss.
+ */
 export const withOwnLimits = (
   derived: Partial<OperatorLimits>,
   own: Partial<OperatorLimits>
@@ -73,7 +76,7 @@ export const withOwnLimits = (
 
 const amount = Schema.optionalKey(Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n)))
 
-/** A field that it lacks has the default of the configuration. */
+/** The stored limits. A missing field has the configuration's default. */
 export const NodeLimits = Schema.Struct({
   settling: Schema.Struct({
     maxFeePerGas: amount,
@@ -85,18 +88,19 @@ export const NodeLimits = Schema.Struct({
 })
 export type NodeLimits = typeof NodeLimits.Type
 
-/** A node that has run before limits were derived keeps what it had. */
+/** The limits of a node that ran before limits were derived: the configuration's defaults. */
 const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false } }
 
 /**
- * Only a development chain gives a derived limit above the cap, and that must not last into a chain with real money.
+ * Whether stored limits come from a development chain, which alone gives a derived limit above the cap. They must not
+ * last into a chain with real money.
  */
 const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: Joined | undefined): boolean =>
   dailyBudget > mostDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
 
 export interface FoundLimits {
   readonly limits: NodeLimits
-  /** Whether they follow from the present `join.json`, because the data folder has none to keep. */
+  /** Whether they follow from the current `join.json`, because the data folder has none stored. */
   readonly isDerived: boolean
 }
 

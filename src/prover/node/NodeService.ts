@@ -19,7 +19,7 @@ import { Earning, Store } from "../store/Store.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { ChildStatus, type Supervisor } from "../../platform/process/Supervisor.ts"
 
-/** What only the place of a node's roles knows. */
+/** The parts of a node's status that come from where its roles run. */
 export interface NodeParts extends Pick<Supervisor, "changes"> {
   /** Only in a cluster. */
   readonly hosts?: Stream.Stream<ReadonlyArray<ClusterHost>>
@@ -80,7 +80,7 @@ export interface Costs {
   provingCost: bigint
 }
 
-/** The costs that the operator's settings name. */
+/** Returns the costs that the operator's settings state. */
 export const costsOf = ({ flagging, work }: Pick<NodeConfig, "work" | "flagging">): Costs => ({
   reservationPrice: work.reservationPrice,
   provingCost: flagging?.provingCost ?? 0n

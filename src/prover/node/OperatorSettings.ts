@@ -1,8 +1,8 @@
 /**
- * Splits a node's configuration into the operator's settings, which all of its hosts have in common, and those of
- * one machine.
+ * Splits a node's configuration into the operator's settings, which all of its hosts have in common, and those of one
+ * machine.
  *
- * The lists name what stays on a machine. A list of what is shared would drop each new field without a word.
+ * The lists have the fields that stay on a machine. A list of the shared fields would silently drop each new one.
  */
 import { Schema, Struct } from "effect"
 import { Address } from "../../domain/Hash.ts"

@@ -19,5 +19,5 @@ const look: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*
   yield* observe("the database", outage, { isSample: true })
 })
 
-/** Looks every ten seconds whether the database works, and which rows its readers left out, until the scope closes. */
+/** Checks every ten seconds whether the database works, and which rows its readers skipped, until the scope closes. */
 export const watchDatabase = superviseLoops({ "watch of the database": Effect.repeat(look, Schedule.spaced(interval)) })

@@ -25,7 +25,7 @@ import type { L1Config } from "./NodeConfig.ts"
 import type { OperatorSettings } from "./OperatorSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 
-/** L1, as the operator's account. */
+/** Builds the L1 service for the operator's account. */
 export const l1Port = (
   { prover, sendUrl, url }: Pick<typeof L1Config.Type, "url" | "sendUrl" | "prover">,
   { block, ...contracts }: Deployment,
@@ -42,7 +42,7 @@ export const l1Port = (
   return ViemL1.layer.pipe(Layer.provide(Layer.succeed(ViemL1.ViemL1Options, options)))
 }
 
-/** The rollup that hints refer to. Its first state update names it, also after a successor took office (ST-10). */
+/** Returns the signing domain of hints. It is the first state update contract, also after an upgrade (ST-10). */
 export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => ({
   chainId: BigInt(chainId),
   stateUpdate
@@ -55,7 +55,10 @@ export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => 
 export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Redacted<`0x${string}`> =>
   key ?? Redacted.make(toHex(identity.raw))
 
-/** Lets the remote signer vouch for the hint key. Waits until the signer answers, and names who is `waiting`. */
+/**
+ * Gets the remote signer's voucher for the hint key. Retries until the signer answers, with an alarm about who is
+ * `waiting`.
+ */
 const vouchRemotely = Effect.fnUntraced(function*(
   domain: HintDomain,
   secret: Redacted.Redacted<`0x${string}`>,

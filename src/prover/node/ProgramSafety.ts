@@ -19,7 +19,7 @@ export interface KeyPlaces {
   readonly l1?: (SignerConfig & Pick<NodeConfig["l1"], "prover">) | undefined
 }
 
-/** Lists the data folder, and each file with a secret that a configuration names. */
+/** Lists the data folder, and each configured file with a secret. */
 export const surroundingsOf = (config: KeyPlaces): Surroundings => ({
   data: config.data,
   secrets: nodeFields.filter(({ isSecretFile }) => isSecretFile).map(({ name }) => valueAt(config, name))

@@ -126,7 +126,7 @@ export const provingWorker = (
   })
 })
 
-/** Runs below the roles, so that a failing role does not restart it. Its state is in the store. */
+/** The outbox. It runs below the roles, so that a failing role does not restart it. Its state is in the store. */
 const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOptions | Alarms> = Outbox.layer.pipe(
   Layer.provide(Layer.effect(OutboxOptions, SettlerOptions))
 )

@@ -37,8 +37,8 @@ export interface ProverService<E> {
    */
   readonly events: Stream.Stream<StateChange, E>
   /**
-   * Fails if the node stops by itself, because it has found what waiting cannot cure, such as an L1 provider of another
-   * chain. All other faults become alarms, and the node goes on. It never succeeds.
+   * Fails if the node stops by itself, because it has found what waiting cannot fix, such as an L1 provider of another
+   * chain. All other faults become alarms, and the node continues. It never succeeds.
    */
   readonly failure: Effect.Effect<never, E>
 }

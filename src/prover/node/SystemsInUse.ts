@@ -1,11 +1,11 @@
 /**
- * Chooses the proof systems that this node uses: those whose proofs L1 takes, in the rollup's order. The first one
+ * Chooses the proof systems that this node uses: those whose proofs L1 accepts, in the rollup's order. The first one
  * proves blocks and updates, and the others prove redundancy turns (RW-4). When the validators switch the first one
  * off, the next one takes over (ST-11).
  *
- * An operator may also name the keys of a successor (ST-10). They wait until L1 takes them, and the former keys wait
- * from then on, in case a reorganisation takes the installation back. A node without the keys in office is paused.
- * The systems' ids and the parameters come from L1, too, so that no upgrade needs a new `join.json`.
+ * An operator may also configure the keys of a successor (ST-10). They are spare until L1 accepts them, and the former
+ * keys are spare from then on, in case a reorg undoes the installation. A node without the active keys is paused. The
+ * systems' ids and the parameters come from L1, too, so that no upgrade needs a new `join.json`.
  */
 import { Array, Context, Effect, Layer, Option, Record, Schema, Stream, SubscriptionRef } from "effect"
 import { L1, type L1Unavailable, type ProofSystems, systemIdOf } from "../../chains/l1/L1.ts"
@@ -45,10 +45,10 @@ const nameOf = ({ isPaused, systems }: Choice, all: Systems): string => {
   return isPaused ? "keys that this node lacks" : names.join(" and ")
 }
 
-/** The roles know a system by its name, so they get only the first one of each name. */
+/** Keeps the first system of each name, because the roles identify a system by its name. */
 const oneOfEach = (systems: Systems): Systems => Array.dedupeWith(systems, (one, other) => one.id === other.id)
 
-/** L1 takes proofs of other systems than before. The role starts again with them. */
+/** L1 accepts proofs of other systems than before. The role restarts with them. */
 export class SystemsChanged
   extends Schema.TaggedError<SystemsChanged>()("SystemsChanged", { before: Schema.String, now: Schema.String })
 {
@@ -60,7 +60,10 @@ export class SystemsChanged
   }
 }
 
-/** Until L1 answers, the keys of the stored proofs count. Other keys would have those proofs deleted. */
+/**
+ * Returns the choice that holds until L1 answers: the keys of the stored proofs. Other keys would have those proofs
+ * deleted.
+ */
 const firstChoice = Effect.fnUntraced(
   function*(all: Systems): Effect.fn.Return<Choice, never, L1 | SettlerOptions | Store> {
     const { parameters } = yield* SettlerOptions
@@ -75,7 +78,7 @@ const firstChoice = Effect.fnUntraced(
   }
 )
 
-/** The node's systems whose proofs L1 takes, in the order of their ids. */
+/** Returns the node's systems whose proofs L1 accepts, in the order of their ids. */
 const takenOnL1 = Effect.fnUntraced(
   function*(l1: L1["Service"], all: Systems, { switchedOff }: Office, mustAsk: boolean) {
     const found = yield* Effect.forEach(all, (system) => {
@@ -100,7 +103,7 @@ const decide = Effect.fnUntraced(function*(
     return id in l1.proofSystems && (l1.proofSystems[id]!.verifyingKeys ?? verifyingKeys) === verifyingKeys
   }
   const hasOthers = oneOfEach(all).length < all.length || !all.every(isInFile)
-  // Until the first decision, the file describes the state update in office.
+  // Until the first decision, the file describes the active state update contract.
   const taken = yield* takenOnL1(l1, all, office, hasOthers || predecessors > 0 || named !== null || before.isPaused)
   const systems = taken.map(({ system }) => system)
   if (Array.isReadonlyArrayNonEmpty(systems)) {
@@ -109,7 +112,7 @@ const decide = Effect.fnUntraced(function*(
     const ids = { ...others, ...Record.fromIterableWith(taken, ({ id, system }) => [system.id, { id }]) }
     return { systems, ids, parameters, isPaused: false }
   }
-  // While its verifiers are only switched off, the node goes on, because a successor may take the same proofs.
+  // While its verifiers are only switched off, the node continues, because a successor may accept the same proofs.
   const isSwitchedOff = before.systems.every(({ id }) =>
     switchedOff.includes(systemIdOf({ proofSystems: before.ids }, id))
   )
@@ -149,7 +152,7 @@ const make = Effect.fnUntraced(function*() {
 })
 
 export class SystemsInUse extends Context.Service<SystemsInUse, {
-  /** All that the operator has named. */
+  /** All systems that the operator has configured. */
   readonly all: Systems
   /** The current choice, then every change. */
   readonly changes: Stream.Stream<Choice>

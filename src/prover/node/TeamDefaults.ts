@@ -27,7 +27,7 @@ const TeamFile = Schema.Struct({
   bootstrap: Schema.optionalKey(Schema.Array(PeerText))
 })
 
-/** The rollup's first peer is the team's own prover. */
+/** Returns the gossip listen address for the team's own prover, which is the rollup's first peer. */
 const gossipListener = ([first = ""]: ReadonlyArray<string>): string | undefined => {
   const [, name, port] = /^\/\w+\/([^/]+)\/tcp\/(\d+)/.exec(first) ?? []
   return name && asMultiaddress(withPort(listenerFor(name), Number(port)))

@@ -25,7 +25,11 @@ const unusable = ({ message }: { readonly message: string }): ConfigurationUnusa
   return new ConfigurationUnusable({ path: "the option `database`", reason: message })
 }
 
-/** @param absent what it means if there is no row */
+/**
+ * Runs a query, and decodes its first row. Fails with `NotAnswered` if there is none.
+ *
+ * @param absent the message for that case
+ */
 const firstRow = Effect.fnUntraced(function*<A>(
   url: Redacted.Redacted<string>,
   query: string,

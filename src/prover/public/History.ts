@@ -36,24 +36,27 @@ const Credit = Schema.TaggedStruct("Credit", {
   refunded: Schema.BigIntFromString,
   /** False if the block has too many logs to read. Both amounts are then 0, and the credit is unknown. */
   isComplete: Schema.Boolean,
-  /** Whether the account's claims or its stored credit prove the amounts. Otherwise they are the providers' word. */
+  /**
+   * Whether the account's claims or its stored credit confirm the amounts. Otherwise they are the providers' unverified
+   * response.
+   */
   isProven: Schema.optionalKey(Schema.Boolean)
 })
 
 export const Entry = Schema.Union([Settlement, Credit])
 export type Entry = typeof Entry.Type
 
-/** A transaction that L1 includes again in another block gives another entry. */
+/** Returns an entry's id. A transaction that L1 includes again in another block has another one. */
 export const idOf = (entry: Entry): string => {
   return `${entry.l1BlockHash} ${entry._tag === "Settlement" ? entry.lastBlock : "credit"}`
 }
 
-/** A later proof does not make an entry another one. */
+/** Whether two entries are equal, apart from `isProven`. */
 export const isSameEntry = (one: Entry, other: Entry): boolean => {
   return Equal.equals({ ...one, isProven: true }, { ...other, isProven: true })
 }
 
-/** What L1 held before a block, as far as that is proven (`chains/l1/logs/Completeness.ts`). */
+/** The contracts' totals before a block, as far as they are confirmed (`chains/l1/logs/Completeness.ts`). */
 const Tally = Schema.Struct({
   tip: Schema.optionalKey(Schema.Struct({ number: Schema.Int, hash: Schema.optional(Schema.String) })),
   credit: Schema.optionalKey(Schema.BigIntFromString)
@@ -64,13 +67,13 @@ export type TallyBefore = typeof TallyBefore.Type
 
 /** Where a reader is. */
 const Place = Schema.Struct({
-  /** Names the chain, the rollup and the account. */
+  /** Identifies the chain, the rollup and the account. */
   subject: Schema.String,
   /** The first L1 block that the reader has not finished. */
   from: Natural,
   /** The entries that it knows, and that are not final yet. */
   open: Schema.Array(Entry),
-  /** For the block `from`. */
+  /** The contracts' totals before the block `from`. */
   before: Schema.optionalKey(Tally)
 })
 
@@ -81,7 +84,7 @@ export const Page = Schema.Struct({
   entries: Schema.Array(Entry),
   /** The open entries that L1 does not have. */
   withdrawn: Schema.Array(Entry),
-  /** For each block at which a cursor of this page can stand. */
+  /** The contracts' totals for each block at which a cursor of this page can stand. */
   tallies: Schema.optionalKey(Schema.Array(TallyBefore)),
   /** The page's last block that L1 cannot replace. It may be before `from`. */
   final: Schema.Int,
@@ -105,7 +108,10 @@ export class CursorRefused extends Schema.TaggedError<CursorRefused>()("CursorRe
   }
 }
 
-/** Without a place, the page begins with L1's recent blocks. The call waits while the node's newest block is `head`. */
+/**
+ * Reads a page of the history. Without a place, it begins with L1's recent blocks. The call waits while the node's
+ * newest block is `head`.
+ */
 export const historyRpc = Rpc.make("history", {
   payload: { place: Schema.NullOr(Place), head: Schema.NullOr(Bytes32) },
   success: Page,
@@ -125,7 +131,7 @@ type StartEvent = WithCursor & { readonly _tag: "Start"; readonly status: "start
 
 export type SettlementEvent = EntryEvent | StartEvent
 
-/** `done` counts the entries of the block `from` that were final already. */
+/** A reader's position as text. `done` counts the entries of the block `from` that were final already. */
 const Cursor = Schema.fromJsonString(Schema.Struct({ ...Place.fields, done: Natural }))
 type Cursor = typeof Cursor.Type
 

@@ -64,7 +64,11 @@ const offer = Effect.fnUntraced(
   )
 )
 
-/** @param views their clients' context must have the node's `ProofFiles` */
+/**
+ * Implements the public calls with a node's views and roles.
+ *
+ * @param views their clients' context must have the node's `ProofFiles`
+ */
 export const answerWith = ({ changes, clients }: KeptViews): PublicCalls => {
   const statesOf = <State>(stateOf: (views: Views) => State | undefined) => (): Stream.Stream<State> =>
     changes.pipe(

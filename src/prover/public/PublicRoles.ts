@@ -36,9 +36,9 @@ export class QuoteRefused extends Schema.TaggedError<QuoteRefused>()("QuoteRefus
 
 /** What every role offers. While a role restarts or moves to another host, its last state stays, and its calls wait. */
 export interface Role<State> {
-  /** The present state. After a node's start, it waits until the role has read L1 and the ledger, if it needs them. */
+  /** The current state. After a node's start, it waits until the role has read L1 and the ledger, if it needs them. */
   readonly state: Effect.Effect<State, NodeLost>
-  /** The present state, then each new one. A slow reader skips to the newest. The stream ends only with an error. */
+  /** The current state, then each new one. A slow reader skips to the newest. The stream ends only with an error. */
   readonly changes: Stream.Stream<State, NodeLost>
 }
 
@@ -62,7 +62,7 @@ interface Planning extends Role<typeof PlannerState.Type> {
 /** Keeps the proofs of unsettled blocks, finds their heaviest tree, and decides what the node proves next. */
 export class TreePlanner extends Context.Service<TreePlanner, Planning>()("lignum/prover/TreePlanner") {}
 
-/** Has the proofs made: the proving hosts, and what each of them works on. */
+/** Schedules the proving jobs, and shows the proving hosts with what each of them works on. */
 export class ProverPool extends Context.Service<ProverPool, Role<PoolState>>()("lignum/prover/ProverPool") {}
 
 interface Pricing extends Role<FeeState> {
@@ -78,9 +78,9 @@ export class Settler extends Context.Service<Settler, Role<SettlerState>>()("lig
 
 interface Auditing extends Role<typeof AuditorState.Type> {
   /**
-   * Asks the node to claim its credit, however small it is. L1 pays the account's usual receiver. The call does not
-   * wait for L1, and the state's `claiming` tells what becomes of the claim. If the node or this role restarts before
-   * it has signed the claim, it forgets the request. So ask again if `claimed` does not grow.
+   * Asks the node to claim its credit, however small it is. L1 pays the account's payee. The call does not wait for L1,
+   * and the state's `claiming` tells what becomes of the claim. If the node or this role restarts before it has signed
+   * the claim, it forgets the request. So ask again if `claimed` does not grow.
    */
   readonly claim: Effect.Effect<void, NodeLost>
 }
@@ -104,14 +104,14 @@ interface Following {
 /** Tells a program what L1 has settled and credited, and when that is final. */
 export class Settlements extends Context.Service<Settlements, Following>()("lignum/prover/Settlements") {}
 
-/** The way to a node. `call` and `follow` decide what happens to a use of `calls` when the node goes away. */
+/** A connection to a node. `call` and `follow` decide what happens to a use of `calls` when the node goes away. */
 export interface Line {
   readonly calls: PublicCalls
   readonly call: <A, E>(call: Effect.Effect<A, E>) => Effect.Effect<A, E | NodeLost>
   readonly follow: <A>(changes: Stream.Stream<A>) => Stream.Stream<A, NodeLost>
 }
 
-/** Makes the services of the node at the end of a line. */
+/** Makes the public services of the node behind a connection. */
 export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRoles | Settlements> => {
   const roleOf = <State>(changes: Stream.Stream<State>): Role<State> => ({
     state: call(Effect.map(Stream.runHead(changes), Option.getOrThrow)),

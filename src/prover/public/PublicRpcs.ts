@@ -52,14 +52,14 @@ export const QuoteRequest = Schema.Struct({
   blocks: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 }))
 })
 
-/** The node could not judge or keep a proof. That says nothing about the proof. */
+/** The node could not verify or store a proof. That says nothing about the proof. */
 export class OfferFailed extends Schema.TaggedError<OfferFailed>()("OfferFailed", { reason: Schema.String }) {
   override get message(): string {
     return `the node has not taken the proof, because ${this.reason}: offer it again later, if its blocks are the rollup's`
   }
 }
 
-/** A call waits while its role restarts or moves, for as long as its caller does. */
+/** The public calls. Each waits while its role restarts or moves, for as long as its caller does. */
 export const PublicRpcs = RpcGroup.make(
   /** Shows that a node answers. */
   Rpc.make("hello"),

@@ -1,8 +1,8 @@
 /**
- * The line to a node behind a transport. It outlasts a restart or a failover, but does not wait for ever.
+ * The connection to a node behind a transport. It outlasts a restart or a failover, but does not wait for ever.
  *
  * A call may rightly take long, so no call has a time limit. Instead, each attempt begins with `hello`, which a running
- * node answers at once. The node is lost if that is not answered within the caller's patience.
+ * node answers at once. The node is lost if that is not answered within the caller's `patience`.
  */
 import { Cause, Duration, Effect, Schema, type Scope, Stream } from "effect"
 import { RpcClient, RpcClientError } from "effect/rpc"
@@ -35,7 +35,9 @@ const again: RetryOptions<unknown> = {
   while: (error) => error instanceof NotAnswered
 }
 
-/** Repeats a question while it is not answered. When the patience is over, it fails with the last reason. */
+/**
+ * Repeats a request while it fails with `NotAnswered`. After `patience`, it fails with `NodeLost` and the last reason.
+ */
 export const patiently = <A, E>(
   question: Effect.Effect<A, E>,
   patience: Duration.Duration
@@ -50,7 +52,7 @@ export const patiently = <A, E>(
     return Effect.timeoutOrElse(answer, { duration: patience, orElse: () => Effect.fail(new NodeLost({ reason })) })
   })
 
-/** A write to a connection that has just closed is a defect to the RPC client. */
+/** Whether a cause is a lost connection. A write to one that has just closed is a defect to the RPC client. */
 const isBroken = (cause: Cause.Cause<unknown>): boolean =>
   isLost(cause) || Cause.squash(cause) instanceof Socket.SocketError
 
@@ -78,7 +80,7 @@ const attempt = <A, E, Broken>(
   )
 }
 
-/** Connects until the scope closes. Waits until the node answers. */
+/** Connects to a node until the scope closes, and waits until it answers. */
 export const openLine = Effect.fnUntraced(function*(
   patience: Duration.Duration
 ): Effect.fn.Return<Line, SecretRefused | NodeLost, RoleTransport | Scope.Scope> {
@@ -91,7 +93,7 @@ export const openLine = Effect.fnUntraced(function*(
 
   // Later, another secret may mean that another process has the address of a host that is gone.
   const reach = patiently(attempt(calls.hello(), notAnswered), patience)
-  // Only a tool that reads history opens the second line.
+  // Only a tool that reads history opens the second connection.
   const history = Effect.fnUntraced(function*(question: Parameters<PublicCalls["history"]>[0]) {
     const line = yield* connect("public-v2")
     const second = yield* Effect.provideService(RpcClient.make(HistoryRpcs), RpcClient.Protocol, line)

@@ -6,7 +6,7 @@ import { reasonOf } from "../../platform/errors/SystemFault.ts"
 
 /**
  * Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start
- * replaces it. Only commands read it, so the service goes on if it cannot be written.
+ * replaces it. Only commands read it, so the service continues if it cannot be written.
  */
 export const announceIn = Effect.fnUntraced(function*(
   file: string,

@@ -21,8 +21,9 @@ interface Exchange {
 }
 
 /**
- * A stream's items, which travel as arrays, are checked but not copied. A view holds whole proofs, and each of its
- * readers would otherwise encode, decode and hash all of them again, several times a second.
+ * Returns the codec of a message. A stream's items, which travel as arrays, are validated but not copied. A view holds
+ * whole proofs, and each of its readers would otherwise encode, decode and hash all of them again, several times a
+ * second.
  */
 const checkOrEncode = (schema: Schema.Top): Schema.Top =>
   SchemaAST.isArrays(schema.ast) ? Schema.toType(schema) : Schema.toCodecJson(schema)

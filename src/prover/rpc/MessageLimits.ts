@@ -8,15 +8,15 @@ import { Socket } from "effect/socket"
 /** The longest message, in bytes. The longest ones are witnesses of full blocks, and lists of proofs. */
 export const maxMessage = 16 * 1024 * 1024
 
-/** The most concurrent calls with a deadline on a client's connection. */
+/** The maximum number of concurrent calls with a deadline on a client's connection. */
 export const maxCalls = 64
 
-/** The most concurrent calls without a deadline, such as those that wait for a proof. */
+/** The maximum number of concurrent calls without a deadline, such as those that wait for a proof. */
 export const maxWaits = 1_024
 
 /**
- * The most concurrent calls and streams that a server runs for a connection. lignum's clients stay far below it, even
- * with calls that they gave up and that have not ended yet.
+ * The maximum number of concurrent calls and streams that a server runs for a connection. lignum's clients stay far
+ * below it, even with calls that they gave up and that have not ended yet.
  */
 const maxServed = 4 * (maxCalls + maxWaits)
 

@@ -78,7 +78,10 @@ class ServiceLost extends Schema.TaggedError<ServiceLost>()("ServiceLost", { rea
   }
 }
 
-/** Repeats what a lost server did not answer. A role that keeps failing has an alarm of its own, which comes first. */
+/**
+ * The options for retrying a call whose server was lost. A role that keeps failing has an alarm of its own, which comes
+ * first.
+ */
 const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
   what: `reach the ${service}`,
   pause: { first: "20 millis", longest: "2 seconds" },
@@ -87,8 +90,8 @@ const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
 })
 
 /**
- * A killed server breaks the connection. A server that stops cleanly interrupts its calls first. The caller treats both
- * alike. If the caller itself had been interrupted, this code would not run.
+ * Whether a call has failed because its server is gone. A killed server breaks the connection, and one that stops
+ * cleanly interrupts its calls first. If the caller itself had been interrupted, this code would not run.
  */
 export const isLost = (cause: Cause.Cause<unknown>): boolean =>
   Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError

@@ -50,8 +50,8 @@ export class Database extends Context.Service<Database, {
   /** Reads outside of a transaction. Retries while the server is down. */
   readonly read: <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
   /**
-   * The payloads of a topic from now on, until the scope closes. `undefined` comes first and after every gap, for
-   * instance a lost connection. Then read the tables.
+   * Subscribes to a topic until the scope closes. The stream has `undefined` first and after every gap, such as a lost
+   * connection. The listener must then read the tables.
    */
   readonly news: (topic: Topic) => Effect.Effect<Stream.Stream<string | undefined>, never, Scope.Scope>
   /** The database's name and why requests wait for it now. Undefined if none waits. */

@@ -12,7 +12,10 @@ const name = "last retry"
 /** The tolerated difference between a host's clock and the database's, in milliseconds. */
 const clockError = 60_000
 
-/** Milliseconds since 1970, or -1. A time that a wrong clock has put into the future must not switch the pauses off. */
+/**
+ * Reads the time of the last retry, in milliseconds since 1970. Returns -1 if there is none, or if a wrong clock has
+ * put it into the future, because that must not switch the pauses off.
+ */
 export const lastRetry = Effect.fnUntraced(
   function*({ note }: Pick<Store["Service"], "note">): Effect.fn.Return<number> {
     const time = Number(Option.getOrElse(yield* note(name), () => -1))
@@ -20,6 +23,7 @@ export const lastRetry = Effect.fnUntraced(
   }
 )
 
+/** Stores the current time as that of the last retry, and notifies all hosts. */
 export const noteRetry: Effect.Effect<void, never, Database> = Effect.gen(function*() {
   const { commit, now, sql } = yield* Database
   const { writeNote } = yield* notes

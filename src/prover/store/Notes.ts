@@ -31,7 +31,10 @@ export const notes = Effect.gen(function*() {
       (name: string, body: string) => commit(withoutNews(writeNote(name, body))),
       Effect.orDie
     ),
-    /** Reads a note in a transaction that goes on to write it. `FOR UPDATE` would not lock a note that is new. */
+    /**
+     * Reads and locks a note, for a transaction that then writes it. It inserts the row, because `FOR UPDATE` would not
+     * lock a note that is new.
+     */
     lockNote: Effect.fnUntraced(function*(name: string) {
       const [locked] = yield* sql<{ body: string }>`INSERT INTO notes (name, body) VALUES (${name}, '')
         ON CONFLICT (name) DO UPDATE SET body = notes.body RETURNING body`

@@ -92,7 +92,10 @@ export const outgoingTables = Effect.gen(function*() {
       }))
     )
 
-  /** The first of some blocks, and when the first and the last of them were proven, by any prover. */
+  /**
+   * Reads when the first and the last of some blocks were proven, by any prover, and returns that with the first
+   * block's number.
+   */
   const provenFor = Effect.fnUntraced(function*(blocks: ReadonlyArray<number>) {
     if (blocks.length === 0) return { first: null, firstProofAt: null, lastProofAt: null }
     const first = Math.min(...blocks)

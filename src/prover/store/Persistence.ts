@@ -27,6 +27,8 @@ export interface Persistence {
 }
 
 /**
+ * Creates a wrapper that retries database requests with backoff, and raises `DatabaseUnavailable` meanwhile.
+ *
  * @param whyNow returns the reason if an error may pass by itself, and `undefined` otherwise
  * @param longestPause the longest delay between two retries
  */

@@ -39,7 +39,7 @@ export class DatabaseUnusable extends Schema.TaggedError<DatabaseUnusable>()("Da
   reason: Schema.String,
   /** The server's own words. */
   serverSays: Schema.optional(Schema.String),
-  /** Whether waiting may cure it. */
+  /** Whether the fault may pass by itself. */
   isTransient: Schema.Boolean
 }) {
   override readonly [Runtime.errorExitCode]: number = this.isTransient ? 1 : 2
@@ -55,15 +55,19 @@ export class Require extends Context.Service<Require, Admission["require"]>()("l
 /** All news uses one channel, because each channel needs its own connection. */
 const channel = "lignum"
 
-/** A request that hears nothing for so long has lost its connection: a broken network may not report an error. */
+/**
+ * After how long without an answer a request counts as having lost its connection. A broken network may not report an
+ * error.
+ */
 const patience = "10 seconds"
 
 /** The longest delay between retries. The takeover of a dead host's roles and jobs depends on it. */
 const longestPause = "250 millis"
 
 /**
- * Why a request waits. Once the database has worked, the host waits for every connection that fails, also for one that
- * is refused: the operator can undo a changed password or certificate while the host runs.
+ * Returns why a failed request is retried, or undefined if it is not. Once the database has worked, the host retries
+ * every connection that fails, also one that is refused: the operator can undo a changed password or certificate while
+ * the host runs.
  */
 const whyNow = (url: Redacted.Redacted<string>) => (error: SqlError.SqlError): string | undefined => {
   const diagnosis = diagnose(error)
@@ -159,7 +163,10 @@ const listen = Effect.fnUntraced(function*(sessions: Sessions, desk: Effect.Succ
   yield* superviseLoops({ "listener of the database": hear })
 })
 
-/** A missing right is the operator's to grant, so it must not look like a defect of lignum. */
+/**
+ * Turns an error about a missing right into `DatabaseUnusable`. The operator must grant it, so it must not look like a
+ * defect of lignum.
+ */
 const explainForbidden = (url: Redacted.Redacted<string>) => <E>(cause: Cause.Cause<E>): Effect.Effect<never, E> => {
   const error = errorIn(cause)
   return error !== undefined && isForbidden(error)

@@ -38,9 +38,12 @@ export const profitNote = Effect.gen(function*() {
   })
 
   return {
-    /** Runs in the transaction that ends the nonce, so that no crash comes between the two. */
+    /**
+     * Adds a transaction's gas to the book. Run it in the transaction that ends the nonce, so that no crash comes
+     * between the two.
+     */
     countPayment: (payment: Payment): Changed => change((book, now) => withPayment(book, payment, now)),
-    /** Runs in the transaction that stores the purchase. */
+    /** Adds the cost of bought proofs to the book. Run it in the transaction that stores the purchase. */
     countProofs: (cost: bigint): Changed => change((book, now) => withProofs(book, cost, now)),
     profitBook: Effect.orDie(Effect.map(note(name), (text) => Option.getOrUndefined(decode(text)))),
     countCommands: (commands: Commands): Effect.Effect<void> =>

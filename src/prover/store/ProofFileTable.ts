@@ -10,7 +10,7 @@ import { Database } from "./Database.ts"
 import { type Head, headColumns, wholeBytes } from "./postgres/Pieces.ts"
 import { withoutNews } from "./Rows.ts"
 
-/** The most files to delete at once. Each has up to several MB. */
+/** The maximum number of files to delete at once. Each has up to several MB. */
 export const filesPrunedAtOnce = 8
 
 /** Deletes some files of settled blocks, also of proofs that were never kept. Returns their number. */

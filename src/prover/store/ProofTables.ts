@@ -14,7 +14,7 @@ const AncestryJson = inJson(AncestryProof)
 const proofText = Schema.encodeSync(ProofJson)
 const ancestryText = Schema.encodeSync(AncestryJson)
 
-/** Detects damaged proofs by their id. Peers and L1 would refuse them. */
+/** A stored proof, checked against its row's id and block. Peers and L1 would refuse a damaged one. */
 const ProofRow = Schema.Struct({ id: Schema.String, end_number: SqlInteger, body: ProofJson }).check(
   Schema.makeFilter(({ body, end_number, id }) =>
     (body.id === id && body.statement.to.number === end_number) || "a proof whose id and last block are its row's"

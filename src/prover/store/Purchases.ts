@@ -3,9 +3,9 @@
  *
  * The invariants:
  * - A purchase is stored before its order is sent, and every later attempt of its job gets it, on any host.
- * - A purchase counts with the most that it can cost, until the prover corrects that. Those of any 24 hours stay within
- *   the budget, because hosts add them one at a time.
- * - Blocks and merges leave room for one proof for L1, however far their price exceeds the planner's guess.
+ * - A purchase counts with its maximum cost, until the prover corrects that. Those of any 24 hours stay within the
+ *   budget, because hosts add them one at a time.
+ * - Blocks and merges leave room for one final proof, however far their price exceeds the planner's guess.
  * - An attempt adds a purchase only if it knows the newest one. So a host that wakes from a freeze cannot buy what
  *   another host has bought meanwhile.
  * - A service that charges and gives no proofs cannot use up the budget, because lost purchases pause the buying.
@@ -47,7 +47,10 @@ export interface Purchase {
   readonly cost: bigint
 }
 
-/** `Outdated`: the job has a newer purchase. `JobLoses`, `ServiceLoses`: too many purchases are lost. */
+/**
+ * Whether a purchase was stored, or why not. `Outdated`: the job has a newer purchase. `JobLoses`, `ServiceLoses`: too
+ * many purchases brought no proof.
+ */
 export type Verdict = Declined | { readonly _tag: "Stored" | "Outdated" | "JobLoses" | "ServiceLoses" }
 
 export interface PurchaseBook {
@@ -56,19 +59,22 @@ export interface PurchaseBook {
   readonly latest: (job: string) => Effect.Effect<Purchase | undefined>
   /** Stores a new purchase if the operator's limits allow it. Remembers its price in any case. */
   readonly add: (purchase: Purchase, product: Product) => Effect.Effect<Verdict>
-  /** Stores a purchase without asking, or replaces it. */
+  /** Stores or replaces a purchase without checking the limits. */
   readonly put: (purchase: Purchase) => Effect.Effect<void>
   /** Notes what has become of a job's newest purchase. A proof also accounts for the one before, if that is open. */
   readonly conclude: (purchase: Purchase, outcome: Outcome) => Effect.Effect<void>
   readonly prices: Effect.Effect<Prices>
 }
 
-/** Undefined unless the operator buys proofs. */
+/** The record of bought proofs. Undefined unless the operator buys proofs. */
 export class Purchases extends Context.Service<Purchases, PurchaseBook | undefined>()("lignum/Purchases") {
   static readonly layerNone: Layer.Layer<Purchases> = Layer.sync(Purchases, () => undefined)
 }
 
-/** So many lost purchases of one job pause that job. So many in a row, of any jobs or of one kind, pause those. */
+/**
+ * How many paid orders without a proof pause the buying: of one job for that job, and in a row for all jobs or for one
+ * kind.
+ */
 const mostLost = { ofJob: 2, inRow: 3 }
 /** How long a pause lasts, in milliseconds. One job's lost purchases count only within this time. */
 const pause = 3_600_000
@@ -76,7 +82,7 @@ const pause = 3_600_000
 /** The number of prices to read of each kind of proof. */
 const pricesRead = 64
 
-/** No service keeps a proof for longer. */
+/** How long purchases and prices are stored. No service keeps a proof for longer. */
 const keptFor = 30 * day
 
 const gwei = 10n ** 9n
@@ -122,8 +128,8 @@ interface PriceRow {
 }
 
 /**
- * Refused prices of merges and of proofs for L1 are kept apart, and soon forgotten. A node sets money aside for these
- * proofs, so one price above its budget would stop the blocks without which it cannot ask again.
+ * Returns the key for refused prices of merges or final proofs, which are kept apart and soon forgotten. A node sets
+ * money aside for these proofs, so one price above its budget would stop the blocks without which it cannot ask again.
  */
 const refused = (kind: string): string => `refused ${kind}`
 
@@ -148,7 +154,11 @@ export const openPurchases = Effect.fnUntraced(function*(
       WHERE job = ${job} AND number BETWEEN ${first} AND ${last} AND outcome IS NULL AND cost <> '0'`
   })
 
-  /** @param jobs a pattern of their ids */
+  /**
+   * Whether the last purchases of some jobs were all lost, the newest within the pause.
+   *
+   * @param jobs a pattern of their ids
+   */
   const losesInRow = Effect.fnUntraced(function*(jobs: string, since: number) {
     const latest = yield* sql<OutcomeRow>`SELECT outcome, CAST(${yield* now} - concluded AS float8) AS age
       FROM purchases WHERE concluded > ${since} AND job LIKE ${jobs} ORDER BY concluded DESC LIMIT ${mostLost.inRow}`
@@ -170,7 +180,7 @@ export const openPurchases = Effect.fnUntraced(function*(
     return { atLoss, left: left > 0n ? left : 0n }
   })
 
-  /** Locking the profit makes hosts take turns. */
+  /** Locks the profit's row, so that hosts add purchases one at a time. */
   const inTurn = countProofs(0n)
 
   const store = Effect.fnUntraced(function*(purchase: Purchase, before: ReadonlyArray<PurchaseRow>) {

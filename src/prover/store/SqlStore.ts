@@ -16,7 +16,7 @@ import { makeStoreTables } from "./StoreTables.ts"
 
 const day = 24 * 3_600_000
 
-/** The most rows per table to delete at once. */
+/** The maximum number of rows per table to delete at once. */
 const prunedAtOnce = 200
 
 export const layer: Layer.Layer<Store, never, Database> = Layer.effect(

@@ -9,7 +9,7 @@ import { makePersistence } from "./Persistence.ts"
 import { whyNow } from "../../platform/sql/Sqlite.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
-/** Needs a client made by `layerSqlite`. News reaches only this process. */
+/** Implements `Database` on a client from `layerSqlite`. Its notifications reach only this process. */
 export const layer: Layer.Layer<Database, never, SqlClient.SqlClient> = Layer.effect(
   Database,
   Effect.gen(function*() {

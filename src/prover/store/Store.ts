@@ -72,6 +72,7 @@ export class TransactionUnreadable extends Schema.TaggedError<TransactionUnreada
   }
 }
 
+/** What a finished transaction has cost. */
 export interface Charge extends Pick<Spending, "outcome" | "cost"> {
   /** What the receipt says. It counts against the profit, and `cost` against the budget. */
   readonly paid?: bigint
@@ -111,13 +112,13 @@ export class Store extends Context.Service<Store, {
     outgoing: Outgoing,
     expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>
   ) => Effect.Effect<boolean, never, Fence>
-  /** Has an element at once, and one after each `putOutgoing` on any host. */
+  /** Emits at once, and after each `putOutgoing` on any host. */
   readonly offers: Stream.Stream<unknown>
   /** Stores another transaction with the same nonce, before it is sent. */
   readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void, never, Fence>
   /**
-   * Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name
-   * a nonce twice.
+   * Records how a transaction ended, and the cost that counts for its nonce. That cost never falls, because a provider
+   * can report a nonce as free twice.
    */
   readonly settleOutgoing: (
     id: string,

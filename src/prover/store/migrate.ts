@@ -9,7 +9,7 @@ import { SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 /**
  * Runs the migrations that a database has not had yet, in one transaction. Several hosts may do so at the same time. If
  * the connection to Postgres breaks, it tries again. A lone node that starts on a full disk fails at once, so that its
- * operator hears of it.
+ * operator learns of it.
  *
  * @param table remembers which migrations were run
  */

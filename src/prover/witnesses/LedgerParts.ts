@@ -25,7 +25,10 @@ const askServer = Effect.fnUntraced(function*(
   return yield* new LedgerUnavailable({ number, reason: `${name}: it does not have that part` })
 })
 
-/** Outlasts a restart of the ledger, and then fails the attempt, because the next one may get a better witness. */
+/**
+ * Creates a fetcher of a witness's missing parts. It retries through a restart of the ledger, and then fails the
+ * attempt, because the next one may get a better witness.
+ */
 export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
   Effect.flatMap(
     ledgerUnit,

@@ -16,9 +16,9 @@ import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 export interface PrefetchParts {
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, unknown>
-  /** For a guess: tries once, and raises no alarm. */
+  /** Downloads a guessed file. It tries once, and raises no alarm. */
   readonly early: FetchWitnessFile
-  /** For a worker. */
+  /** Downloads a file that a worker waits for. */
   readonly usual: FetchWitnessFile
 }
 

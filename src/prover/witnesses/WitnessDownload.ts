@@ -24,7 +24,7 @@ export interface DownloadOptions {
   readonly rotation?: Rotation | undefined
 }
 
-/** The file is too large, or is not the one that its witness names. */
+/** The file is too large, or its size or hash differs from what its witness says. */
 export class FileRefused extends Schema.TaggedError<FileRefused>()("FileRefused", { condition: Condition }) {
   override get message(): string {
     return explainCondition(this.condition)
@@ -53,7 +53,10 @@ export const endBeyond = (size: number) => <E>(bytes: Stream.Stream<Uint8Array, 
     return Stream.takeUntil(bytes, ({ length }) => (received += length) > size)
   })
 
-/** Returns the path of the file, which is deleted when the scope closes. */
+/**
+ * Downloads a block's witness file, and checks its size and hash. Returns its path. The file is deleted when the scope
+ * closes.
+ */
 export const download = Effect.fnUntraced(function*(
   { folder, limit, spare = 0 }: DownloadOptions,
   { number: block }: Header,

@@ -41,7 +41,7 @@ type Located = StatedFile<Partial<Pick<StatedRollup, "proofSystems" | "source">>
 
 type Proofs = Pick<Facts, "speed" | "system">
 
-/** Only a file for a simulation may name no key folder. */
+/** The assumed proof system of a file without a key folder, which only a simulation allows. */
 const assumedProofs: Proofs = { system: Result.succeed(builtInSystems.groth16), speed: {} }
 
 const readProofs = Effect.fnUntraced(function*({ document: { folder }, stated }: Located): Reading<Proofs> {

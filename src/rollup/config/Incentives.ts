@@ -64,7 +64,7 @@ function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, fl
   }
 }
 
-/** A sequencer's users may pay its price, so any ceiling can be the right one. */
+/** Yields the risks of a sequencer's price rule. Its users may pay that price, so any ceiling can be the right one. */
 function* priceRuleRisks({ ceiling, floor }: Terms, hasBacklog: boolean): Generator<Risk> {
   const cure = (values: string): string => {
     return `The team writes ${values} into rollup.json, runs \`lignum deploy\`, and restarts its sequencer or \`post\`.`
@@ -85,20 +85,23 @@ export function* sequencerRisks(parameters: ProtocolParameters, terms: Terms, ha
   yield* bonusRisks(parameters, terms)
 }
 
-/** Those of a rollup with a source. */
+/** Yields the risks of a rollup with a source. */
 export function* incentiveRisks(parameters: ProtocolParameters, terms: Terms): Generator<Risk> {
   yield* termRisks(parameters, terms)
   yield* bonusRisks(parameters, terms)
 }
 
-/** An upgrade that keeps an unsafe bonus leaves it in force for another timelock. */
+/** Returns a warning if a successor keeps an unsafe bonus, which would stay in force for another timelock. */
 export const upgradeWarnings = (parameters: ProtocolParameters, terms: Terms): ReadonlyArray<string> =>
   Array.from(
     bonusRisks(parameters, terms),
     ({ cure, problem }) => `the successor has an unsafe age bonus: ${problem}. ${cure}`
   )
 
-/** Before a deployment, an edit is enough. Afterwards the bonus takes an upgrade, and the reserve is locked. */
+/**
+ * Returns the warnings for a rollup that is not deployed yet, when an edit is enough. Afterwards the bonus takes an
+ * upgrade, and the reserve is locked.
+ */
 export const draftWarnings = (
   { blockGas, parameters, price, source }: Pick<RollupFile, "blockGas" | "parameters" | "price" | "source">
 ): ReadonlyArray<string> => {
@@ -119,5 +122,5 @@ const addedAmong = (risksOf: typeof incentiveRisks): Added => (parameters, befor
 /** The risks that a change of terms adds. Only an upgrade lets the age bonus follow a lower price. */
 export const addedRisks: Added = addedAmong(incentiveRisks)
 
-/** Those of them that other terms would avoid. */
+/** The added risks that other terms would avoid. */
 export const avoidableRisks: Added = addedAmong(termRisks)

@@ -68,7 +68,11 @@ const changeOf = (section: MarketSection | undefined, rules: MarketRules | undef
     "not even an upgrade can change it"
 }
 
-/** @param deployed the rules that the contracts have, or undefined if they have no fund */
+/**
+ * Fails if the section `market` differs from the deployed rules.
+ *
+ * @param deployed the rules that the contracts have, or undefined if they have no fund
+ */
 export const refuseChangedMarket = (
   path: string,
   section: MarketSection | undefined,

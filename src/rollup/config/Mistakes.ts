@@ -1,5 +1,5 @@
 /**
- * Finds values in a `rollup.json` that work, and that a team hardly means. `configure` and `deploy` both ask here.
+ * Finds values in a `rollup.json` that are valid, and probably a mistake. `configure` and `deploy` both use it.
  */
 import { Effect, FileSystem } from "effect"
 import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
@@ -32,7 +32,10 @@ function* witnessWarnings({ developmentKeys, l1: { chainId }, source }: RollupFi
   yield "`source.witnesses` is false, so provers get nothing to execute. Set it to true, unless your proofs are mocks"
 }
 
-/** Both kinds of key are 32 bytes in hex, so only the public key tells them apart. */
+/**
+ * Whether a key file holds a validator's key. Both kinds of key are 32 bytes in hex, so only the public key
+ * distinguishes them.
+ */
 const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }: RollupFile) {
   // A pipe gives its key only once.
   if ((yield* (yield* FileSystem.FileSystem).stat(path)).type !== "File") return false
@@ -49,7 +52,11 @@ export interface Mistakes {
   readonly grave: ReadonlyArray<string>
 }
 
-/** @param at returns the path of a file beside the configuration */
+/**
+ * Returns the likely mistakes in a file.
+ *
+ * @param at returns the path of a file beside the configuration
+ */
 export const likelyMistakes = Effect.fnUntraced(function*(
   file: RollupFile,
   at: (name: string) => string,

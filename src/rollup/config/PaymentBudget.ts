@@ -16,7 +16,7 @@ export interface PaymentBudget extends GasBudget {
   readonly derivedFrom?: (block: number) => Effect.Effect<bigint>
 }
 
-/** Only settled batches count, because stolen keys can invent the others. */
+/** Returns the mean number of batches a day. Only settled ones count, because stolen keys can invent the others. */
 const settledADay = ({ source }: JoinFile, oldestUnsettled: number, now: number): number => {
   if (source === undefined || oldestUnsettled === Infinity) return 0
   const days = (now - 1_000 * Number(source.start.timestamp)) / day
@@ -33,7 +33,10 @@ const limitFrom = (join: JoinFile, changes: TermChanges, block: number, now: num
     .reduce((most, each) => max(most, each))
 }
 
-/** A team that has asked for no limit may run its poster in a folder that it cannot write to. */
+/**
+ * Wraps a budget file with a fallback in memory. A team that has stated no limit may run its poster in a read-only
+ * folder.
+ */
 const withMemory = (file: GasBudget): GasBudget => {
   const memory = budgetInMemory(file.daily)
   let isFileStale = false
@@ -57,7 +60,11 @@ const withMemory = (file: GasBudget): GasBudget => {
   }
 }
 
-/** @param paths of `terms.json`, and of the file that records the payments */
+/**
+ * Opens the budget for payments to provers, with the stated limit or a derived one.
+ *
+ * @param paths of `terms.json`, and of the file that records the payments
+ */
 export const openPaymentBudget = Effect.fnUntraced(function*(
   stated: bigint | undefined,
   join: JoinFile,

@@ -12,7 +12,7 @@ const needsKey = (): Promise<never> =>
     new Error("a remote signer signs no bare hash and no authorization: name `l1.keyFile` instead of `l1.signer`")
   )
 
-/** Programs get the account as a `PrivateKeyAccount`, also if a remote signer has its key. */
+/** Gives an account the type `PrivateKeyAccount`, which programs expect, also if a remote signer has its key. */
 const asKeyAccount = (account: LocalAccount): PrivateKeyAccount =>
   ({
     ...account,

@@ -1,6 +1,6 @@
 /**
  * Follows `rollup.json` while a program runs, by the rules of `RunningJoin.ts`. Only its text is read, because
- * completing it would ask the chain's node.
+ * completing it would query the L2 node.
  */
 import { Effect, type FileSystem, Schema, type Scope, type Stream, SubscriptionRef } from "effect"
 import { HttpUrls } from "../../chains/JoinFile.ts"
@@ -10,7 +10,7 @@ import { changedFields, explainKept, followFile, isAmong } from "../../platform/
 import { isObject } from "../../platform/config/TypedJson.ts"
 import { rawFieldsOf } from "./Stated.ts"
 
-/** A team edits these for days before a decision. L1 then shows the outcome. */
+/** The fields that only a decision changes. A team edits them days before it, and L1 then shows the outcome. */
 const onL1 = [
   "validators",
   "governor",
@@ -22,12 +22,12 @@ const onL1 = [
   ...successorParameters.map((name) => `parameters.${name}`)
 ]
 
-/** Other programs get these from `join.json`, once `lignum deploy` has written it. */
+/** The fields that other programs get from `join.json`, once `lignum deploy` has written it. */
 const forOthers = ["ledger", "bootstrap", "reserve", "market.leaderProofTime"]
 
 const WithLedger = Schema.Struct({ ledger: Schema.optionalKey(Schema.Struct({ url: HttpUrls })) })
 
-/** Follows the file until the scope closes. Returns the ledger's present URLs, then every change. */
+/** Follows the file until the scope closes. Returns the ledger's current URLs, then every change. */
 export const followRollupFile = Effect.fnUntraced(function*(
   path: string,
   ledgerUrl: string

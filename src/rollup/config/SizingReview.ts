@@ -47,7 +47,7 @@ export const trafficText = (traffic: Traffic): string => {
   return `${gasText(meanGas(traffic))} every ${timeText(traffic.blockTime)}`
 }
 
-/** As `rollup.json` has them. */
+/** Formats sizes as `rollup.json` has them. */
 export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }: Sizes) => {
   const { blocksPerUpdate, maxBlocks } = settling
   return {
@@ -148,7 +148,7 @@ const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: For
   ]
 }
 
-/** What no sizes cure. */
+/** Yields the warnings that no other sizes would fix. */
 function* limitsOf({ speed, traffic }: Workload, { delay }: Forecast, { targetLag }: Wishes): Generator<string> {
   const largest = Math.max(...traffic.gas)
   if (largest > speed.maxBlockGas) {

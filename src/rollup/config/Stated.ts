@@ -17,10 +17,10 @@ export const rawFieldsOf = ({ folder, json }: Document): RawFields => {
   return isObject(nested) ? nested : {}
 }
 
-/** Whether a file names an L1 provider, even if wrongly. */
+/** Whether a file states an L1 provider, even if wrongly. */
 export const statesL1Url = (document: Document): boolean => Predicate.hasProperty(rawFieldsOf(document).l1, "url")
 
-/** A rollup can do without these, but only if its file says "none". */
+/** The sections that a rollup can do without, but only if its file says "none". */
 export const waivable = ["governor", "market"] as const
 
 export const waives = ({ json }: Document, field: (typeof waivable)[number]): boolean => {
@@ -28,7 +28,7 @@ export const waives = ({ json }: Document, field: (typeof waivable)[number]): bo
   return Predicate.isString(value) && value.trim().toLowerCase() === "none"
 }
 
-/** The schema has a waived field as an absent one. */
+/** Removes the waived fields, which the schema expects to be absent. */
 export const withoutWaived = (document: Document): Document => {
   if (!isObject(document.json)) return document
   return { ...document, json: Struct.omit(document.json, waivable.filter((field) => waives(document, field))) }

@@ -15,10 +15,13 @@ const WithSource = Schema.Struct({ source: SourceSection })
 
 const gasRate = (traffic: Traffic): number => meanGas(traffic) / traffic.blockTime
 
-/** By more than the factor for which derived sizes have room. */
+/** Whether two values differ by more than the factor for which derived sizes have room. */
 const differ = (one: number, other: number): boolean => Math.max(one, other) > room * Math.min(one, other)
 
-/** Finds nothing if the node shows hardly any traffic, as that of a new chain. */
+/**
+ * Returns a warning if the stated traffic differs from the measured one. Returns none if the node shows hardly any
+ * traffic, as that of a new chain.
+ */
 export const trafficWarnings = (
   path: string,
   node: string | undefined

@@ -50,7 +50,10 @@ export const createContracts = Effect.fn("createContracts")(function*(
   const found = new Set<Creation>()
   const announced = new Set<Creation>()
 
-  /** A reorganisation takes a contract back together with its nonce, so the code of each is read only once. */
+  /**
+   * Returns the first creation that L1 lacks, or undefined. A reorg takes a contract back together with its nonce, so
+   * the code of each is read only once.
+   */
   const missing = Effect.fnUntraced(function*(blockNumber: bigint, next: number) {
     for (const creation of creations) {
       const { address, data, name, nonce } = creation

@@ -1,5 +1,6 @@
 /**
- * Carries a decision as far as L1 allows now. Each run continues where the last one, on any machine, has stopped.
+ * Executes a governance decision as far as L1 allows now. Each run continues where the last one, on any machine,
+ * stopped.
  */
 import { Effect, Result } from "effect"
 import { withL1Client } from "../../chains/l1/L1Client.ts"
@@ -31,6 +32,7 @@ import { confirmDuringTimelock, noteTimelock } from "./Timelocks.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { countOf } from "../../domain/CountText.ts"
 
+/** Reads approval files, and returns those of the proposal that has a quorum. Logs each file that does not count. */
 const countApprovals = Effect.fnUntraced(
   function*(registry: Registry, files: ReadonlyArray<string>): L1Step<Ballots> {
     const ballots: Array<Ballot> = []
@@ -50,7 +52,10 @@ const countApprovals = Effect.fnUntraced(
   }
 )
 
-/** `post` carries the revert out, too. This is for a team whose `post` is down. */
+/**
+ * Sends the revert of an announced early revert once it is due. `post` does so too, so this is for a team whose `post`
+ * is down.
+ */
 const completeRevert = Effect.fnUntraced(
   function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
     const registry = yield* readRegistry(rollup)
@@ -86,6 +91,7 @@ const completeRevert = Effect.fnUntraced(
   }
 )
 
+/** Logs a completed switch-off, and warns if the pending successor would undo it. */
 const completeSwitchOff = Effect.fnUntraced(
   function*(rollup: RollupFiles, { stateUpdate, system }: DecisionOf<"switch-off">): L1Step<void> {
     const registry = yield* readRegistry(rollup)
@@ -97,12 +103,14 @@ const completeSwitchOff = Effect.fnUntraced(
   }
 )
 
+/** A proposal that L1 has accepted, with the validators that approved it. */
 interface Decided {
   readonly proposal: AnyProposal
   /** None if the governor has decided. */
   readonly approvers: ReadonlyArray<ValidatorKey>
 }
 
+/** Sends the validators' approvals to L1 as a certificate, unless L1 has the decision already. */
 const sendApprovals = Effect.fnUntraced(function*(sender: Sender, files: ReadonlyArray<string>): L1Step<Decided> {
   const registry = yield* readRegistry(sender)
   const ballots = yield* countApprovals(registry, files)
@@ -112,7 +120,7 @@ const sendApprovals = Effect.fnUntraced(function*(sender: Sender, files: Readonl
   return { proposal, approvers: ballots.map(({ validator }) => validator) }
 })
 
-/** A governor sends its decisions itself. */
+/** Checks that L1 shows the decision in a governor's file. A governor sends its decisions itself. */
 const findExecuted = Effect.fnUntraced(function*(rollup: RollupFiles, file: string): L1Step<Decided> {
   const proposal = yield* readSafeFile(file)
   const registry = yield* readRegistry(rollup)
@@ -123,7 +131,10 @@ const findExecuted = Effect.fnUntraced(function*(rollup: RollupFiles, file: stri
   return yield* refuse(`L1 does not show this decision. Run this again once ${executor} has executed ${file}`)
 })
 
-/** A quorum of approvals vouches for the new URLs. A governor signs none, so they come from the team's own file. */
+/**
+ * Writes the new validators into `join.json` after a hand-over.
+ * A quorum of approvals vouches for the new URLs. A governor signs none, so they come from the team's own file.
+ */
 const completeHandOver = Effect.fnUntraced(function*(
   rollup: RollupFiles,
   { validators }: DecisionOf<"hand-over">,
@@ -149,7 +160,11 @@ const completeRoleChange = Effect.fnUntraced(function*(rollup: RollupFiles): L1S
   )
 })
 
-/** @param files the validators' approvals, or the one file that the governor has executed */
+/**
+ * Sends a decision to L1, and completes each of its steps that is due.
+ *
+ * @param files the validators' approvals, or the one file that the governor has executed
+ */
 export const decide = Effect.fn("decide")(
   function*(
     rollup: RollupFiles & Sender,

@@ -1,5 +1,6 @@
 /**
- * How far a decision has come. Only L1 records that, so any machine can repeat or continue any step.
+ * Reads from L1 whether a proposal is open, decided or void. Only L1 records that, so any machine can continue any
+ * step.
  */
 import { Array, Effect } from "effect"
 import { concat } from "viem"
@@ -29,13 +30,14 @@ export interface Registry {
   readonly governor: Address
   readonly pendingGovernor: Address
   readonly inOffice: Address
-  /** The zero address if no successor is named. */
+  /** The pending successor, or the zero address if there is none. */
   readonly named: Address
   readonly dueAt: number
   readonly delay: number
   readonly namings: number
 }
 
+/** The maximum number of successor decisions that the search for the registry's counter tries. */
 const mostNamings = 10_000
 
 export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed, L1Client> =>
@@ -79,7 +81,11 @@ export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effec
     }
   })
 
-/** @param validFor in seconds */
+/**
+ * Builds a proposal for a decision, bound to the registry and its current validator epoch.
+ *
+ * @param validFor in seconds
+ */
 export const proposalOf = <Decision extends AnyDecision>(
   { address, chainId, now, validators }: Registry,
   decision: Decision,
@@ -92,7 +98,7 @@ export const proposalOf = <Decision extends AnyDecision>(
   decision
 })
 
-/** A successor counts as decided once it is named. */
+/** The state of a proposal on L1. A successor counts as decided once it is pending. */
 export type Progress = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
 
 const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isInStateUpdate: boolean): boolean => {
@@ -114,6 +120,7 @@ const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isInSta
 
 export type Party = "validators" | "governor"
 
+/** Says why a party may not make this decision, or returns undefined if it may. */
 const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registry, by: Party): string | undefined => {
   if (governor === zeroAddress) {
     const needsOne = by === "governor" || isRoleChange(decision) || decision.kind === "revert"
@@ -123,7 +130,9 @@ const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registr
   return `only the governor ${governor} decides this. Its owners read the proposal with \`lignum review\``
 }
 
-/** Whether L1 takes a decision about this state update. A switch-off may also concern the named successor (ST-11). */
+/**
+ * Whether L1 accepts a decision about this state update. A switch-off may also concern the pending successor (ST-11).
+ */
 const isOpenTo = (
   { kind, stateUpdate }: Extract<AnyDecision, { stateUpdate: Address }>,
   { inOffice, named }: Registry
@@ -131,7 +140,10 @@ const isOpenTo = (
   return stateUpdate === inOffice || (kind === "switch-off" && stateUpdate === named && named !== zeroAddress)
 }
 
-/** Only a certificate is bound to the epoch and to the number of namings. A governor's call outlasts both. */
+/**
+ * Says why L1 no longer accepts a proposal, or returns undefined if it does.
+ * Only a certificate is bound to the epoch and to the number of successor decisions. A governor's call outlasts both.
+ */
 const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Registry, by: Party): string | undefined => {
   if (decision.kind === "accept-governor") {
     const isNamed = decision.next === registry.pendingGovernor && decision.next !== zeroAddress
@@ -149,7 +161,11 @@ const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Regist
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
 }
 
-/** @param isInStateUpdate whether the state update shows the switch-off or the revert */
+/**
+ * Decides whether a proposal is open, decided or void.
+ *
+ * @param isInStateUpdate whether the state update shows the switch-off or the revert
+ */
 export const progressOf = (
   proposal: AnyProposal,
   registry: Registry,

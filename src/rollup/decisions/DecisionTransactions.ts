@@ -1,5 +1,5 @@
 /**
- * The transactions of a decision. A running `post` may use the same account, so no nonce is planned ahead.
+ * Sends the transactions of a decision. A running `post` may use the same account, so no nonce is planned ahead.
  */
 import { Effect, type FileSystem, Option, type PlatformError } from "effect"
 import { concat, getContractAddress, type Hex, keccak256, type PublicClient } from "viem"
@@ -24,7 +24,10 @@ interface Step {
   readonly isDone: (block: bigint) => Effect.Effect<boolean, L1StepFailed, L1Client>
 }
 
-/** The limit on nonces bounds the gas that is lost if L1 includes the transaction without its effect. */
+/**
+ * Turns a step into a goal for the sender. The limit on nonces bounds the gas that is lost if L1 includes the
+ * transaction without its effect.
+ */
 const goalOf = ({ call, isDone, step }: Step) => ({
   step,
   nonces: 3,

@@ -52,10 +52,13 @@ export const readUnsettled = (
     }
   })
 
-/** What a checkpoint's number counts. */
+/** Returns the unit of a checkpoint's number: "batch" for a rollup with a source, and "block" otherwise. */
 export const nounOf = ({ source }: Pick<JoinFile, "source">): string => unitOf(source !== undefined).one
 
-/** A revert counts as decided from its announcement on, until an update cancels it. */
+/**
+ * Decides whether an early revert is open, decided or void. It is decided from its announcement on, until an update
+ * cancels it.
+ */
 export const progressOfRevert = (decision: EarlyRevert, { generation, revertDueAt, tip }: Unsettled): Progress => {
   if (generation > decision.generation) return { is: "decided" }
   if (generation === decision.generation && tip === decision.tip) return { is: revertDueAt === 0 ? "open" : "decided" }
@@ -65,7 +68,7 @@ export const progressOfRevert = (decision: EarlyRevert, { generation, revertDueA
   return { is: "void", reason: `the proposal is stale: ${why}. Propose it again if the checkpoints are still useless` }
 }
 
-/** Why L1 would refuse the governor's call. */
+/** Says why L1 would refuse the governor's call, or returns undefined if it would not. */
 const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): string | undefined => {
   const { head, idleSince, proofDeadline, revertDueAt, revision, tip } = unsettled
   const usual = idleSince === 0
@@ -81,7 +84,7 @@ const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): s
 }
 
 /**
- * Why provers may still settle some of the checkpoints. L1 does not show which batch they fail at, so without
+ * Warns if provers may still settle some of the checkpoints. L1 does not show which batch they fail at, so without
  * `firstUseless` only the time since the last update tells.
  */
 const soundWarning = (
@@ -107,7 +110,11 @@ const soundWarning = (
     `${advice}. If you know the first ${unit} that they cannot prove, pass it with --from-batch`
 }
 
-/** @param firstUseless the first batch that no prover can or should settle */
+/**
+ * Drafts an early revert of all unsettled checkpoints. Fails if L1 would refuse it.
+ *
+ * @param firstUseless the first batch that no prover can or should settle
+ */
 export const draftRevert = Effect.fnUntraced(function*(
   { deployment }: { readonly deployment: JoinFile },
   registry: Registry,

@@ -36,7 +36,10 @@ export const executorOf = ({ governor }: Registry, { decision }: AnyProposal): A
   return decision.kind === "accept-governor" ? decision.next : governor
 }
 
-/** An owner signs in a wallet, which may have got another transaction than the file's. */
+/**
+ * Describes the governor's transaction, with the hash that a Safe's owners must sign.
+ * An owner signs in a wallet, which may have got another transaction than the file's.
+ */
 export const describeTransaction = async (
   client: PublicClient,
   registry: Registry,

@@ -1,5 +1,5 @@
 /**
- * Installs a named successor once its timelock has ended, and rewrites the team's files (ST-10).
+ * Installs a pending successor once its timelock has ended, and rewrites the team's files (ST-10).
  */
 import { Effect } from "effect"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
@@ -19,14 +19,14 @@ import { objectionsTo } from "./SwitchOff.ts"
 import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
 
-/** Asks a question about a successor, after a warning. It fails without consent. */
+/** Asks the user to confirm a step with a successor, after a warning. It fails without consent. */
 export type GoOn = (question: string, successor: Address) => Effect.Effect<void, Error>
 
 export const notInstalled = "the successor is not installed"
 
 export const withoutConsent: GoOn = (question) => Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
 
-/** Warns of all that speaks against installing the named successor. */
+/** Logs a warning for each objection to installing the pending successor, and returns the objections. */
 export const warnOfSuccessor = Effect.fnUntraced(
   function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
     const objections = yield* objectionsTo(rollup, registry, registry.named)
@@ -40,6 +40,7 @@ export const warnOfSuccessor = Effect.fnUntraced(
   }
 )
 
+/** Logs when and how a successor whose timelock is running can be installed. */
 const announce = Effect.fnUntraced(
   function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
     if (isDisabled) return
@@ -59,6 +60,7 @@ const announce = Effect.fnUntraced(
   }
 )
 
+/** Asks for consent if a wind-down would strand unsettled blocks. */
 const expectSettled = Effect.fnUntraced(function*(
   { deployment }: RollupFiles,
   { inOffice, named }: Registry,
@@ -70,6 +72,7 @@ const expectSettled = Effect.fnUntraced(function*(
   yield* goOn("Wind the rollup down in spite of that?", named)
 })
 
+/** Installs a successor if it is due, and then rewrites the team's files or pays out a wind-down. */
 export const completeSuccession = Effect.fnUntraced(
   function*(rollup: RollupFiles & Sender, contract: Address, goOn: GoOn): L1Step<void> {
     const registry = yield* readRegistry(rollup)
@@ -101,14 +104,14 @@ export const completeSuccession = Effect.fnUntraced(
   }
 )
 
-/** Tells a run about another decision that it has not installed the named successor. */
+/** Logs that a successor is pending, in a run that concerns another decision. */
 export const remind = (registry: Registry): Effect.Effect<void> => {
   if (registry.named === zeroAddress) return Effect.void
   const { cure, problem } = explainNaming(registry)
   return (registry.now < registry.dueAt ? Effect.logInfo : Effect.logWarning)(`${problem}. ${cure}`)
 }
 
-/** Goes on with a successor whose files another decision has replaced. It never undoes a later switch-off. */
+/** Continues with a successor whose files another decision has replaced. It never undoes a later switch-off. */
 export const resumeSuccession = Effect.fnUntraced(
   function*(
     rollup: RollupFiles & Sender,
@@ -127,7 +130,7 @@ export const resumeSuccession = Effect.fnUntraced(
   }
 )
 
-/** Needs no file of the decision, because L1 has all that counts. */
+/** Installs the pending successor by its address. It needs no file of the decision, because L1 has all that counts. */
 export const installNamed = Effect.fn("install")(
   function*(rollup: RollupFiles & Sender, successor: Address, goOn: GoOn): L1Step<void> {
     const { inOffice, named } = yield* readRegistry(rollup)

@@ -23,7 +23,10 @@ export const readJournal = Effect.fnUntraced(function*(path: string): Step<typeo
   return (yield* fs.exists(path)) ? yield* readConfigurationFile(Journal, path) : []
 })
 
-/** For a check, the entries are only hints. So a damaged journal does not stop it. */
+/**
+ * Reads the `successors.json` beside a file. For a check, the entries are only hints, so a damaged file only logs a
+ * warning.
+ */
 export const recordedBeside = (file: string): Effect.Effect<ReadonlyArray<Created>, never, FileSystem.FileSystem> =>
   Effect.catch(readJournal(journalBeside(file)), ({ message }) => Effect.as(Effect.logWarning(message), []))
 

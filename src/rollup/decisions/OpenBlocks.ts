@@ -18,7 +18,10 @@ const step = "finding the blocks that bridges can open"
 export const disownsBlocks: string = "WARNING: it DISOWNS ALL EARLIER BLOCKS. Bridges that follow the registry can " +
   "open none of them, and pay again only after it has settled a checkpoint."
 
-/** An ordinary successor asks its predecessor, which may ask its own. So each contract in that line stays trusted. */
+/**
+ * Describes which settled blocks stay open under a successor, and warns of doubtful predecessors.
+ * An ordinary successor asks its predecessor, which may ask its own. So each contract in that line stays trusted.
+ */
 export const describeInheritance = Effect.fnUntraced(function*(
   review: Review,
   successor: "upgrade" | "wind-down"
@@ -40,7 +43,10 @@ export const describeInheritance = Effect.fnUntraced(function*(
   ]
 })
 
-/** Each update opens the newest checkpoint that it passes. If that is closed, a succession has closed all blocks. */
+/**
+ * Finds the newest block that bridges can open, if any.
+ * Each update opens the newest checkpoint that it passes. If that is closed, a succession has closed all blocks.
+ */
 const findNewestOpen = Effect.fnUntraced(
   function*(review: Review): Effect.fn.Return<BlockRef | undefined, L1StepFailed> {
     const getters = stateUpdateGetters(review.registry.inOffice)
@@ -54,7 +60,10 @@ const findNewestOpen = Effect.fnUntraced(
   }
 )
 
-/** For a wind-down, after which no block opens. A provider may have dropped the events that show the answer. */
+/**
+ * Describes the newest block that bridges can open, for a wind-down, after which no block opens.
+ * A provider may have dropped the events that show the answer.
+ */
 const describeNewestOpen = (review: Review): Effect.Effect<string> =>
   Effect.match(Effect.timeout(findNewestOpen(review), "1 minute"), {
     onFailure: () => "WARNING: L1's provider does not show whether bridges can open any block. Try another one.",

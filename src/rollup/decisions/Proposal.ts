@@ -19,6 +19,7 @@ export class DecisionRefused
   }
 }
 
+/** Creates the error that refuses a decision. */
 export const refuse = (reason: string): DecisionRefused => new DecisionRefused({ reason })
 
 const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
@@ -35,24 +36,26 @@ export const Decision = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("switch-off"), stateUpdate: Address, system: upTo(255) }),
   Schema.Struct({
     kind: Schema.Literal("successor"),
-    /** The zero address withdraws the successor that is named. */
+    /** The successor. The zero address withdraws the pending one. */
     contract: Address,
     /** How often the validators decided on a successor before. */
     namings: Count,
     /** Where to look for the transactions that created the contracts. A wrong block only makes their code unknown. */
     created: Schema.Array(Created),
-    /** Of the block at which it resumes (ST-11). No signature covers it, so a review checks it by its hash. */
+    /**
+     * The header of the block at which it resumes (ST-11). No signature covers it, so a review checks it by its hash.
+     */
     header: Schema.optionalKey(Header)
   })
 ])
 export type Decision = typeof Decision.Type
 export type DecisionOf<Kind extends Decision["kind"]> = Extract<Decision, { readonly kind: Kind }>
 
-/** It has no field for prose, which a validator might believe. */
+/** A decision that awaits the validators' approvals. It has no field for prose, which a validator might believe. */
 export const Proposal = Schema.Struct({
   chainId: Count,
   registry: Address,
-  /** Of the validators that decide. */
+  /** The epoch of the validators that decide. */
   epoch: Count,
   /** L1's time, in seconds since 1970. */
   validUntil: upTo(latestTime),
@@ -67,7 +70,10 @@ const RoleChange = Schema.Union([
 ])
 export type RoleChange = typeof RoleChange.Type
 
-/** Only a governor decides this. It holds for one settled tip and one number of reverts (CP-7). */
+/**
+ * The decision to revert all unsettled checkpoints. Only a governor makes it. It holds for one settled tip and one
+ * number of reverts (CP-7).
+ */
 const EarlyRevert = Schema.Struct({
   kind: Schema.Literal("revert"),
   stateUpdate: Address,
@@ -84,18 +90,22 @@ export const AnyProposal = Schema.Struct({
 export type AnyProposal = typeof AnyProposal.Type
 export type AnyDecision = AnyProposal["decision"]
 
-/** A proposal as its file has it. */
+/** Encodes a proposal as the JSON of its file. */
 export const encodeProposal: (proposal: AnyProposal) => typeof AnyProposal.Encoded = Schema.encodeSync(AnyProposal)
 
 export const isRoleChange = (decision: AnyDecision): decision is RoleChange => "next" in decision
 
+/** One validator's signature of a proposal. */
 export const Approval = Schema.Struct({ proposal: Proposal, validator: ValidatorKey, signature: HexBytes })
 export type Approval = typeof Approval.Type
 
 export const keysOf = (validators: ReadonlyArray<{ readonly publicKey: ValidatorKey }>): ReadonlyArray<ValidatorKey> =>
   validators.map(({ publicKey }) => publicKey)
 
-/** The registry tells the digest, too. But a lying provider could answer with the digest of a false checkpoint. */
+/**
+ * Computes the digest that validators sign for a proposal.
+ * The registry returns the digest, too, but a lying provider could answer with the digest of a false checkpoint.
+ */
 export const digestOf = ({ chainId, decision, epoch, registry, validUntil }: Proposal): Bytes32 => {
   const domain = { chainId: BigInt(chainId), registry, epoch: BigInt(epoch) }
   switch (decision.kind) {
@@ -108,7 +118,7 @@ export const digestOf = ({ chainId, decision, epoch, registry, validUntil }: Pro
   }
 }
 
-/** The call of the registry that carries a decision out. */
+/** Encodes the registry call that executes a decision. */
 export const callOf = ({ decision, validUntil }: Proposal, { signature, signers }: QuorumCertificate): Hex => {
   const signed = [BigInt(validUntil), signers, signature] as const
   switch (decision.kind) {
@@ -130,5 +140,5 @@ export const callOf = ({ decision, validUntil }: Proposal, { signature, signers 
 
 export { timeOf } from "../../domain/SpanText.ts"
 
-/** Every key begins with 16 zero bytes. The last 16 bytes are too many to find another key that has them. */
+/** Abbreviates a validator's key to its last 16 bytes, which are too many to find another key that has them. */
 export const shortKey = (key: ValidatorKey): string => `…${key.slice(-32)}`

@@ -68,7 +68,11 @@ export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig)
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
 })
 
-/** @param to the next governor, or what happens to the open offer */
+/**
+ * Drafts an offer of the governor's role, its acceptance or its withdrawal.
+ *
+ * @param to the next governor, or what happens to the open offer
+ */
 export const draftRoleChange = Effect.fnUntraced(function*(
   { governor, pendingGovernor }: Registry,
   to: Address | "accept" | "withdraw"
@@ -82,7 +86,10 @@ export const draftRoleChange = Effect.fnUntraced(function*(
     : { kind: "name-governor", next: zeroAddress }
 })
 
-/** Names a contract that exists. The zero address withdraws the one that is named. */
+/**
+ * Drafts the decision that makes an existing contract the pending successor. The zero address withdraws the pending
+ * one.
+ */
 export const draftNaming = (
   { blockNumber, namings }: Registry,
   contract: Address,
@@ -92,7 +99,7 @@ export const draftNaming = (
   return { kind: "successor", contract, namings, created: contract === zeroAddress ? [] : created }
 }
 
-/** Names a contract that exists, with the header of the block at which it resumes. */
+/** Drafts the decision for an existing successor, with the header of the block at which it resumes. */
 export const draftSuccessor = Effect.fnUntraced(
   function*(files: RollupFiles, registry: Registry, contract: Address, fromBlock?: number): L1Step<Decision> {
     const naming = draftNaming(registry, contract, fromBlock)
@@ -109,6 +116,7 @@ export const draftSuccessor = Effect.fnUntraced(
   }
 )
 
+/** Creates a contract from the team's account, unless an earlier run has. */
 const create = (
   team: WithConfig & Sender,
   { inOffice }: Registry,
@@ -118,6 +126,7 @@ const create = (
 ): ReturnType<typeof createOnce> =>
   createOnce(team, { journal: journalBeside(team.config), predecessor: inOffice, isIntact }, name, data)
 
+/** Deploys a `WindDown` contract that pays to an address, and drafts the decision that makes it the successor. */
 export const draftWindDown = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, to: Address): L1Step<Decision> {
     const { proofSystems, vault } = files.deployment
@@ -132,7 +141,7 @@ export const draftWindDown = Effect.fnUntraced(
   }
 )
 
-/** The first live checkpoint that is neither before a block nor before the proven tip. */
+/** Finds the first live checkpoint that is neither before a block nor before the last settled block. */
 const checkpointFrom = Effect.fnUntraced(
   function*(team: Sender, block: number, { one }: Unit): Effect.fn.Return<Checkpoint, DecisionRefused> {
     const { behind, beyond, tip } = yield* Effect.provide(
@@ -188,7 +197,9 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   return successor
 })
 
-/** A team that edits `governor` must not believe that the upgrade brings that about. */
+/**
+ * Fails if `governor` in the file differs from L1's. A team that edits it must not believe that the upgrade changes it.
+ */
 const checkGovernor = ({ governor }: Registry, { file, path }: Deployable): Effect.Effect<void, DecisionRefused> => {
   if ((file.governor ?? zeroAddress) === governor) return Effect.void
   const cure = governor === zeroAddress
@@ -197,7 +208,10 @@ const checkGovernor = ({ governor }: Registry, { file, path }: Deployable): Effe
   return Effect.fail(refuse(`no upgrade changes the governor. ${cure}`))
 }
 
-/** The review shows only the verifiers' keys, so a manifest with others would first be noticed by the provers. */
+/**
+ * Fails if a verifier on L1 reports other verifying keys than its manifest states.
+ * The review shows only the verifiers' keys, so the provers would be the first to notice.
+ */
 const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment): L1Step<void> {
   for (const [system, { verifier, verifyingKeys }] of Object.entries(proofSystems)) {
     const keys = yield* readL1("reading the new verifier's keys", (client) => keysIn({ client }, verifier))

@@ -14,7 +14,7 @@ import { linkOf } from "../link/Link.ts"
 import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
 
-/** The copy has a name such as `replaced/proposal.hand-over.1f0c22ab.json`. */
+/** Copies a file before it is replaced, to a name such as `replaced/proposal.hand-over.1f0c22ab.json`. */
 export const keepCopy = Effect.fnUntraced(function*(path: string, label: string): FileStep<void> {
   const fs = yield* FileSystem.FileSystem
   const bytes = yield* fs.readFile(path)
@@ -29,6 +29,7 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
   yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
 })
 
+/** Writes a new `join.json`, keeps a copy of the old one, and warns if the rollup's link changes. */
 export const replaceJoinFile = Effect.fnUntraced(function*(path: string, stated: JoinFile): FileStep<void> {
   const before = yield* Effect.orElseSucceed(readJoinFile(path), () => undefined)
   const next = before === undefined ? stated : withEarlierValues(stated, before)

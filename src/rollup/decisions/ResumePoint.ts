@@ -32,14 +32,14 @@ export const headerFault = (checkpoint: Checkpoint, header: Header): string | un
   return `has the state root ${header.stateRoot}, and the checkpoint states ${stateRoot}`
 }
 
-/** Uses the caller's client, if that has one. */
+/** Runs an effect with the caller's HTTP client, or with a default one. */
 const overHttp = <A>(asking: Effect.Effect<A, never, HttpClient.HttpClient>): Effect.Effect<A> =>
   Effect.flatMap(Effect.serviceOption(HttpClient.HttpClient), (given) => {
     if (Option.isNone(given)) return Effect.provide(asking, RemoteLedger.layerHttp)
     return Effect.provideService(asking, HttpClient.HttpClient, given.value)
   })
 
-/** The header that each server has with a number. A validator that contradicts L1 serves batches, but no ledger. */
+/** Asks every server for its header with a number. A validator that contradicts L1 serves batches, but no ledger. */
 const askHeaders = ({ ledger, validators = [] }: Servers, number: number): Effect.Effect<ReadonlyArray<Header>> => {
   const ofValidators = validators.map(({ url }) => Effect.map(askBatch(url, number), (batch) => batch?.header))
   const others = (ledger?.url.split(",") ?? []).filter((url) => !validators.some((each) => each.url === url))
@@ -52,7 +52,8 @@ const askHeaders = ({ ledger, validators = [] }: Servers, number: number): Effec
 }
 
 /**
- * The checkpoint's header: the given one, or else a server's. Undefined if no server answers. Fails if the header is
+ * Returns the checkpoint's header: the given one, or else a server's. Undefined if no server answers. Fails if the
+ * header is
  * not the checkpoint's, or if the servers have only other blocks.
  */
 export const findHeader = Effect.fnUntraced(function*(
@@ -88,7 +89,8 @@ const describeBlock = (checkpoint: Checkpoint, header: Header | undefined): Read
     ]
 
 /**
- * An L2 node knows neither a batch's number nor its hash. The height needs no trust, because the signer looks it up.
+ * Describes a batch by its last L2 block, because an L2 node knows neither a batch's number nor its hash.
+ * The height needs no trust, because the signer looks it up.
  */
 const describeBatch = Effect.fnUntraced(function*(
   { source, validators = [] }: Servers,
@@ -135,7 +137,11 @@ export const describeHeader = (
 
 const totalsText = ({ fees, gas }: ProverTotals): string => `${exactEther(fees)} of prover fees and ${gas} prover gas`
 
-/** @param claimed what L1 counts as claimed up to its tip (RW-8) */
+/**
+ * Describes the fees and prover gas that resuming at a checkpoint skips.
+ *
+ * @param claimed what L1 counts as claimed up to its tip (RW-8)
+ */
 export const describeTotals = ({ totals }: Checkpoint, claimed: ProverTotals): ReadonlyArray<string> => {
   const above = (one: ProverTotals, other: ProverTotals): ProverTotals => ({
     fees: one.fees > other.fees ? one.fees - other.fees : 0n,
@@ -152,7 +158,10 @@ export const describeTotals = ({ totals }: Checkpoint, claimed: ProverTotals): R
   ]
 }
 
-/** No header has the totals, so only a validator can confirm them. A thief may run the one that answers. */
+/**
+ * Asks the validators to confirm a checkpoint, and describes their answers.
+ * No header has the totals, so only a validator can confirm them. A thief may run the one that answers.
+ */
 export const describeValidators = Effect.fnUntraced(function*(
   { validators = [] }: Servers,
   checkpoint: Checkpoint

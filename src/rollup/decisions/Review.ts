@@ -181,6 +181,7 @@ export const reviewProposal = Effect.fnUntraced(
   }
 )
 
+/** Signs a proposal with a validator's key. */
 export const approvalOf = (proposal: Proposal, { publicKey, secretKey }: ValidatorKeyPair): Approval => ({
   proposal,
   validator: publicKey,

@@ -38,7 +38,9 @@ export type FileStep<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
 /** A step that also reads L1. */
 export type L1Step<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem | L1Client>
 
+/** Returns the path of a file in the same folder as another. */
 export const beside = (path: string, name: string): string => resolve(dirname(path), name)
+/** Returns the path of `join.next.json`. */
 export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.next.json")
 
 export const openJoin = Effect.fnUntraced(function*(given: string, url: string): FileStep<RollupFiles> {
@@ -48,12 +50,13 @@ export const openJoin = Effect.fnUntraced(function*(given: string, url: string):
   return { url, deployment, confirmations: deployment.l1.confirmations ?? defaultConfirmations, join, recorded }
 })
 
-/** Reads no key. */
+/** Reads `rollup.json` and the `join.json` beside it. Reads no key. */
 export const openConfig = Effect.fnUntraced(function*(config: string): FileStep<WithConfig> {
   const { l1 } = yield* readRollupFile(config)
   return { ...yield* openJoin(beside(config, "join.json"), l1.url), config }
 })
 
+/** Adds the team's paying account and its fee limits to the files. */
 export const withTeamAccount = Effect.fnUntraced(function*(files: WithConfig): FileStep<WithConfig & Sender> {
   const fields = [
     "account",
@@ -66,7 +69,9 @@ export const withTeamAccount = Effect.fnUntraced(function*(files: WithConfig): F
   return { ...files, ...Struct.pick(yield* readDeployedRollup(files.config), fields) }
 })
 
-/** Lets `ledger.url` follow, unless the team has named other servers there. */
+/**
+ * Returns a join file with other validators. `ledger.url` follows them, unless the team has set other servers there.
+ */
 export const withValidators = (join: JoinFile, validators: NonNullable<JoinFile["validators"]>): JoinFile => {
   const urlsOf = (list: typeof validators = []): string => list.map(({ url }) => url).join(",")
   const ledger = join.ledger?.url === urlsOf(join.validators)
@@ -76,6 +81,7 @@ export const withValidators = (join: JoinFile, validators: NonNullable<JoinFile[
 }
 
 /**
+ * Writes new validators into `join.json` and `join.next.json`.
  * L1 does not have the validators' URLs, so a file takes them only from a party that it trusts.
  *
  * @param isVouched gets the validators that the file lists
@@ -105,7 +111,9 @@ export const recordHandOver = Effect.fnUntraced(function*(
   }
 })
 
-/** An upgrade changes neither who pays nor who validates, even if `rollup.json` names others. */
+/**
+ * Builds the join file for after an upgrade. It keeps the payer and the validators, even if `rollup.json` lists others.
+ */
 export const upgradedJoin = (
   { deployment: before }: RollupFiles,
   rollup: Deployable,
@@ -120,7 +128,7 @@ const notRecorded = ({ message }: Error): DecisionRefused =>
     `the successor is active, but join.json is still the old one. Run this again once rollup.json fits the successor: ${message}`
   )
 
-/** The file stays if it describes a further upgrade, which the team has proposed meanwhile. */
+/** Deletes `join.next.json`, unless it describes a further upgrade, which the team has proposed meanwhile. */
 const removeNextJoin = Effect.fnUntraced(function*(files: RollupFiles, installed: JoinFile): FileStep<void> {
   const next = yield* Effect.orElseSucceed(readJoinFile(nextJoinOf(files)), () => installed)
   const contractsIn = ({ proofSystems, rollup }: JoinFile): unknown => [proofSystems, rollup.parameters]

@@ -22,6 +22,7 @@ export const targetOf = ({ decision, registry }: AnyProposal): Address => {
   return decision.kind === "revert" ? decision.stateUpdate : registry
 }
 
+/** Encodes the call with which a governor executes a decision. */
 export const governorCallOf = ({ decision, ...proposal }: AnyProposal): Hex => {
   switch (decision.kind) {
     case "name-governor": {
@@ -44,7 +45,10 @@ const executedPart = (proposal: AnyProposal): object => ({
   transactions: [{ to: targetOf(proposal), value: "0", data: governorCallOf(proposal) }]
 })
 
-/** The text that the Transaction Builder hashes. An object is the list of its sorted keys, and then their values. */
+/**
+ * Returns the text that the Transaction Builder hashes. An object is the list of its sorted keys, and then their
+ * values.
+ */
 const checksumText = (json: unknown): string => {
   if (Array.isArray(json)) return `[${json.map(checksumText).join()}]`
   if (!Predicate.isObject(json)) return JSON.stringify(json)
@@ -53,7 +57,8 @@ const checksumText = (json: unknown): string => {
 }
 
 /**
- * Without a checksum, the Transaction Builder warns that the file was modified. The checksum leaves out the name.
+ * Builds the Transaction Builder's file for a proposal.
+ * Without a checksum, it warns that the file was modified. The checksum leaves out the name.
  *
  * @param createdAt in milliseconds since 1970
  */
@@ -64,12 +69,14 @@ export const safeFileOf = (proposal: AnyProposal, safe: Address, createdAt: numb
   return { ...file, meta: { ...meta, name: `lignum: ${proposal.decision.kind}`, checksum } }
 }
 
-/** Strict JSON, as Safe reads it. The lenient reader of configurations could see other transactions. */
+/** Decodes the file as strict JSON, as Safe does. The lenient reader of configurations could see other transactions. */
 const decodeFile = Schema.decodeUnknownEffect(Schema.fromJsonString(
   Schema.Struct({ chainId: Schema.Unknown, transactions: Schema.Unknown, proposal: AnyProposal })
 ))
 
-/** Does not look into a pipe, which would then be empty for its reader. */
+/**
+ * Whether a file is a Transaction Builder's file. Does not look into a pipe, which would then be empty for its reader.
+ */
 export const isSafeFile = (path: string): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fs) => fs.stat(path)).pipe(
     Effect.filterOrFail(({ type }) => type === "File"),
@@ -80,6 +87,9 @@ export const isSafeFile = (path: string): Effect.Effect<boolean, never, FileSyst
 const changed = "is not as `lignum propose` writes it, so its transactions may do anything. Do not sign it. " +
   "Ask the proposer for the original file, not for an export from Safe"
 
+/**
+ * Reads the proposal from a Transaction Builder's file. Fails unless the file's transactions follow from that proposal.
+ */
 export const readSafeFile = (path: string): Effect.Effect<AnyProposal, DecisionRefused, FileSystem.FileSystem> =>
   readSmallFile(path).pipe(
     Effect.flatMap((bytes) => decodeFile(legacyHookDecode(bytes))),

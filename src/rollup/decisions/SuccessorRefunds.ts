@@ -10,7 +10,7 @@ import { refundsOf, withRules } from "../deploy/RollupRefunds.ts"
 import { explainOrigin } from "../refund/Refunds.ts"
 import type { FileStep } from "./RollupFiles.ts"
 
-/** A call's gas varies by a few units with L1's time. */
+/** Whether two refunds differ by at most 500 gas in each part. A call's gas varies by a few units with L1's time. */
 const isAlike = (a: RefundGas, b: RefundGas): boolean => {
   return a.stepHeaders === b.stepHeaders && Struct.keys(a).every((part) => Math.abs(a[part] - b[part]) <= 500)
 }

@@ -1,5 +1,5 @@
 /**
- * Drafts and describes a switch-off (ST-11), of the active state update or of its named successor.
+ * Drafts and describes a switch-off (ST-11), of the active state update or of its pending successor.
  */
 import { Effect } from "effect"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
@@ -14,7 +14,7 @@ import { type Decision, type DecisionOf, refuse } from "./Proposal.ts"
 import type { L1Step } from "./RollupFiles.ts"
 import { keysIn, type Lines, type Review, spanOf } from "./SuccessorReview.ts"
 
-/** What speaks against installing a successor, which need not be named yet. */
+/** Reads the objections to installing a successor, which need not be pending yet. */
 export const objectionsTo = (
   { deployment }: RollupContracts,
   { address, blockNumber, inOffice }: Registry,
@@ -25,7 +25,7 @@ export const objectionsTo = (
     return readObjections(client, succession, systemsOf(deployment))
   })
 
-/** The named successor's verifiers that have the keys of a proof system in `join.json`. */
+/** Returns the pending successor's verifiers that have the keys of a proof system in `join.json`. */
 const twinsOf = async (
   { client, deployment, registry }: Pick<Review, "client" | "registry"> & RollupContracts,
   name: string | undefined

@@ -38,7 +38,7 @@ const read = (rollup: RollupFiles): Effect.Effect<ReadonlyArray<Timelock>, never
   return Effect.orElseSucceed(readConfigurationFile(Schema.Array(Timelock), pathOf(rollup)), () => [])
 }
 
-/** A folder that cannot be written must not stop a decision. */
+/** Changes a successor's entry in `timelocks.json`. A failure only logs a warning, so that it stops no decision. */
 const update = Effect.fnUntraced(function*(
   rollup: RollupFiles,
   successor: Address,
@@ -53,7 +53,11 @@ const update = Effect.fnUntraced(function*(
 
 type Noting = Effect.Effect<void, never, FileSystem.FileSystem>
 
-/** @param revives default: as noted before */
+/**
+ * Records the files that belong to a successor.
+ *
+ * @param revives default: as noted before
+ */
 export const noteTimelock = (
   rollup: RollupFiles,
   successor: Address,
@@ -67,6 +71,7 @@ export const noteTimelock = (
     confirmed: known?.confirmed ?? []
   }))
 
+/** Deletes a successor's entry from `timelocks.json`. */
 export const endTimelock = (rollup: RollupFiles, successor: Address): Noting =>
   update(rollup, successor, () => undefined)
 

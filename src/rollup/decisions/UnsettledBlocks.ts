@@ -18,6 +18,7 @@ import { askOffers } from "../validator/PeerOffers.ts"
 type Finding = string | null | undefined
 type Asking = Effect.fn.Return<Finding, never, HttpClient.HttpClient>
 
+/** Asks the validators whether they have final blocks or batches after the last settled one. */
 const askValidators = Effect.fnUntraced(function*(urls: ReadonlyArray<string>, tip: number): Asking {
   const offers = yield* askOffers(urls)
   const batches = yield* Effect.forEach(urls, (url) => askBatch(url, tip), { concurrency: "unbounded" })
@@ -29,7 +30,9 @@ const askValidators = Effect.fnUntraced(function*(urls: ReadonlyArray<string>, t
   return settled === undefined || final < settled ? null : undefined
 })
 
-/** The stream of blocks begins with the settled one, and stays open. */
+/**
+ * Asks a ledger whether it has blocks after the last settled one. Its stream begins with that block, and stays open.
+ */
 const askLedger = Effect.fnUntraced(function*(url: string, tip: number): Asking {
   const ledger = yield* RemoteLedger.make(url)
   const headers = yield* ledger.blocks(BlockNumber.make(tip)).pipe(
@@ -42,7 +45,7 @@ const askLedger = Effect.fnUntraced(function*(url: string, tip: number): Asking 
   return count === 0 ? null : count === 1 ? undefined : `the ledger's blocks after ${tip} are not settled`
 })
 
-/** The warning, or undefined if all final blocks are settled. */
+/** Returns a warning about the final blocks that are not settled, or undefined if all are. */
 export const unsettledBlocks = Effect.fnUntraced(function*(
   join: JoinFile,
   stateUpdate: Address

@@ -43,7 +43,7 @@ export const readUnearned = (rollup: RollupContracts): Effect.Effect<Unearned, L
     return { fund, reserve, shares, fees: held > owed ? held - owed : 0n, debts: owed > held ? owed - held : 0n }
   })
 
-/** The address to which the vault pays an account's credit (RW-5). Fails if the money would be lost there. */
+/** Reads the address to which the vault pays an account's credit (RW-5). Fails if the money would be lost there. */
 export const readPayee = (rollup: RollupContracts, account: Address): Effect.Effect<Address, L1StepFailed, L1Client> =>
   readL1("checking who gets the money", async (client) => {
     const address = rollup.deployment.vault

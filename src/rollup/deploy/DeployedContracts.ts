@@ -53,7 +53,7 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
   }
 }
 
-/** What all provers of the rollup have in common. */
+/** Builds `join.json`: the values that all provers of the rollup have in common. */
 export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
   const deployment = Struct.omit(deployed, ["defaults", "values"])
   const { bootstrap, ledger, market, settling } = file
@@ -116,7 +116,7 @@ export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, succes
 
 const changeable = [...successorParameters, "market.leadTime"]
 
-/** The differences among those of the parameters that no successor can remove. */
+/** Returns those differences of the parameters that no successor can remove. */
 export const fixedAmong = (differences: string): ReadonlyArray<string> =>
   differences.split("; ").filter((each) => !changeable.some((name) => each.startsWith(`${name} `)))
 
@@ -156,7 +156,10 @@ export const checkDeployed = Effect.fnUntraced(function*(
   return { rollup, deployment: present }
 })
 
-/** A source's `join.json` says whom `post` asks for signatures. So the first validators do not do after a hand-over. */
+/**
+ * Fails unless the file lists the active validators. A source's `join.json` says whom `post` asks for signatures, so
+ * the first validators do not suffice after a hand-over.
+ */
 export const checkValidatorsOfSource = Effect.fnUntraced(
   function*({ file, options }: Deployable, deployment: Deployment, path: string) {
     if (file.source === undefined) return

@@ -23,12 +23,12 @@ export interface CreationCost {
   /** Number of contracts that L1 does not have yet. */
   readonly contracts: number
   readonly gas: bigint
-  /** At L1's present price of gas. */
+  /** The cost at L1's current gas price. */
   readonly wei: bigint
   readonly baseFee: bigint
   readonly priorityFee: bigint
   /**
-   * The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit.
+   * The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the default limit.
    */
   readonly maxFeePerGas: bigint
   readonly balance: bigint
@@ -42,8 +42,8 @@ export interface CreationCost {
 type Earlier = Array<{ readonly address: Address; readonly code: Hex }>
 
 /**
- * Makes a request that pretends that the earlier contracts exist. Returns undefined if the provider
- * does not take it, because such a state override is not part of the standard.
+ * Makes a request with a state override for the earlier contracts. Returns undefined if the provider does not support
+ * it, because it is not part of the standard.
  */
 const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<A | undefined, DeploymentFailed> =>
   Effect.catch(
@@ -54,7 +54,7 @@ const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<
         : Effect.fail(new DeploymentFailed({ step, reason: reasonOf(error) }))
   )
 
-/** Executes a creation. Returns its gas and its code, as far as the provider tells them. */
+/** Simulates a creation. Returns its gas and its code, as far as the provider gives them. */
 const tryCreation = Effect.fnUntraced(
   function*(client: PublicClient, { data, name }: Creation, earlier: Earlier | undefined) {
     const step = `trying ${name}`
@@ -75,7 +75,7 @@ const tryCreation = Effect.fnUntraced(
   }
 )
 
-/** The gas of each creation. Those that L1 cannot estimate count by their size. */
+/** Estimates the gas of each creation. Those that L1 cannot estimate count by their size. */
 const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations: ReadonlyArray<Creation>) {
   let earlier: Earlier | undefined = []
   const known = { gas: [] as Array<bigint>, bytes: 0n }

@@ -49,7 +49,10 @@ function* bookingsOf(
   }
 }
 
-/** A source counts only if it gives the code that was sent. The contracts exist by now, so a failure only warns. */
+/**
+ * Writes the verification files of each contract whose source gives the code that was sent. The contracts exist by now,
+ * so a failure only warns.
+ */
 export const writeExplorerFiles = Effect.fnUntraced(
   function*(
     folder: string,

@@ -16,6 +16,7 @@ export const wastesCheckpoints = (checkpointInterval: number, blocksPerUpdate: n
   return blocksPerUpdate >= 4 * checkpointInterval
 }
 
+/** Warns if `signalIdle` is so short that provers can vote the price up while they settle on time. */
 export function* earlyVoteWarnings({ parameters: { market: rules } }: RollupTerms): Generator<string> {
   if (rules === undefined || rules.signalIdle > rules.updateInterval) return
   const patience = Duration.format(Duration.seconds(rules.updateInterval))
@@ -24,8 +25,10 @@ export function* earlyVoteWarnings({ parameters: { market: rules } }: RollupTerm
 }
 
 /**
- * @param baseFee L1's present base fee
- * @param isTestnet a test rollup need not outlast a spike, so only the present base fee counts
+ * Yields a warning for each unwise value in `market`.
+ *
+ * @param baseFee L1's current base fee
+ * @param isTestnet a test rollup need not outlast a spike, so only the current base fee counts
  */
 export function* marketWarnings(
   terms: RollupTerms & { readonly source?: unknown },

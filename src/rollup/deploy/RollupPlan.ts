@@ -58,7 +58,7 @@ export class DeploymentStuck
   }
 }
 
-/** It exists from before a deployment's first transaction until its funds are filled. */
+/** The file that records a deployment in progress, from before its first transaction until its funds are filled. */
 export const startedFile = "deployment.json"
 
 export interface RollupPlan {
@@ -114,6 +114,7 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
   return { plan, record, refunds, rollup, started: started ?? begun }
 })
 
+/** Checks a deployed rollup against its configuration, and returns a plan without transactions. */
 const planDeployed = Effect.fnUntraced(function*(stated: Deployable, before: Deployment) {
   const addresses = stated.at("addresses.json")
   const { deployment, rollup } = yield* checkDeployed(stated, before, addresses).pipe(
@@ -128,6 +129,7 @@ const planDeployed = Effect.fnUntraced(function*(stated: Deployable, before: Dep
   return { rollup, deployment, preview, creation: undefined, hasNewAddresses: deployment !== before }
 })
 
+/** Plans the transactions that create the contracts, and their cost. Fails if the configuration is unsafe. */
 const planCreation = Effect.fnUntraced(function*(stated: Deployable, isBegun: boolean) {
   yield* checkReach(stated)
   const [unprovable] = yield* scheduleWarnings(stated, [])

@@ -16,6 +16,7 @@ import type { Deployable } from "./Deployable.ts"
 import { withChangedRules } from "../config/MarketTerms.ts"
 import { type Refund, refundsUnder } from "../refund/Refunds.ts"
 
+/** Returns the rollup with some market rules replaced, in its file, its contracts and its deployment options. */
 export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Deployable => {
   const file = withChangedRules(rollup.file, change)
   const { parameters } = file
@@ -24,10 +25,12 @@ export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Dep
   return { ...rollup, file, contracts, options }
 }
 
+/** Returns the rollup with these gas refunds in its market rules. */
 export const withRefunds = (rollup: Deployable, refunds: ReadonlyArray<Refund>): Deployable => {
   return withRules(rollup, { refunds: refunds.map(({ figures }) => figures) })
 }
 
+/** Measures or estimates the gas refund of each proof system under L1's current fork. */
 export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect<ReadonlyArray<Refund>> => {
   const { checkpointInterval, market } = file
   const stated = {
@@ -39,7 +42,7 @@ export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect
   return Effect.flatMap(presentFork(options), ({ fork }) => refundsUnder(stated, fork))
 }
 
-/** Those of the deployed rules that count in place of what the file leads to. */
+/** Returns the deployed market rules that override what the file resolves to. */
 export const keptRules = ({ file, systems }: ConfiguredRollup, deployed: MarketRules): Partial<MarketRules> => ({
   ...Struct.pick(deployed, ["refundBlockGas", "refundUpdateGas", "refunds"]),
   ...file.market?.signalIdle === undefined ? Struct.pick(deployed, ["signalIdle"]) : {},
@@ -65,7 +68,9 @@ const possibleRefunds = (
   return [...byFork, ...byFork.map((gas) => ({ ...gas, booking: 0n }))].map((gas) => refundFor(gas, pace))
 }
 
-/** The first verifier's refund, if the file states its gas. Of the possible refunds, it is the closest to L1's. */
+/**
+ * Returns the first verifier's refund, if the file states its gas. Of the possible refunds, it is the closest to L1's.
+ */
 export const statedRefund = (rollup: ConfiguredRollup, deployed: MarketRules): Pick<MarketRules, "refunds"> => {
   const gas = rollup.file.market?.gas
   if (gas === undefined) return {}

@@ -11,7 +11,7 @@ import { findUnscheduled } from "../../proofs/command/ScheduleFile.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
 import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
 
-/** Provers read the ledger from the validators, unless the rollup names other servers. */
+/** Returns the `join.json` fields of a rollup with a source. Provers read the ledger from the validators by default. */
 export const sourceFieldsOf = (
   file: Pick<RollupFile, "ledger" | "source" | "validators">
 ): Pick<JoinFile, "ledger" | "source" | "validators"> => {
@@ -22,7 +22,7 @@ export const sourceFieldsOf = (
   return { source: { ...rules, start: file.source.start }, validators, ledger }
 }
 
-/** The values that headers depend on, by their names in `rollup.json`. */
+/** Returns the values that headers depend on, as text, by their names in `rollup.json`. */
 export const ledgerTermsOf = (
   { rollup: { blockGas, blockTime, price }, source }: JoinFile
 ): Record<string, string> => ({
@@ -39,14 +39,17 @@ export const ledgerTermsOf = (
 
 const beforeTheyExisted = { "source.schedule": "none", "source.carryOverflow": "false" }
 
-/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. */
+/**
+ * Describes each term that differs. It ignores `source.kind`, which earlier releases stored, and which changes no
+ * header.
+ */
 export const changedTerms = (before: Record<string, string>, now: Record<string, string>): ReadonlyArray<string> =>
   Object.entries({ ...beforeTheyExisted, ...before }).flatMap(([name, value]) =>
     (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`]
   )
 
 /**
- * Finds key folders whose program would refuse a surcharge.
+ * Warns of key folders whose program would refuse a surcharge.
  *
  * @param from the first batch that it must prove. Default: one of the newest terms
  */

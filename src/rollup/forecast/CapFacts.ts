@@ -11,7 +11,7 @@ import type { Fact } from "../config/Fact.ts"
 import { sizesOf } from "../config/Workload.ts"
 import type { Plan } from "./Forecast.ts"
 
-/** Says nothing if the rollup's batches would be no larger without the cap. */
+/** Yields the rows on the batch gas cap. Yields none if the rollup's batches would be no larger without the cap. */
 export function* capFacts({ gasPrice, schedule, terms, workload }: Plan): Generator<Fact> {
   if (workload === undefined || terms.settleWithin === undefined) return
   const { speed, traffic } = workload

@@ -11,10 +11,10 @@ import { gasText } from "../../domain/Gas.ts"
 
 interface Costs {
   readonly cost: DailyCost
-  /** At the highest base fee that the settlement fund refunds. Undefined without a fund. */
+  /** The cost at the highest base fee that the settlement fund refunds. Undefined without a fund. */
   readonly inSpike: DailyCost | undefined
   readonly costTerms: CostTerms
-  /** The floor is shown in its unit. */
+  /** The price ceiling. The floor is shown in the same unit. */
   readonly ceiling: bigint | undefined
   readonly gasPrice: GasMarket
   readonly load: DailyLoad

@@ -41,6 +41,7 @@ interface Limit extends Kind {
   readonly amount: bigint
 }
 
+/** Returns the daily limits that are set, each with its amount. */
 export const limitsOn = (stated: Stated): ReadonlyArray<Limit> =>
   (["dailyPayments", "dailyBudget", "dailyLimit"] as const).flatMap((name) => {
     const amount = stated[name]
@@ -52,6 +53,7 @@ const lastsFor = ({ amount, counted }: Limit, cost: DailyCost): string | undefin
   return counted(cost) > amount ? spanText(Number(BigInt(day) * amount / counted(cost))) : undefined
 }
 
+/** Returns one forecast row for each daily limit, which says whether it lasts a day, also in a spike. */
 export const limitFacts = (limits: ReadonlyArray<Limit>, cost: DailyCost, inSpike?: DailyCost): ReadonlyArray<Fact> =>
   limits.map((limit) => {
     const { amount, counted, field } = limit
@@ -62,6 +64,7 @@ export const limitFacts = (limits: ReadonlyArray<Limit>, cost: DailyCost, inSpik
     return [field, ether(amount), `covers the ${shortAmount(counted(cost))} that it counts${spike}`]
   })
 
+/** Warns of each daily limit that a normal day's cost exceeds. */
 export const limitWarnings = (limits: ReadonlyArray<Limit>, cost: DailyCost): ReadonlyArray<string> =>
   limits.flatMap((limit) => {
     const { amount, counted, effect, field, what } = limit

@@ -16,19 +16,22 @@ import type { Fact } from "../config/Fact.ts"
 import { advanceOf, reserveOf } from "../config/RollupTerms.ts"
 import { costOf, costTermsOf, loadOf, type Plan } from "./Forecast.ts"
 
-/** In wei, rounded up to two digits. */
+/** The balances that the rollup's account and each prover need, in wei, rounded up to two digits. */
 export interface FirstDay {
   readonly rollup: bigint
   /** With the bond. */
   readonly prover: bigint
 }
 
-/** A mock's verifier is tiny, and a real one may be as large as any contract. */
+/**
+ * Estimates the gas to create all contracts. A mock's verifier is tiny, and a real one may be as large as any contract.
+ */
 export const creationGasOf = (plan: Plan, isMock: boolean): bigint => {
   const { creation } = forkGas[costTermsOf(plan).fork]
   return creation.contracts + (isMock ? 0n : creation.verifier)
 }
 
+/** Returns the balance that the rollup's account needs: the deployment, the funds and one day's cost. */
 const forRollup = (plan: Plan, creationGas: bigint): bigint => {
   const { gasPrice: { baseFee, priorityFee }, terms } = plan
   const rules = rulesOf(terms.parameters)
@@ -41,7 +44,10 @@ const forRollup = (plan: Plan, creationGas: bigint): bigint => {
   return max(offered, needed) + reserveOf(terms) + advanceOf(terms)
 }
 
-/** A node claims its credit once few updates are left. The refund's margin may not cover a high tip. */
+/**
+ * Returns the balance that a prover needs: its bond, and gas until its node claims its credit.
+ * A node claims once it can pay for few more updates. The refund's margin may not cover a high priority fee.
+ */
 const forProver = (plan: Plan): bigint => {
   const { gasPrice: { baseFee, priorityFee }, terms: { parameters } } = plan
   const rules = rulesOf(parameters)

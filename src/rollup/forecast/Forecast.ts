@@ -30,8 +30,9 @@ import { reviewRuns } from "./Runs.ts"
 import { absenceFacts } from "./Sharing.ts"
 import { reviewWorstCase } from "./WorstFacts.ts"
 
+/** The input of a forecast: a rollup's terms, its traffic and L1's gas price. */
 export interface Plan {
-  /** With complete market rules. */
+  /** The terms, with complete market rules. */
   readonly terms: RollupTerms
   readonly account: Pick<RollupFile["l1"], "dailyBudget" | "dailyPayments">
   readonly hasSource: boolean
@@ -58,13 +59,13 @@ export interface RollupForecast {
   readonly redundantShare: number
   readonly facts: ReadonlyArray<Fact>
   /**
-   * Name the daily limits that the cost exceeds, and batches that no time limit bears. Those of the sizes are in
-   * `sizing`.
+   * Warnings of the daily limits that the cost exceeds, and of batches that exceed the proving timeouts. Warnings about
+   * the sizes are in `sizing`.
    */
   readonly warnings: ReadonlyArray<string>
 }
 
-/** The plan from a change in `terms.json` on. The contracts keep their rules. */
+/** Applies a change from `terms.json` to a plan. The contracts keep their rules. */
 export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   if (change === undefined) return plan
   const { blockGas, blockTime, ceiling, floor, schedule } = change
@@ -73,6 +74,7 @@ export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   return { first: plan.terms, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
+/** Estimates the blocks, checkpoints, updates and prover gas of one day. */
 export const loadOf = (plan: Plan): DailyLoad => {
   const { terms, workload } = plan
   const usual = workload && forecast(workload, sizesOf(terms))
@@ -94,10 +96,12 @@ export const costTermsOf = (
   return { price: price.floor, rules: rulesOf(parameters), checkpointInterval, fork }
 }
 
+/** Estimates what one day costs the rollup at a base fee. */
 export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): DailyCost => {
   return dailyCost(loadOf(plan), costTermsOf(plan), { ...plan.gasPrice, baseFee })
 }
 
+/** Yields the row with the default `l1.dailyPayments`, unless the file sets it. */
 function* usualLimitFacts(plan: Plan): Generator<Fact> {
   const { account, first, hasSource, terms } = plan
   if (account.dailyPayments !== undefined) return

@@ -21,7 +21,10 @@ const assumed: GasMarket = { baseFee: 10n ** 9n, priorityFee: 10n ** 8n }
 
 const withoutL1 = "L1 does not tell its price of gas, so the forecast assumes one. Check `l1.url`"
 
-/** What the rollup's account would pay now. A forecast is only advice, so no command fails for lack of L1. */
+/**
+ * Reads L1's gas price and fork, within the account's fee limits.
+ * Falls back to assumed values, because a forecast is only advice, and no command should fail for lack of L1.
+ */
 export const presentGas = (l1: RollupFile["l1"]): Effect.Effect<PresentGas> =>
   withL1Client(readL1("reading the price of gas", marketOf), l1).pipe(
     Effect.timeout("10 seconds"),

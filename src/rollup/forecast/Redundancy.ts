@@ -43,9 +43,10 @@ export interface RedundancyForecast {
   readonly facts: ReadonlyArray<Fact>
 }
 
+/** The number of provers that a forecast assumes by default. */
 const usualProvers = 3
 
-/** The part of an update that a holder proves again. In the open race, it was paid for some of the blocks already. */
+/** Returns the share of an update that a holder proves again. In the open race, it was paid for some blocks already. */
 const provenPartOf = ({ load, parameters, work }: RedundancyBasis, provers: number): number => {
   if (provers < 2) return 0
   const paying = rulesOf(parameters).leadTime ? 1 : 1 - 1 / provers
@@ -59,7 +60,11 @@ const provenPartOf = ({ load, parameters, work }: RedundancyBasis, provers: numb
   return parameters.crossSystemRedundancy && inTime < 1 ? 0 : Math.min(paying, inTime)
 }
 
-/** @param provingCost of a day's blocks */
+/**
+ * Returns the share of updates that get a redundant proof.
+ *
+ * @param provingCost of a day's blocks
+ */
 const shareOf = (basis: RedundancyBasis, provenPart: number, provingCost: bigint): number => {
   const { cost, gas, gasPrice, load, parameters } = basis
   const perUpdate = (daily: bigint): bigint => BigInt(Math.round(Number(daily) / load.updates))
@@ -80,7 +85,11 @@ const dailyProvingCost = ({ cost, load, parameters, provers }: RedundancyBasis):
   return BigInt(Math.round(paidOut * workerLoad / proofsOfEach))
 }
 
-/** @param provenPart of the blocks of an update that gets a redundant proof */
+/**
+ * Returns the row with the number of workers that redundant proofs take.
+ *
+ * @param provenPart of the blocks of an update that gets a redundant proof
+ */
 const workersFact = ({ latencyWorkers, workers }: Forecast, share: number, provenPart: number): Fact => {
   const needed = (part: number): number => Math.min(Math.ceil(part * latencyWorkers), workers - latencyWorkers)
   const expected = needed(share * provenPart)

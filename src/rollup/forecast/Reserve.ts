@@ -9,7 +9,7 @@ import type { Fact } from "../config/Fact.ts"
 import { reserveOf, type RollupTerms } from "../config/RollupTerms.ts"
 import { costOf, type Plan } from "./Forecast.ts"
 
-/** At least the plan's own reserve. */
+/** Returns the reserve that holds so many days of prover fees, and at least the plan's own reserve. */
 export const reserveForDays = (plan: Plan, days: number): bigint => {
   const { proverFees, topUps } = costOf(plan)
   const ofDays = (proverFees + topUps) * BigInt(Math.round(1_000 * days)) / 1_000n

@@ -14,7 +14,7 @@ import type { RollupTerms } from "../config/RollupTerms.ts"
 import { sizesOf } from "../config/Workload.ts"
 import { keptTime } from "./Sharing.ts"
 
-/** A short target may take so many times the gas, to be met although a leader is absent. */
+/** The factor by which a fixed lead may raise the gas, so that a short target is met although a leader is absent. */
 const dearest = 1.5
 
 const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
@@ -22,7 +22,7 @@ const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
 }
 
 /**
- * The workload with the cheapest fixed lead that meets the target although a leader is absent.
+ * Returns the workload with the cheapest fixed lead that meets the target although a leader is absent.
  *
  * @param led whose lead follows the length of a run. It stays if no fixed lead meets the target at a fair price
  */
@@ -40,7 +40,7 @@ interface Runs extends Sizing.Forecast, Pick<Sizing.Workload, "patience"> {
   readonly lead: number
 }
 
-/** Those that a new rollup gets. Undefined if no sizes meet the target. */
+/** Returns the runs that a new rollup gets for a latency target. Undefined if no sizes meet the target. */
 const runsFor = (led: Sizing.Workload, target: number): Runs | undefined => {
   const workload = withBestLead(led, target)
   const sizes = Sizing.deriveSizes(workload, target)
@@ -49,20 +49,25 @@ const runsFor = (led: Sizing.Workload, target: number): Runs | undefined => {
   return { lead, ...workload, ...Sizing.forecast(workload, sizes) }
 }
 
-/** The `leaderProofTime` of led runs whose market rules are complete. */
+/** Proposes the `leaderProofTime` of led runs. The market rules must be complete. */
 export const proposeLeaderProofTime = (terms: RollupTerms, workload: Sizing.Workload): number => {
   const { speed } = workload
   const planned = Sizing.provingTime(speed, Sizing.forecast(workload, sizesOf(terms)).batch.gas)
   return leaderProofTimeFor(planned, 1_000 * rulesOf(terms.parameters).leadTime!, speed.encodeTime)
 }
 
-/** @param busyRun the length of a run at twice the traffic */
+/**
+ * Returns the row on the delay that consecutive absent leaders add.
+ *
+ * @param busyRun the length of a run at twice the traffic
+ */
 const crowdFact = (hold: number, busyRun: number): Fact => {
   const why = `at twice the traffic: each holds a backlog for ${spanText(hold)}, ` +
     `and a run fills in ${spanText(busyRun)}`
   return ["  many in a row", hold <= busyRun ? "add no more" : `add ${spanText(hold - busyRun)} each`, why]
 }
 
+/** Yields the row on how much gas a longer latency target would save. */
 function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fact> {
   if (workload.lead === undefined) return
   const choices = withEachLead(workload).flatMap((each) => Sizing.cheapest(each, day) ?? [])
@@ -84,7 +89,10 @@ export const targetWithAbsence = (led: Sizing.Workload, from: number): number | 
   return undefined
 }
 
-/** `SizingReview.ts` judges the wait without an absent leader, and that with a fixed lead, because sizes cure those. */
+/**
+ * Warns if an absent leader makes its run miss the latency target.
+ * `SizingReview.ts` judges the latency without an absent leader, and that with a fixed lead, because sizes fix those.
+ */
 function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: number): Generator<string> {
   const target = Duration.toMillis(terms.settleWithin ?? Duration.infinity)
   const absent = wait + keptTime(terms.parameters)
@@ -96,7 +104,11 @@ function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: n
     `For a deployed one, raise \`settleWithin\` to "${minutesText(absent)}"`
 }
 
-/** @param planned the time of a batch's proof */
+/**
+ * Warns if a batch's proof is too slow for the lead time, or for `market.leaderProofTime`.
+ *
+ * @param planned the time of a batch's proof
+ */
 function* paceWarnings({ market, parameters }: RollupTerms, planned: number, encodeTime: number): Generator<string> {
   const lead = 1_000 * rulesOf(parameters).leadTime!
   const takes = `a batch's proof takes ${secondsText(planned)}`
@@ -115,7 +127,7 @@ export interface RunsReview {
   readonly warnings: ReadonlyArray<string>
 }
 
-/** Undefined in an open race. */
+/** Returns the forecast's rows and warnings about led runs. Undefined in an open race. */
 export const reviewRuns = (terms: RollupTerms, workload: Sizing.Workload): RunsReview | undefined => {
   const { leadTime, updateBlocks } = rulesOf(terms.parameters)
   if (!leadTime) return undefined

@@ -24,6 +24,7 @@ export const ledRunsExplained: string = [
   "Led runs need smaller updates, so they cost more L1 gas. The forecast prints both figures."
 ].join("\n")
 
+/** Yields the row that says whether provers race or book runs. */
 export function* sharingFacts({ assignedBlocks, leadTime = 0 }: MarketRules): Generator<Fact> {
   if (assignedBlocks) return
   yield leadTime === 0
@@ -37,7 +38,11 @@ export const keptTime = (parameters: ProtocolParameters): number => {
   return 1_000 * Math.min(leadTime + deputyTimeOf(parameters), parameters.idleFallback)
 }
 
-/** @param wait the longest wait of a block whose leader settles it, in milliseconds, if that is known */
+/**
+ * Yields the row with the settlement latency of an absent leader's run.
+ *
+ * @param wait the longest wait of a block whose leader settles it, in milliseconds, if that is known
+ */
 export function* absenceFacts(parameters: ProtocolParameters, wait: number = Infinity): Generator<Fact> {
   const lead = 1_000 * (rulesOf(parameters).leadTime ?? 0)
   if (lead === 0) return
@@ -48,10 +53,16 @@ export function* absenceFacts(parameters: ProtocolParameters, wait: number = Inf
   yield ["absent leader", value, `is the settlement latency of its run, with ${parts}`]
 }
 
-/** At 4 % interest, a week's fees as the bond attract at most 1,300 bonds, even if proving costs nothing. */
+/**
+ * The days of prover fees in a proposed bond. At 4 % interest, a week's fees attract at most 1,300 bonds, even if
+ * proving costs nothing.
+ */
 const daysInBond = 7n
 
-/** Each bond gets an equal part of the work. So cheap bonds multiply until a prover with one hardly ever leads. */
+/**
+ * Proposes the bond: a week's prover fees under led runs, and at least the configured bond.
+ * Each bond gets an equal part of the work, so cheap bonds multiply until a prover with one hardly ever leads.
+ */
 export const proposeBond = (parameters: ProtocolParameters, dailyFees: bigint): bigint => {
   return rulesOf(parameters).leadTime ? max(roundedUp(daysInBond * dailyFees), parameters.bond) : parameters.bond
 }
@@ -62,8 +73,9 @@ export const bondFact = ({ bond }: ProtocolParameters): Fact => {
 }
 
 /**
+ * Yields the daily L1 gas of an open race and of led runs.
  * An absent leader's time counts towards the target, so led runs can need smaller updates, and more of them.
- * As in `deploy`, the sizes are for the newest fork, and their gas is that of the present one.
+ * As in `deploy`, the sizes are for the newest fork, and their gas is that of the current one.
  */
 export function* ruleGasFacts(
   { parameters, settleWithin }: RollupTerms,

@@ -14,20 +14,23 @@ import type { Risk } from "../config/Incentives.ts"
 import { leadName, withChangedRules } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 
-/** With the default step, so many raises reach the default ceiling. Each takes an epoch. */
+/** The number of price raises that reach the default ceiling with the default step. Each takes an epoch. */
 const raises = 3
 
 const votingTime = ({ signalEpoch }: ProtocolParameters): number => 1_000 * raises * signalEpoch
 
-/** With a longer `signalIdle`, honest provers end their hold before they have voted for the whole rise. */
+/**
+ * Returns the maximum `signalIdle`. With a longer one, honest provers end their hold before they have voted for the
+ * whole rise.
+ */
 const longestIdle = (parameters: ProtocolParameters): number => {
   return 1_000 * Number(longestHold(parameters)) - votingTime(parameters)
 }
 
 /**
- * In whole minutes. Undefined in the open race, where no prover can hold a run.
+ * Proposes `signalIdle`, in whole minutes. Undefined in the open race, where no prover can hold a run.
  *
- * @param encodeTime of the proof for L1
+ * @param encodeTime of the final proof
  */
 export const proposeIdle = (
   parameters: ProtocolParameters,
@@ -39,7 +42,9 @@ export const proposeIdle = (
   return Duration.millis(toWholeMinutes(Math.max(wanted, 1_000 * signalIdle)))
 }
 
-/** For a stated `signalIdle`, or a lead so long that no `signalIdle` suits it. */
+/**
+ * Warns if votes count before rivals can settle a withheld run. The cause is a stated `signalIdle`, or too long a lead.
+ */
 export function* idleWarnings(
   { market, parameters }: Pick<RollupTerms, "market" | "parameters">,
   encodeTime: number = assumedSpeed.encodeTime
@@ -55,7 +60,10 @@ export function* idleWarnings(
     `a run that its leader holds back. So an operator with two bonds can vote the price up. ${cure}`
 }
 
-/** In whole minutes. A lead time must be longer than a run takes to complete, so there may be none. */
+/**
+ * Returns the longest safe lead time, in whole minutes. It must be longer than a run takes to complete, so there may be
+ * none.
+ */
 const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined => {
   const { signalIdle, updateInterval } = rulesOf(terms.parameters)
   for (let minutes = Math.floor(signalIdle / 60); 60 * minutes > updateInterval; minutes--) {
@@ -65,7 +73,10 @@ const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined
   return undefined
 }
 
-/** An upgrade can introduce led runs, lengthen their lead time, or bring a slower proof, but keeps `signalIdle`. */
+/**
+ * Yields the risk that a leader can vote the price up by withholding its run.
+ * An upgrade can introduce led runs, lengthen their lead time, or bring a slower proof, but keeps `signalIdle`.
+ */
 export function* heldRunRisks(
   terms: RollupTerms,
   encodeTime: number = assumedSpeed.encodeTime

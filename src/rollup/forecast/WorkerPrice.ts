@@ -14,7 +14,8 @@ import { proofsOfEach, type ProofSpeed, provingTime, workerLoad } from "../../do
 const hour = 3_600_000
 
 /**
- * In wei, for half-full batches. The settlement fund pays the fixed cost of emptier ones.
+ * Returns the price per unit of prover gas that pays for the workers, in wei.
+ * It assumes half-full batches. The settlement fund pays the fixed cost of emptier ones.
  *
  * @param hourlyCost of one worker, in wei
  */

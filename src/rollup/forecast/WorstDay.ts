@@ -1,5 +1,6 @@
 /**
- * The most that a day can cost a rollup with a source, if its users, its provers and L1's base fee all turn against it.
+ * Forecasts the maximum daily cost of a rollup with a source: with full blocks, the price ceiling and the highest
+ * refunded base fee.
  */
 import { min } from "effect/BigInt"
 import { signalOne } from "../../domain/Block.ts"
@@ -14,6 +15,7 @@ import type { RollupTerms } from "../config/RollupTerms.ts"
 import { countsCalls } from "../sources/RateCap.ts"
 import { costTermsOf, loadOf, type Plan } from "./Forecast.ts"
 
+/** Returns the highest price that provers can vote for. */
 const highestVote = ({ parameters, price }: RollupTerms): bigint => {
   return min(price.floor * BigInt(parameters.signalMax) / signalOne, price.ceiling ?? highestPrice)
 }

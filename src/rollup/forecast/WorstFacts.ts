@@ -1,5 +1,5 @@
 /**
- * What a team learns about the costliest known blocks that its users can make.
+ * Forecasts the proving time of the costliest known blocks that users can make, and warns if it exceeds a timeout.
  */
 import { gasText } from "../../domain/Gas.ts"
 import type { Workload } from "../../domain/source/Sizing.ts"
@@ -27,10 +27,14 @@ const limitText = ({ attempt }: WorstProof): string => {
 
 const hour = 3_600_000
 
-/** That of SP1's prover network and of its clusters. */
+/** The time limit of an order in SP1's prover network and in its clusters. */
 const longestOrder = 4 * hour
 
-/** @param blockFits whether the costliest block alone keeps the limit that the batch exceeds */
+/**
+ * Says which limit to lower so that the costliest batch fits.
+ *
+ * @param blockFits whether the costliest block alone keeps the limit that the batch exceeds
+ */
 const whatToLower = ({ batch, block }: WorstCase, blockFits: boolean): string => {
   if (blockFits) return "lower `blockGas`"
   return block.time < batch.time ? "lower the L2's gas limit and `blockGas`" : "lower the L2's gas limit"
@@ -63,7 +67,7 @@ function* witnessWarnings({ speed, witnessCap = Infinity }: Workload, blockGas: 
   yield `${text}. ${cure}`
 }
 
-/** Has no facts if the L2's gas limit is unknown. */
+/** Returns the rows and warnings on the costliest block and batch. Has no rows if the L2's gas limit is unknown. */
 export const reviewWorstCase = (workload: Workload, terms: Omit<WorstTerms, "gasLimit">): WorstReview => {
   const { speed, traffic: { gasLimit } } = workload
   const { costliest } = speed

@@ -17,7 +17,7 @@ interface Place {
   readonly next: number
   /** Replacements that it knows of. */
   readonly seen: number
-  /** How far the chain was when the reader looked and there was nothing for it. */
+  /** The chain's state at the reader's last poll, if that found nothing. */
   readonly vain: Reached | undefined
 }
 
@@ -63,8 +63,8 @@ export const streamChain = <A, E>(
               const next = Math.min(place.next, ...now.kept.slice(place.seen).map((last) => last + 1))
               const items = yield* page(next)
               const seen = now.kept.length
-              // A page from behind a replacement that this reader has not heard of yet may lie beyond the first
-              // replaced item.
+              // A page from behind a replacement that this reader has not seen yet may lie beyond the first replaced
+              // item.
               const usable = items.length > 0 && (yield* replacements) === seen
               return usable
                 ? [items, Option.some({ next: numberOf(items[items.length - 1]!) + 1, seen, vain: undefined })] as const

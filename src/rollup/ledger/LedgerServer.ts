@@ -47,6 +47,7 @@ interface Ranges {
 
 type OpenFile = (number: BlockNumber) => Effect.Effect<StoredBytes, LedgerUnavailable>
 
+/** Returns a witness file's uncompressed bytes. */
 export const plainBytes = (number: BlockNumber, { bytes, isGzip }: StoredBytes): StoredBytes["bytes"] => {
   const onError = () => new LedgerUnavailable({ number, reason: `the witness file of block ${number} is damaged` })
   return isGzip ? NodeStream.pipeThroughDuplex(bytes, { evaluate: createGunzip, onError }) : bytes
@@ -54,7 +55,10 @@ export const plainBytes = (number: BlockNumber, { bytes, isGzip }: StoredBytes):
 
 const acceptsGzip = /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i
 
-/** HTTP lets a server answer any other kind of range with the whole file. */
+/**
+ * Sends a file, or its rest for a `Range: bytes=N-` request. HTTP lets a server answer any other kind of range with the
+ * whole file.
+ */
 const answerRange = Effect.fnUntraced(function*({ file: { sha256, size }, from }: Ranges) {
   const { headers } = yield* HttpServerRequest.HttpServerRequest
   const etag = `"${sha256}"`
@@ -70,7 +74,7 @@ const answerRange = Effect.fnUntraced(function*({ file: { sha256, size }, from }
   )
 })
 
-/** A compressed file goes out as it is, if the client can read that. */
+/** Sends a witness file. A compressed one stays compressed if the client accepts gzip. */
 const answerFile = Effect.fnUntraced(function*(open: OpenFile, number: BlockNumber) {
   const { headers } = yield* HttpServerRequest.HttpServerRequest
   const file = yield* open(number)
@@ -122,7 +126,7 @@ export const routesOf = (
     )
   )
 
-/** The same for the `LedgerSource`. */
+/** The routes of the protocol, for the `LedgerSource` service. */
 export const ledgerRoutes = Layer.unwrap(Effect.map(LedgerSource, (ledger) => routesOf(ledger)))
 
 /** Serves the `LedgerSource` until the scope closes. Returns the URL for the nodes' `ledger` setting. */

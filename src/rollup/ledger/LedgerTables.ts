@@ -281,10 +281,7 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
         }`
       })),
 
-    /**
-     * How many rebuilds there were. What was read before it is asked belongs to the chain after so many of them, or
-     * after fewer.
-     */
+    /** Counts the rebuilds. What was read before this count belongs to the chain after at most that many. */
     rebuildCount: Effect.map(sql<{ count: number }>`SELECT count(*) AS count FROM rebuild`, ([row]) => row!.count),
 
     /**

@@ -1,5 +1,5 @@
 /**
- * The pace of a rollup's blocks.
+ * Makes a rollup's blocks at a fixed rate.
  */
 import { Cause, Clock, Duration, Effect } from "effect"
 import { Attempts } from "../../platform/telemetry/Retry.ts"

@@ -54,7 +54,7 @@ export interface StoredLedgerOptions<State> {
    */
   readonly overdueAfter?: Duration.Input | undefined
   /**
-   * The registry for which certificates are valid, with the present epoch of its validators (CP-3). Blocks are made
+   * The registry for which certificates are valid, with the current epoch of its validators (CP-3). Blocks are made
    * before it is known, checkpoints are not. Checkpoints for another registry are certified again. So are those for
    * another epoch, when a reader asks for them.
    */
@@ -114,7 +114,7 @@ export interface StoredLedger<State> {
 }
 
 /**
- * The database file of a ledger. A block that L1 knows of must survive a power cut, and two processes that write would
+ * Opens a ledger's database file. A block that L1 knows of must survive a power cut, and two processes that write would
  * fork the chain. So every write is flushed to the disk, and other processes are locked out.
  */
 export const layerLedgerFile = (filename: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> =>
@@ -124,7 +124,10 @@ export const layerLedgerFile = (filename: string): Layer.Layer<SqlClient.SqlClie
 const headersAtOnce = 64
 const blocksAtOnce = 4
 
-/** Opens the ledger in the present database, or starts a new one there. Checkpoints are made until the scope closes. */
+/**
+ * Opens the ledger in the `SqlClient`'s database, or starts a new one there. Checkpoints are made until the scope
+ * closes.
+ */
 export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedgerOptions<State>) {
   const { checkpointInterval, genesis } = options
   const tables = yield* openLedgerTables(genesis)
@@ -169,7 +172,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     return now
   })
 
-  /** Stores a change and then, never before, makes it the present state. */
+  /** Stores a change, and only then makes it the current state. */
   const advance = (next: typeof now, store: Effect.Effect<unknown, SqlError.SqlError | LedgerDamaged>) =>
     Effect.uninterruptible(Effect.gen(function*() {
       stale = true
@@ -220,7 +223,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       if (checkpoint === undefined) continue
       const domain = yield* options.domain
       const certified = yield* certify(domain, checkpoint)
-      // Unless a rebuild came between the look at the block and its certificate.
+      // Store the checkpoint only if no rebuild came between reading its block and certifying it.
       yield* writer.withPermit(Effect.gen(function*() {
         if ((yield* current).kept.length === rebuilds) yield* tables.putCheckpoint(domain, certified)
       }))

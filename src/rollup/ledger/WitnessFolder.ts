@@ -55,13 +55,19 @@ const unavailable = (number: BlockNumber, what: string) => (error: unknown): Led
 
 export const isDiskFull = ({ reason }: LedgerUnavailable): boolean => reason.includes(diskFull)
 
-/** Looks at the disk before the first byte is asked for, and before each chunk. */
+/**
+ * Makes a stream fail if less than `keepFree` bytes of the disk are free. It checks before the first byte and before
+ * each chunk.
+ */
 const leavingFree = (path: string, keepFree: number, bytes: WitnessBytes): WitnessBytes => {
   const check = Effect.mapError(expectFree(path, keepFree), ({ reason }) => reason)
   return keepFree === 0 ? bytes : Stream.unwrap(Effect.as(check, Stream.tap(bytes, () => check)))
 }
 
-/** Every node can read gzip. Higher levels take much longer for the hashes in a witness, and save little. */
+/**
+ * The compression of witness files. Every node can read gzip, and higher levels take much longer for a witness's hashes
+ * and save little.
+ */
 const fastGzip = { evaluate: () => createGzip({ level: 1, chunkSize: 2 ** 20 }) }
 
 const write = Effect.fnUntraced(function*(
@@ -85,7 +91,7 @@ const write = Effect.fnUntraced(function*(
 const namesIn = (folder: string): Promise<ReadonlyArray<string>> =>
   readdir(folder).catch((error: NodeJS.ErrnoException) => error.code === "ENOENT" ? [] : Promise.reject(error))
 
-/** The folder is made with its first file. */
+/** Returns the store of witness files in a folder, which is made with its first file. */
 export const witnessFolder = (folder: string): WitnessFolder => ({
   put: (number, bytes, options = {}) => {
     const partial = join(folder, `${number}.partial`)

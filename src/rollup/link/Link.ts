@@ -5,7 +5,12 @@ import { Schema } from "effect"
 import { JoinFile } from "../../chains/JoinFile.ts"
 import { fingerprintOf, publicPart, withoutPassword } from "../../chains/link/Fields.ts"
 
-/** @param url of a validator, or of a `watch`. Default: the first validator's. A sequencer's rollup has none */
+/**
+ * Returns the rollup's link: a server's URL with the rollup's fingerprint.
+ *
+ * @param url of a validator or a `watch`. Default: the first validator's. A sequencer's rollup has none, and gets
+ *   undefined.
+ */
 export function linkOf(join: JoinFile, url: string): string
 export function linkOf(join: JoinFile, url?: string): string | undefined
 export function linkOf(join: JoinFile, url = join.validators?.[0]?.url): string | undefined {

@@ -77,7 +77,10 @@ const encodeAnnouncements = Schema.encodeSync(SignedAnnouncements)
 const passOnRoute = (book: AnnouncementBook): Routes =>
   HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
 
-/** Anyone may send an announcement. A pause after each refused one limits the time that strangers can make it spend. */
+/**
+ * Serves `POST /announcements`, to which anyone may send. A pause after each refused one limits the CPU time that an
+ * attacker can use up.
+ */
 const receiveRoute = (book: AnnouncementBook): Routes => {
   const checking = Semaphore.makeUnsafe(1)
   const check = (signed: SignedAnnouncement): Effect.Effect<unknown> =>

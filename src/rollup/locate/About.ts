@@ -1,5 +1,5 @@
 /**
- * What `GET /about` answers: the facts that the link's page shows a stranger, beside those of `/status`.
+ * What `GET /about` answers: the facts that the link's page shows a visitor, beside those of `/status`.
  */
 export interface About {
   /** `null` if the rollup's own sequencer makes the blocks. `chainId` is `null` unless an EVM node has told it. */

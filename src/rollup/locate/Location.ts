@@ -67,7 +67,7 @@ const refusals = {
     `the L2 node is on another fork than the validators' batch ${batch}, so its block will not settle with that batch`
 }
 
-/** Returns the height of the block that a hash names, if the node's chain has that block. */
+/** Returns the height of the block of a block's or a transaction's hash, if the node's chain has that block. */
 const findByHash = Effect.fnUntraced(function*(
   source: Source | undefined,
   hash: string
@@ -82,7 +82,10 @@ const findByHash = Effect.fnUntraced(function*(
   return isOnChain ? block : yield* new CannotLocate({ message: refusals.dropped, isNotFound: true })
 })
 
-/** Returns the height at which an open header ends. A node confirms it. Without one, it is a validator's word. */
+/**
+ * Returns the height at which an open header ends. A node confirms it. Without one, it is a validator's unverified
+ * response.
+ */
 const findSettledPart = Effect.fnUntraced(function*<R>(
   { fetchBatches, source }: LocationSources<R>,
   header: Header
@@ -115,7 +118,10 @@ const checkFinal = Effect.fnUntraced(
   }
 )
 
-/** Fails if the node's chain differs from what L1 has settled, because none of its blocks can then be located. */
+/**
+ * Finds a transaction or a block, and returns whether it is settled and final, or when it should settle. Fails if the
+ * node's chain differs from what L1 has settled.
+ */
 export const locate = Effect.fnUntraced(
   function*<R>(
     subject: Subject,

@@ -11,7 +11,7 @@ const hashForm = /^(?:https?:\/\/\S*\/)?(?:0x)?([\da-f]{64})\/?$/i
 /** As a receipt or an explorer writes it. */
 const heightForm = /^#?(\d+|\d{1,3}(?:[,_]\d{3})+|0x[\da-f]+)$/i
 
-/** Returns undefined if the text has none of the forms. */
+/** Parses a hash or a block number. Returns undefined if the text is neither. */
 export const parseSubject = (given: string): Subject | undefined => {
   const text = given.trim()
   const [, digits] = hashForm.exec(text) ?? []

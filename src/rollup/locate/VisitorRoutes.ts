@@ -1,5 +1,5 @@
 /**
- * Serves what applications and strangers ask of a rollup's server: `/open-header`, `/locate` and `/about`.
+ * Serves what applications and visitors ask of a rollup's server: `/open-header`, `/locate` and `/about`.
  *
  * Anyone can ask, from any web site. So all visitors share one reading of L1 for each block tag, whether it succeeds or
  * fails, and they take turns at the validator's L2 node.
@@ -23,7 +23,10 @@ type BlockTag = typeof blockTags[number]
 type OpenHeaders = (blockTag: BlockTag) => Effect.Effect<Header | undefined, HeaderUnavailable>
 type Answer = Effect.Effect<HttpServerResponse.HttpServerResponse, never, HttpServerRequest.ParsedSearchParams>
 
-/** The most visitors whose questions the validator works on at once. Signing and witnesses need the same node. */
+/**
+ * The maximum number of visitors whose questions the validator works on at once. Signing and witnesses need the same
+ * node.
+ */
 const maxLocating = 4
 
 const isBlockTag = Schema.is(Schema.Literals(blockTags))
@@ -86,7 +89,11 @@ export const visitorPaths: ReadonlyArray<string> = ["/open-header", "/locate", "
 
 const allowEveryOrigin = Effect.map(HttpServerResponse.setHeader("access-control-allow-origin", "*"))
 
-/** @param timeToLive how many milliseconds a reading of L1 is used for */
+/**
+ * Makes the public routes `/open-header`, `/locate` and `/about`.
+ *
+ * @param timeToLive for how many milliseconds a reading of L1 is cached
+ */
 export const makeVisitorRoutes = Effect.fnUntraced(function*(
   options: WatchOptions,
   status: Effect.Effect<Status>,

@@ -9,7 +9,7 @@ import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
 import { type Difference, differences } from "../../domain/source/SyncStatus.ts"
 
-/** Undefined if the validator does not answer with a batch of that number. */
+/** Fetches one batch from a validator. Returns undefined if the validator fails, or has no batch of that number. */
 export const askBatch = (url: string, number: number): Effect.Effect<Batch | undefined, never, HttpClient.HttpClient> =>
   askJson(url, `batches?from=${number}`, Schema.Array(Batch)).pipe(
     Effect.timeout("10 seconds"),

@@ -1,6 +1,6 @@
 /**
  * Decides which checkpoints a poster may pay for. The vault returns no payment, so neither the supplier of checkpoints
- * nor one L1 provider is believed alone.
+ * nor one L1 provider is trusted alone.
  */
 import { Effect, Result } from "effect"
 import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
@@ -25,7 +25,7 @@ type Registry = Pick<Deployment, "chainId" | "registry">
 export class CertificateJudge {
   readonly #registry: Registry
   readonly #getters: PostingGetters["Service"]
-  /** The set in office at the start, or the last one for which L1 and the supplier agreed. */
+  /** The validator set that was active at the start, or the last one on which L1 and the supplier agreed. */
   #validators: ValidatorSet
   /** Whether the configuration or the supplier confirms that set. */
   #isKnown: boolean
@@ -45,8 +45,8 @@ export class CertificateJudge {
   }
 
   /**
-   * The beginning of a chain that L1 would register, given that L1 takes the first checkpoint. No later one can have a
-   * reverted id, because the registry would then know the first one, too.
+   * Returns the longest prefix of a chain that the registry would accept, given that it accepts the first checkpoint.
+   * No later one can have a reverted id, because the registry would then know the first one, too.
    */
   validPart([first, ...later]: Chain, epoch: bigint): Effect.Effect<Chain, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
@@ -83,7 +83,7 @@ export class CertificateJudge {
   }
 
   /**
-   * For a supplier that confirms nothing: whether the validators in office have certified the registry's head. A sole
+   * Whether the active validators have certified the registry's head, for a supplier that confirms nothing. A sole
    * provider could invent a head and a hand-over, so their keys must be known.
    */
   hasCertificate({ epoch, head, seen }: PosterState): boolean {
@@ -96,7 +96,7 @@ export class CertificateJudge {
     return Effect.flatMap(Effect.zip(this.#getters.validators, ledgerUnit), ([validators, unit]) => {
       if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))
       const step = `verifying the checkpoint of ${unit.one} ${certified.checkpoint.number}`
-      const reason = "the validators in office have not certified it. Check the ledger and the L1 provider"
+      const reason = "the active validators have not certified it. Check the ledger and the L1 provider"
       return Effect.fail(new L1StepFailed({ step, reason }))
     })
   }

@@ -13,7 +13,7 @@ export class CheckpointSource extends Context.Service<CheckpointSource, {
   readonly after: (
     head: CheckpointId
   ) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>, L1StepFailed | LedgerUnavailable>
-  /** Why it has none yet. Answers at once. */
+  /** Returns at once what the source is waiting for. */
   readonly wait: Effect.Effect<Wait>
   /** Waits until the source contradicts a checkpoint of the chain that `after` has returned last. */
   readonly withdrawn?: (chain: ReadonlyArray<Checkpoint>) => Effect.Effect<void>
@@ -21,7 +21,7 @@ export class CheckpointSource extends Context.Service<CheckpointSource, {
    * Waits until the source has withdrawn a checkpoint that any poster may have sent, such as this one before its
    * restart. Returns its number.
    *
-   * @param isKnown names the numbers that the caller has dealt with
+   * @param isKnown whether the caller has already handled a number
    */
   readonly withdrawnElsewhere?: (isKnown: (number: number) => boolean) => Effect.Effect<number>
   /** Waits until the source has the same block and totals as a checkpoint that another program has registered. */

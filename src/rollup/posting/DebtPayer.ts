@@ -26,7 +26,7 @@ import { type PosterState, readPosterState, type StateServices, viewWhere } from
 
 const step = "crediting the vault's debts to the provers"
 
-/** The most gas of a call. A call covers 256 or 64 blocks if they fit into this gas, and otherwise 16. */
+/** The maximum gas of a call. A call covers 256 or 64 blocks if they fit into this gas, and otherwise 16. */
 const mostGas = 1_000_000n
 
 /** The pause doubles while calls credit nothing: the blocks may have no debts, or a provider may have invented them. */
@@ -34,7 +34,10 @@ const pause = { first: Duration.toMillis("1 minute"), longest: Duration.toMillis
 
 type Step<A> = Effect.fn.Return<A, L1StepFailed | L1Unavailable, StateServices | TxManager>
 
-/** The vault does not tell which blocks are next. Those without a debt cost little, so a call can pass more of them. */
+/**
+ * Returns the largest `payDebts` call that fits the gas limit. The vault does not tell which blocks are next, and those
+ * without a debt cost little.
+ */
 const largestCall = Effect.fnUntraced(function*(vault: Address): Step<Transaction> {
   const account = yield* L1Account
   const callFor = (blocks: bigint): Transaction => {
@@ -68,7 +71,10 @@ export class DebtPayer {
     this.#vault = vault
   }
 
-  /** Runs until it is interrupted. It may have used the state's nonce by then. */
+  /**
+   * Calls `payDebts` with backoff for as long as the vault has money for debts, until it is interrupted. It may have
+   * used the state's nonce by then.
+   */
   readonly run = Effect.fnUntraced(function*(this: DebtPayer, first: PosterState): Step<never> {
     for (let state = first;; state = yield* readPosterState()) {
       const { backed, seen } = state

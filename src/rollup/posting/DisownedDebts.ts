@@ -15,7 +15,7 @@ import type { Address } from "../../domain/Hash.ts"
 /** The contracts as of one L1 block. Amounts are in wei. */
 export interface DebtFacts {
   readonly block: number
-  /** The state update in office. */
+  /** The active `StateUpdate` contract. */
   readonly active: Address
   readonly owed: bigint
   /** The part of `owed` for which the vault has the money. */
@@ -37,6 +37,7 @@ export class DisownedDebts {
     this.#deployment = deployment
   }
 
+  /** Returns what the vault owes for the blocks up to the newest recovery, in wei. */
   async at(facts: DebtFacts): Promise<bigint> {
     if (facts.owed === 0n || facts.active === this.#deployment.stateUpdate) return 0n
     const key = `${facts.active} ${facts.paid} ${facts.backed}`

@@ -29,7 +29,7 @@ import { type PosterState, viewWhere } from "./PosterState.ts"
 import { type Office, PostingGetters } from "./PostingGetters.ts"
 
 export interface DueOptions {
-  /** The successor to install when it is due. No other one is, because stolen keys may have named it. */
+  /** The successor to install when it is due. No other one is, because stolen keys may have scheduled it. */
   readonly install?: Address | undefined
   /**
    * The switch-offs that the successor may undo, each as `SYSTEM@SUCCESSOR`. Only the team knows why they were decided.
@@ -44,7 +44,7 @@ export const installCall = (registry: Address): Transaction => ({
   data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "installSuccessor" })
 })
 
-/** Undefined if L1 has no unsettled checkpoint. */
+/** Returns the transaction that reverts all unsettled checkpoints, or undefined if there are none. */
 export const revertCall = (stateUpdate: Address, { behind, beyond: [oldest] }: Rollup): Transaction | undefined => {
   if (oldest === undefined) return undefined
   const args = [encodeCheckpoint(behind), encodeCheckpoint(oldest.checkpoint)] as const
@@ -57,7 +57,10 @@ type Due = keyof typeof steps
 
 class NotInstalled extends Data.TaggedError("NotInstalled")<{ readonly message: string }> {}
 
-/** The team may have given its order days before a switch-off, so the order alone does not cover one. */
+/**
+ * Returns why the poster must not install the successor, or undefined. The team may have given its order days before a
+ * switch-off, so the order alone does not cover one.
+ */
 const whyNotInstalled = (
   office: Office,
   { block, successor }: Rollup,
@@ -89,7 +92,7 @@ export class DueCalls {
   readonly #registry: Address
   /** When each call that is still due was last sent, or has last failed. */
   readonly #triedAt = new Map<Due, number>()
-  /** What L1 had decided when the log last spoke of the successor. */
+  /** The decision about the successor that was logged last. */
   #told: string | undefined
 
   constructor(options: DueOptions, registry: Address) {
@@ -97,7 +100,10 @@ export class DueCalls {
     this.#registry = registry
   }
 
-  /** Returns false if the state's nonce is still free. */
+  /**
+   * Sends the first call that is due, and raises an alarm for one that fails. Returns false if the state's nonce is
+   * still free.
+   */
   readonly send = Effect.fnUntraced(function*(this: DueCalls, state: PosterState): Sending {
     yield* this.#tellPlan(state.seen)
     const dues = this.#dueIn(state.seen)
@@ -141,7 +147,7 @@ export class DueCalls {
     return this.#isNamed(seen) ? `named, with ${seen.switchedOff.length} off` : "not named"
   }
 
-  /** The revert goes first, because an installation would cancel it. */
+  /** Lists the calls that are due. The revert comes first, because an installation would cancel it. */
   #dueIn(seen: Rollup): ReadonlyArray<Due> {
     const { block, revertDueAt, successor } = seen
     const time = block.timestamp - (this.#options.registersOnly ? headStartSeconds : 0n)
@@ -164,7 +170,7 @@ export class DueCalls {
         : `reverting the checkpoints after ${seen.tip.number}`
       this.#triedAt.set(due, yield* uptime)
       const txManager = yield* TxManager
-      // Dear gas can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
+      // High gas prices can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
       const switchOff = viewWhere((now) =>
         due === "install" && this.#isNamed(now) && this.#decidedIn(now) !== this.#decidedIn(seen)
       )
@@ -176,6 +182,7 @@ export class DueCalls {
     }
   )
 
+  /** Logs whether and when the successor will be installed, once for each decision. */
   readonly #tellPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
     if (install === undefined || this.#told === this.#decidedIn(seen)) return

@@ -52,7 +52,11 @@ const load = (file: string, vault: Address): Effect.Effect<Readings, never, File
 const store = (file: string, content: typeof FeesFile.Type): Effect.Effect<void, never, FileSystem.FileSystem> =>
   Effect.catch(writeJson(file, Schema.encodeSync(FeesFile)(content)), warn)
 
-/** @param totals gets all prover fees that the vault has ever got, whenever they are read */
+/**
+ * Raises `ProverFeesHigh` while the last 24 hours' prover fees exceed the limit. Runs for ever.
+ *
+ * @param totals receives the sum of all prover fees ever paid, whenever it is read
+ */
 export const watchFees = (
   { dailyLimit: limit, feesFile }: FeeAlarmOptions,
   vault: Address,

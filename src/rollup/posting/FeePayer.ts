@@ -22,7 +22,7 @@ import type { PosterState } from "./PosterState.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 export interface FeeOptions {
-  /** The most unpaid fees of blocks from before a recovery that the team agrees to pay, in wei. Default: 0. */
+  /** The maximum of unpaid fees of blocks from before a recovery that the team agrees to pay, in wei. Default: 0. */
   readonly acceptedDebt?: bigint | undefined
 }
 
@@ -34,7 +34,10 @@ const explainCap = ({ granted, signed }: Allowance): string =>
   `for fees of ${ether(granted / paymentGrant.perUnit)}. Look up the account in a block explorer. ` +
   "If it has paid, replace the L1 provider. If it has not, later checkpoints or a restart make up for it"
 
-/** The unpaid fees from before a recovery. Until L1 has resumed, only the restarted ledger knows of it. */
+/**
+ * Returns the unpaid fees from before a recovery, in wei. Until L1 has resumed, only the restarted ledger knows of
+ * them.
+ */
 const debtOf = ({ disowned = 0n, paid }: PosterState, inheritedFees: bigint): bigint => {
   return max(disowned, inheritedFees - paid)
 }

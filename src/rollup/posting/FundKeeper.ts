@@ -31,13 +31,13 @@ import { PostingGetters } from "./PostingGetters.ts"
 import type { PosterState } from "./PosterState.ts"
 
 export interface FundOptions {
-  /** The rollup's parameters. With them, no provider can invent other rules. Default: L1 is believed. */
+  /** The rollup's parameters. With them, no provider can invent other rules. Default: the provider is trusted. */
   readonly parameters?: WithMarket | undefined
   /** What the fund holds beyond the cost of the blocks that wait. Default: two updates at the highest base fee. */
   readonly advance?: bigint | undefined
   /** Blocks between checkpoints. With it, deposits include the refund of ancestry proofs. */
   readonly checkpointInterval?: number | undefined
-  /** The most that deposits and prover fees may take in 24 hours. Default: no limit. */
+  /** The maximum that deposits and prover fees may take in 24 hours. Default: no limit. */
   readonly paymentBudget?: PaymentBudget | undefined
 }
 
@@ -51,14 +51,20 @@ const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: stri
         "the vault's `settlementFund` in a block explorer: if it holds enough, replace the L1 provider"
   )
 
-/** A sole provider could invent a successor. So its word raises the deposits at most by this factor. */
+/**
+ * The maximum factor by which a successor contract raises the deposits if only one provider reports it. A sole provider
+ * could invent one.
+ */
 const mostRaise = 4n
 
 const costOf = (rules: MarketRules, { checkpointInterval = 1 }: FundOptions): bigint => {
   return blockCost(depositRules(rules, checkpointInterval), rules.refundMaxBaseFee)
 }
 
-/** The rules of a successor, which may refund other gas (ST-10). */
+/**
+ * Returns the refund rules to use after an upgrade (ST-10): those that were read, unless a sole provider reports an
+ * implausible rise.
+ */
 const successorRules = Effect.fnUntraced(function*(
   read: MarketRules,
   configured: MarketRules,
@@ -82,7 +88,7 @@ const readRules = Effect.fnUntraced(function*(
   if (parameters !== undefined && !hasFund(parameters)) return undefined
   const rules = yield* (yield* PostingGetters).fundRules
   if (parameters === undefined) return rules
-  // Only the vault's rules are compared, because the program may start before or after a successor takes office.
+  // Only the vault's rules are compared, because the program may start before or after a successor is activated.
   if (Struct.keys(noMarketRules).every((name) => rules?.[name] === parameters.market?.[name])) {
     return isUpgraded ? yield* successorRules(rules!, parameters.market!, options) : parameters.market
   }
@@ -109,7 +115,7 @@ export class FundKeeper {
   readonly #vault: Address
   readonly #limit: PaymentLimit
   readonly #firstBlock: number
-  /** Undefined until L1 has told its rules. */
+  /** The fund's rules and allowance. Undefined until they were read from L1. */
   #fund: Fund | "none" | undefined
   /** About the prover fees of one checkpoint. */
   #fees = 0n
@@ -162,7 +168,9 @@ export class FundKeeper {
     return Effect.delay(Effect.sync(() => void (this.#served = undefined)), "1 minute")
   }
 
-  /** The allowance goes on, so that no invented upgrade renews it. */
+  /**
+   * Reads the fund's rules after a start or an upgrade. It keeps the allowance, so that no invented upgrade renews it.
+   */
   #open(upgrades: number): Effect.Effect<Fund | "none", L1StepFailed, PostingGetters> {
     return Effect.map(readRules(this.#options, upgrades > 0), (read) => {
       this.#warned = undefined
@@ -175,6 +183,7 @@ export class FundKeeper {
     })
   }
 
+  /** Returns the wei to deposit now: what is due, limited by the allowance and the account's balance. */
   #plan(fund: Fund, checkpoint: Checkpoint, state: PosterState): Effect.Effect<bigint, never, L1Account> {
     return Effect.gen({ self: this }, function*() {
       const account = yield* L1Account

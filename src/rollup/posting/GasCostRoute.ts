@@ -10,7 +10,7 @@ import { askRecentBatches, askTerms } from "../terms/ValidatorTerms.ts"
 
 export interface CostParts {
   readonly cost: CostReader
-  /** The validators' present URLs. */
+  /** The validators' current URLs. */
   readonly urls: () => ReadonlyArray<string>
 }
 
@@ -18,7 +18,10 @@ type Figures = Readonly<Record<string, bigint>>
 
 const unavailable = (reason: string): Effect.Effect<never, { readonly reason: string }> => Effect.fail({ reason })
 
-/** No signature covers the newest batches, or any batch's surcharge. So the median validator counts. */
+/**
+ * Computes the cost of one unit of L2 gas from each validator's recent batches, and returns the median. No signature
+ * covers the newest batches, or any surcharge.
+ */
 export const readL2GasCost = Effect.fnUntraced(function*(
   { cost, urls }: CostParts
 ): Effect.fn.Return<Figures, { readonly reason: string }, HttpClient.HttpClient> {

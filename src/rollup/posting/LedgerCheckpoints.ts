@@ -52,7 +52,10 @@ const make = Effect.fnUntraced(function*(
   let wait = { text, isIdle: true }
   let headNumber = 0
 
-  /** A sequencer whose validators do not sign still makes blocks. */
+  /**
+   * Marks the wait as not idle once the ledger has the block `due`. A sequencer whose validators do not sign still
+   * makes blocks.
+   */
   const watchBlocks = (due: number): Effect.Effect<void> =>
     ledger.blocks(BlockNumber.make(due)).pipe(
       Stream.filter(({ number }) => number >= due),
@@ -84,7 +87,11 @@ const make = Effect.fnUntraced(function*(
   return { after, confirmed, withdrawn, wait: Effect.sync(() => wait) }
 })
 
-/** @param interval the blocks between two checkpoints */
+/**
+ * Provides the certified checkpoints of a sequencer's ledger.
+ *
+ * @param interval the blocks between two checkpoints
+ */
 export const layerLedgerCheckpoints = (
   interval: number | undefined
 ): Layer.Layer<CheckpointSource, never, LedgerSource | PostingGetters> => Layer.effect(CheckpointSource, make(interval))

@@ -24,7 +24,7 @@ export interface FundTerms {
   readonly advance: bigint
 }
 
-/** A program in JavaScript has no compiler that demands them. */
+/** Fails if `parameters` or `advance` is missing. A JavaScript caller has no compiler that demands them. */
 export const expectFundTerms = (options: Partial<FundTerms>): Effect.Effect<void, ConfigurationUnusable> => {
   const missing = (["parameters", "advance"] as const).find((name) => options[name] === undefined)
   const reason = "this option is missing, so a lying L1 provider could make the program deposit too much. " +
@@ -42,6 +42,7 @@ export interface PosterOptions
   readonly waiting?: ((head: CheckpointId) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>>) | undefined
 }
 
+/** Runs a poster on the real L1, with checkpoints from `source`. */
 export const postFrom = <R>(source: Layer.Layer<CheckpointSource, never, R>, options: PosterOptions) => {
   const { deployment, url } = options
   const onL1 = Layer.merge(layerPayer(options), PostingGetters.layer(deployment)).pipe(
@@ -51,7 +52,10 @@ export const postFrom = <R>(source: Layer.Layer<CheckpointSource, never, R>, opt
   return Effect.provide(Poster.use(({ paid }) => watchFees(options, deployment.vault, paid)), poster)
 }
 
-/** Only the caller knows whether it has blocks. */
+/**
+ * The wait of a caller that supplies checkpoints. It counts as idle, because only the caller knows whether it has
+ * blocks.
+ */
 const wait = Effect.succeed({ text: "the program's next certified checkpoint", isIdle: true })
 
 /**

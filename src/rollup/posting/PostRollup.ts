@@ -50,7 +50,10 @@ type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install" | "
   readonly running: RunningJoin
 }
 
-/** Only a warning, because a `post` without a stated daily limit can work without its files. */
+/**
+ * Creates the data folder, and warns if it is not writable. A `post` without a stated daily limit can work without its
+ * files.
+ */
 const prepareDataFolder = Effect.fnUntraced(
   function*(folder: string) {
     const fs = yield* FileSystem.FileSystem
@@ -61,7 +64,7 @@ const prepareDataFolder = Effect.fnUntraced(
     Effect.catch(preparing, (error) => {
       const reason = systemFault(error)?.reason ?? error.message
       return Effect.logWarning(
-        `cannot record the day's costs in ${folder}: ${reason}. Make it writable, or name another with \`lignum post --data\``
+        `cannot record the day's costs in ${folder}: ${reason}. Make it writable, or choose another with \`lignum post --data\``
       )
     })
 )

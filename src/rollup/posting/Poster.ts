@@ -17,8 +17,8 @@
  * source stands by a checkpoint, and cancels what is pending as soon as the source withdraws one.
  *
  * A restarted poster does not know what is pending, so it cancels all pending transactions once a third of the
- * validators report the same number as withdrawn. A cancellation must outbid the registration, so offers stay one raise
- * below `maxFeePerGas`, unless L1's price is higher than that.
+ * validators report the same number as withdrawn. A cancellation must pay more than the registration, so fees stay one
+ * fee bump below `maxFeePerGas`, unless L1's price is higher than that.
  */
 import { Array, Context, Duration, Effect, Layer, Queue, type Scope, Stream } from "effect"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
@@ -61,9 +61,9 @@ export interface PosterSettings extends DueOptions, FeeOptions, FundOptions {
 }
 
 export class Poster extends Context.Service<Poster, {
-  /** What it waits for. Answers at once. */
+  /** Returns at once what the poster is waiting for. */
   readonly progress: Effect.Effect<Progress>
-  /** Gets all prover fees that the vault has ever got, whenever they are read. */
+  /** Receives the sum of all prover fees ever paid into the vault, whenever it is read. */
   readonly paid: Queue.Dequeue<bigint>
 }>()("lignum/Poster") {
   /** Posts for as long as the layer lives. Reports to the context's `Alarms`, or else to the log. */
@@ -82,7 +82,8 @@ type Step<A> = Effect.Effect<A, L1StepFailed | L1Unavailable | LedgerUnavailable
 const headStart = { forPayer: 4, forWinner: 3, inPatience: 5 }
 
 /**
- * The beginning of a chain that the account can pay for. The first checkpoint stays, so that a shortage is reported.
+ * Returns the longest prefix of a chain that the account can pay for. The first checkpoint always stays, so that a
+ * shortage is reported.
  */
 const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: PosterState): Chain => {
   const isCovered = ({ checkpoint }: CertifiedCheckpoint, index: number): boolean =>
@@ -167,7 +168,7 @@ class Rounds {
       ])
       const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilNews, undefined))
       if (chain === undefined) return
-      // L1 refuses a checkpoint that another poster has just registered, which is no failure.
+      // The registry rejects a checkpoint that another poster has just registered, which is no failure.
       yield* Effect.catch(
         Effect.raceFirst(this.#withdrawn(chain), this.#post(chain, state)),
         (error) => Effect.flatMap(this.#read, ({ head }) => head === state.head ? Effect.fail(error) : Effect.void)
@@ -179,7 +180,10 @@ class Rounds {
     return !this.#options.registersOnly && head !== this.#options.deployment.genesis
   }
 
-  /** Stolen keys can certify any fees, so a head that another program has registered needs the source's word. */
+  /**
+   * Waits until the source confirms a head that another program has registered, and then trusts it. Stolen keys can
+   * certify any fees.
+   */
   #untilHeadIsConfirmed(state: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
       const head = headOf(state.seen)
@@ -191,8 +195,9 @@ class Rounds {
   }
 
   /**
-   * Any account may register a checkpoint without paying. Returns whether it has sent something. A failure holds up
-   * no checkpoint, because the next payment includes this one.
+   * Pays the missing fees or deposit for the registry's head, which any account may have registered without paying.
+   * Returns whether it has sent something. A failure holds up no checkpoint, because the next payment includes this
+   * one.
    */
   #payForHead(state: PosterState): Step<boolean> {
     return Effect.gen({ self: this }, function*() {
@@ -237,6 +242,10 @@ class Rounds {
     })
   }
 
+  /**
+   * Verifies a chain, makes its deposit, and sends its payment and registrations. Returns early if the head or the
+   * validators change.
+   */
   #post(offered: Chain, { epoch, head }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
       yield* rehearse(this.#options.deployment.registry, offered)

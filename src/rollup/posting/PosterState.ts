@@ -12,7 +12,7 @@ import { roundOf } from "../../chains/l1/view/Head.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
 
 export interface PosterState extends HeadAndFees {
-  /** What the logs say. All other fields come from L1's state. */
+  /** The rollup as L1's logs show it. All other fields come from L1's state. */
   readonly seen: Rollup
   /** The account's next nonce, and its ether. */
   readonly nonce: number
@@ -35,6 +35,10 @@ export const untilOutdated = ({ seen }: PosterState): Effect.Effect<void, never,
 
 export type StateServices = L1 | L1Account | PostingGetters | RollupView
 
+/**
+ * Reads the registry's head, the vault's totals, and the account's nonce and balance, all as of one L1 block. Fails if
+ * the logs and the state disagree.
+ */
 export const readPosterState = Effect.fnUntraced(function*(): Effect.fn.Return<
   PosterState,
   L1StepFailed | L1Unavailable,

@@ -1,5 +1,5 @@
 /**
- * What a poster reads from the contracts' state before it pays. Logs are one provider's word, while all providers are
+ * What a poster reads from the contracts' state before it pays. Logs come from one provider, while all providers are
  * asked for state. A simulation replaces this service.
  */
 import { Context, type Effect, Layer, Struct } from "effect"
@@ -79,9 +79,9 @@ export interface Office {
   /** Whether a revert is announced that only the governor can have announced (CP-7). */
   readonly isRevertEarly: boolean
   readonly namesWindDown: boolean
-  /** To the named successor. Default: none. */
+  /** The objections to the scheduled successor. Default: none. */
   readonly objections?: Objections
-  /** In seconds. */
+  /** The delay before a successor can be installed, in seconds. */
   readonly successionDelay: number
 }
 
@@ -115,7 +115,7 @@ export class PostingGetters extends Context.Service<PostingGetters, {
   readonly validators: Step<ValidatorSet>
   /** The block of a registered checkpoint. */
   readonly numberOf: (id: CheckpointId) => Step<number>
-  /** The rules of the vault and the active state update, or undefined if the vault has no settlement fund. */
+  /** The rules of the vault and the active `StateUpdate` contract, or undefined if the vault has no settlement fund. */
   readonly fundRules: Step<MarketRules | undefined>
 }>()("lignum/PostingGetters") {
   static readonly layer = (deployment: Deployment): Layer.Layer<PostingGetters, never, L1Client> =>

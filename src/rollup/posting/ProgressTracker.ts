@@ -17,7 +17,10 @@ export interface Progress extends Wait {
 
 const source = "the poster's progress"
 
-/** A step that fails again and again waits between its attempts, which must not pass for an idle chain. */
+/**
+ * For how many milliseconds a failure counts as the current state. A failing step waits between its attempts, which
+ * must not look like an idle chain.
+ */
 const failureCountsFor = Duration.toMillis("1 minute")
 
 export class ProgressTracker {
@@ -57,7 +60,11 @@ export class ProgressTracker {
     return { head, isIdle: false, text: sending ?? `its L1 providers to show the rollup's state and events${since}` }
   })
 
-  /** @param interval the planned milliseconds between two checkpoints */
+  /**
+   * Raises `PostingStalled` or `ChainIdle` while the registry's head does not move. Runs for ever.
+   *
+   * @param interval the planned milliseconds between two checkpoints
+   */
   readonly watch = Effect.fnUntraced(function*(
     this: ProgressTracker,
     interval: number

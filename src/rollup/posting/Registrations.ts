@@ -14,7 +14,10 @@ import type { Chain } from "./CertificateJudge.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 import type { Unit } from "../../domain/BatchWords.ts"
 
-/** The registry reads and subtracts the key of each validator that has not signed. That takes about 2,200 gas. */
+/**
+ * The extra gas for each validator that has not signed. The registry reads and subtracts its key, which takes about
+ * 2,200.
+ */
 const absentSignerGas = 4_000n
 
 const callFor = (registry: Address, { certificate, checkpoint }: CertifiedCheckpoint, unit: Unit): TxCandidate => {
@@ -26,7 +29,9 @@ const callFor = (registry: Address, { certificate, checkpoint }: CertifiedCheckp
 
 const signersOf = ({ certificate }: CertifiedCheckpoint): number => signerIndices(certificate.signers).length
 
-/** The gas of a chain's first registration. Fails with L1's reason if L1 would refuse that now. */
+/**
+ * Estimates the gas of a chain's first registration. Fails with the revert reason if the registry would reject it now.
+ */
 export const rehearse = (registry: Address, [first]: Chain): Effect.Effect<bigint, L1StepFailed, L1Account> => {
   return Effect.flatMap(ledgerUnit, (unit) => {
     const { step, transaction } = callFor(registry, first, unit)
@@ -35,8 +40,10 @@ export const rehearse = (registry: Address, [first]: Chain): Effect.Effect<bigin
 }
 
 /**
- * L1 cannot estimate a registration before the parent is in, and a fixed gas limit would fail when L1 reprices storage.
- * All registrations write the same number of words, so each takes the estimate of the first one.
+ * Returns the transactions that register a chain, each with the gas estimate of the first one.
+ *
+ * A registration cannot be estimated before its parent is included, and a fixed gas limit would fail when L1 reprices
+ * storage. All write the same number of storage slots.
  */
 export const registrationsOf = Effect.fnUntraced(function*(
   registry: Address,

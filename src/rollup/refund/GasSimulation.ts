@@ -22,10 +22,13 @@ const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,8}$/i))
 const Outcome = Schema.Struct({ status: Quantity, gasUsed: Quantity, returnData: HexBytes })
 const isAnswer = Schema.is(Schema.Array(Schema.Struct({ calls: Schema.NonEmptyArray(Outcome) })))
 
-/** The fund pays nothing at a base fee of 0, which would save gas. */
+/** The base fee of the simulated blocks. At 0, the fund would pay nothing, which would save gas. */
 const baseFee = toHex(1_000)
 
-/** The state update creates `Bookings`, whose code is costly under Amsterdam. */
+/**
+ * The gas limits in the simulation. A creation needs much, because the `StateUpdate` contract creates `Bookings`, whose
+ * code is costly under Amsterdam.
+ */
 const gasLimits = { call: 5_000_000, creation: 16_000_000, block: 30_000_000 }
 
 const secondsADay = 86_400n
@@ -68,8 +71,8 @@ class SimulatedChain {
   }
 
   /**
-   * Calls the creation code at the contract's address, and then puts the returned code there. Real creations pay for
-   * each byte of code, and together they can exceed the gas that a provider allows for a request.
+   * Installs a contract without paying for its code: runs the creation code at the contract's address, and puts the
+   * returned code there. Real creations together can exceed the gas that a provider allows for a request.
    */
   async create({ address, data }: Creation): Promise<void> {
     this.#overrides[address] = { code: data }
@@ -151,7 +154,7 @@ const simulationOn = (
     (client) => attempt("measuring an update's gas", () => runSimulation(client, options, system))
   )
 
-/** The gas of updates with the stand-in of a proof system, and with one merger. */
+/** Measures the gas of each part of an update on L1, with the stand-in verifier of a proof system and one merger. */
 export const measureGas = (
   options: SimulationOptions,
   system: SystemLimits,

@@ -1,5 +1,6 @@
 /**
- * Finds the refund of each verifier for a new state update (RW-11): as the team states it, or else as L1 charges it.
+ * Finds the refund of each verifier for a new `StateUpdate` contract (RW-11): as the team states it, or else as L1
+ * charges it.
  */
 import { Effect } from "effect"
 import { type DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -21,7 +22,7 @@ export interface RefundOptions extends SimulationOptions, Pick<GasTerms, "gas" |
   /** The proof systems, in the order of the verifiers. */
   readonly systems: ReadonlyArray<SystemLimits>
   readonly checkpointInterval: number
-  /** A fork to prepare for. Until L1 has it, the figures come from lignum's table. Default: L1's present fork. */
+  /** A fork to prepare for. Until L1 has it, the figures come from lignum's table. Default: L1's current fork. */
   readonly fork?: "Amsterdam" | undefined
 }
 
@@ -40,7 +41,10 @@ const tableOf = (options: RefundOptions, system: SystemLimits, fork: L1Fork): Up
   return passes ? { ...gas, ancestry: gas.ancestry + forkGas[fork].passedCheckpoint } : gas
 }
 
-/** Provers get whatever the figures say, so a faulty provider must not be able to name any. */
+/**
+ * The maximum factor by which a measurement may differ from Ethereum's known gas. Provers get whatever the figures say,
+ * so a faulty provider must not be able to set them freely.
+ */
 const mostDeviation = 5n
 
 const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
@@ -49,7 +53,10 @@ const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
     return gasOf(measured) <= mostDeviation * gasOf(known) && gasOf(known) <= mostDeviation * gasOf(measured)
   })
 
-/** The stand-in for merged proofs is UltraHonk's verifier, whose tree takes more gas than that of `WorkVerifier`. */
+/**
+ * Corrects the measured gas per block for a merging system other than UltraHonk. Its stand-in is UltraHonk's verifier,
+ * whose tree takes more gas than that of `WorkVerifier`.
+ */
 const withOwnTree = (measured: UpdateGas, { id, merges }: SystemLimits, fork: L1Fork): UpdateGas => {
   return merges && id !== "ultrahonk" ? { ...measured, block: measured.block - forkGas[fork].plainTree } : measured
 }
@@ -69,7 +76,10 @@ const gasOnL1 = Effect.fnUntraced(function*(
   return gas
 })
 
-/** The simulation for a deployed rollup, with the rules that are in office. */
+/**
+ * Returns a function that measures an update's gas for a deployed rollup under its active rules, or gives undefined if
+ * that fails.
+ */
 export const simulationOf =
   (options: SimulationOptions): GasSimulation => (facts, { system, verifierGas = { update: 0 } }) => {
     const { fork, rules, checkpointInterval = rules.updateBlocks } = facts
@@ -89,7 +99,10 @@ const checkedAgainstCap = (refund: Refund): Refund => {
   return updateGas > gasCap ? { ...refund, warning } : refund
 }
 
-/** Only an upgrade changes a refund, and its timelock may outlast the fork. */
+/**
+ * Adds a warning if the refund does not cover the fork Amsterdam, and that has a date on this chain. Only an upgrade
+ * changes a refund, and its timelock may outlast the fork.
+ */
 const checkedAgainstFork = (refund: Refund, { chainId, fork }: RefundOptions, present: L1Fork): Refund => {
   const day = amsterdamDayOn(chainId)
   if ((fork ?? present) === "Amsterdam" || day === undefined) return refund

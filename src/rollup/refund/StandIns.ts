@@ -60,7 +60,10 @@ const merging: StandIn = {
 
 const empty: StandIn = { contracts: [acceptsAll], merges: false, hasSteps: false, prove: () => "0x" }
 
-/** Only Groth16's stand-in takes the gas of the proof itself. Other verifiers stop early unless a proof is valid. */
+/**
+ * Returns the stand-in verifier of a proof system. Only Groth16's takes the gas of the proof itself, because other
+ * verifiers stop early unless a proof is valid.
+ */
 export const standInFor = ({ id, merges }: SystemLimits): StandIn => {
   if (id === "groth16") return groth16()
   return merges ? merging : empty

@@ -7,10 +7,16 @@ import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { gasOfUpdate, type GasTerms, knownGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { refundFor, type RefundPace } from "../../domain/fees/RefundSizing.ts"
 
-/** A repricing of L1's gas can justify a higher figure than lignum knows, but not by this factor. */
+/**
+ * The factor by which the stated gas may exceed the known gas without a warning. A repricing on L1 can justify a higher
+ * figure, but not by this much.
+ */
 const mostExcess = 3n
 
-/** The gas of a rollup's own verifier may be unknown. An update then takes at least that of lignum's contracts. */
+/**
+ * Returns a warning if `market.gas` refunds less than an update takes, or far more. If the verifier's gas is unknown,
+ * it compares only with that of lignum's contracts.
+ */
 export const statedGasWarning = (
   market: GasTerms,
   system: SystemLimits & RefundPace,

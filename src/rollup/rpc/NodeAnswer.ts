@@ -7,10 +7,13 @@ import type { OutgoingHttpHeaders, ServerResponse } from "node:http"
 import type { Dispatcher } from "undici"
 import { tooLarge } from "../../platform/net/AnswerLimit.ts"
 
-/** `location` stays behind, because a client that followed a redirect would get the node's own tags. */
+/**
+ * The response headers that reach the client. `location` is left out, because a client that followed a redirect would
+ * get the node's own tags.
+ */
 const passedHeaders = /^(content-(type|length|encoding)|vary|www-authenticate|retry-after|access-control-.*)$/
 
-/** The node waits while so many bytes have no receiver. */
+/** The maximum bytes that are held without a receiver. Beyond it, the node's response is paused. */
 const maxHeldBytes = 2 ** 16
 
 interface Receiver {

@@ -2,7 +2,8 @@
  * Sends requests to the L2 node: those of clients, and lignum's own checks of the node's chain.
  *
  * The node still decides whom it serves. It gets a client's own password, origin and content type. The password of
- * `--source` goes only with lignum's checks. Every request goes to the one configured URL, whatever path the client has named.
+ * `--source` goes only with lignum's checks. Every request goes to the one configured URL, whatever path the client has
+ * requested.
  */
 import { Effect, Schema } from "effect"
 import type { IncomingHttpHeaders, ServerResponse } from "node:http"
@@ -14,7 +15,10 @@ import { passwordInHeader } from "../../platform/net/PasswordClient.ts"
 import { type Call, faultOfCall, resultOf } from "../sources/JsonRpc.ts"
 import { NodeAnswer } from "./NodeAnswer.ts"
 
-/** Other headers stay behind, because a proxy before the node may trust them, as it does `x-forwarded-for`. */
+/**
+ * The request headers that reach the node. Others are dropped, because a proxy before the node may trust them, as it
+ * does `x-forwarded-for`.
+ */
 const requestHeaders = [
   "content-type",
   "accept",
@@ -26,7 +30,7 @@ const requestHeaders = [
   "user-agent"
 ]
 
-/** A check asks only for a block without its transactions' bodies. */
+/** The maximum size of the answer to a check, which asks only for a block without its transactions' bodies. */
 const maxCheckBytes = 2 ** 26
 
 export class NodeRelay {

@@ -20,7 +20,7 @@ export interface OpenHeaderReading {
 /**
  * Returns a newer reading, or the previous one if L1's tag has not moved. That costs one request.
  *
- * A provider that names an older block is stale, and changes nothing, unless a reorg has replaced the previous block.
+ * A provider that returns an older block is stale, and changes nothing, unless a reorg has replaced the previous block.
  */
 export const readOpenHeader = Effect.fnUntraced(function*(
   options: OpenHeaderOptions,

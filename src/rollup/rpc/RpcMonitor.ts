@@ -35,7 +35,7 @@ export interface RpcState {
 
 const maxUnread = Duration.toMillis("1 minute")
 
-/** Ethereum's tags move every 6.4 minutes. */
+/** How long L1's tag may stand still before it counts as stale. Ethereum's tags move every 6.4 minutes. */
 const maxUnmoved = Duration.toMillis("30 minutes")
 
 /** Says why a tag is unknown or may be old. Undefined if it is current. */

@@ -14,7 +14,7 @@ import { type Address, ListenFailed } from "../../platform/net/SecureSocket.ts"
 import { errorCodes } from "./FailedCalls.ts"
 import { type Outcome, refuse, type RpcProxy } from "./RpcProxy.ts"
 
-/** The most connections, and the most requests that are under way. */
+/** The maximum number of connections, and of requests in flight. */
 export const maxConcurrency = 1_024
 
 /** How long a connection may transfer nothing. A node can take minutes to trace a block. */
@@ -29,7 +29,7 @@ export interface RpcServerParts {
   readonly onOutcome: (outcome: Outcome) => void
 }
 
-/** Returns the HTTP status and the reason for refusing a request, or undefined if it may go on. */
+/** Returns the HTTP status and the reason for refusing a request, or undefined if it may proceed. */
 const findRefusal = (
   { headers, method, url }: IncomingMessage,
   hostNames: ReadonlyArray<string>

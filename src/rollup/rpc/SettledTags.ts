@@ -1,10 +1,10 @@
 /**
- * Says which block of the L2 node the tags `finalized` and `safe` name.
+ * Says which block of the L2 node the tags `finalized` and `safe` refer to.
  *
- * A tag names the node's newest block that L1's block of the same tag has settled (`SettledBlock.ts`). The node can
+ * A tag refers to the node's newest block that L1's block of the same tag has settled (`SettledBlock.ts`). The node can
  * change forks at any moment, so a call's block is checked before the call, and again after the node has answered.
  *
- * Invariants: a tag never names a block of a dropped fork, and never names a lower block than it did before. Where both
+ * Invariants: a tag never refers to a block of a dropped fork, nor to a lower block than it did before. Where both
  * cannot hold, the tag is unknown.
  *
  * Only the checks run as effects. The steps for each call use promises, which keeps a call with a tag cheap.
@@ -26,7 +26,7 @@ export interface TaggedBlock {
   readonly confirm: () => Promise<TagResult<unknown>>
 }
 
-/** A check that succeeded so recently also serves as the check before a call. The check after a call is always new. */
+/** For how long a passed check also serves as the check before a call. The check after a call is always new. */
 const checkReuseNanos = 1_000_000_000n
 
 const reasons = {
@@ -97,7 +97,7 @@ export class SettledTags {
     return (finalized?.l1Block.number ?? -1n) > (own?.l1Block.number ?? -1n) ? finalized : own
   }
 
-  /** Returns the block that a tag names now. It asks the L2 node, and never L1. */
+  /** Returns the block that a tag refers to now. It asks the L2 node, and never L1. */
   async resolve(tag: SettledTag): Promise<TagResult<TaggedBlock>> {
     const reading = this.readingOf(tag)
     if (reading === undefined) return Result.fail(explain(tag, reasons.notRead))

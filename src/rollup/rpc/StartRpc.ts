@@ -26,7 +26,7 @@ export interface RpcOptions {
   readonly hostNames: ReadonlyArray<string>
 }
 
-/** L1 makes a block every 12 seconds. */
+/** The interval at which L1 is polled: one L1 block. */
 const pollInterval = "12 seconds"
 
 /** How long the start waits for L1. Without L1, the calls that have no tag still work. */

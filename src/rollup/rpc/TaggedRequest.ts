@@ -34,7 +34,10 @@ const possibleTag = /finalized|safe|\\u|\0/i
 /** These methods take passwords, messages to sign or other text, and no block. */
 const textMethods = /^(personal_|account_|wallet_|admin_|web3_|eth_sign)/
 
-/** The deepest known tag has depth 3: the `toBlock` of a filter, in parameters by name. */
+/**
+ * The depth to which a call is searched for tags. The deepest known one has depth 3: the `toBlock` of a filter, in
+ * parameters by name.
+ */
 const maxTagDepth = 8
 
 type Replace = (tag: SettledTag) => unknown
@@ -49,7 +52,7 @@ const replaceInValue = (value: unknown, replace: Replace, depth: number): unknow
   return Array.isArray(value) ? value.map(replaceInMember) : Record.map(value, replaceInMember)
 }
 
-/** Some forks of geth accept `method` in capital letters, so a call may name several. */
+/** Returns all `method` fields of a call, in any case. Some forks of geth accept the name in capital letters. */
 const methodsOf = (call: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> =>
   Object.entries(call).filter(([name]) => name.toLowerCase() === "method").map(([, method]) => method)
 
@@ -58,7 +61,7 @@ const takesText = (call: Readonly<Record<string, unknown>>): boolean => {
   return methods.length > 0 && methods.every((method) => typeof method === "string" && textMethods.test(method))
 }
 
-/** Searches all fields but `id`, because those forks also accept `params` in capital letters. */
+/** Replaces the tags in all fields of a call but `id`, because those forks also accept `params` in capital letters. */
 const replaceTags = (call: unknown, replace: Replace): unknown => {
   if (!Predicate.isObject(call) || takesText(call)) return call
   return Record.map(call, (value, name) => name === "id" ? value : replaceInValue(value, replace, 1))

@@ -19,9 +19,10 @@ export type Fitting<Block> =
   | { readonly _tag: "NoBlockFits"; readonly gas: bigint }
 
 /**
- * Halves the range in each step, so 10,000 inputs take at most 17 executions.
+ * Finds the longest prefix of the inputs whose block fits `blockGas`, or the input that fits no block. It bisects, so
+ * 10,000 inputs take at most 17 executions.
  *
- * @param execute a block with these inputs
+ * @param execute makes a block with these inputs
  */
 export const fitBlock = Effect.fnUntraced(function*<Input, Block extends Executed, E, R>(
   blockGas: bigint,

@@ -10,7 +10,7 @@ import { readAt, readOne, registryGetters, validatorsAt } from "../../chains/l1/
 import { readRollupFile } from "../config/readRollupFile.ts"
 
 /**
- * Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts.
+ * Reads the active validators from L1 (CP-3), where their certificates are valid, and the number of reverts.
  * `revertedTo` is the head that the last revert left, until a checkpoint continues it.
  */
 export const readValidators = Effect.fn("readValidators")(function*({ deployment }: RollupContracts) {
@@ -29,7 +29,7 @@ export const readValidators = Effect.fn("readValidators")(function*({ deployment
 }, withL1Client)
 
 /**
- * Reads the first block and the present validators of a deployed rollup.
+ * Reads the first block and the current validators of a deployed rollup.
  *
  * @param config the rollup's configuration; `lignum deploy` wrote `addresses.json` beside it
  */

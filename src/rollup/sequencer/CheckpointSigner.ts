@@ -61,7 +61,7 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(
 
     return (line: string) =>
       Effect.gen(function*() {
-        // Read each time, because others may take office at any time (CP-3).
+        // Read each time, because a hand-over may come at any time (CP-3).
         const { domain, generation, revertedTo, validators } = yield* readCertification(config).pipe(
           Effect.provideService(L1Client, client ??= yield* connect),
           retry({
@@ -79,8 +79,8 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(
         const signed = certificate === undefined
           ? certifyDigest(digest, new Map([[index, secretKey]]))
           : yield* Effect.fromResult(addSignature(validators, digest, certificate, index, secretKey))
-        // A sequencer hears of a revert later than L1 shows it. Until then it extends the old blocks, which it may soon
-        // replace.
+        // A sequencer learns of a revert later than L1 shows it. Until then it extends the old blocks, which it may
+        // soon replace.
         const signatory = { ...domain, publicKey, generation }
         const hasFollowed = revertedTo === undefined || checkpoint.parent === revertedTo ||
           (yield* record.highest(signatory)) > 0

@@ -1,5 +1,5 @@
 /**
- * Tells a sequencer what a block costs its rollup on L1 at the present base fee, so that it can charge it (FM-5).
+ * Tells a sequencer what a block costs its rollup on L1 at the current base fee, so that it can charge it (FM-5).
  */
 import { Effect } from "effect"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -19,8 +19,8 @@ export interface PresentCost extends SettlementCost {
 }
 
 /**
- * Asks L1 at most once in a slot, and waits for it at most a second, because blocks must not wait for L1. Then it
- * answers with the last cost that it knows, or with undefined.
+ * Returns the current cost of a block, the last known one, or undefined. It asks L1 at most once in a slot and waits at
+ * most a second, because blocks must not wait for L1.
  */
 export type CostReader = Effect.Effect<PresentCost | undefined>
 
@@ -31,7 +31,7 @@ export const makeCostReader = Effect.fnUntraced(function*(
 ): Effect.fn.Return<CostReader> {
   const { client } = yield* lastingClient(url, deployment)
   let last: PresentCost | undefined
-  /** A successor may refund other gas (ST-10). */
+  /** The active `StateUpdate` contract with its parameters. A successor may refund other gas (ST-10). */
   let office = { stateUpdate: deployment.stateUpdate, parameters }
   // An answer that comes too late still counts for the next question.
   const ask = async (): Promise<void> => {

@@ -22,7 +22,9 @@ export interface PriceSignalReader extends PriceSignals {
   readonly follow: Effect.Effect<never, never, RollupView | LedgerSource>
 }
 
-/** Number of proven blocks to read before the tip, because L1 may take back its newest updates. */
+/**
+ * The number of settled blocks that are read before the last one, because a reorg may take back L1's newest updates.
+ */
 const before = 1_000
 
 /** Makes a reader that has not read anything yet, for a rollup whose contracts have these parameters. */

@@ -1,5 +1,5 @@
 /**
- * Makes consensus certify the unproven blocks again after L1 has reverted their checkpoints (CP-4). It belongs to
+ * Makes consensus certify the unsettled blocks again after L1 has reverted their checkpoints (CP-4). It belongs to
  * consensus, so it reads L1 directly and not through a prover's node.
  *
  * A rebuild cannot be undone. If L1 dropped a revert that the ledger had followed, L1 would have live checkpoints of

@@ -19,7 +19,7 @@ export interface WaitingInput<Input> {
   readonly input: Input
 }
 
-/** The most inputs that one block is offered. */
+/** The maximum number of inputs that one block is offered. */
 const offered = 10_000
 
 const migrations = Migrator.fromRecord({
@@ -101,7 +101,7 @@ export const openSequencerTables = Effect.fnUntraced(
           sql<{ count: number }>`SELECT count(*) AS count FROM set_aside WHERE at > ${since}`,
           ([row]) => row!.count
         ),
-      /** Forgets what a revert can no longer bring back. */
+      /** Deletes the states and inputs of blocks before `number`, which a revert can no longer bring back. */
       forgetBefore: Effect.fnUntraced(function*(number: number) {
         yield* sql`DELETE FROM state WHERE number < ${number}`
         yield* sql`DELETE FROM input WHERE number < ${number}`

@@ -1,8 +1,8 @@
 /**
  * Asks an EVM node about one block by its hash.
  *
- * A request by height is not enough, even after the block's hash was checked: a load balancer can send the request to
- * a backend that still has a replaced block. Clients differ in how they take a hash, so each known form is tried in
+ * A request by height is not enough, even after the block's hash was checked: a load balancer can send the request to a
+ * backend that still has a replaced block. Clients differ in how they accept a hash, so each known form is tried in
  * turn. Only a refusal of the form leads to the next one. A backend that lacks the block is an error.
  *
  * If a client accepts no hash, the validator asks by height, and compares the block's hash and the witness's parent.
@@ -25,13 +25,14 @@ const refusesForm = ({ reason }: SourceFault): boolean => unknownForm.test(reaso
 export const firstUnderstood = <A>(forms: ReadonlyArray<() => Asking<A>>): Asking<A> =>
   Effect.suspend(forms.reduce((earlier, next) => () => Effect.catchIf(earlier(), refusesForm, next)))
 
+/** Returns the fault for an answer about another block than the final one at that height. */
 export const otherBlock = (method: string, { height }: BlockId): SourceFault =>
   behind(`${method} answers for another block ${height} than the final one, so a backend or a cache may be stale`)
 
 const hashOfRaw = (raw: string): Hex | undefined =>
   Result.getOrUndefined(Result.try(() => keccak256(toRlp(fromRlp(raw as Hex)[0] as Hex))))
 
-/** The block's RLP. ethrex takes only a height, so that answer is compared with the hash. */
+/** Fetches a block's RLP. ethrex accepts only a height, so that answer is compared with the hash. */
 export const askRawBlock = (call: Call, block: BlockId): Asking<string> => {
   const method = "debug_getRawBlock"
   const ask = (which: string): Asking<string> => call(Schema.String, method, [which])

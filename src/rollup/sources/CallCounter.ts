@@ -13,7 +13,10 @@ import { toHex } from "viem/utils"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 
-/** By their names in EIP-7910. Each counts the gas that its calls have used, also those that fail or are reverted. */
+/**
+ * The precompiles' addresses, by their names in EIP-7910. Each is a counter of the gas that its calls have used,
+ * including failed and reverted ones.
+ */
 export const precompiles: Readonly<Record<string, number>> = {
   ECREC: 0x01,
   SHA256: 0x02,
@@ -47,10 +50,10 @@ export const faultOfEvmSchedule = ({ BULK_CALLS = 0, ...rates }: GasSchedule): s
 
 export const addressOf = (precompile: number): string => toHex(precompile, { size: 20 })
 
-/** A call that succeeds also counts with the gas of its opcode, because BLAKE2F can work for no gas at all. */
+/** The gas that each successful call adds for its opcode, because BLAKE2F can work for no gas at all. */
 export const callGas = 100
 
-/** The most bytes that the calls of one transaction may pass. */
+/** The maximum bytes of input that the calls of one transaction may pass before the script gives up. */
 export const mostCallInput = 16 * 2 ** 20
 
 /** The script's error or result has these words if it has given up. */
@@ -62,9 +65,9 @@ export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries
 )
 
 /**
- * A precompile calls nothing, so its `exit` is the next event after its `enter`.
+ * Returns the tracer script. A precompile calls nothing, so its `exit` is the next event after its `enter`.
  *
- * An error in `enter` ends geth's trace. Other clients go on, so the result says it too.
+ * An error in `enter` ends geth's trace. Other clients continue, so the result reports it too.
  *
  * @param check statements that run before the result
  */
@@ -91,6 +94,9 @@ const counterWith = (check: string): string => `{
 
 export const callCounter: string = counterWith("")
 
-/** A request for one transaction's trace names no block, and a stale backend may have run it in a replaced one. */
+/**
+ * Returns the tracer script for one transaction, which also fails if the transaction ran in another block. The request
+ * identifies no block, and a stale backend may use a replaced one.
+ */
 export const callCounterIn = (block: Bytes32): string =>
   counterWith(`if (ctx.blockHash && toHex(ctx.blockHash) !== "${block}") throw "the transaction is in another block"`)

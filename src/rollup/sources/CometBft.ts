@@ -41,14 +41,17 @@ const SignedAnswer = Schema.Struct({ signed_header: Schema.Struct({ header: Come
 const TransactionResult = Schema.NullOr(Schema.Struct({ gas_used: Schema.optionalKey(Whole) }))
 const Results = Schema.Struct({ txs_results: Schema.optionalKey(Schema.NullOr(Schema.Array(TransactionResult))) })
 
-/** An application chooses the length of its hash. */
+/**
+ * Converts a hash of any length into 32 bytes: pads a short one, and hashes a long one. An application chooses that
+ * length.
+ */
 const wordOf = (hash: string): Bytes32 => {
   return hash.length > 64 ? keccak256(Buffer.from(hash, "hex")) : `0x${hash.toLowerCase().padStart(64, "0")}`
 }
 
 const noTransactions = sha256("0x")
 
-/** Releases before 0.37 have no `header`. */
+/** Fetches a header. Releases before 0.37 have no `header`, and are asked for `commit`. */
 const headerAt = Effect.fnUntraced(function*(call: Call, height: number): Reading<CometHeader> {
   const params = { height: String(height) }
   const { header } = yield* Effect.catchIf(
@@ -59,7 +62,10 @@ const headerAt = Effect.fnUntraced(function*(call: Call, height: number): Readin
   return header ?? (yield* pruned(`the node lacks block ${height}`))
 })
 
-/** A node that has pruned its blocks still names the parent of its earliest one. */
+/**
+ * Fails for a missing block: with `SourceRestarted` if the node's earliest block has no parent, else with `fault`. A
+ * node that has only pruned still has that parent's hash.
+ */
 const explainMissing = Effect.fnUntraced(function*(call: Call, height: number, fault: SourceFault): Reading<never> {
   const earliest = Number((yield* call(Status, "status", {})).sync_info.earliest_block_height ?? 0)
   const isRestart = height > 0 && earliest > height && (yield* headerAt(call, earliest)).last_block_id.hash === ""
@@ -72,7 +78,10 @@ const newestOf = Effect.fnUntraced(function*(call: Call): Reading<{ height: numb
   return height < 2 ? yield* behind("the node has fewer than two blocks") : { hash, height }
 })
 
-/** The parent of the block that `status` names. A header lacks its own hash, so this reads it with its commit. */
+/**
+ * Returns the final block, which is the parent of the newest one in `status`. A header lacks its own hash, so this
+ * reads it with its commit.
+ */
 const finalOf = Effect.fnUntraced(function*(call: Call): Reading<NamedFinal | undefined> {
   const newest = yield* newestOf(call)
   if (!newest.hash) return undefined

@@ -45,7 +45,10 @@ const start = Effect.fnUntraced(function*(command: string) {
   return { ...program, nextLine: Effect.raceFirst(Queue.take(lines), program.failure) }
 })
 
-/** The program starts with the first request, and again after a failure: a late answer would pass for the next one. */
+/**
+ * Returns a function that sends one request at a time to the command. The program starts with the first request, and
+ * restarts after a failure, because a late answer would be read as the next one.
+ */
 const converse = Effect.fnUntraced(function*(
   command: string,
   limits: TimeLimits,
@@ -57,7 +60,7 @@ const converse = Effect.fnUntraced(function*(
     Effect.gen(function*() {
       const { nextLine, send } = yield* RcRef.get(running)
       send(JSON.stringify(request))
-      // Each attempt at a witness names another file.
+      // Each attempt at a witness has another file.
       const line = yield* limits.within(JSON.stringify({ ...request, output: null }), within, () => nextLine)
       const json = yield* Effect.mapError(parseLine(line), () => ({
         reason: `logs belong on standard error, and this answer is no JSON: ${line}`
@@ -91,13 +94,20 @@ const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
 const Counted = Schema.Struct({ usage: Usage })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
-/** An `inbox` that the rollup has not asked for is ignored like any unknown field, because it would change hashes. */
+/**
+ * Returns the schema of the block at a height. It ignores an `inbox` that the rollup has not asked for, which would
+ * change hashes.
+ */
 const blockAt = (height: number, hasInbox: boolean): Schema.Codec<SourceBlock, unknown> => {
   const fields = { ...Struct.omit(SourceBlock.fields, ["inbox"]), height: Schema.Literal(height) }
   return hasInbox ? Schema.Struct({ ...fields, inbox: Bytes32 }) : Schema.Struct(fields)
 }
 
-/** @param command a line for the shell */
+/**
+ * Makes a source that asks a program.
+ *
+ * @param command a line for the shell
+ */
 export const commandSource = Effect.fnUntraced(function*(
   command: string,
   { inbox = false }: Pick<SourceRules, "inbox"> = {}
@@ -107,13 +117,16 @@ export const commandSource = Effect.fnUntraced(function*(
   const ask = repeating(yield* converse(command, limits, usualLimit))
   // A second process, so that a slow witness holds up no checkpoint.
   const askForWitness = yield* converse(command, limits, Duration.hours(1))
-  // A third, because strangers ask for parts.
+  // A third, because anyone may ask for parts.
   const askForPart = yield* converse(command, limits, usualLimit)
   let stated: typeof Final.Type | undefined
   const askFinal = Effect.map(ask(Final, { request: "final" }), (final) => stated = final)
   const finalHeight = Effect.map(askFinal, ({ height }) => height)
   const offers = Effect.map(Effect.suspend(() => stated === undefined ? finalHeight : Effect.void), () => stated!)
-  /** A program may take an unknown request for another one, or end on it. */
+  /**
+   * Fails unless the program has announced this kind of request. A program may misread an unknown request, or end on
+   * it.
+   */
   const expectOffer = (name: "parts" | "usage"): Effect.Effect<void, SourceFault> =>
     Effect.flatMap(offers, (final) => {
       return final[name] === true
@@ -139,7 +152,7 @@ export const commandSource = Effect.fnUntraced(function*(
     part: Effect.fnUntraced(function*(hash) {
       yield* expectOffer("parts")
       const { part } = yield* askForPart(Found, { request: "part", hash })
-      // Strangers choose the key, so this check also keeps the other entries of the node's database private.
+      // Anyone can choose the key, so this check also keeps the other entries of the node's database private.
       return Option.filter(Option.fromNullOr(part), (found) => keccak256(found) === hash)
     }),
     block: (height) => ask(blockAt(height, inbox), { request: "block", height }),

@@ -1,6 +1,6 @@
 /**
- * Says how many requests may overlap. Small answers need many at once to hide the way to the node, and
- * large ones would fill the memory. No size is known in advance, so recent answers stand for the next.
+ * Says how many requests may overlap. Small answers need many at once to hide the latency of the node, and large ones
+ * would fill the memory. No size is known in advance, so recent answers stand for the next.
  *
  * With a limit of 32 MB, answers of 10 MB come three at a time, and one of 100 MB comes alone.
  */
@@ -19,12 +19,13 @@ export class Overlap {
     this.#limits = limits
   }
 
+  /** Records a successful answer of `bytes`, and raises the width by one if the limits allow it. */
   succeed(bytes: number): void {
     this.#size = Math.max(bytes, 0.95 * this.#size)
     this.width = Math.max(1, Math.min(this.width + 1, this.#limits.most, Math.floor(this.#limits.bytes / this.#size)))
   }
 
-  /** The load may have been the cause. */
+  /** Resets the width to 1 after a failure, which the load may have caused. */
   fail(): void {
     this.width = 1
   }

@@ -34,7 +34,7 @@ const Hashes = Schema.NullOr(Schema.Struct({ hash: Hash, parentHash: Hash }))
 
 const Numbered = Schema.NullOr(Schema.Struct({ number: Schema.NullOr(Quantity) }))
 
-/** The receipt of a preconfirmed transaction names no block. */
+/** A transaction's receipt. That of a preconfirmed transaction has no block. */
 const Receipt = Schema.NullOr(Schema.Struct({
   blockNumber: Schema.optionalKey(Schema.NullOr(Quantity)),
   blockHash: Schema.optionalKey(Schema.NullOr(Hash))
@@ -59,7 +59,11 @@ const finalOf = (call: Call, { finality = "finalized" }: Finality): Effect.Effec
     return { height: Math.max(anchor.height - depth, 0), anchor }
   })
 
-/** @param folder for temporary files */
+/**
+ * Makes a source that reads an EVM node.
+ *
+ * @param folder for temporary files
+ */
 export const evmSource = (call: Call, rules: Finality, folder: string = temporaryDisk()): Source => ({
   final: finalOf(call, rules),
   finalHeight: Effect.map(finalOf(call, rules), ({ height }) => height),

@@ -10,7 +10,10 @@ import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type Source, type SourceFault } from "./Source.ts"
 
-/** A node may have a name before its version, as in "Geth/alice/v1.16.7-stable/linux-amd64/go1.25.1". */
+/**
+ * Whether a client version is a geth that a witness request can halt. A node may have a name before its version, as in
+ * "Geth/alice/v1.16.7-stable/linux-amd64/go1.25.1".
+ */
 export const haltsOnWitness = (client: string): boolean => {
   const version = /^geth\/(?:[^/]+\/)?v1\.(\d+)\.(\d+)/i.exec(client)
   const minor = Number(version?.[1])
@@ -18,14 +21,20 @@ export const haltsOnWitness = (client: string): boolean => {
   return minor === 16 ? patch >= 4 : minor === 17 && patch <= 1
 }
 
-/** Undefined if the node does not offer the method. Fails if the node is down, since it may come back as any client. */
+/**
+ * Fetches the node's client version, or returns undefined if the node lacks the method. Fails if the node is down,
+ * since it may come back as any client.
+ */
 export const clientOf = (call: Call): Effect.Effect<string | undefined, SourceFault> => {
   const ask = Effect.map(call(Schema.String, "web3_clientVersion", []), (client) => excerpt(client))
   const isUp = call(Schema.Unknown, "eth_getBlockByNumber", ["latest", false])
   return Effect.catch(ask, () => Effect.andThen(isUp, Effect.orElseSucceed(ask, () => undefined)))
 }
 
-/** Asks for the version before each batch, because an operator can replace the node at any time. */
+/**
+ * Wraps a source so that it requests no witness from a client that this could halt, unless the operator insists. It
+ * checks the version before each batch, because the node can be replaced at any time.
+ */
 export const guardWitnesses = (source: Source, { insists }: { readonly insists: boolean }): Source => {
   const { evm, witness } = source
   if (evm === undefined || witness === undefined) return source

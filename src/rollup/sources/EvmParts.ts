@@ -12,7 +12,10 @@ import type { SourceFault } from "./Source.ts"
 /** geth stores code under the letter c and the hash. Only `--state.scheme hash` stores trie nodes under theirs. */
 const codePrefix = "0x63"
 
-/** reth refuses the key of a trie node. Other clients say "method not found", which is a fault to report. */
+/**
+ * Whether an error only means that the key is absent. reth refuses the key of a trie node. "Method not found" is a
+ * fault to report.
+ */
 const isAbsent = ({ reason }: SourceFault): boolean =>
   /not found|must be 33 bytes/i.test(reason) && !/method/i.test(reason)
 
@@ -31,7 +34,7 @@ export const evmPart = Effect.fnUntraced(function*(
       isAbsent,
       () => Effect.succeed(null)
     )
-    // Strangers choose the key, so this check also keeps the database's other entries private.
+    // Anyone can choose the key, so this check also keeps the database's other entries private.
     if (found !== null && keccak256(found) === hash) return Option.some(found)
   }
   return Option.none()

@@ -15,7 +15,7 @@ import { down, type SourceFault } from "./Source.ts"
 
 type Reading<A> = Effect.fn.Return<A, SourceFault>
 
-/** By default, geth gives up on a transaction after five seconds. */
+/** The tracers' timeout. By default, geth gives up on a transaction after five seconds. */
 const timeout = "1h"
 const counting = { tracer: callCounter, timeout }
 const listing = {
@@ -24,7 +24,7 @@ const listing = {
   timeout
 }
 
-/** The node executes the block again. */
+/** The timeout of a trace, for which the node executes the block again. */
 const tracing = { within: Duration.minutes(1) }
 
 /** The gas that a node executes in the time of a script's start. */
@@ -52,7 +52,7 @@ interface Counted {
 
 type Count = typeof Counts.Type
 
-/** What a script has counted that has given up. */
+/** The result of a script that has given up. */
 const bulk: Count = { [bulkMark]: 1 }
 const isBulk = (count: Count): boolean => bulkMark in count
 
@@ -60,7 +60,10 @@ const orBulk = (trace: Effect.Effect<Count, SourceFault>): Effect.Effect<Count, 
   return Effect.catchIf(trace, ({ reason }) => reason.includes(bulkMark), () => Effect.succeed(bulk))
 }
 
-/** The node executes the transactions before each one again. */
+/**
+ * Counts the precompile calls of each transaction with its own trace, for which the node executes the earlier
+ * transactions again.
+ */
 const countEach = (
   call: Call,
   block: Bytes32,
@@ -73,6 +76,7 @@ const countEach = (
   )
 }
 
+/** Counts the precompile calls of the transactions with one trace of the whole block. */
 const countAll = Effect.fnUntraced(function*(
   call: Call,
   block: Bytes32,
@@ -117,7 +121,11 @@ const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>)
   return Object.keys(accounts).some((address) => addresses.has(address.toLowerCase()))
 }
 
-/** @param counters those that it does not know are missing in the result */
+/**
+ * Returns the gas that a block's calls of each listed precompile have used.
+ *
+ * @param counters the precompiles' names. Unknown ones are missing in the result.
+ */
 export const evmUsage = Effect.fnUntraced(
   function*(call: Call, block: Counted, counters: ReadonlyArray<string>): Reading<Usage> {
     const { gas, hash } = block
@@ -171,7 +179,10 @@ export const touchedBy = Effect.fnUntraced(function*(call: Call, sample: Sample)
   return Object.keys(accounts).map((address) => address.toLowerCase())
 })
 
-/** A client may hide the precompiles from a tracer. Its validator would then sign other batches. */
+/**
+ * Whether the node's tracers count sample calls as geth does. A client may hide the precompiles from a tracer, and its
+ * validator would then sign other batches.
+ */
 export const countsLikeGeth = Effect.fnUntraced(function*(call: Call): Reading<boolean> {
   const isListed = (yield* touchedBy(call, sample)).includes(addressOf(precompiles["SHA256"]!))
   return isListed && (yield* countsOneHash(call, sample)) && isBulk(yield* countIn(call, bulkSample))

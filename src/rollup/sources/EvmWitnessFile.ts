@@ -63,7 +63,11 @@ const inChunks = (text: Text): Stream.Stream<Uint8Array, SourceFault> =>
     return held.length < chunkLength ? [held + next, []] : [next, [Buffer.from(held)]]
   }, { onHalt: (held) => [Buffer.from(held)] })
 
-/** @param folder where witnesses are sorted that are too large for the memory */
+/**
+ * Returns the function that streams the witness file of some blocks.
+ *
+ * @param folder where witnesses are sorted that are too large for the memory
+ */
 export const evmWitnessFiles = (call: Call, folder: string): NonNullable<Source["witness"]> => {
   const overlap = new Overlap({ most: 8, bytes: 32e6 })
 
@@ -72,7 +76,10 @@ export const evmWitnessFiles = (call: Call, folder: string): NonNullable<Source[
     return { witness, block: yield* askRawBlock(call, block) }
   })
 
-  /** The load may have been the cause of a failure, so each block that has failed is asked for again alone. */
+  /**
+   * Fetches the witnesses of several blocks at once. It asks for each failed one again alone, because the load may have
+   * been the cause.
+   */
   const askAtOnce = Effect.fnUntraced(function*(blocks: ReadonlyArray<SourceBlock>): Reading<ReadonlyArray<Answers>> {
     if (blocks.length === 1) return [yield* ask(blocks[0]!, 1)]
     const found = yield* Effect.forEach(blocks, (block) => Effect.option(ask(block, blocks.length)), {

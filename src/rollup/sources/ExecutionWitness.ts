@@ -15,7 +15,10 @@ import { firstUnderstood, otherBlock } from "./ByHash.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault, unstorable } from "./Source.ts"
 
-/** Only a prover reads the digits, and it checks them by their hashes. op-geth sends a map from those. */
+/**
+ * A list of a witness's parts, or op-geth's map from their hashes. Only a prover reads the digits, and it checks them
+ * by their hashes.
+ */
 const Unordered = Schema.NullOr(
   Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)])
 )
@@ -37,14 +40,16 @@ export const partLists = ["codes", "state", "keys"] as const
 export interface WitnessOptions {
   /** Where large answers are kept. */
   readonly folder: string
-  /** Among so many requests that overlap, each gets its share of the memory, and none is repeated. */
+  /**
+   * The number of overlapping requests. Each gets its share of the memory, and if there are several, none is retried.
+   */
   readonly among?: number
 }
 
-/** The node executes the block again. */
+/** The timeout of a witness request, for which the node executes the block again. */
 const within = Duration.minutes(5)
 
-/** Answers up to so many bytes are parsed in memory, which takes less CPU. */
+/** The size in bytes up to which an answer is parsed in memory, which takes less CPU. */
 const inMemory = 48e6
 
 /** The bytes of JSON that the parser may hold. A contract's code has at most 128 KiB, and all headers about 500 KiB. */
@@ -89,7 +94,7 @@ const parsePieces = (chunks: Stream.Stream<Uint8Array, WriteFailed>): WitnessPie
 
 export type WitnessedBlock = Pick<SourceBlock, "hash" | "height" | "parentHash">
 
-/** They take a hash: in geth from 1.17.2 on, in reth, and in geth before 1.17.2. */
+/** The methods that accept a block's hash: in geth from 1.17.2 on, in reth, and in geth before 1.17.2. */
 const methodsByHash = ["debug_executionWitness", "debug_executionWitnessByBlockHash", "debug_executionWitnessByHash"]
 
 const isNamedHeader = Schema.is(Schema.Struct({ hash: Schema.String }))
@@ -97,7 +102,10 @@ const isNamedHeader = Schema.is(Schema.Struct({ hash: Schema.String }))
 const hashOfHeader = (header: Schema.Json): string | undefined =>
   isHex(header) ? keccak256(header) : isNamedHeader(header) ? header.hash.toLowerCase() : undefined
 
-/** A witness names only the ancestors of its block. So this cannot tell two children of one parent apart. */
+/**
+ * Fails if a witness's headers lack the block's parent. A witness has only ancestors, so this cannot tell two children
+ * of one parent apart.
+ */
 const expectParent = (block: WitnessedBlock, pieces: WitnessPieces): WitnessPieces =>
   Stream.tap(pieces, ({ headers }) => {
     const hashes = (headers ?? []).map(hashOfHeader).filter((hash) => hash !== undefined)
@@ -105,7 +113,9 @@ const expectParent = (block: WitnessedBlock, pieces: WitnessPieces): WitnessPiec
     return isOther ? Effect.fail(otherBlock("debug_executionWitness", block)) : Effect.void
   })
 
-/** Asks by the block's hash, unless the client takes none. Succeeds once the whole answer has come. */
+/**
+ * Fetches a block's witness, by its hash unless the client accepts none. Succeeds once the whole answer has arrived.
+ */
 export const askWitness = Effect.fnUntraced(function*(
   call: Call,
   block: WitnessedBlock,

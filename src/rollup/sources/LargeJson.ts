@@ -36,7 +36,11 @@ const membersOf = (bytes: Buffer, start: number): ReadonlyArray<Buffer> => {
   throw new SyntaxError("the JSON has no end")
 }
 
-/** @param longest the most bytes that become one string */
+/**
+ * Parses JSON, and splits a list or an object that is too long for one string into its members.
+ *
+ * @param longest the maximum bytes that become one string
+ */
 export const parseLargeJson = (bytes: Buffer, longest = 2 ** 28): unknown => {
   const start = bytes.findIndex((byte) => byte > byteOf(" "))
   if (bytes.length <= longest || !opening.has(bytes[start]!)) return JSON.parse(bytes.toString())

@@ -27,7 +27,10 @@ const charge = Effect.fnUntraced(function*(
     })
   }))
 
-/** Without a schedule, the node is never asked to count. */
+/**
+ * Wraps a source so that each block's gas includes the schedule's surcharge. Without a schedule, returns the source
+ * itself.
+ */
 export const metered = (source: Source, schedule: GasSchedule | undefined): Source => {
   if (schedule === undefined) return source
   return {

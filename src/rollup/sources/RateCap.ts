@@ -17,7 +17,7 @@ export const cappedRates = (measured: GasSchedule): GasSchedule => {
   return Record.map(measured, (rate, counter) => countsCalls(counter) ? Math.min(rate, rateCap) : rate)
 }
 
-/** Empty if no rate exceeds the cap. */
+/** Returns a warning if a rate of precompile calls exceeds the cap, else nothing. */
 export const rateWarnings = (schedule: GasSchedule | undefined): ReadonlyArray<string> => {
   const highest = Math.max(...Object.values(Record.filter(schedule ?? {}, (_, counter) => countsCalls(counter))))
   if (highest <= rateCap) return []

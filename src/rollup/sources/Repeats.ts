@@ -1,5 +1,5 @@
 /**
- * Repeats a single request to a node after an error that may pass.
+ * Repeats a single request to a node after a transient error.
  *
  * A witness needs a thousand requests, and succeeds only as a whole. If one request in a hundred failed for good, it
  * would take 20,000 attempts. Nodes and their proxies have no common words for a transient error, so every error counts
@@ -20,7 +20,7 @@ const attempts = {
   times: 5
 } as const
 
-/** A repeat would end in the same way: the node has understood the request. */
+/** The errors that are not retried, because the node has understood the request. */
 const refusals = [
   /method|not supported|invalid (argument|param)|must be|status 40[0-7]|execution reverted/i,
   /(dbGet|getRawHeader|safeHeadAtL1Block) failed: .*not found/i,
@@ -29,21 +29,24 @@ const refusals = [
   new RegExp(bulkMark)
 ]
 
-/** A rate limit may name the method, and a proxy's page of error may have any words. */
+/**
+ * The errors of an overloaded node, which are always retried. A rate limit may mention the method, and a proxy's error
+ * page may have any words.
+ */
 const overload = /status (429|5\d\d)|too many requests|rate limit/i
 
-/** Before a node's first answer, these mean a wrong `--source`. */
+/** The errors that mean a wrong `--source` if the node has never answered. */
 const absence = /ECONNREFUSED|ENOTFOUND|the command failed/
 
-/** A node is up if it has answered within so many milliseconds. */
+/** For how many milliseconds after an answer the node counts as up. */
 const upFor = 5_000
 
 export class Repeats {
   #answeredAt = -Infinity
 
   /**
-   * Repeats begin only in the first third of the request's time limit. A request that fails later, as a lost one does,
-   * gets one repeat if the node answers others meanwhile.
+   * Runs a request with retries. They begin only in the first third of its timeout. A request that fails later, as a
+   * lost one does, gets one retry if the node answers others meanwhile.
    */
   of<A>(request: Effect.Effect<A, SourceFault>, within: Duration.Duration): Effect.Effect<A, SourceFault> {
     return Clock.clockWith((clock) => {

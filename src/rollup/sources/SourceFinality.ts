@@ -1,9 +1,9 @@
 /**
- * Finds out whether a block is an ancestor of one that the node has named as final.
+ * Finds out whether a block is an ancestor of one that the node has reported as final.
  *
- * Comparing heights is not enough. Behind a load balancer, one node may name block 100 as final, while another one
- * serves a block 99 that the chain has replaced. So this follows the parent hashes down from the named block, which is
- * the anchor.
+ * Comparing heights is not enough. Behind a load balancer, one node may report block 100 as final, while another one
+ * serves a block 99 that the chain has replaced. So this follows the parent hashes down from the reported block, which
+ * is the anchor.
  *
  * A validator that is far behind keeps its anchor until its batches have passed it. It walks down once, by headers
  * alone, and leaves marks on the way. Each batch then needs only the short walk from the next mark.
@@ -18,12 +18,13 @@ import { behind, type BlockId, type NamedFinal, restarted, type Source, SourceFa
 type Header = Pick<SourceBlock, "hash" | "height" | "parentHash">
 type Reading<A> = Effect.fn.Return<A, SourceFault>
 
-/** A long walk takes several calls, each of which answers "linking". */
+/** Whether a block leads to the final block, is another one, or needs further calls to tell ("linking"). */
 export type Link = "final" | "other" | "linking"
 
-/** In the place of an ancestor, the node may also serve another block, or none. */
+/** The result of a walk. In the place of an ancestor, the node may also serve another block ("conflict"), or none. */
 type Walk = Link | "conflict" | "missing"
 
+/** The chain of ancestors of one anchor. */
 interface Line extends NamedFinal {
   /** Ancestors of the anchor, highest first. */
   readonly marks: Array<BlockId>
@@ -36,7 +37,10 @@ const headersAtOnce = 8
 const readsPerCall = 32
 const mostMisses = 30
 
-/** A reorg may have replaced the head since the node named it, or one backend may be a moment late. */
+/**
+ * The retries of a walk. A reorg may have replaced the head since the node reported it, or one backend may be a moment
+ * late.
+ */
 const retries = { times: 2, pause: "200 millis" } as const
 
 export const notFinal = (height: number): SourceFault => {
@@ -49,7 +53,9 @@ export class Finality {
   readonly #source: Source
   readonly #keptHeaders: number
   readonly #walking = Semaphore.makeUnsafe(1)
-  /** By hash, so that no reorg outdates them. The older half goes when the newer one is full. */
+  /**
+   * The cached headers, by hash, so that no reorg outdates them. The older half is dropped when the newer one is full.
+   */
   #headers = { newer: new Map<Bytes32, Header>(), older: new Map<Bytes32, Header>() }
   #line: Line | undefined
   #lastFinal: Bytes32 | undefined
@@ -59,7 +65,10 @@ export class Finality {
     this.#keptHeaders = keptHeaders
   }
 
-  /** Fails if the node's answers do not fit together. A source that names no hash is taken at its word. */
+  /**
+   * Returns whether a block is an ancestor of the node's final block. Fails if the node's answers contradict each
+   * other. For a source that reports no hash, every block counts as final.
+   */
   link(block: BlockId): Effect.Effect<Link, SourceFault> {
     return Effect.suspend(() => {
       return block.hash === this.#lastFinal ? Effect.succeed("final") : this.#walking.withPermit(this.#link(block))
@@ -98,7 +107,10 @@ export class Finality {
     }
   })
 
-  /** A late backend would never reach an anchor that moves. But after a rollback, no backend reaches the old one. */
+  /**
+   * Counts a walk that missed a block, and drops the anchor after too many. A late backend would never reach an anchor
+   * that moves, but after a rollback no backend reaches the old one.
+   */
   #miss(line: Line): void {
     if (++line.misses >= mostMisses) this.#line = undefined
   }
@@ -130,7 +142,11 @@ export class Finality {
     return "final"
   })
 
-  /** @param isParent some chains leave heights out, so a parent may be lower than expected */
+  /**
+   * Fetches the header of `wanted`, and prefetches some below it.
+   *
+   * @param isParent whether `wanted` is a parent, which may be lower than expected on a chain that skips heights
+   */
   readonly #read = Effect.fnUntraced(function*(
     this: Finality,
     wanted: BlockId,
@@ -166,7 +182,7 @@ export class Finality {
   }
 }
 
-/** A block at or shortly below the final height, for a command that reads only one. */
+/** Fetches a block at or shortly below the final height, and fails if it does not lead to the node's final block. */
 export const finalBlock = Effect.fnUntraced(function*(source: Source, height: number): Reading<SourceBlock> {
   const block = yield* source.block(height)
   return (yield* new Finality(source).leadsToAnchor(block)) === false ? yield* notFinal(height) : block

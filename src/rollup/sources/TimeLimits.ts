@@ -19,8 +19,10 @@ export class TimeLimits {
   #answers = 0
 
   /**
+   * Runs a request with a timeout that grows if the same request was late before.
+   *
    * @param request the same text for each attempt
-   * @param ask calls `progress` for each part of the answer, which starts the time anew
+   * @param ask calls `progress` for each part of the answer, which restarts the timeout
    */
   within<A, E, R>(
     request: string,

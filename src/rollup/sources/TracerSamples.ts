@@ -2,7 +2,7 @@
  * Tries an EVM node's tracers on the inputs that clients are known to trace differently.
  *
  * No consensus rule fixes a tracer's output, so samples cannot prove that two nodes always agree. A node that fails one
- * still counts usual blocks correctly, and its validator goes on: refusing it would stop a running rollup.
+ * still counts typical blocks correctly, and its validator keeps running: refusing it would stop a running rollup.
  */
 import { Effect, Schema } from "effect"
 import { addressOf, precompiles } from "./CallCounter.ts"
@@ -25,7 +25,10 @@ const selfDestructSample = {
 
 const callWithoutGas = (address: string): string => `600060006000600073${address.slice(2)}6000fa50`
 
-/** reth's tracers omit accounts without a balance since revm-inspectors 0.44.2, and anyone can fund a precompile. */
+/**
+ * Lists the precompiles that a sample calls but the node's `prestateTracer` omits. reth's tracers omit accounts without
+ * a balance since revm-inspectors 0.44.2, and anyone can fund a precompile.
+ */
 const hiddenPrecompiles = Effect.fnUntraced(function*(
   call: Call,
   counters: ReadonlyArray<string>
@@ -44,7 +47,10 @@ const beyondGasCap = { data: "0x63010000005a11600b57fe5b00" }
 /** Hashes only if Osaka's opcode CLZ exists. */
 const osakaSample = { data: `0x60001e50${hashingCode}`, gas: "0x100000" }
 
-/** geth applies EIP-7825 to an estimate, which also reveals a fork of geth that omits it. Other clients may not. */
+/**
+ * Whether a transaction may exceed EIP-7825's gas cap. geth applies the cap to an estimate, which also reveals a fork
+ * of geth that omits it. Other clients may not.
+ */
 const lacksGasCap = Effect.fnUntraced(function*(call: Call): Effect.fn.Return<boolean, SourceFault> {
   if (!(yield* countsOneHash(call, osakaSample))) return true
   const isGeth = /geth/i.test((yield* clientOf(call)) ?? "")

@@ -11,7 +11,7 @@ import { behind, down, type Source, type SourceFault } from "./Source.ts"
 
 const samples = 100
 
-/** Evenly spaced heights could all hit, or all miss, a load that comes every tenth block. */
+/** Jitters the sampled heights. Evenly spaced ones could all hit, or all miss, a load that comes every tenth block. */
 const goldenRatio = (1 + Math.sqrt(5)) / 2
 
 const sample = Effect.fnUntraced(
@@ -38,7 +38,10 @@ const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<
   return yield* Effect.orElseSucceed(sample(source, final, blocksADay), () => recent)
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail(down("the node is too slow")) }))
 
-/** If the node cannot count surcharges, the sample lacks them. The checks of the source name that fault. */
+/**
+ * Samples the L2's block time and gas. If the node cannot count surcharges, the sample lacks them, and the checks of
+ * the source report that fault.
+ */
 export const measureTraffic = (source: Source, schedule?: GasSchedule): Effect.Effect<Traffic, SourceFault> =>
   Effect.catchIf(sampleDay(metered(source, schedule)), () => schedule !== undefined, () => sampleDay(source)).pipe(
     waitingFor("the L2 node")

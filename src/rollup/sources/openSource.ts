@@ -1,5 +1,5 @@
 /**
- * Opens the node that an operator names with `--source`.
+ * Opens the L2 node that an operator gives with `--source`.
  */
 import { Effect, type FileSystem, Layer, type Scope, Struct } from "effect"
 import { HttpUrl } from "../../chains/JoinFile.ts"
@@ -23,16 +23,16 @@ type Opening = Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSy
 const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string, folder?: string): Opening {
   if (rules.kind === "command" || commandMark.test(node)) {
     const command = node.replace(commandMark, "")
-    // The shell's error would repeat a URL, and a validator shows its source's errors to strangers.
+    // The shell's error would repeat a URL, and a validator shows its source's errors to anyone.
     if (!/^\s*(\w+:\/\/|$)/.test(command)) return yield* commandSource(command, rules)
     const why = rules.kind === "command" ? `the source's kind is "command"` : `it starts with "command:"`
-    return yield* refuse(`${why}, so name a program, such as "python3 source.py"`)
+    return yield* refuse(`${why}, so give a program, such as "python3 source.py"`)
   }
   if (rules.inbox) return yield* refuse(`only a program can state an \`inbox\`, so write "command:" before one`)
   if (!node.includes(":")) {
-    return yield* refuse(`name an address like http://127.0.0.1:8545, or write "command:" before a program`)
+    return yield* refuse(`give an address like http://127.0.0.1:8545, or write "command:" before a program`)
   }
-  if (urlsOf(node).length > 1) return yield* refuse("it has several URLs, and lignum reads only one node of the chain")
+  if (urlsOf(node).length > 1) return yield* refuse("it has several URLs, and lignum reads only one L2 node")
   // CometBFT's own configuration writes its RPC address with tcp://.
   const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))
   const call = yield* Effect.provideContext(jsonRpc(url), yield* Layer.build(layerKeptHttp))
@@ -40,7 +40,9 @@ const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string, f
 })
 
 /**
- * @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program.
+ * Opens the L2 node as the kind of source that the rules state.
+ *
+ * @param node a URL or a command. No shared file contains it, so a rollup's team cannot make an operator run a program.
  * @param folder for the temporary files of an `evm` node's large witnesses
  */
 export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: string, folder?: string): Opening {
@@ -49,8 +51,8 @@ export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: 
 })
 
 /**
- * Opens the node of someone who only compares the hashes of blocks. Validators may need a program to read an EVM
- * chain, as for its inbox, but such a reader can name the node's own URL.
+ * Opens the node of someone who only compares the hashes of blocks. Validators may need a program to read an EVM chain,
+ * as for its inbox, but such a reader can use the node's own URL.
  */
 export const openNodeForHashes = (rules: SourceRules, node: string): ReturnType<typeof openSource> => {
   const isEvmNode = rules.kind !== "cometbft" && /^https?:/i.test(node)

@@ -10,14 +10,20 @@ import { openSource } from "./openSource.ts"
 /** The section `source` of `rollup.json`. */
 export type StatedSource = typeof SourceRules.Encoded
 
-/** Many CometBFT applications report no gas, so each transaction counts as a transfer does on Ethereum. */
+/**
+ * The kinds of source to try, in order. Many CometBFT applications report no gas, so each transaction counts as a
+ * transfer does on Ethereum.
+ */
 const candidates: ReadonlyArray<StatedSource> = [
   { kind: "evm" },
   { kind: "evm", finality: "latest" },
   { kind: "cometbft", transactionGas: 21_000 }
 ]
 
-/** A node that answers as none of them counts as an EVM node, so that the checks say what it lacks. */
+/**
+ * Returns the first kind of source as which the node answers. If there is none, it returns `evm`, so that the checks
+ * say what the node lacks.
+ */
 export const recogniseSource = Effect.fnUntraced(
   function*(
     node: string

@@ -19,7 +19,7 @@ export interface FollowOptions {
 
 export class KnownTerms {
   readonly first: RollupConfig
-  /** Another object after each change. */
+  /** The known changes of terms. Each change replaces the array. */
   changes: TermChanges
   /** Whether `terms.json` has had all of `changes`, so that none of them is only learnt. */
   isAccepted: boolean
@@ -42,7 +42,7 @@ export class KnownTerms {
     return terms
   })
 
-  /** Takes a list if it has grown from the known one. */
+  /** Adopts a list of changes if it extends the known one. */
   learn(changes: TermChanges): void {
     if (changes.length <= this.changes.length || !startsWith(changes, this.changes)) return
     this.changes = changes
@@ -56,7 +56,7 @@ export class KnownTerms {
     return { ...next, blockTime: Duration.max(next.blockTime, last.blockTime) }
   }
 
-  /** Returns what is wrong with the file. */
+  /** Adopts the file's changes if they extend the known ones, and returns what is wrong with the file, if anything. */
   #take(file: TermChanges, mayLag: boolean): string | undefined {
     this.learn(file)
     this.isAccepted ||= startsWith(file, this.changes)

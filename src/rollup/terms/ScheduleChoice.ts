@@ -33,10 +33,14 @@ const scheduleOfKeys = Effect.fnUntraced(function*(
   if (fault !== undefined) return yield* unusable(`correct ${folders[0]}/schedule.json, because ${fault}`)
   const accepts = (keys: string): boolean => files.some((file) => file?.verifyingKeys === keys)
   if (Object.values(join.proofSystems).every(({ verifyingKeys }) => accepts(verifyingKeys))) return surcharges
-  return yield* unusable(`join.json names other keys than ${config}. First complete the upgrade to those, ${upgrade}`)
+  return yield* unusable(`join.json lists other keys than ${config}. First complete the upgrade to those, ${upgrade}`)
 })
 
-/** @param config the path of `rollup.json` */
+/**
+ * Returns the gas schedule for `--schedule`: none, or the capped rates of the rollup's proving-key folder.
+ *
+ * @param config the path of `rollup.json`
+ */
 export const chooseSchedule = Effect.fnUntraced(function*(
   choice: "capped" | "none",
   config: string,

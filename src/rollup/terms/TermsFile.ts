@@ -27,7 +27,7 @@ export const readTermsFile = Effect.fnUntraced(function*(
   return yield* new ConfigurationUnusable({ path, reason: "it is of another rollup than join.json" })
 })
 
-/** A rollup has no such file until its first change. */
+/** Reads the changes in `terms.json`, or none if the file is missing, as it is until a rollup's first change. */
 export const readTermsIfAny = Effect.fnUntraced(function*(
   path: string,
   rollup: Identity

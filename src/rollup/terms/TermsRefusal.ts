@@ -21,7 +21,11 @@ export const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
   return (yield* readSpeed(resolve(dirname(config), keys))).maxBlockGas
 }, Effect.orElseSucceed(() => undefined))
 
-/** @param hasSource whether the fees are those of a batch */
+/**
+ * Returns the price warning that a change would newly cause, or undefined.
+ *
+ * @param hasSource whether the fees are those of a batch
+ */
 const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boolean): string | undefined => {
   const faultOf = ({ blockGas, floor }: TermChange): string | undefined =>
     [...priceWarnings(floor, blockGas, hasSource)][0]
@@ -51,7 +55,10 @@ export const refusalOf = (
   return addedPriceFault(before, after, true)
 }
 
-/** A sequencer's team changes its terms in `rollup.json`, from which `deploy` writes the next `join.json`. */
+/**
+ * Returns why a sequencer's team must not make a change, or undefined. It edits `rollup.json`, from which `deploy`
+ * writes the next `join.json`.
+ */
 export const refusalOfEdit = (
   present: JoinFile,
   next: JoinFile,

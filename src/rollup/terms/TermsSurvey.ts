@@ -20,7 +20,7 @@ import { readTermsIfAny, termsBeside } from "./TermsFile.ts"
 import { askRecentBatches, askTerms, type ValidatorTerms } from "./ValidatorTerms.ts"
 
 export interface Survey {
-  /** Of `terms.json`. */
+  /** The path of `terms.json`. */
   readonly path: string
   readonly join: JoinFile
   readonly changes: TermChanges
@@ -48,7 +48,11 @@ const recentIn = (batches: ReadonlyArray<Batch>): Recent | undefined => {
   return { batchTime: time / (batches.length - 1), traffic: { blockTime: time / blocks, gas: [gas] } }
 }
 
-/** @param config the path of `rollup.json` */
+/**
+ * Reads the team's terms, and asks each validator for its terms and its newest batch.
+ *
+ * @param config the path of `rollup.json`
+ */
 export const surveyTerms = (config: string): Effect.Effect<Survey, ConfigurationUnusable, FileSystem.FileSystem> =>
   Effect.gen(function*() {
     yield* readDocument(config)

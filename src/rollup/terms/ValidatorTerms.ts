@@ -22,7 +22,7 @@ const Stated = Schema.Struct({
   publicKey: Schema.optionalKey(ValidatorKey)
 })
 
-/** Enough for the offered checkpoints, and for a `terms.json` of 1 MB, which is its limit. */
+/** The maximum size of an offer: enough for its checkpoints and a `terms.json` at its limit of 1 MB. */
 const maxOfferBytes = 2 * 1024 * 1024
 
 export interface ValidatorTerms {
@@ -31,7 +31,7 @@ export interface ValidatorTerms {
   readonly changes?: TermChanges
   /** The number of its newest batch. Releases that cannot change terms may not tell it. */
   readonly newest?: number | undefined
-  /** The key that the answer names, and its signature of the changes. Neither is checked yet. */
+  /** The key in the answer, and its signature of the changes. Neither is checked yet. */
   readonly publicKey?: ValidatorKey | undefined
   readonly signature?: HexBytes | undefined
   readonly failure?: string
@@ -66,7 +66,10 @@ export const askRecentBatches = (
   return Effect.orElseSucceed(Effect.timeout(page, "10 seconds"), () => [])
 }
 
-/** The signed text has plain numbers, so that it does not depend on how a version writes amounts and durations. */
+/**
+ * Returns the message that a validator signs for its terms. It has plain numbers, so that it does not depend on how a
+ * version writes amounts and durations.
+ */
 const statementOf = (rollup: RollupIdentity, changes: TermChanges): Statement => {
   const lines = changes.map(({ blockGas, blockTime, ceiling = "none", floor, fromBatch, schedule }) =>
     [fromBatch, floor, ceiling, blockGas, Duration.toMillis(blockTime), scheduleText(schedule)].join(" ")
@@ -86,7 +89,9 @@ export const hasSeatedSignature = (
   publicKey !== undefined && signature !== undefined && seated.includes(publicKey) &&
   isSignedStatement(publicKey, statementOf(rollup, changes), signature)
 
-/** Returns the changes that a quorum of the seated keys has signed. A key counts once, however many servers name it. */
+/**
+ * Returns the changes that a quorum of the seated keys has signed. A key counts once, however many servers return it.
+ */
 export const agreedTerms = (
   rollup: RollupIdentity,
   seated: ReadonlyArray<ValidatorKey>,

@@ -13,14 +13,15 @@ import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
 import { searched } from "../../chains/l1/contracts/CreationSearch.ts"
 import type { Contract, KnownMember, Lineage, Member, Verifier } from "./Lineage.ts"
 
-/** The worst first. */
+/** The levels of a finding, the worst first. */
 export const levels = ["fault", "warning", "unchecked", "remark"] as const
 
+/** One finding against trusting a rollup's contracts. */
 export interface Doubt {
   readonly about: "creation" | "line" | "verifierCode"
   readonly level: typeof levels[number]
   readonly text: string
-  /** Replaces the usual advice. */
+  /** Replaces the default advice. */
   readonly cure?: string
 }
 
@@ -29,7 +30,10 @@ type Doubts = ReadonlyArray<Doubt>
 /** What the rollup's files and the reader's key folders say. */
 export interface Claims {
   readonly deployment: Deployment
-  /** The state update that must have the file's verifiers. A review has none: its keys are the next ones. */
+  /**
+   * The `StateUpdate` contract that must have the file's verifiers. A review has none, because its keys are the next
+   * ones.
+   */
   readonly office?: Address | undefined
   /** The proof systems of the key folders. */
   readonly systems?: ReadonlyArray<string>
@@ -92,7 +96,7 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
     : []
   if (folder === undefined) {
     if (isStated && systems.includes(system)) {
-      const ifEarlier = "If that folder is from before an upgrade, pass the present one with --keys, too"
+      const ifEarlier = "If that folder is from before an upgrade, pass the current one with --keys, too"
       return ofVerifier("fault", `${which} has other keys than your folder for ${system}. ${ifEarlier}`)
     }
     return [...lax, ...ofVerifier("unchecked", `you gave no key folder for ${which}. Pass it with --keys`)]
@@ -142,8 +146,8 @@ const judgeNamed = (member: Member, claims: Claims): Doubts => {
 }
 
 /**
- * A bridge that has pinned a disowned contract still believes it. A forged successor may be a thief's, from which the
- * team has recovered. But only the deployer can have forged the first contract, which the file still names.
+ * Judges a contract that a recovery has disowned. A bridge that has pinned it still trusts it. A forged successor may
+ * be a thief's, from which the team has recovered, but only the deployer can have forged the first contract.
  */
 const judgeDisowned = (member: Member, claims: Claims): Doubts => {
   const doubts = judgeServed(member, claims)
@@ -164,7 +168,10 @@ const judgeSkip = (member: Member, skips: string): Doubts => {
   return ofLine("remark", `the successor ${address} ${skips} the proofs up to checkpoint ${resumesAt} (ST-11)${advice}`)
 }
 
-/** A contract that takes office twice overwrites its predecessor in the registry, which cuts the line. */
+/**
+ * Checks that the line of contracts on L1 begins with the one that the file calls the first. A contract that is
+ * activated twice overwrites its predecessor in the registry, which cuts the line.
+ */
 const judgeStart = (served: ReadonlyArray<Member>, { stateUpdate }: Deployment): Doubts => {
   const line = served.map(({ address }) => address)
   const first = `the file calls ${stateUpdate} the first StateUpdate`
@@ -174,7 +181,8 @@ const judgeStart = (served: ReadonlyArray<Member>, { stateUpdate }: Deployment):
 }
 
 /**
- * A disowned mock counts, too: the rollup has resumed without proofs, so none of its earlier blocks was ever proven.
+ * Warns of mock verifiers on a public chain. A disowned mock counts too: the rollup resumed without proofs, so none of
+ * its earlier blocks was ever proven.
  */
 const judgeMocks = (served: ReadonlyArray<Member>, named: Member | undefined, { deployment }: Claims): Doubts => {
   if (isDevelopmentChain(deployment.chainId)) return []

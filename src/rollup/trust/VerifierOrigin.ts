@@ -58,11 +58,16 @@ export const folderOf = async (
   return undefined
 }
 
-/** Undefined if L1 refuses a call. A provider that does not answer has shown nothing. */
+/**
+ * Returns a call's result, or undefined if it reverts. It rejects if the provider does not answer, which shows nothing.
+ */
 const unlessRefused = <A>(call: Promise<A>): Promise<A | undefined> =>
   call.catch((error: unknown) => unansweredIn(error) === undefined ? undefined : Promise.reject(error))
 
-/** Runs a folder's creation code. Immutable values may differ from those on L1, but the size of the code cannot. */
+/**
+ * Whether the verifier's code on L1 differs in size from what a folder's creation code returns. Immutable values may
+ * differ, but the size cannot.
+ */
 const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, address: Address): Promise<boolean> => {
   const sizeOf = async (data: Hex) => (await unlessRefused(client.call({ data })))?.data?.length
   const present = await sizeOf(folder.contracts.at(-1)!.data(build, address))
@@ -71,7 +76,11 @@ const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, add
   return present !== size && !await someEarlier(folder, async (code) => await sizeOf(code) === size)
 }
 
-/** @param data that of the transaction which created the verifier, if it was found */
+/**
+ * Compares a verifier on L1 with the reader's proving-key folders, and tries it with an invented proof.
+ *
+ * @param data the data of the transaction that created the verifier, if it was found
+ */
 export const readVerifierOrigin = async (
   reader: Reader,
   address: Address,

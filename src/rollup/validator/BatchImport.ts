@@ -2,11 +2,11 @@
  * Starts a new data folder with the batches of an old one, which a thief may have edited.
  *
  * When all validators move at once, no peer has the batches. Computing them again fails after a restart of the ledger,
- * after a late change of terms, and with a node that prunes. Going on with the old database would trust its terms,
+ * after a late change of terms, and with a node that prunes. Reusing the old database would trust its terms,
  * checkpoints, totals and witnesses.
  *
- * So the validator takes the batches that L1 vouches for (`domain/source/Import.ts`), up to the settled one. It takes a
- * later one only if its node can no longer compute it. The node must have the block with which they end.
+ * So the validator takes the batches that L1's state confirms (`domain/source/Import.ts`), up to the settled one. It
+ * takes a later one only if its node can no longer compute it. The node must have the block with which they end.
  */
 import { Array, Effect } from "effect"
 import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
@@ -41,6 +41,7 @@ export interface ImportParts {
 type Batches = ReadonlyArray<Batch>
 type Asking<A> = Effect.fn.Return<A, SourceFault | L1Unavailable | StoreFault>
 
+/** Reads the old folder's batches that L1's settled state or its checkpoints confirm. */
 const readVouched = Effect.fnUntraced(function*({ l1, old, restart }: ImportParts, rollup: Rollup): Asking<Batches> {
   const { beyond, block, tip } = rollup
   const state = yield* l1.stateAt?.(block) ?? Effect.undefined
@@ -75,7 +76,10 @@ const upToComputable = Effect.fnUntraced(function*(
   return chain
 })
 
-/** A height that was edited down to a pruned one would spare the next batch its check. */
+/**
+ * Whether the node may really have pruned the last block of `parent`. It walks back from `child`, because a height that
+ * was edited down to a pruned one would spare the child its check.
+ */
 const isPruned = Effect.fnUntraced(function*(source: Source, parent: Batch, child: Batch): Asking<boolean> {
   for (let height = child.height; height > parent.height; height--) {
     const block = yield* blockIfAny(source, height)
@@ -85,7 +89,7 @@ const isPruned = Effect.fnUntraced(function*(source: Source, parent: Batch, chil
   return parent.height < child.height
 })
 
-/** Returns the batches to store, or why there are none. */
+/** Returns the batches to import, after checking them against L1 and the L2 node, or the reason why there are none. */
 const choose = Effect.fnUntraced(function*(parts: ImportParts): Asking<Array.NonEmptyReadonlyArray<Batch> | string> {
   const { follower, source } = parts
   const rollup = yield* follower.present
@@ -113,7 +117,10 @@ const choose = Effect.fnUntraced(function*(parts: ImportParts): Asking<Array.Non
   return chain
 })
 
-/** Waits for L1 and the node. Does nothing if the store already has the batch of a present checkpoint. */
+/**
+ * Imports the old folder's confirmed batches into the store, and retries while L1 or the L2 node fails. Does nothing if
+ * the store already has the batch of a current checkpoint.
+ */
 export const importBatches = Effect.fnUntraced(function*(parts: ImportParts): Effect.fn.Return<void, StoreFault> {
   const { follower, old, store, terms } = parts
   const { behind } = yield* follower.present

@@ -28,7 +28,10 @@ const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({
 const unavailable = (number: number) => ({ message }: Refusal): LedgerUnavailable =>
   new LedgerUnavailable({ number: BlockNumber.make(number), reason: message })
 
-/** A refusal sends a prover to another ledger. Silence, or the batches of a fork, would keep it here. */
+/**
+ * Fails if this ledger must not serve a batch: it is too old, or L1 contradicts the ledger. A refusal sends a prover to
+ * another ledger, while silence or a fork's batches would keep it here.
+ */
 const checkServed = (store: BatchStore, number: number): Effect.Effect<void, Refusal> =>
   Effect.suspend(() => {
     const { contradicted, oldest } = store.syncStatus
@@ -45,6 +48,7 @@ const streamOf = <A>(
   return Stream.mapError(streamChain(from, { ...chain, replacements }), unavailable(from))
 }
 
+/** Returns a batch's witness: both headers, its range of blocks, and its file's size and hash. */
 const witnessOf = Effect.fnUntraced(function*(
   { kind, maker, store, witnesses }: LedgerParts,
   number: number
@@ -62,6 +66,7 @@ const witnessOf = Effect.fnUntraced(function*(
   return new BlockWitness({ parent: parent.header, header: batch.header, data, ...named })
 })
 
+/** Exposes the stored batches, witnesses and checkpoints as a `LedgerSource`. */
 export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {
   const { genesis, store, witnesses } = parts
   return LedgerSource.of({

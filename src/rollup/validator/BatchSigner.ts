@@ -44,6 +44,7 @@ export interface SignerParts {
   readonly peers: () => ReadonlyArray<string>
 }
 
+/** What the signer caches until L1's head checkpoint, validator set or generation changes. */
 interface Round {
   readonly name: string
   readonly signatures: Map<CheckpointId, HexBytes>
@@ -54,6 +55,7 @@ interface Round {
   offered?: { readonly inputs: ReadonlyArray<unknown>; readonly offer: Offer }
 }
 
+/** The current view of L1, with this validator's offer for it. */
 interface Present {
   readonly rollup: Rollup
   readonly round: Round
@@ -61,7 +63,7 @@ interface Present {
   readonly batches: Signable
 }
 
-/** The batches that the validator stands by. */
+/** The batches that this validator is willing to sign. */
 interface Signable extends Pick<BatchStore, "at" | "batchesFrom"> {
   readonly newest: number
   /** The numbers that need not wait for a multiple of the interval. */
@@ -85,7 +87,10 @@ const signable = (store: BatchStore, { cut, isOverdue }: Extras): Signable => {
   }
 }
 
-/** The milliseconds without a new checkpoint after which a validator asks the others which numbers they have taken. */
+/**
+ * The milliseconds without a new checkpoint after which a validator asks its peers which numbers they have signed for
+ * other batches.
+ */
 const stalledAfter = 30_000
 
 const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({ message })
@@ -95,23 +100,30 @@ export class Signer {
   readonly #offering = Semaphore.makeUnsafe(1)
   readonly #signing = Semaphore.makeUnsafe(1)
   #round: Round | undefined
-  /** The node's last refusal holds for a second, so that strangers cannot keep the node busy. */
+  /** The L2 node's last refusal, which is cached for a second so that callers cannot keep the node busy. */
   #refused = { message: "", until: -Infinity }
 
   constructor(parts: SignerParts) {
     this.#parts = parts
   }
 
+  /** Returns the checkpoints that this validator would sign now. */
   offer(): Effect.Effect<Offer, Refusal> {
     return this.#onceL1IsRead(Effect.flatMap(this.#present, (present) => this.#withWithdrawals(present)))
   }
 
-  /** A caller who hangs up does not cancel the work, or each of its requests would start the work again. */
+  /**
+   * Signs the offered checkpoint with this parent and number. A caller that disconnects does not cancel the work, or
+   * each of its requests would start it again.
+   */
   sign(parent: string, number: number): Effect.Effect<Signed, Refusal> {
     return this.#onceL1IsRead(this.#signing.withPermit(Effect.uninterruptible(this.#sign(parent, number))))
   }
 
-  /** While checkpoints stall, finds out whether signatures of dropped batches are the reason. */
+  /**
+   * Runs a loop that, while checkpoints stall, asks the peers which numbers are blocked by signatures of dropped
+   * batches. Offers then skip those numbers.
+   */
   findDetours(): Effect.Effect<never, never, HttpClient.HttpClient> {
     return Effect.gen({ self: this }, function*() {
       const { offer, rollup, round } = yield* this.#onceL1IsRead(this.#present)
@@ -124,7 +136,10 @@ export class Signer {
     }).pipe(Effect.ignore, Effect.delay("5 seconds"), Effect.forever)
   }
 
-  /** A poster may hold a certificate of a dropped batch, so it hears of that also while nothing is offered. */
+  /**
+   * Adds to an offer the numbers whose earlier signatures are for dropped batches. A poster may hold a certificate of
+   * one, so it must learn that even while nothing is offered.
+   */
   readonly #withWithdrawals = Effect.fnUntraced(
     function*(this: Signer, { batches, offer, rollup }: Present): Step<Offer> {
       const { follower: { finalGeneration }, maker, protection } = this.#parts
@@ -140,7 +155,10 @@ export class Signer {
     }
   )
 
-  /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
+  /**
+   * Whether a peer's offer has the same terms for all stored batches. A peer with other terms has other batches, so its
+   * free numbers help no quorum.
+   */
   #sharesTerms(offer: Offer): boolean {
     const { pace, store } = this.#parts
     return (firstDifference(pace, store.changes, offer.terms ?? []) ?? Infinity) > store.syncStatus.newest.header.number
@@ -171,6 +189,7 @@ export class Signer {
     return { checkpoint, signature: signatures.get(checkpoint.id)!, epoch }
   })
 
+  /** Fails unless the L2 node confirms the checkpoint's batch right now. */
   readonly #askNode = Effect.fnUntraced(
     function*(this: Signer, { blockHash, number }: Checkpoint, batches: Signable): Step<void> {
       const { maker, store } = this.#parts
@@ -184,6 +203,7 @@ export class Signer {
     }
   )
 
+  /** Reads the current view of L1, and computes the offer for it unless it is cached. */
   readonly #present: Effect.Effect<Present, Refusal> = Effect.gen({ self: this }, function*() {
     const { follower, key: { publicKey }, maker, pause, protection, store } = this.#parts
     const rollup = yield* follower.present
@@ -213,6 +233,7 @@ export class Signer {
     return { batches, rollup, round, offer: { ...round.offered.offer, ...extras.position } }
   }).pipe(Effect.uninterruptible, this.#offering.withPermit)
 
+  /** Lists the checkpoints that may follow L1's head checkpoint. */
   readonly #checkpointsAfter = Effect.fnUntraced(function*(
     this: Signer,
     rollup: Rollup,
@@ -234,7 +255,7 @@ export class Signer {
     return first === head ? later : [first, ...later]
   })
 
-  /** Returns the head itself if nothing is in the way. */
+  /** Returns an extra checkpoint that skips blocked numbers, or the head itself if none is in the way. */
   #detour(
     head: Checkpoint,
     blocked: ReadonlySet<number>,
@@ -245,7 +266,10 @@ export class Signer {
     return Effect.map(batches.at(number), ([batch]) => batch && nextCheckpoint(head.id, batch.header, batch.totals))
   }
 
-  /** The registry refuses a reverted checkpoint for ever (CP-4). This finds the nearest one that it has never had. */
+  /**
+   * Returns the first checkpoint after a revert that the registry has never had. It rejects a reverted one for ever
+   * (CP-4).
+   */
   readonly #renew = Effect.fnUntraced(function*(
     this: Signer,
     rollup: Rollup,

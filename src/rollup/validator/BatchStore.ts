@@ -42,7 +42,7 @@ const traces = column(SigningTrace)
 
 const pageSize = 64
 
-/** Tells the readers of a stream that its chain goes on after `kept`, and reaches `number`. */
+/** Tells the readers of a stream that its chain continues after `kept`, and now reaches `number`. */
 const advance = (ref: SubscriptionRef.SubscriptionRef<Reached>, kept: number, number: number): Effect.Effect<void> =>
   SubscriptionRef.update(ref, (before) => ({
     number,
@@ -53,7 +53,7 @@ export class BatchStore {
   /** How far the batches and the live checkpoints are. */
   readonly made = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
   readonly registered = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
-  /** Another object after each change. */
+  /** How the stored batches compare with L1's checkpoints. Each change replaces the object. */
   syncStatus: SyncStatus
   /** The changes of terms that the batches were computed with. */
   changes: TermChanges = []
@@ -67,7 +67,11 @@ export class BatchStore {
     this.syncStatus = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined, restarted: undefined }
   }
 
-  /** @param given all that the headers depended on at first. A database of other terms is refused. */
+  /**
+   * Opens and migrates the store, and writes the genesis batch into a new one.
+   *
+   * @param given the deployment's values on which the headers depend. A database with other values is refused.
+   */
   static readonly open = Effect.fnUntraced(function*(
     genesis: Batch,
     given: Record<string, string>
@@ -88,11 +92,12 @@ export class BatchStore {
     return store
   })
 
-  /** Those of the batches that exist. */
+  /** Returns the stored batches with these numbers, in order. Missing ones are left out. */
   at(...numbers: ReadonlyArray<number>): Stored<ReadonlyArray<Batch>> {
     return batches.read(this.#sql`SELECT json FROM batch WHERE ${this.#sql.in("number", numbers)} ORDER BY number`)
   }
 
+  /** Returns one page of batches, starting at `number`. */
   batchesFrom(number: number): Stored<ReadonlyArray<Batch>> {
     const first = Math.max(number, this.syncStatus.oldest)
     return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${first} ORDER BY number LIMIT ${pageSize}`)
@@ -121,7 +126,10 @@ export class BatchStore {
     yield* advance(this.made, Math.max(kept ?? first - 1, 0), first + chain.length - 1)
   })
 
-  /** The last stored batch that stays when a new one comes. Only a restart may follow a gap. */
+  /**
+   * Returns the number of the last stored batch that stays when this one is stored, or undefined if none stays. Only a
+   * restart may follow a gap.
+   */
   readonly #keptBefore = Effect.fnUntraced(function*(
     this: BatchStore,
     { from, header: { number, parentHash } }: Batch
@@ -133,13 +141,18 @@ export class BatchStore {
     return isLinked && contradicted >= number ? number - 1 : Math.min(confirmed.header.number, number - 2)
   })
 
+  /** Moves the batches after `kept` into the table of replaced ones. */
   #setAside(kept: number): Stored<unknown> {
     const sql = this.#sql
     const copy = sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number > ${kept}`
     return Effect.andThen(copy, sql`DELETE FROM batch WHERE number > ${kept}`)
   }
 
-  /** @param also a write for the same transaction */
+  /**
+   * Moves the batches after `kept` into the table of replaced ones, and tells the readers.
+   *
+   * @param also a further write for the same transaction
+   */
   readonly dropAfter = Effect.fnUntraced(function*(
     this: BatchStore,
     kept: number,
@@ -160,7 +173,7 @@ export class BatchStore {
     return Effect.map(this.dropAfter(kept, write), () => void (this.changes = changes))
   }
 
-  /** Takes back replaced batches of which L1 has got a checkpoint after all. Returns whether there were any. */
+  /** Restores replaced batches for which L1 has registered a checkpoint after all. Returns whether there were any. */
   readonly restoreRegistered = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<boolean, StoreFault> {
     const [last] = yield* this.#sql<{ hash: string }>`
       SELECT r.hash FROM checkpoint c CROSS JOIN replaced r ON r.hash = c.hash
@@ -168,7 +181,7 @@ export class BatchStore {
     return last !== undefined && (yield* this.restore(last.hash))
   })
 
-  /** Takes back a replaced batch with those before it. Returns whether it had them. */
+  /** Restores a replaced batch and its replaced ancestors. Returns whether it had them. */
   readonly restore = Effect.fnUntraced(
     function*(this: BatchStore, hash: string): Effect.fn.Return<boolean, StoreFault> {
       const sql = this.#sql
@@ -186,7 +199,7 @@ export class BatchStore {
     }
   )
 
-  /** The number of the first stored cut after a batch. */
+  /** Returns the number of the first stored early-sealed batch (cut) after `after`. */
   cutAfter(after: number): Stored<number | undefined> {
     const sql = this.#sql
     const rows = sql<{ number: number }>`
@@ -194,12 +207,12 @@ export class BatchStore {
     return Effect.map(rows, ([row]) => row?.number)
   }
 
-  /** Keeps a cut outside of the ledger, so that a validator still knows after a restart what it has signed. */
+  /** Stores a proposed cut outside the ledger, so that a validator still knows after a restart what it has signed. */
   keepAside(cut: Batch): Stored<unknown> {
     return this.#sql`INSERT OR IGNORE INTO replaced VALUES (${cut.header.hash}, ${batches.encode(cut)})`
   }
 
-  /** Newest first. */
+  /** Returns the cuts outside the ledger with a number above `after`, newest first. */
   cutsAsideAfter(after: number): Stored<ReadonlyArray<Batch>> {
     const sql = this.#sql
     const number = sql.literal(numberInJson)
@@ -207,13 +220,14 @@ export class BatchStore {
       SELECT json FROM replaced WHERE ${sql.literal(isCut)} AND ${number} > ${after} ORDER BY ${number} DESC`)
   }
 
+  /** Returns the size and hash of a batch's witness file, or undefined if it has none. */
   fileOf(number: number): Stored<StoredWitness | undefined> {
     const rows: Rows = this.#sql`
       SELECT ifnull(file, gzip_file) AS json FROM batch WHERE number = ${number} AND ifnull(file, gzip_file) NOTNULL`
     return Effect.map(files.read(rows), ([file]) => file)
   }
 
-  /** Does nothing if the batch was replaced meanwhile. */
+  /** Records a batch's witness file. Does nothing if the batch was replaced meanwhile. */
   putFile({ header: { hash, number } }: Batch, file: StoredWitness): Stored<unknown> {
     const json = files.encode(file)
     return this.#sql`UPDATE batch SET file = NULL, gzip_file = ${json} WHERE number = ${number} AND hash = ${hash}`
@@ -263,7 +277,7 @@ export class BatchStore {
     return this.#sql`INSERT OR REPLACE INTO terms_origin VALUES (0, ${Number(origin === "learnt")})`
   }
 
-  /** The number of a key's last signature. */
+  /** Returns the batch number of a key's last signature. */
   lastSigned(signatory: string): Stored<number | undefined> {
     const rows = this.#sql<{ number: number | null }>`SELECT number FROM last_signed WHERE signatory = ${signatory}`
     return Effect.map(rows, ([row]) => row?.number ?? undefined)
@@ -274,16 +288,19 @@ export class BatchStore {
     return this.#sql.withTransaction(Effect.andThen(last, this.putTrace(signatory, trace)))
   }
 
+  /** Returns the checkpoint with this number in L1's current chain of checkpoints. */
   liveAt(number: number): Stored<Checkpoint | undefined> {
     const rows: Rows = this.#sql`SELECT json FROM checkpoint WHERE live AND number = ${number}`
     return Effect.map(checkpoints.read(rows), ([live]) => live?.checkpoint)
   }
 
+  /** Returns the first checkpoint after this number in L1's current chain of checkpoints. */
   liveAfter(number: number): Stored<Checkpoint | undefined> {
     const rows: Rows = this.#sql`SELECT json FROM checkpoint WHERE live AND number > ${number} ORDER BY number LIMIT 1`
     return Effect.map(checkpoints.read(rows), ([live]) => live?.checkpoint)
   }
 
+  /** Returns one page of L1's current checkpoints with their certificates, starting at `number`. */
   liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {
     const sql = this.#sql
     return checkpoints.read(
@@ -316,6 +333,7 @@ export class BatchStore {
     return Effect.map(this.#sql`SELECT 1 FROM checkpoint WHERE id = ${id}`, (rows) => rows.length > 0)
   }
 
+  /** Whether a checkpoint is in L1's current chain of checkpoints, and so not reverted. */
   isLive(id: string): Stored<boolean> {
     return Effect.map(this.#sql`SELECT 1 FROM checkpoint WHERE id = ${id} AND live`, (rows) => rows.length > 0)
   }
@@ -346,6 +364,7 @@ export class BatchStore {
     return { insert: Effect.forEach(fresh, insert), kept }
   })
 
+  /** Runs a write in a transaction, and recomputes `syncStatus`. */
   #change(write: Stored<unknown>): Stored<void> {
     return this.#sql.withTransaction(Effect.andThen(write, this.#compare())).pipe(
       Effect.map((syncStatus) => void (this.syncStatus = syncStatus)),
@@ -354,6 +373,7 @@ export class BatchStore {
     )
   }
 
+  /** Compares the stored batches with the live checkpoints. */
   readonly #compare = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<SyncStatus, StoreFault> {
     const sql = this.#sql
     const [oldest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number LIMIT 1`)

@@ -1,8 +1,8 @@
 /**
  * Reads a chain's final blocks in order, and asks for several at once while it is behind the node.
  *
- * Some chains leave heights out, and their nodes answer for those as for deleted blocks. Only the
- * next block tells the two apart: after heights that were left out, it names the last one as its parent.
+ * Some chains leave heights out, and their nodes answer for those as for deleted blocks. Only the next block tells the
+ * two apart: after heights that were left out, its parent is the last block before them.
  */
 import { Array, Effect, Result } from "effect"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
@@ -15,13 +15,14 @@ type Reading<A> = Effect.fn.Return<A, SourceFault>
 
 export const blocksAtOnce = 8
 
-/** How many heights after a missing one an attempt tries. The next attempt goes on from there. */
+/** How many heights after a missing one an attempt probes. The next attempt continues from there. */
 const probes = 16
 
+/** Fetches a block, or returns undefined if the node has pruned it. */
 export const blockIfAny = (source: Source, height: number): Effect.Effect<SourceBlock | undefined, SourceFault> =>
   Effect.catch(source.block(height), (fault) => fault.code === "SourcePruned" ? Effect.undefined : Effect.fail(fault))
 
-/** A node's error, or the decoder's, does not say which block was asked for. */
+/** Adds the block's height to a fault, because the errors of nodes and decoders lack it. */
 const naming = (height: number) => (fault: SourceFault): SourceFault => {
   if (fault.reason.includes(`block ${height}`)) return fault
   return new SourceFault({ ...fault, reason: `at block ${height}, ${fault.reason}` })
@@ -29,10 +30,13 @@ const naming = (height: number) => (fault: SourceFault): SourceFault => {
 
 export class BlockReader {
   readonly #source: Source
-  /** That of the blocks in `#ahead`. */
+  /** The gas schedule under which the blocks in `#ahead` were read. */
   #schedule: GasSchedule | undefined
   #ahead: ReadonlyArray<SourceBlock> = []
-  /** Doubles with each success. After a failure it is 1, because the load may have been the cause. */
+  /**
+   * How many blocks are requested at once. It doubles with each success, and is 1 after a failure, which the load may
+   * have caused.
+   */
   #width = 1
   #gap: { readonly after: number; next: number } | undefined
 
@@ -40,13 +44,16 @@ export class BlockReader {
     this.#source = source
   }
 
-  /** Makes the reader ask the node again. */
+  /** Drops the prefetched blocks, so that the reader asks the node again. */
   forget(): void {
     this.#ahead = []
     this.#width = 1
   }
 
-  /** The block that continues `last`, which is below the height `final`. It has its prover gas under a schedule. */
+  /**
+   * Returns the block after `last`, with its prover gas under `schedule`. `last` must be below the height `final`.
+   * Fails if the block does not continue `last`.
+   */
   readonly after = Effect.fnUntraced(function*(
     this: BlockReader,
     last: Last,
@@ -72,6 +79,10 @@ export class BlockReader {
     return yield* Effect.mapError(Effect.fromResult(answers[0]), naming(height))
   })
 
+  /**
+   * Searches for the next block after a missing height, and returns it if it continues `last`. Otherwise fails with
+   * `fault`.
+   */
   readonly #afterGap = Effect.fnUntraced(function*(
     this: BlockReader,
     last: Last,

@@ -2,7 +2,7 @@
  * Compares each field of L1's checkpoints with the validator's own batches.
  *
  * L1 checks only a checkpoint's certificate. One with the right hash can still have a false state root or false totals,
- * which shows stolen keys. The validator goes on signing, because true checkpoints can follow such a one, and settle.
+ * which shows stolen keys. The validator keeps signing, because true checkpoints can follow such a one, and settle.
  */
 import { Effect } from "effect"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
@@ -15,20 +15,24 @@ type Finding = { readonly batch: number; readonly reason: string }
 
 export class CheckpointCheck {
   readonly #store: BatchStore
-  /** The checkpoints that have agreed. While provers are away, L1 can have thousands that wait. */
+  /** The checkpoints that have already matched. While provers are away, L1 can have thousands of unsettled ones. */
   readonly #agreed = new WeakSet<Checkpoint>()
 
   constructor(store: BatchStore) {
     this.#store = store
   }
 
+  /** Raises `CheckpointDiffers` while one of L1's checkpoints differs from the own batch, and ends it otherwise. */
   compare(rollup: Rollup): Effect.Effect<void, StoreFault> {
     return Effect.flatMap(this.#firstDifference(rollup), (found) => {
       return observeIfWatched("L1's checkpoints", found && { _tag: "CheckpointDiffers", ...found })
     })
   }
 
-  /** Another hash beyond the confirmed batch is `SourceForked`, and a restart disowns all batches before it. */
+  /**
+   * Returns the first checkpoint, or the settled batch, that differs from the own batch. It skips batches after the
+   * confirmed one, which `SourceForked` covers, and those before a restart.
+   */
   readonly #firstDifference = Effect.fnUntraced(function*(
     this: CheckpointCheck,
     { behind, beyond, tip }: Rollup

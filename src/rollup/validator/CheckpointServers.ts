@@ -1,5 +1,5 @@
 /**
- * Where a validator's view of L1 looks for old checkpoints, to spare itself the reading of all events.
+ * Where a validator's view of L1 fetches old checkpoints, so that it need not read all events.
  *
  * A prover waits for its ledger, because it has no work without one. A validator must not: all others may be gone or
  * empty. So a server that fails counts as one without checkpoints, and the view then reads them from L1's logs.
@@ -14,7 +14,10 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { RunningJoin } from "../../chains/RunningJoin.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 
-/** The rollup must have `source` and `validators`. */
+/**
+ * Returns a ledger that reads checkpoints from all listed validators, and treats one that fails as empty. The rollup
+ * must have `source` and `validators`.
+ */
 export const checkpointServers = (
   { changes, join }: RunningJoin
 ): Effect.Effect<Ledger, never, HttpClient.HttpClient | Scope.Scope> => {

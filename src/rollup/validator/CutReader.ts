@@ -18,7 +18,7 @@ export type CutFault = SourceFault | StoreFault | L1Unavailable
 type Reading = Effect.Effect<Batch | undefined, CutFault>
 
 export interface CutParts {
-  /** As the rollup was deployed. */
+  /** The batch rules at deployment, before any change of terms. */
   readonly rules: BatchRules
   readonly source: Source
   readonly store: BatchStore
@@ -32,11 +32,15 @@ export class CutReader {
     this.#parts = parts
   }
 
+  /** Computes the batch `number`, sealed early at the block `height`. */
   at({ height, number }: Cut): Reading {
     return this.#find(number, ({ last }) => last.height === height)
   }
 
-  /** L1 has no heights. Empty blocks share state and gas, so only the hash tells at which one the batch ends. */
+  /**
+   * Computes the early-sealed batch that matches a checkpoint. L1 has no heights, and empty blocks share state and gas,
+   * so only the hash tells at which block it ends.
+   */
   of({ blockHash, number, stateRoot }: Checkpoint): Reading {
     return this.#find(number, ({ last }) => last.stateRoot === stateRoot, blockHash)
   }

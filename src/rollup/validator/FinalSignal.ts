@@ -1,10 +1,10 @@
 /**
  * The provers' multiplier for a batch (FM-3), the same for all validators.
  *
- * L1's present multiplier depends on when a validator asks, and a reorganisation can take it back.
- * So a batch has the multiplier at the start of the epoch that was running `signalDelay` before the
- * batch's time, and waits until L1 has finalised that moment. The parent's multiplier and the raises
- * since then determine the value, so a validator needs neither an archive node nor old logs.
+ * L1's current multiplier depends on when a validator asks, and a reorganisation can take it back. So a batch has the
+ * multiplier at the start of the epoch that was running `signalDelay` before the batch's time, and waits until L1 has
+ * finalised that moment. The parent's multiplier and the raises since then determine the value, so a validator needs
+ * neither an archive node nor old logs.
  */
 import { Clock, Duration, Effect } from "effect"
 import type { PublicClient } from "viem"
@@ -38,10 +38,11 @@ export interface SignalPort {
   readonly deployedAt: number
   readonly block: (number: number | "finalized") => Read<L1Time>
   readonly raises: (from: number, to: number) => Read<ReadonlyArray<Signal>>
-  /** By the contract's state. Undefined before its deployment. */
+  /** Reads the multiplier from the contract's state at a block. Undefined before its deployment. */
   readonly multiplier: (block: number) => Read<bigint | undefined>
 }
 
+/** Implements `SignalPort` with an L1 client. */
 export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: JoinFile): SignalPort => {
   const contract = { address: feeSignal, abi: feeSignalAbi } as const
   const events = (from: number, to: number): Read<ReadonlyArray<Signal>> =>
@@ -69,8 +70,8 @@ export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: J
       return client.readContract({ ...then, functionName: "multiplier" })
     })
   /**
-   * A client that keeps 64 states lacks the finalized one. Until a raise or a new epoch, later states have the same
-   * multiplier.
+   * Reads a block's multiplier from a later state, for a client that keeps only 64 states. Fails with `missing` if a
+   * raise or a new epoch lies between them.
    */
   const statedLater = Effect.fnUntraced(function*(at: number, missing: L1Unavailable) {
     const later = (yield* latestBlock(client)).number - recentBlocks
@@ -99,7 +100,10 @@ interface History {
 const operation = "reading the final multiplier"
 const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation, reason })
 
-/** This machine's clock is the third opinion on whether L1 is late or the chain is early. */
+/**
+ * Returns the error for a final L1 block that is too old for a batch. This machine's clock decides whether L1 is late
+ * or the L2's clock is early.
+ */
 const tooOld = (seconds: bigint, l1Final: bigint, chain: bigint, now: number): L1Unavailable => {
   const reason = `L1's final block is ${seconds} s too old`
   const lead = 1_000 * Number(chain) - now
@@ -132,7 +136,10 @@ export class FinalSignal {
     return this.#multiplierIn(timestamp, base)
   }
 
-  /** The same without a parent. It reads the raises of so many epochs that all earlier ones have decayed. */
+  /**
+   * Returns the multiplier of a batch without a parent. It reads enough epochs of raises that all earlier ones have
+   * decayed.
+   */
   multiplierAt(timestamp: bigint): Read<bigint> {
     const { signalDecay, signalMax } = this.#rule
     const epoch = epochOf(this.#rule, timestamp - this.#delay)
@@ -152,7 +159,7 @@ export class FinalSignal {
     return this.#after(base, raises.filter((raise) => raise.epoch < epoch), epoch)
   })
 
-  /** Makes the next batch read L1 again. */
+  /** Drops the cached raises, so that the next batch reads L1 again. */
   forget(): void {
     this.#history = undefined
   }
@@ -166,6 +173,10 @@ export class FinalSignal {
     return epochOf(this.#rule, timestamp)
   }
 
+  /**
+   * Returns all raises from `base` up to L1's final block, and checks them against the contract's state. Fails until
+   * `epoch` is final.
+   */
   readonly #readUpTo = Effect.fnUntraced(function*(
     this: FinalSignal,
     base: Signal,
@@ -190,7 +201,9 @@ export class FinalSignal {
     return { since: base.epoch, final, raises: raises.filter((raise) => raise.epoch >= base.epoch) }
   })
 
-  /** Some L1 block before an epoch. The search goes back from the final block, because old ones may be gone. */
+  /**
+   * Returns some L1 block before an epoch. The search goes back from the final block, because old blocks may be pruned.
+   */
   readonly #blockBefore = Effect.fnUntraced(function*(
     this: FinalSignal,
     epoch: bigint,

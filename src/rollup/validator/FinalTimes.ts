@@ -2,8 +2,8 @@
  * Remembers when the chain's unsettled blocks became final. Times are in milliseconds.
  *
  * No node tells that, and a block's timestamp is no substitute: finality may stall for hours, and the first block after
- * a pause may be backdated. So the validator notes its node's final block at each look, and keeps the notes on disk.
- * Only for a time without looks does it go by timestamps, to which it adds the chain's present delay of finality.
+ * a pause may be backdated. So the validator notes its node's final block at each poll, and keeps the notes on disk.
+ * Only for a time without polls does it go by timestamps, to which it adds the chain's current delay of finality.
  *
  * Example: the notes say that block 100 was still the last final one at 9:00, and that block 110 was final at 9:10.
  * Block 104 then counts as final since 9:04.
@@ -30,7 +30,7 @@ interface Note {
   readonly last: number
 }
 
-/** From the node's last answer. */
+/** The L2 node's head and final heights at its last answer. */
 export interface NodeHeights {
   readonly head: number
   readonly final: number
@@ -39,7 +39,10 @@ export interface NodeHeights {
   readonly growsSince: number | null
 }
 
-/** After a longer time without a look, a block may have been final for long before it is first seen. */
+/**
+ * The maximum milliseconds between two polls that count as continuous. After a longer gap, a block may have been final
+ * long before it is seen.
+ */
 const longestGap = 60_000
 
 const madeAt = ({ timestamp }: Pick<Block, "timestamp">): number => 1_000 * Number(timestamp)
@@ -58,7 +61,7 @@ export class FinalTimes {
     return Effect.as(migrateBatches(sql), new FinalTimes(sql, source))
   }
 
-  /** When a block became final. Undefined unless the node has ever had it. */
+  /** Returns when a block became final, interpolated between two notes. Undefined unless the node has ever had it. */
   readonly finalAt = Effect.fnUntraced(function*(
     this: FinalTimes,
     height: number
@@ -77,7 +80,11 @@ export class FinalTimes {
     return Effect.map(newest, ([note]) => note?.last)
   })
 
-  /** @param unsettled the height of the first block that L1 has not settled, if the validator knows it */
+  /**
+   * Polls the L2 node, records when its final block was seen, and deletes old notes.
+   *
+   * @param unsettled the height of the first block that L1 has not settled, if the validator knows it
+   */
   readonly look = Effect.fnUntraced(function*(this: FinalTimes, unsettled: number | undefined): Step<void> {
     const sql = this.#sql
     const final = yield* Effect.flatMap(this.#source.finalHeight, (height) => this.#block(height))
@@ -116,7 +123,10 @@ export class FinalTimes {
     yield* sql`INSERT OR REPLACE INTO node_heights ${sql.insert({ id: 0, ...this.heights })}`
   })
 
-  /** When the first block after the last look came. Without its timestamp, the new blocks count as evenly spread. */
+  /**
+   * Returns when the first block after the last poll came, or null if none did. Without its timestamp, the new blocks
+   * count as evenly spread.
+   */
   readonly #grownAt = Effect.fnUntraced(
     function*(this: FinalTimes, before: NodeHeights, head: Head, now: number): Step<number | null> {
       if (head.height <= before.head) return null
@@ -137,7 +147,10 @@ export class FinalTimes {
     return this.#sql`INSERT INTO final_time ${this.#sql.insert(note)}`
   }
 
-  /** After a rollback or a new genesis, the notes of dropped blocks go. A node that is only behind keeps them. */
+  /**
+   * Returns the newest note that is on the node's chain, and deletes those of blocks that a rollback or a new genesis
+   * has dropped. A node that is only behind keeps its notes.
+   */
   readonly #newestOnChain = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
     const sql = this.#sql
     const [newest] = yield* sql<Note>`SELECT * FROM final_time ORDER BY height DESC LIMIT 1`
@@ -147,7 +160,10 @@ export class FinalTimes {
     return isOnChain ? newest : yield* this.#dropReplaced(final)
   })
 
-  /** Returns the newest note that is left. A block's hash covers all before it, so this bisects. */
+  /**
+   * Deletes the notes of replaced blocks, and returns the newest one that is left. A block's hash covers all before it,
+   * so this bisects.
+   */
   readonly #dropReplaced = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
     const sql = this.#sql
     const notes = yield* sql<Note>`SELECT * FROM final_time WHERE height <= ${final.height} ORDER BY height`

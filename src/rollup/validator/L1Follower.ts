@@ -37,7 +37,10 @@ export class L1Follower {
     this.#parts = parts
   }
 
-  /** Waits until L1 has been read. */
+  /**
+   * Returns the current view of the rollup on L1, after storing its checkpoints and auditing its certificates. Waits
+   * until L1 has been read.
+   */
   readonly present: Effect.Effect<Rollup, StoreFault> = Effect.gen({ self: this }, function*() {
     const rollup = yield* this.#parts.view.present
     if (roundOf(rollup) !== this.#round) yield* Effect.uninterruptible(this.#begin(rollup))
@@ -48,7 +51,7 @@ export class L1Follower {
     return Stream.runForEach(this.#parts.view.changes, () => this.present)
   }
 
-  /** Asks L1 only while a revert waits for finality. */
+  /** Keeps `finalGeneration` up to date. It polls L1 only while a revert waits for finality. */
   readonly followFinality = Effect.fnUntraced(function*(this: L1Follower): Effect.fn.Return<never> {
     const { finality, view } = this.#parts
     const asking = Effect.flatMap(view.present, (rollup) => finalGeneration(finality, rollup))
@@ -60,6 +63,7 @@ export class L1Follower {
     }
   })
 
+  /** Audits the new certificates against the signing record, and stores L1's current checkpoints. */
   readonly #begin = Effect.fnUntraced(function*(this: L1Follower, rollup: Rollup): Effect.fn.Return<void, StoreFault> {
     const { heard, protection, store } = this.#parts
     const events = [...heard]

@@ -1,6 +1,6 @@
 /**
- * Compares a validator's stored batches with L1, and reports what differs although the validator can go on.
- * The facts are kept until the store or L1 changes, because they are needed for each block of the chain.
+ * Compares a validator's stored batches with L1, and reports what differs although the validator can continue. The
+ * facts are cached until the store or L1 changes, because they are needed for each block of the chain.
  */
 import { Effect } from "effect"
 import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
@@ -45,6 +45,9 @@ export class LedgerReader {
     this.#check = new CheckpointCheck(parts.store)
   }
 
+  /**
+   * Returns how the stored batches relate to L1's checkpoints and last settled batch, and what to do about a restart.
+   */
   readonly facts = Effect.fnUntraced(function*(this: LedgerReader, rollup: Rollup): Step<LedgerFacts> {
     const { store } = this.#parts
     const { syncStatus } = store
@@ -70,13 +73,16 @@ export class LedgerReader {
     return value
   })
 
-  /** The prover fees and gas that L1 counts as claimed up to its tip (RW-8). */
+  /** Reads the prover fees and gas that the contract counts as settled (RW-8). */
   claimed({ block }: Rollup): Effect.Effect<ProverTotals | undefined, L1Unavailable> {
     const state = this.#parts.l1.stateAt?.(block) ?? Effect.undefined
     return Effect.map(state, (found) => found && { fees: found.settledFees, gas: found.settledGas })
   }
 
-  /** Only a successor that resumes at a checkpoint raises the claims without a proof. So L1 is seldom asked. */
+  /**
+   * Returns how a settled batch's totals fall short of the contract's, or undefined. Only a successor contract that
+   * resumes at a checkpoint raises those without a proof, so L1 is seldom asked.
+   */
   readonly #shortfallOf = Effect.fnUntraced(function*(
     this: LedgerReader,
     settled: Batch,
@@ -93,6 +99,7 @@ export class LedgerReader {
     return value
   })
 
+  /** Decides what `--restart-at` means now, and raises `RestartIgnored` if it cannot apply. */
   readonly #planRestart = Effect.fnUntraced(function*(
     this: LedgerReader,
     rollup: Rollup,
@@ -117,7 +124,10 @@ export class LedgerReader {
     return plan
   })
 
-  /** After a revert, no checkpoint may have the settled batch. Its totals are then those that L1 counts as claimed. */
+  /**
+   * Returns the hash and totals that L1 has for a batch. After a revert, no checkpoint may have the settled batch; its
+   * totals are then those of the last settled checkpoint.
+   */
   readonly #onL1 = Effect.fnUntraced(function*(
     this: LedgerReader,
     { behind, tip }: Rollup,

@@ -10,7 +10,11 @@ import type { BatchStore, StoreFault } from "./BatchStore.ts"
 /** What the node has in the place of a batch's last block. */
 export type Verdict = "same" | "other" | "not yet" | "no longer"
 
-/** @param final the height of the node's newest final block */
+/**
+ * Compares a block with the one that the L2 node has at its height.
+ *
+ * @param final the height of the node's newest final block
+ */
 export const compareBlock = (
   source: Source,
   final: number,
@@ -25,6 +29,7 @@ export const compareBlock = (
     Effect.catchIf(isGone, () => Effect.succeed<Verdict>(height > final ? "not yet" : "no longer"))
   )
 
+/** Compares a batch's last block with the one that the L2 node has at its height. */
 export const compareWithNode = (source: Source, final: number, batch: Batch): Effect.Effect<Verdict, SourceFault> => {
   const { stateRoot, timestamp, transactionsRoot: hash } = batch.header
   return compareBlock(source, final, { hash, height: batch.height, stateRoot, timestamp })
@@ -46,7 +51,10 @@ export const whyOtherChain = Effect.fnUntraced(function*(
   return `the rollup starts at block ${genesis.height} with the hash ${genesis.header.transactionsRoot}, which the node lacks`
 })
 
-/** The first batch from a number on that the node contradicts. A block's hash covers all before it, so this bisects. */
+/**
+ * Returns the first batch at or after `from` that the node contradicts, or undefined. A block's hash covers all before
+ * it, so this bisects.
+ */
 export const firstDropped = Effect.fnUntraced(function*(
   source: Source,
   store: BatchStore,

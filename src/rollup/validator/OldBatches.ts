@@ -11,7 +11,7 @@ import { readUntouched } from "../../platform/formats/SqliteFormat.ts"
 
 export interface OldBatches {
   readonly path: string
-  /** Both numbers are included. */
+  /** Reads the batches from `first` to `last`, both included. */
   readonly between: (first: number, last: number) => Effect.Effect<ReadonlyArray<Batch>>
 }
 
@@ -26,7 +26,11 @@ const read = (path: string, first: number, last: number): ReadonlyArray<Batch> =
     return rows.all(first, last, Math.max(last - first + 1, 0)).flatMap(({ json }) => Option.toArray(decode(json)))
   })
 
-/** @param data the validator's own folder */
+/**
+ * Opens the batches of an old data folder for reading. Fails if they are missing, unreadable or the validator's own.
+ *
+ * @param data the validator's own folder
+ */
 export const openOldBatches = Effect.fnUntraced(function*(
   folder: string,
   data: string
@@ -34,11 +38,11 @@ export const openOldBatches = Effect.fnUntraced(function*(
   const path = resolve(folder, "batches.db")
   const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--import-from", reason })
   if (!existsSync(path)) {
-    return yield* refuse(`${path} does not exist. Name the old data folder, or remove the option after the import`)
+    return yield* refuse(`${path} does not exist. Give the old data folder, or remove the option after the import`)
   }
   if (existsSync(data) && realpathSync(data) === realpathSync(folder)) {
     return yield* refuse(
-      "it is the validator's own data folder, all of which the validator trusts. Move it away, and name the new place"
+      "it is the validator's own data folder, all of which the validator trusts. Move it away, and give the new place"
     )
   }
   const between = (first: number, last: number): Effect.Effect<ReadonlyArray<Batch>, ConfigurationUnusable> =>

@@ -39,7 +39,10 @@ export class OldCheckpoints {
     this.#parts = parts
   }
 
-  /** Does nothing if the store has all checkpoints after its confirmed batch. */
+  /**
+   * Reads the missing checkpoints from L1's logs into the store, at most every ten minutes. Does nothing if the store
+   * has all checkpoints after its confirmed batch.
+   */
   readonly fetch = Effect.fnUntraced(
     function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
       const { l1 } = this.#parts

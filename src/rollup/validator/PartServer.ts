@@ -5,7 +5,7 @@
  * callers take turns, so a caller with a thousand open requests delays another by one request.
  *
  * Behind a proxy, all callers have one address. So the addresses take turns, and within each, the callers that its
- * `X-Forwarded-For` names. That needs no trust: a caller who forges the header only divides its own address's turns.
+ * `X-Forwarded-For` lists. That needs no trust: a caller who forges the header only divides its own address's turns.
  */
 import { Effect, type Layer, Option, PartitionedSemaphore, Schema } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"
@@ -14,10 +14,10 @@ import { hashesPerRequest, PartHashes, type Parts } from "../../domain/WitnessPa
 import { answer, refuse } from "../../platform/net/JsonAnswers.ts"
 import type { Source, SourceFault } from "../sources/Source.ts"
 
-/** At most 500 parts a second. */
+/** The pause before each lookup, which allows at most 500 parts a second. */
 const pause = "2 millis"
 
-/** An answer ends after so many hexadecimal digits, because it stays in memory until its caller has read it. */
+/** The number of hexadecimal digits after which an answer ends. It stays in memory until its caller has read it. */
 const fullAnswer = 128 * 1_024
 
 export interface Caller {
@@ -28,7 +28,7 @@ export interface Caller {
 
 type FindParts = (caller: Caller, hashes: ReadonlyArray<Bytes32>) => Effect.Effect<Parts, SourceFault>
 
-/** Returns a function that runs one piece of work at a time, in the callers' turns. */
+/** Returns a function that runs one piece of work at a time, round robin among the callers. */
 const takingTurns = (): <A, E>(caller: Caller, work: Effect.Effect<A, E>) => Effect.Effect<A, E> => {
   const turns = PartitionedSemaphore.makeUnsafe<string>({ permits: 1 })
   const byAddress = new Map<string, { readonly turns: typeof turns; open: number }>()
@@ -44,6 +44,7 @@ const takingTurns = (): <A, E>(caller: Caller, work: Effect.Effect<A, E>) => Eff
     })
 }
 
+/** Returns a function that looks up witness parts in the L2 node, rate-limited and fair among callers. */
 export const partFinder = (lookUp: NonNullable<Source["part"]>): FindParts => {
   const inTurn = takingTurns()
   return (caller, hashes) =>
@@ -68,6 +69,7 @@ const areHashes = Schema.is(PartHashes)
 const usage =
   `the parameter \`hashes\` must have 1 to ${hashesPerRequest} hashes in lower case, with commas between them`
 
+/** Serves `GET /witness-parts`. */
 export const partRoute = ({ part }: Source): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
   const find = part && partFinder(part)
   const serve = Effect.gen(function*() {

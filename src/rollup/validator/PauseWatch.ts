@@ -35,17 +35,21 @@ export interface PauseParts {
   readonly peers: () => ReadonlyArray<string>
 }
 
+/** What a validator offers beyond its regular checkpoints. */
 export interface Extras {
   /** Whether the newest closed batch may get a checkpoint, even if its number is no multiple of the interval. */
   readonly isOverdue: boolean
-  /** It stands in the place of all stored batches from its number on. */
+  /** The proposed early-sealed batch. It replaces all stored batches from its number on. */
   readonly cut: Batch | undefined
   /** Whether the cut is from before the validator's start. The others may have abandoned it meanwhile. */
   readonly isInDoubt: boolean
   readonly position: Pause.Position
 }
 
-/** In milliseconds. A cut is computed again now and then, because its node may have had a fault. */
+/**
+ * The poll interval, and the age at which a cut is computed again because the node may have had a fault. In
+ * milliseconds.
+ */
 const times = { look: 2_000, compute: 30_000 }
 
 const cutOf = ({ header: { number }, height }: Batch): Cut => ({ number, height })
@@ -58,7 +62,7 @@ export class PauseWatch {
   /** The newest batch that was open, and since when. */
   #opened: { readonly number: number; readonly at: number } | undefined
   #newestElsewhere = 0
-  /** Undefined until the first look. `overdueAfter` is the checkpoint after which blocks were overdue. */
+  /** Undefined until the first poll. `overdueAfter` is the checkpoint after which blocks were overdue. */
   #decided: { readonly cut: Batch | undefined; readonly overdueAfter?: number | undefined } | undefined
   #computed: { readonly batch: Batch; readonly at: number } | undefined
 
@@ -66,7 +70,7 @@ export class PauseWatch {
     this.#parts = parts
   }
 
-  /** Asks neither the node nor other validators. */
+  /** Returns the current decision about overdue batches and a cut. It asks neither the L2 node nor peers. */
   readonly extras = Effect.fnUntraced(
     function*(this: PauseWatch, rollup: Rollup): Effect.fn.Return<Extras, StoreFault> {
       const lowest = yield* this.#lowestCut()
@@ -88,6 +92,7 @@ export class PauseWatch {
     return Effect.forever(Effect.delay(Effect.suspend(() => this.#look()), times.look))
   }
 
+  /** Decides whether batches are overdue, and whether to propose a cut. */
   readonly #look = Effect.fnUntraced(function*(this: PauseWatch): Step<void> {
     const { closesBatches, follower, maker, paceAfter, store } = this.#parts
     const rollup = yield* follower.present
@@ -116,6 +121,7 @@ export class PauseWatch {
     this.#decided = { cut, overdueAfter: isOverdue ? head : undefined }
   })
 
+  /** Asks the peers for their positions, and chooses the cut that a quorum can sign. */
   readonly #choose = Effect.fnUntraced(function*(
     this: PauseWatch,
     rollup: Rollup,
@@ -133,6 +139,7 @@ export class PauseWatch {
     return Pause.chooseCut({ due, lowest: yield* this.#lowestCut(), others, own, seats: keys.length })
   })
 
+  /** Returns the lowest batch number that a cut may still have. */
   #lowestCut(): Effect.Effect<number> {
     return Effect.map(uptime, (now) => {
       const { maker, store } = this.#parts
@@ -144,6 +151,7 @@ export class PauseWatch {
     })
   }
 
+  /** Computes the batch of a cut, or returns the cached one if the L2 node still confirms it. */
   readonly #compute = Effect.fnUntraced(function*(
     this: PauseWatch,
     cut: Cut,

@@ -26,15 +26,21 @@ export interface CopyParts {
   readonly store: BatchStore
 }
 
-/** Provers still ask for so many proven batches: for redundant proofs, and after L1's reorganisations. */
+/**
+ * The number of settled batches that a validator keeps. Provers still need them for redundant proofs, and after L1's
+ * reorgs.
+ */
 export const keptBatches = 1_000
 
 const Page = Schema.NonEmptyArray(Batch)
 
-/** A copy needs many pages, so a peer that has sent one gets further attempts at the next. */
+/**
+ * The retries for every page after the first. A copy needs many pages, so a peer that has sent one gets further
+ * attempts.
+ */
 const repeats = { what: "copy batches from a validator", pause: "200 millis", times: 3 } as const
 
-/** A peer that has started late itself begins after `first`. */
+/** Downloads the batches from `first` to `last` from a peer. A peer that started late itself begins after `first`. */
 const download = Effect.fnUntraced(function*(
   peer: string,
   first: number,
@@ -52,10 +58,14 @@ const download = Effect.fnUntraced(function*(
   return all
 })
 
-/** A restart may raise the totals, so those before it cannot be checked. No prover needs these batches. */
+/**
+ * Drops the batches before the last restart. It may have raised the totals, so they cannot be checked, and no prover
+ * needs them.
+ */
 const sinceRestart = (batches: ReadonlyArray<Batch>): ReadonlyArray<Batch> =>
   batches.slice(Math.max(batches.findLastIndex(({ from }) => from !== undefined), 0))
 
+/** Whether the batches form a chain, with consistent totals and heights, that ends at the checkpoint. */
 const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoint): batches is Chain => {
   let due = { hash: blockHash, ...totals, below: Infinity }
   for (const { from, header, height, totals: { fees, gas } } of batches.toReversed()) {
@@ -67,6 +77,7 @@ const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoin
   return batches.length > 0
 }
 
+/** Whether the L2 node has a batch's last block, or at least its child. */
 const canGoOnFrom = Effect.fnUntraced(function*(source: Source, batch: Batch): Effect.fn.Return<boolean, Refusal> {
   const verdict = yield* compareWithNode(source, yield* source.finalHeight, batch)
   if (verdict !== "no longer") return verdict === "same"
@@ -79,7 +90,7 @@ const copyFrom = Effect.fnUntraced(function*(
   first: number,
   head: Checkpoint
 ): Effect.fn.Return<Chain, Refusal, HttpClient.HttpClient> {
-  // The last batch comes first, because it shows cheaply whether the node can go on from there.
+  // The last batch comes first, because it shows cheaply whether the node can continue from there.
   const last = yield* download(peer, head.number, head.number)
   if (!leadsTo(last, head)) return yield* Effect.fail({ reason: "it has another batch than L1" })
   const isUsable = yield* canGoOnFrom(source, last[0])
@@ -88,7 +99,10 @@ const copyFrom = Effect.fnUntraced(function*(
   return leadsTo(chain, head) ? chain : yield* Effect.fail({ reason: "its batches do not lead to L1's checkpoint" })
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail({ reason: "it is too slow" }) }))
 
-/** Does nothing if the store has L1's head, or no peer helps. */
+/**
+ * Copies the batches up to L1's head checkpoint from the first peer that has them. Does nothing if the store has that
+ * batch, or no peer helps.
+ */
 export const copyFromPeers = Effect.fnUntraced(function*(
   parts: CopyParts,
   rollup: Pick<Rollup, "behind" | "beyond">

@@ -6,7 +6,7 @@ import type { HttpClient } from "effect/http"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import { Offer } from "../../domain/source/OfferedCheckpoints.ts"
 
-/** Leaves out those that give no answer in time. */
+/** Fetches `/offer` from each URL, and leaves out those that fail or take over five seconds. */
 export const askOffers = (
   urls: ReadonlyArray<string>
 ): Effect.Effect<ReadonlyArray<Offer>, never, HttpClient.HttpClient> => {

@@ -35,7 +35,10 @@ export class Reporter {
     this.#parts = parts
   }
 
-  /** Other parts of the validator raise the alarms for a node or a disk that fails. */
+  /**
+   * Polls the L2 node every ten seconds to record when blocks become final. It ignores failures, for which other parts
+   * raise alarms.
+   */
   followNode(settled: Effect.Effect<number, StoreFault>): Effect.Effect<never> {
     return settled.pipe(
       Effect.flatMap((number) => this.#firstAfter(number)),
@@ -46,6 +49,7 @@ export class Reporter {
     )
   }
 
+  /** Builds the report of this validator's heights, its oldest unsettled block and its alarms. */
   readonly report = ({ checkpointed, settled }: ReportQuestion): Effect.Effect<ValidatorReport, StoreFault> =>
     Effect.gen({ self: this }, function*() {
       const { store, times } = this.#parts
@@ -72,7 +76,10 @@ export class Reporter {
       }
     })
 
-  /** A batch may have a block that came after the last look, and the node may have gone down before the next one. */
+  /**
+   * Returns when a block became final. A batched block without a note came after the last poll, before the node went
+   * down, so its time is estimated.
+   */
   readonly #finalAt = Effect.fnUntraced(
     function*(this: Reporter, height: number): Effect.fn.Return<number | undefined, StoreFault> {
       const { store, times } = this.#parts
@@ -92,6 +99,10 @@ export class Reporter {
     })
   }
 
+  /**
+   * Lists this validator's own alarms, the blocking ones first. It removes provider secrets, because the route is
+   * public.
+   */
   #ownAlarms(): Effect.Effect<ValidatorReport["alarms"]> {
     const { alarms, providers } = this.#parts
     return Effect.map(Stream.runHead(alarms.changes), (on) => {

@@ -49,10 +49,14 @@ export interface SigningRecord {
   readonly highest: (by: Signatory) => Effect.Effect<number, SqlError.SqlError>
 }
 
+/** Returns the key under which a signatory's rows are stored. */
 export const nameOf = ({ chainId, generation, publicKey, registry }: Signatory): string =>
   `${keccak256(publicKey).slice(0, 18)}/${chainId}/${registry}/${generation ?? "final"}`
 
-/** The parent is left out: the same block gets another one after a revert, or when a poster skips checkpoints. */
+/**
+ * Returns the text that identifies a checkpoint's block in the record. It leaves out the parent, which changes after a
+ * revert or when a poster skips checkpoints.
+ */
 export const blockOf = ({ blockHash, stateRoot, totalProverFees, totalProverGas }: Checkpoint): string =>
   `hash ${blockHash}, state ${stateRoot}, fees ${totalProverFees}, gas ${totalProverGas}`
 

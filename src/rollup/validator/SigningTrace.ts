@@ -1,8 +1,8 @@
 /**
  * What `batches.db` knows of a key's signing record. It shows when the record alone is lost or restored.
  *
- * Invariant: only the operator's confirmation deletes evidence, and a doubt about the record is also stored outside it.
- * Otherwise a backup that replaces the record after the alarm would end that alarm.
+ * Invariant: only the operator's confirmation deletes evidence, and a finding about the record is also stored outside
+ * it. Otherwise a backup that replaces the record after the alarm would end that alarm.
  */
 import { Schema } from "effect"
 
@@ -37,6 +37,7 @@ export type Finding =
   | { readonly _tag: "KnownGap"; readonly gap: Gap }
   | { readonly _tag: "NewGap"; readonly reason: string }
 
+/** Compares a signing record with its trace, and returns whether it is complete, has a known gap, or has a new one. */
 export const judgeRecord = ({ lacking, record, trace }: Evidence): Finding => {
   const isShort = lacking !== undefined || record.signatures < trace.signatures
   const isPutBack = trace.gap?.isTraced === true && !isShort

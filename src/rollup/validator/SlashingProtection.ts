@@ -39,10 +39,16 @@ interface Parts extends ProtectionParts {
   readonly verify: typeof verifyCertificate
 }
 
-/** Verifying takes tens of milliseconds, and a newcomer's seat may be in thousands of earlier certificates. */
+/**
+ * The maximum number of certificates that one audit verifies. Each takes tens of milliseconds, and a newcomer's seat
+ * may be in thousands.
+ */
 const mostVerified = 16
 
-/** A view that starts from the contracts' state, or from its own file, has not read the earlier certificates. */
+/**
+ * Whether the view has not read the earlier certificates, because it started from the contracts' state or from its own
+ * file.
+ */
 const lacksHistory = ({ behind, snapshotAt }: Rollup, certified: ReadonlyArray<Certified>): boolean =>
   snapshotAt !== undefined || (behind.number > 0 && !certified.some(({ checkpoint }) => checkpoint.id === behind.id))
 
@@ -60,7 +66,11 @@ export class SlashingProtection {
     this.#name = nameOf(parts.signatory)
   }
 
-  /** @param confirmation the code with which the operator accepts a gap in the record */
+  /**
+   * Opens the signing record, and compares it with its trace in `batches.db`.
+   *
+   * @param confirmation the code with which the operator accepts a gap in the record
+   */
   static readonly open = Effect.fnUntraced(function*(
     parts: ProtectionParts,
     confirmation: string | undefined
@@ -114,7 +124,7 @@ export class SlashingProtection {
       suspects,
       (each) => Effect.map(this.#has(each.checkpoint.number), (has) => !has)
     )
-    // A bit names a seat, which another key may have had before a hand-over.
+    // A bit identifies a seat, which another key may have had before a hand-over.
     const proof = lacking.slice(-mostVerified).findLast((each) =>
       this.#setsWithBit(each).some((set) => {
         return Result.isSuccess(verify(set, { ...signatory, epoch: set.epoch }, each.checkpoint, each.certificate))
@@ -135,7 +145,10 @@ export class SlashingProtection {
     yield* alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", reason, code })
   })
 
-  /** Puts a checkpoint on the disk. Its signature may leave only if this succeeds. */
+  /**
+   * Writes a checkpoint to the signing record, and fails if another batch with its number still binds. Its signature
+   * may leave only if this succeeds.
+   */
   readonly note = Effect.fnUntraced(function*(
     this: SlashingProtection,
     checkpoint: Checkpoint,
@@ -188,6 +201,7 @@ export class SlashingProtection {
     return Effect.map(rows, (all) => all.length > 0)
   }
 
+  /** Returns the validator sets in which this key's seat is among a certificate's signers. */
   #setsWithBit({ certificate: { signers } }: Certified): ReadonlyArray<ValidatorSet> {
     const seatIn = ({ publicKeys }: ValidatorSet): bigint => BigInt(publicKeys.indexOf(this.#parts.signatory.publicKey))
     return [...this.#sets.values()].filter((set) => (signers >> seatIn(set) & 1n) === 1n)
@@ -201,7 +215,7 @@ export class SlashingProtection {
     return Effect.map(this.#rowOf(number), (rows) => rows.length > 0)
   }
 
-  /** Does nothing if a row with another batch still binds. */
+  /** Writes a signature's row. Does nothing if a row with another batch still binds. */
   #write(checkpoint: Checkpoint, generation: number, finalGeneration: number): Effect.Effect<unknown, StoreFault> {
     const { sql } = this.#parts
     const row = { signatory: this.#name, number: checkpoint.number, block: blockOf(checkpoint), generation }
@@ -222,7 +236,10 @@ export class SlashingProtection {
     return Effect.as(this.#parts.sql`INSERT OR REPLACE INTO counted VALUES (${this.#name}, ${signatures})`, signatures)
   }
 
-  /** A code closes the gap only in a file that has that code. So an old code in a backup deletes no newer evidence. */
+  /**
+   * Closes the gap whose code the operator has confirmed, only in a file that has that code. So an old code in a backup
+   * deletes no newer evidence.
+   */
   readonly #confirm = Effect.fnUntraced(function*(this: SlashingProtection, code: string): Step<void> {
     const { sql, store } = this.#parts
     const record = yield* this.#readRecord()
@@ -238,6 +255,9 @@ export class SlashingProtection {
     yield* Effect.logInfo("accepts the signing record as it is. You can remove --confirm-record")
   })
 
+  /**
+   * Records that the signing record is incomplete, with a random code for the operator. Does nothing if a gap is open.
+   */
   readonly #openGap = Effect.fnUntraced(function*(
     this: SlashingProtection,
     reason: string,

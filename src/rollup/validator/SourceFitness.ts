@@ -12,10 +12,14 @@ import { sourceWarnings } from "../deploy/SourceReview.ts"
 import type { Source } from "../sources/Source.ts"
 import { checkRules, examineSource, type Expectation, type SourceFinding } from "../sources/SourceCheck.ts"
 
-/** The validator's own work has an alarm for each of these, with a cure that fits it. */
+/** The checks that raise no `SourceUnfit`, because the validator's own work has a more specific alarm for each. */
 const coveredSubjects = new Set(["final block", "start", "client", "witnesses"])
 
-/** @param atStart the cure for the rules at the rollup's start. Two findings with one cure are of the same kind */
+/**
+ * Converts findings into `SourceUnfit` conditions.
+ *
+ * @param atStart the remedy for the rules at the rollup's start. Two findings with one remedy are of the same kind.
+ */
 const conditionsIn = (findings: ReadonlyArray<SourceFinding>, atStart: string | undefined): ReadonlyArray<Condition> =>
   findings.flatMap((finding): ReadonlyArray<Condition> => {
     if (!("cure" in finding) || coveredSubjects.has(finding.subject)) return []
@@ -24,7 +28,10 @@ const conditionsIn = (findings: ReadonlyArray<SourceFinding>, atStart: string | 
     return [{ _tag: "SourceUnfit", subject: finding.subject, reason: finding.text, remedy: finding.cure }]
   })
 
-/** Undefined if no proof depends on the rules. A node without the first block stands for it with its newest one. */
+/**
+ * Returns the remedy of the rules check at the rollup's first block, or "" if that passes. Undefined if no proof
+ * depends on the rules. A node without that block is checked at its final one.
+ */
 const cureAtStart = Effect.fnUntraced(function*(source: Source, height: number) {
   if (source.evm === undefined || source.witness === undefined) return undefined
   const rulesAt = (at: number) => Effect.flatMap(source.block(at), (block) => checkRules(source.evm!, source, block))
@@ -32,6 +39,7 @@ const cureAtStart = Effect.fnUntraced(function*(source: Source, height: number) 
   return "cure" in rules ? rules.cure : ""
 }, Effect.orElseSucceed(() => undefined))
 
+/** Repeats the checks of the L2 node every five minutes, and keeps `SourceUnfit` in step with them. */
 export const keepCheckingSource = Effect.fnUntraced(function*(
   source: Source,
   expected: Expectation,

@@ -20,6 +20,10 @@ export interface LagParts {
 /** In milliseconds. */
 export type LagReading = Effect.Effect<number, SourceFault | StoreFault>
 
+/**
+ * Returns how many milliseconds of the L2's time the newest batch with a witness is behind the final block, beyond the
+ * time that a batch may stay open.
+ */
 export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): LagReading =>
   Effect.gen(function*() {
     const final = inSeconds(yield* Effect.flatMap(source.finalHeight, source.header ?? source.block))
@@ -32,7 +36,10 @@ export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): La
 
 const mostLag = 120_000
 
-/** Keeps the alarm in step until the scope closes. Returns the newest lag, or `null` if it is unknown. */
+/**
+ * Measures the lag every ten seconds and raises `BatchesLate` above two minutes, until the scope closes. Returns a
+ * getter of the newest lag, which is `null` if unknown.
+ */
 export const followLag = Effect.fnUntraced(function*(
   reading: LagReading
 ): Effect.fn.Return<() => number | null, never, Alarms | Scope.Scope> {

@@ -47,7 +47,7 @@ const addColumn = Effect.fnUntraced(function*(table: string, name: string, type:
   if (found.length === 0) yield* sql.unsafe(`ALTER TABLE ${table} ADD COLUMN ${name} ${type}`)
 })
 
-/** A full disk must stay the error that it is. Any other failure of a migration is a defect. */
+/** Unwraps a migration's SQL error, such as a full disk. Any other failure becomes a defect. */
 const sqlCauseOf = (error: unknown): Effect.Effect<never, SqlError.SqlError> => {
   const cause = error instanceof Migrator.MigrationError ? error.cause : error
   return SqlError.isSqlError(cause) ? Effect.fail(cause) : Effect.die(error)

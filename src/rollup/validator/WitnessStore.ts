@@ -1,9 +1,9 @@
 /**
  * A validator's witness files. They are a cache of what its node can compute.
  *
- * The store makes the witness of each unproven batch as soon as the batch exists. One that was made only
- * on request could come too late, because nodes soon delete the state that it needs. And strangers could
- * keep the node executing old blocks. A witness is made again:
+ * The store makes the witness of each unsettled batch as soon as the batch exists. One that was made only on request
+ * could come too late, because nodes soon delete the state that it needs. And anyone could keep the node executing old
+ * blocks. A witness is made again:
  *
  * | if it is | which shows                                                                              |
  * | -------- | ---------------------------------------------------------------------------------------- |
@@ -40,7 +40,7 @@ export interface WitnessParts {
   readonly maker: Pick<BatchMaker, "refuseDropped">
   readonly folder: WitnessFolder
   readonly present: Effect.Effect<Rollup, StoreFault>
-  /** The most batches in an update. */
+  /** The maximum number of batches in an update. */
   readonly maxBlocks: number
   /** Whether the rollup has no other validator from which provers could get a witness. */
   readonly isAlone?: () => boolean
@@ -50,7 +50,7 @@ export interface WitnessParts {
 
 /** In milliseconds. */
 const times = {
-  /** Until a witness that failed is tried again, and until an idle store looks at L1. */
+  /** Until a witness that failed is tried again, and until an idle store polls L1. */
   retry: 10_000,
   /** After a failure, until the next batch is tried. */
   pause: 200,
@@ -81,6 +81,7 @@ export class WitnessStore {
     this.#parts = parts
   }
 
+  /** Returns the stored bytes of a batch's witness file, and schedules a check of its hash. */
   readonly open = (number: BlockNumber): Effect.Effect<StoredBytes, LedgerUnavailable> =>
     Effect.gen({ self: this }, function*() {
       const { folder, maker, store } = this.#parts
@@ -98,7 +99,9 @@ export class WitnessStore {
     return Effect.raceFirst(batches, this.#wakeup.loop(Effect.suspend(() => this.#round())))
   }
 
-  /** Returns the milliseconds until the next round. */
+  /**
+   * Makes the witnesses that are missing, suspect or due for a retry. Returns the milliseconds until the next round.
+   */
   readonly #round = Effect.fnUntraced(function*(this: WitnessStore): Step<number> {
     const { present, store } = this.#parts
     yield* this.#follow(yield* present)
@@ -124,6 +127,7 @@ export class WitnessStore {
     return number <= this.#tip + this.#parts.maxBlocks
   }
 
+  /** Deletes old files when settlement advances, and marks the next update's witnesses as suspects when it stalls. */
   readonly #follow = Effect.fnUntraced(function*(this: WitnessStore, rollup: Rollup): Step {
     const { folder, maxBlocks, usualWait } = this.#parts
     const now = yield* uptime
@@ -153,7 +157,7 @@ export class WitnessStore {
       yield* Effect.forEach(gone, (number) => store.forgetFile(number))
     }
     for (const number of this.#downloaded) if (number <= this.#tip) this.#downloaded.delete(number)
-    // Only a few in a round, so that a stranger's downloads hold up no new witness.
+    // Only a few in a round, so that an attacker's downloads hold up no new witness.
     const unchecked = [...this.#downloaded].filter((number) => !this.#checked.has(number))
     for (const number of unchecked.toSorted((one, other) => one - other).slice(0, 4)) {
       this.#downloaded.delete(number)
@@ -167,6 +171,7 @@ export class WitnessStore {
     }
   })
 
+  /** Makes one witness, and raises `WitnessMissing` if that fails. Returns whether it succeeded. */
   readonly #attempt = Effect.fnUntraced(function*(this: WitnessStore, number: number): Step<boolean> {
     const isSuspect = this.#suspects.delete(number)
     const made = yield* Effect.result(this.#make(number))
@@ -184,6 +189,7 @@ export class WitnessStore {
     return false
   })
 
+  /** Fetches a batch's blocks and witness from the L2 node, and stores the file. */
   readonly #make = Effect.fnUntraced(function*(
     this: WitnessStore,
     number: number

@@ -1,7 +1,7 @@
 /**
  * Finds the registered provers that leave their runs to others (ST-12). Pure.
  *
- * Where runs still rotate, no event names a run's leader. But each of n provers leads once in n runs. So if three
+ * Where runs still rotate, no event identifies a run's leader. But each of n provers leads once in n runs. So if three
  * provers are registered, and nine runs have settled since one's last update, it has missed three of its own.
  */
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
@@ -10,15 +10,21 @@ import type { MissedRun } from "../../domain/settling/Leading.ts"
 import { type Events, only, sinceUpgrade } from "./WindowActivity.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
-/** The missed runs from which a prover is absent. If it shows no work at all, one is enough: a day may have no more. */
+/**
+ * The number of missed runs from which a prover is absent. If it shows no work at all, one is enough: a day may have no
+ * more.
+ */
 const missesInARow = 3
 
-/** With bookings, a dead prover misses one run and delays no other. So only one that books again and again counts. */
+/**
+ * Returns the absent provers where runs are booked. A dead prover misses one run and delays no other, so only repeated
+ * misses count.
+ */
 export const absentAmong = (missed: ReadonlyArray<MissedRun>): ReadonlyArray<Address> => {
   return missed.filter(({ runs }) => runs >= missesInARow).map(({ prover }) => prover)
 }
 
-/** For a state update whose runs rotate. */
+/** Returns the absent provers of a state update contract whose runs rotate. */
 export const absentLeadersIn = (
   events: Events,
   { proverCount, provers }: WatchedState,

@@ -10,7 +10,7 @@ import { type Events, sinceUpgrade } from "./WindowActivity.ts"
 import type { Summary } from "./Status.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
-/** A run that was booked before the window does not count. */
+/** Replays the events to find the missed runs. A run that was booked before the window does not count. */
 const missesIn = (events: Events): ReadonlyArray<Miss> => {
   let line: ReadonlyArray<Booking> = []
   let misses: ReadonlyArray<Miss> = []

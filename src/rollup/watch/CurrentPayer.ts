@@ -1,8 +1,8 @@
 /**
- * Decides which account pays for the rollup at present. Pure.
+ * Decides which account currently pays for the rollup. Pure.
  *
- * A team replaces its account after a theft, and neither an old `join.json` nor the last day's events know that at
- * once. So an alarm asks for ether only for an account that the team names, and that L1 does not contradict.
+ * A team replaces its account after a theft, and neither an old `join.json` nor the last day's events show that at
+ * once. So an alarm asks for ether only for an account that the team has configured, and that L1 does not contradict.
  *
  * A program with an old `join.json` prints the old address until the new account first pays on L1, and no address
  * afterwards.
@@ -11,7 +11,7 @@ import type { Address } from "../../domain/Hash.ts"
 import { type Events, only, total } from "./WindowActivity.ts"
 
 export interface PayerEvidence {
-  /** By the program's configuration. */
+  /** The account in the program's configuration. */
   readonly named: Address | undefined
   /** Whether the program itself pays from that account. */
   readonly isOwn: boolean
@@ -25,11 +25,11 @@ export interface PayerEvidence {
 export interface Payer {
   readonly address: Address
   readonly balance: bigint
-  /** Whether only L1's history points to it. The account may then be a former one, or a stranger's. */
+  /** Whether only L1's history points to it. The account may then be a former one, or anyone's. */
   readonly isGuess?: boolean
 }
 
-/** One account, or two if the configuration and L1 disagree. */
+/** Returns one account, or two if the configuration and L1 disagree. */
 export const possiblePayers = (
   { before = [], events, isOwn, named, posters }: PayerEvidence
 ): ReadonlyArray<Address> => {
@@ -39,14 +39,14 @@ export const possiblePayers = (
   const fees = only(events, "Funded").filter(({ at }) => !notForBlocks.has(at.transaction))
   const sums = Array.from(Map.groupBy(fees, ({ by }) => by), ([account, paid]) => ({ account, paid: total(paid) }))
   const mainPayer = sums.sort((one, other) => Number(other.paid - one.paid))[0]?.account
-  // The newest payment could be a stranger's single wei.
+  // The newest payment could be an attacker's single wei.
   const known = new Set([named, mainPayer, ...posters])
   const shown = fees.findLast(({ by }) => known.has(by))?.by ?? before.at(-1)
   const accounts = named === undefined ? [shown ?? posters.at(-1)] : [named, shown]
   return [...new Set(accounts.filter((account) => account !== undefined))]
 }
 
-/** Of two accounts, the team has emptied the former one. */
+/** Returns the richer of the possible accounts, because the team has emptied the former one. */
 export const presentPayer = (accounts: ReadonlyArray<Payer>, named: Address | undefined): Payer | null => {
   const [richest] = accounts.toSorted((one, other) => Number(other.balance - one.balance))
   return richest === undefined ? null : { ...richest, isGuess: accounts.length > 1 || richest.address !== named }

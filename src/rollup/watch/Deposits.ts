@@ -1,8 +1,8 @@
 /**
- * Reads the events for a summary, with as many of the vault's deposits as strangers leave readable.
+ * Reads the events for a summary, with as many of the vault's deposits as spam leaves readable.
  *
  * Deposits show who pays for the rollup, and `Reserved` shows what updates add to the protocol reserve. But any account
- * can emit both for gas alone. So after a crowd, the reader asks only for the payments of the accounts that it knows.
+ * can emit both for gas alone. So after a flood, the reader requests only the payments of the known accounts.
  *
  * Example: block 100 has 10,000 empty deposits. Up to block 164, the reader gets the poster's payments by a request of
  * their own. The estimate of the reserve counts each update in those blocks as an average one.
@@ -22,10 +22,13 @@ export interface DepositSources extends Pick<LogSource, "events"> {
 
 const ofWork: ReadonlyArray<EventKind> = [...scarceKinds, "RunBooked", "Credited", "Released", "Lapsed"]
 
-/** For so many L1 blocks after a crowd, strangers' deposits are not asked for. */
+/** The number of L1 blocks after a flood in which unknown accounts' deposits are not requested. */
 const pause = 64
 
-/** A poster makes two deposits for each checkpoint. More than this would push other events out of the window. */
+/**
+ * Returns the maximum number of deposits to keep. A poster makes two for each checkpoint, and more would push other
+ * events out of the window.
+ */
 const mostDeposits = (blocks: number): number => 16 + 2 * blocks
 
 export const withDeposits = ({ events, payments }: DepositSources): LogSource["events"] => {

@@ -12,15 +12,15 @@ import { readNewest } from "../../chains/l1/logs/Pages.ts"
 import { logsIncomplete } from "../../chains/l1/logs/ProvenPages.ts"
 import { afterEvent, startCount, type Tip, withStored } from "../../chains/l1/logs/Completeness.ts"
 
-/** A day of Ethereum. */
+/** The window's length in L1 blocks: a day of Ethereum. */
 const windowBlocks = 7_200
 
-/** Strangers can cause some of the events. Beyond this number, the window gets shorter. */
+/** The maximum number of events. Anyone can cause some of them, and beyond this number the window gets shorter. */
 const mostEvents = 100_000
 
 const mostRequests = 40
 
-/** So many blocks are read again, because L1 may have replaced them, or their logs may have come late. */
+/** The number of blocks that are read again, because L1 may have replaced them, or their logs may have come late. */
 const overlap = 5
 
 export interface EventWindow {
@@ -54,7 +54,9 @@ export const advanceWindow = Effect.fnUntraced(function*(
   return { events: kept.concat(events).slice(-mostEvents), upTo: latest }
 })
 
-/** A gap between a window's settlements, or between them and L1's tip, and the block from which on it may be. */
+/**
+ * Finds a gap between a window's settlements, or between them and L1's tip. Returns the first block in which it may be.
+ */
 const gapIn = (
   { events, upTo }: EventWindow,
   tip: Tip

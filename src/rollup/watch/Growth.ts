@@ -19,7 +19,7 @@ export interface Leftover {
 type Rules = Pick<RollupConfig, "checkpointInterval" | "parameters">
 
 /**
- * `null` unless the backlog has grown by two updates, and is not shrinking.
+ * Returns how the backlog has grown. `null` unless it has grown by two updates, and is not shrinking.
  *
  * @param updates oldest first
  * @param waiting the blocks with a checkpoint that wait now
@@ -41,7 +41,10 @@ export const growthOf = (updates: ReadonlyArray<Leftover>, waiting: number, rule
   return { blocks: left - lowest.left, since: lowest.at, isAtPeak: left >= peak && left > recent[0]!.left }
 }
 
-/** The alarm ends later than it begins, because each update shortens the lag for a while. */
+/**
+ * Whether the provers are falling behind. The alarm ends later than it begins, because each update shortens the lag for
+ * a while.
+ */
 export const fallsBehind = (growth: Growth, lag: number, { parameters }: Rules, isRaised: boolean): boolean => {
   const targetLag = 1_000 * parameters.targetLag
   return isRaised ? lag > targetLag / 2 : growth.isAtPeak && lag > targetLag

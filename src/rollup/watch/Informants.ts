@@ -1,8 +1,8 @@
 /**
- * Asks the validators, or a sequencer's ledger, about the blocks after L1's tip. L1 knows nothing of a block before its
- * checkpoint.
+ * Queries the validators, or a sequencer's ledger, about the blocks after L1's tip. L1 has no record of a block before
+ * its checkpoint.
  *
- * An answer holds until the tip moves. So an alarm does not end because the only party that knew of a block has gone.
+ * An answer is kept until the tip moves. So an alarm does not end because the only party that had a block has gone.
  */
 import { Clock, Effect, Option, Result, Stream } from "effect"
 import type { HttpClient } from "effect/http"
@@ -37,13 +37,17 @@ const agedBy = (report: ValidatorReport, time: number): ValidatorReport => ({
 
 export class Informants {
   readonly #own: Validator | undefined
-  /** By their URLs. */
+  /** The remote validators, by their URLs. */
   #remote: ReadonlyMap<string, Validator> = new Map()
   #tip: string | undefined
   readonly #reports = new Map<Validator, { readonly report: ValidatorReport; readonly at: number }>()
   #nextMadeAt: number | undefined
 
-  /** @param own a validator asks only itself */
+  /**
+   * Creates the client.
+   *
+   * @param own a validator's own report. With it, no other validator is queried
+   */
   constructor(own?: AskReport) {
     this.#own = own && { name: "this validator", ask: own }
   }
@@ -82,7 +86,7 @@ export class Informants {
     const earlier = kept && agedBy(kept.report, now - kept.at)
     const isSilent = Result.isFailure(answer)
     if (report === undefined) return { name: validator.name, report: earlier, isSilent }
-    // A validator that has lost its folder knows less than it has told.
+    // A validator that has lost its folder knows less than it reported before.
     const oldest = report.isBlind ? report.oldest ?? earlier?.oldest ?? null : report.oldest
     this.#reports.set(validator, { report: { ...report, oldest }, at: now })
     return { name: validator.name, report: { ...report, oldest }, isSilent }

@@ -18,8 +18,8 @@ const ask = Effect.fnUntraced(
 )
 
 /**
- * An overloaded validator may not answer in time. It then stays as it was `before`, and `lignum post` reports its
- * silence.
+ * Returns a condition for each validator that is behind. An overloaded one may not answer in time. It then stays as it
+ * was `before`, and `lignum post` reports its silence.
  */
 export const findLaggards = (
   urls: ReadonlyArray<string>,

@@ -14,17 +14,17 @@ export interface Whereabouts {
   readonly batch: number | null
   /** The chain's last block in a batch. */
   readonly batchedHeight: number
-  /** Estimates from now on, and negative if overdue. `null` if that step is done, or nothing tells its time. */
+  /** Estimates from now on, and negative if overdue. `null` if that step is done, or its time cannot be estimated. */
   readonly checkpointIn: number | null
   readonly settledIn: number | null
 }
 
-/** A validator's batches from a number on. */
+/** Fetches a validator's batches from a number on. */
 export type Ask<E, R> = (from: number) => Effect.Effect<ReadonlyArray<Batch>, E, R>
 
 /**
- * The first number whose batch passes a test, or does not exist yet. It searches outwards from a recent batch, so it
- * prefers the present heights of a chain that has counted them anew.
+ * Finds the first number whose batch passes a test, or does not exist yet. It searches outwards from a recent batch, so
+ * it prefers the current heights of a chain that has restarted its count.
  */
 const firstWhere = Effect.fnUntraced(function*<E, R>(ask: Ask<E, R>, near: number, test: (batch: Batch) => boolean) {
   let below = -1
@@ -60,7 +60,7 @@ export const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): Pace
 
 const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step
 
-/** In milliseconds from now on, and negative if overdue. */
+/** Estimated times, in milliseconds from now on, and negative if overdue. */
 interface Estimate extends Pick<Whereabouts, "settledIn"> {
   readonly checkpointIn: number
   /** When the batch would settle without a backlog. */
@@ -99,7 +99,11 @@ export interface SettledPart {
   readonly height: number
 }
 
-/** @param settled alone decides whether the block is settled. Undefined if L1 can open no batch */
+/**
+ * Finds a block's stage, and estimates when it gets a checkpoint and settles.
+ *
+ * @param settled alone decides whether the block is settled. Undefined if L1 can open no batch
+ */
 export const locateBlock = Effect.fnUntraced(function*<E, R>(
   block: number,
   join: JoinFile,

@@ -16,14 +16,14 @@ import { only, timeOf } from "./WindowActivity.ts"
 import type { Heights, Progress, Settling } from "./Status.ts"
 import type { Reading } from "./Summary.ts"
 
-/** A validator's newest report about the present tip. It is kept while the validator is silent. */
+/** A validator's newest report about the current tip. It is kept while the validator does not answer. */
 export interface Informant {
   readonly name: string
   readonly report: ValidatorReport | undefined
   readonly isSilent: boolean
 }
 
-/** What the watcher knows beside L1. */
+/** The watcher's inputs that do not come from L1. */
 export interface Told {
   readonly plannedWait: number
   readonly validators: ReadonlyArray<Informant>
@@ -40,16 +40,22 @@ const highest = (values: ReadonlyArray<number | null | undefined>): number | nul
   return known.length === 0 ? null : Math.max(...known)
 }
 
-/** A block was final before its first checkpoint, even if L1 has reverted that since. */
+/**
+ * Returns the wait that L1's events show. A block was final before its first checkpoint, even if L1 has reverted that
+ * since.
+ */
 const waitByL1 = ({ events, l1, l1State }: Reading, { lag }: Settling): number => {
   const first = only(events, "CheckpointRegistered").find(({ checkpoint }) => checkpoint.number > l1State.tip)
   return Math.max(first === undefined ? 0 : l1.time - timeOf(first), lag)
 }
 
-/** Whether a validator says that its node of the chain is down. */
+/** Whether a validator reports that its L2 node is down. */
 export const lacksNode = ({ alarms }: ValidatorReport): boolean => alarms.some(({ code }) => code === "SourceDown")
 
-/** Only present answers count: the chain goes on while a validator, or its node, is silent. */
+/**
+ * Returns the height of each stage. Only current answers count, because the L2 continues while a validator, or its
+ * node, is down.
+ */
 const heightsOf = (settling: Settling, validators: ReadonlyArray<Informant>): Heights => {
   const { checkpointedBlock, settledBlock, settledHeight } = settling
   const reports = validators.flatMap(({ isSilent, report }) => isSilent ? [] : report ?? [])

@@ -2,7 +2,7 @@
  * Decides whether the oldest unsettled block is overdue, and gathers what L1 and the validators show of the cause.
  * Pure.
  *
- * A validator's words are only quoted. Each cure is written here, so that no stranger can tell a team what to do.
+ * A validator's words are only quoted. Each remedy is written here, so that no attacker can tell a team what to do.
  */
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { gwei } from "../../domain/AmountText.ts"
@@ -51,7 +51,7 @@ const hurtProvers = new Set([
   "WitnessMissing"
 ])
 
-/** These stop no checkpoint. */
+/** The alarms of a validator that stop no checkpoint. */
 const sparePosters = new Set(["ClientUnsafe", "SourceIdle", "SourceUnfit", "WitnessMissing"])
 
 const namesOf = (some: ReadonlyArray<{ readonly name: string }>): string => some.map(({ name }) => name).join(" and ")
@@ -79,7 +79,10 @@ function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldes
   }
 }
 
-/** One validator suffices for the alarm. If the others see no such wait, it may be the one that is wrong. */
+/**
+ * Yields a cause if only a minority of validators reports the wait. One suffices for the alarm, and it may be the one
+ * that is wrong.
+ */
 function* minorityCauses({ summary: { progress }, validators }: Evidence): Generator<Cause> {
   const seeing = validators.filter(({ report }) => report !== undefined && !report.isBlind)
   const late = seeing.filter(({ report }) => (report?.oldest?.waited ?? 0) > progress.plannedWait)
@@ -131,7 +134,7 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
   }
 }
 
-/** The last blocks of a quiet chain do not always get a checkpoint (CP-6). */
+/** Whether the chain has paused before a checkpoint. The last blocks of a quiet chain do not always get one (CP-6). */
 const mayNeedBlock = ({ config, summary }: Evidence, { stage }: Oldest): boolean =>
   stage !== "checkpointed" && (summary.progress.quietFor ?? 0) >= pausedAfter(config)
 
@@ -156,9 +159,9 @@ function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
   }
 }
 
-/** Whom to ask if the causes above are not the whole story. */
+/** The next step for each stage, if the causes above do not explain the wait. */
 const nextSteps = {
-  unbatched: "The validators' operators should look at their pages, and at their nodes of the chain.",
+  unbatched: "The validators' operators should look at their pages, and at their L2 nodes.",
   batched: "The team should check that `lignum post` or the sequencer runs, and read its alarms.",
   checkpointed: "The team should ask the provers what `lignum status` says, or start a prover. " +
     `If they fail at this block, it must follow ${unprovable}.`

@@ -33,7 +33,10 @@ const decodeHead = Schema.decodeUnknownSync(Head)
 const decodeTime = Schema.decodeUnknownSync(Schema.Struct({ timestamp: Amount }))
 const decodeGas = Schema.decodeUnknownSync(Schema.Struct({ gasUsed: Amount, effectiveGasPrice: Amount }))
 
-/** A frozen provider would show a healthy rollup for ever. The limit leaves room for a wrong clock. */
+/**
+ * The maximum age of L1's newest block, in milliseconds. A frozen provider would show a healthy rollup for ever. The
+ * limit leaves room for a wrong clock.
+ */
 const oldestHead = 15 * 60_000
 
 const mostSamples = 1_000
@@ -101,7 +104,9 @@ export class Reader {
     }
   })
 
-  /** A development chain may make blocks only for transactions. Its clock runs on, as the pending block shows. */
+  /**
+   * Returns L1's time. A development chain may make blocks only for transactions, so its pending block gives the time.
+   */
   #timeAt(head: Head): Effect.Effect<number, L1Unavailable> {
     const madeAt = millis(head.timestamp)
     const operation = "eth_getBlockByNumber"
@@ -129,7 +134,10 @@ export class Reader {
     return Effect.catch(ask("eth_call", () => readWatchedState(this.#client, this.#join, number)), explain)
   }
 
-  /** Asks once for each state update. While a successor is named, the file may already be the successor's. */
+  /**
+   * Reads the parameters, once for each state update contract. While a successor is pending, the file may already be
+   * the successor's.
+   */
   #parametersAt({ stateUpdate, successor }: WatchedState): Effect.Effect<Reading["parameters"], L1Unavailable> {
     const { rollup, stateUpdate: first, vault } = this.#join
     const last = this.#last
@@ -144,7 +152,9 @@ export class Reader {
     return ask("eth_call", async () => (await validatorsAt(this.#client, number, this.#join)).publicKeys)
   }
 
-  /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */
+  /**
+   * Advances the window of events. The deadlines need none, so a provider that refuses logs does not fail the reading.
+   */
   #readEvents(block: number, { tip: number, tipHash: hash }: WatchedState): Effect.Effect<void> {
     return Effect.matchEffect(advanceWithoutGap(this.#logs, this.#window, { block, tip: { number, hash } }), {
       onFailure: this.#logReads.failed,
@@ -165,7 +175,7 @@ export class Reader {
     this.#registrations = [...this.#registrations.slice(1 - mostSamples), registration]
   })
 
-  /** The newest poster may be a new paying account. */
+  /** Returns the accounts that may pay. The newest poster may be a new paying account. */
   #knownPayers(): ReadonlyArray<Address> {
     const accounts = [this.#options.payer().named, ...this.#payers, this.#registrations.at(-1)?.sender]
     return [...new Set(accounts.filter((account) => account !== undefined))]

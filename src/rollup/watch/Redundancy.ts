@@ -16,7 +16,7 @@ export const lastRedundantProofAt = (events: Events, before: number | null = nul
   return lastTimeOf(only(events, "RedundancyProven")) ?? (hasLeft ? before : null)
 }
 
-/** A proof counts only if the window also has its update. */
+/** Counts the updates with a redundant proof. A proof counts only if the window also has its update. */
 export const redundancyIn = (events: Events, lastProofAt: number | null | undefined): Redundancy => {
   const provenEnds = new Set(only(events, "RedundancyProven").map(({ to }) => to))
   const updates = only(events, "StateUpdated")

@@ -23,7 +23,7 @@ import { simulationOf } from "../refund/Refunds.ts"
 
 const Stated = Schema.Struct(Struct.pick(StatedRollup.fields, ["market", "proofSystems"]))
 
-/** Only the team has `rollup.json`, so the file may be missing. */
+/** Reads the verifiers' stated gas from `rollup.json`. Only the team has that file, so it may be missing. */
 const readStated = (config: string): Effect.Effect<ReadonlyArray<StatedVerifier>> =>
   Effect.gen(function*() {
     const { market, proofSystems } = yield* decodeDocument(Stated, yield* readDocument(config), "ignore")
@@ -66,7 +66,7 @@ export const findLowRefund = (watched: Watched, before?: LowRefund): Finding =>
     return gap && { fork: facts.fork, ...gap }
   })
 
-/** A check takes many requests, and its remedy takes days. So it runs rarely, and at once after an upgrade. */
+/** Checks the refund rarely, and at once after an upgrade. A check takes many requests, and its remedy takes days. */
 export class RefundWatch {
   readonly #find: (before?: LowRefund) => Finding
   readonly #alarms: Alarms["Service"]
@@ -80,7 +80,7 @@ export class RefundWatch {
     this.#pause = Duration.toMillis(pause)
   }
 
-  /** After a failure, the alarm stays as it is, and the next check comes sooner. */
+  /** Checks the refund if that is due. After a failure, the alarm stays as it is, and the next check comes sooner. */
   readonly check = Effect.fnUntraced(function*(this: RefundWatch, stateUpdate: Address): Effect.fn.Return<void> {
     const now = yield* uptime
     if (this.#last?.stateUpdate === stateUpdate && now < this.#last.dueAt) return

@@ -14,10 +14,13 @@ import { fallsBehind } from "./Growth.ts"
 import { millis } from "./WatchedState.ts"
 import type { Deadlines, Status, Summary } from "./Status.ts"
 
-/** The days of an account at which its alarm begins and ends. With one limit, an estimate would cross it many times. */
+/**
+ * An account's remaining days at which its alarm begins and ends. With one threshold, an estimate would cross it many
+ * times.
+ */
 const lowDays = { begin: 3, end: 4 }
 
-/** How late a checkpoint may be. Five long intervals would hide a dead poster for days. */
+/** The maximum delay of a checkpoint. Five long intervals would hide a dead poster for days. */
 const mostDelay = Duration.toMillis("1 hour")
 
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
@@ -52,7 +55,7 @@ function* progressConditions(
   }
 }
 
-/** Once updates have stopped for long, `TurnsNear` says more. */
+/** Yields `BacklogGrowing`, unless updates have stopped for long. Then `TurnsNear` applies. */
 function* backlogConditions(
   { l1: { time }, settling }: Summary,
   rollup: RollupConfig,
@@ -64,7 +67,10 @@ function* backlogConditions(
   yield { _tag: "BacklogGrowing", blocks: growth.blocks, within: time - growth.since, lag }
 }
 
-/** The cost is that at the floor. Where demand has raised the price, the vote multiplies that too. */
+/**
+ * Yields the alarm for a raised price. Its daily cost is that at the floor. Where demand has raised the price, the vote
+ * multiplies that too.
+ */
 function* priceConditions(
   { price: { gasPerDay, multiplier } }: Summary,
   rollup: RollupConfig,
@@ -95,7 +101,10 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
   else if (account.days !== null && account.days < leastDays) yield { ...low, left: account.days * day }
 }
 
-/** The contracts' deadlines and the rollup's money. `before` has the conditions of the last summary. */
+/**
+ * Returns the conditions about the contracts' deadlines and the rollup's money. `before` has the conditions of the last
+ * summary.
+ */
 export const conditionsOf = (
   summary: Summary,
   rollup: RollupConfig,
@@ -108,7 +117,9 @@ export const conditionsOf = (
   ...priceConditions(summary, rollup, hasSequencer)
 ]
 
-/** After a wind-down, other alarms would ask for checkpoints, or for ether that no prover can earn. */
+/**
+ * The only alarms that apply after a wind-down. Others would ask for checkpoints, or for ether that no prover can earn.
+ */
 const afterWindDown: ReadonlyArray<ConditionCode> = ["VerifiersOff", "FeesUnpaid", "SuccessorPending"]
 
 export const stillApplies = ({ settling }: Summary, { _tag }: Condition): boolean =>
@@ -152,7 +163,7 @@ const headlinesOf = (
   }
 })
 
-/** These come with a long wait, and say more than its alarm. */
+/** The alarms that take precedence in the verdict. They come with a long wait, and are more specific than its alarm. */
 const sayingMost: ReadonlyArray<ConditionCode> = ["SuccessorPending", "VerifiersOff", "RevertNear", "L2Unreadable"]
 
 /** Says why not all is well, although no alarm is on yet. Undefined if all is well. */
@@ -164,7 +175,7 @@ export const doubtOf = ({ progress: { dueIn, heights, oldest }, settling }: Summ
   return `${unitFor(settling.settledHeight).one} ${settling.settledBlock + 1} is ${spanText(late)} overdue`
 }
 
-/** Names the gravest alarm. Says that all is well only with a recent sign of life from L1 and from the L2. */
+/** Returns the verdict, which states the gravest alarm. All is well only with fresh data from L1 and from the L2. */
 export const verdictOf = (
   { alarms, isFrozen, isStale, rollup }: Pick<Status, "alarms" | "isFrozen" | "isStale" | "rollup">
 ): Verdict => {

@@ -37,7 +37,7 @@ export interface Settling {
   readonly hasLedRuns?: true
   readonly holder: Address | null
   readonly settledBlock: number
-  /** Only with a source, whose batches are the blocks here: the chain's last settled block, as a validator tells it. */
+  /** Only with a source, whose batches are the blocks here: the L2's last settled block, as a validator reports it. */
   readonly settledHeight?: number | null
   readonly checkpointedBlock: number
   /** Until the first checkpoint, this is the time of the deployment, and `isNew` is set. */
@@ -78,12 +78,12 @@ export interface Runway {
 /** The last block at each step of the way to L1. With a source, these are the chain's blocks, and not batches. */
 export type Heights = Readonly<Record<"head" | "final" | "batched" | "checkpointed" | "settled", number | null>>
 
-/** How the users' blocks fare, as opposed to the contracts' deadlines. */
+/** The progress of users' blocks, as opposed to the contracts' deadlines. */
 export interface Progress {
   readonly heights: Heights
   /** The time for which the oldest unsettled block has been final. 0 if nothing waits. */
   readonly wait: number | null
-  /** `false` if only L1's checkpoints tell of that block, which may have waited longer. */
+  /** `false` if only L1's checkpoints show that block, which may have waited longer. */
   readonly isWaitExact: boolean
   readonly plannedWait: number
   /** That block, if there is one. With a source, `batch` is its batch, and `block` is its height in the chain. */
@@ -123,7 +123,7 @@ export interface Summary {
   readonly settling: Settling
   readonly progress: Progress
   readonly redundancy: Redundancy
-  /** The most blocks that waited, in equal parts of the window. */
+  /** The maximum number of waiting blocks, in each of equal parts of the window. */
   readonly backlog: ReadonlyArray<number>
   readonly registeredProvers: number
   /** The first registered provers, in L1's order. */
@@ -157,7 +157,7 @@ export interface Summary {
   /** `null` if the rollup has none. */
   readonly fund: Runway | null
   readonly reserve: Runway
-  /** `isGuess`: no configuration names the account, or L1 shows another one to pay. Send no ether to it then. */
+  /** `isGuess`: no configuration states the account, or L1 shows another one to pay. Send no ether to it then. */
   readonly account: Runway & { readonly address: Address; readonly isGuess?: boolean } | null
   readonly owedWei: bigint
   readonly successor: {
@@ -218,7 +218,7 @@ export const statusJson = (status: Status): string => {
   return JSON.stringify(status, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 }
 
-/** For the page, which gets the text from the program that served it. */
+/** Parses a status for the page, which gets the text from the program that served it. */
 export const parseStatus = (json: string): Status => {
   return JSON.parse(json, (name, value) => name.endsWith("Wei") && value !== null ? BigInt(value) : value)
 }

@@ -1,8 +1,8 @@
 /**
- * Tells a watcher what speaks against installing the named successor.
+ * Finds the objections to installing the pending successor, for a watcher.
  *
- * A watcher may run through several upgrades with its first `join.json`. So it notes each state update's keys while
- * they are on, and goes by the file only for a verifier that it has never seen on.
+ * A watcher may run through several upgrades with its first `join.json`. So it records each state update contract's
+ * keys while they are on, and uses the file only for a verifier that it has never seen on.
  */
 import type { Hex, PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -27,7 +27,7 @@ export class SuccessorWatch {
     this.#stated = stated
   }
 
-  /** Asks L1 only after an installation, and while a successor is named. */
+  /** Reads the objections. It calls L1 only after an installation, and while a successor is pending. */
   async read({ stateUpdate, successor }: WatchedState, block: bigint): Promise<Objections> {
     const at = { registry: this.#stated().registry, block }
     if (this.#active?.stateUpdate !== stateUpdate) {

@@ -29,7 +29,7 @@ export interface GasSample {
 }
 
 export interface Reading {
-  /** Those of the state update in office, once a decision has named a successor. */
+  /** The parameters of the active state update contract, once a successor has been proposed. */
   readonly parameters?: RollupConfig["parameters"] | undefined
   readonly validatorKeys?: ReadonlyArray<ValidatorKey> | undefined
   readonly l1: Summary["l1"]
@@ -42,13 +42,13 @@ export interface Reading {
   /** It may be older than the window. */
   readonly lastRedundantProofAt?: number | null
   readonly account: Payer | null
-  /** To the named successor. */
+  /** The objections to the pending successor. */
   readonly objections?: Objections | undefined
   readonly samples: ReadonlyArray<GasSample>
   readonly settledHeight?: number | null | undefined
 }
 
-/** The live checkpoints among the events, newest first. Following the parents leaves out the reverted ones. */
+/** Returns the live checkpoints among the events, newest first. Following the parents leaves out the reverted ones. */
 const liveChain = ({ events, l1State }: Reading): ReadonlyArray<CheckpointRegistered> => {
   const known = new Map(only(events, "CheckpointRegistered").map((event) => [event.checkpoint.id, event]))
   const chain: Array<CheckpointRegistered> = []
@@ -56,7 +56,7 @@ const liveChain = ({ events, l1State }: Reading): ReadonlyArray<CheckpointRegist
   return chain
 }
 
-/** The rules of `Turns.sol`. */
+/** Computes the deadlines by the rules of `Turns.sol`. `null` while no block waits. */
 const deadlinesOf = (l1State: WatchedState, now: number): Deadlines | null => {
   const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = l1State
   if (idleSince === 0) return null
@@ -115,7 +115,7 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
   }
 }
 
-/** Headers are not on L1, but each checkpoint has the totals of fees and gas. */
+/** Returns the last price paid, from the checkpoints' totals of fees and gas. Headers are not on L1. */
 const pricePaid = (chain: ReadonlyArray<CheckpointRegistered>): bigint | null => {
   const newest = chain[0]?.checkpoint.totals
   const before = chain.find(({ checkpoint }) => checkpoint.totalProverGas !== newest?.gas)?.checkpoint.totals
@@ -137,8 +137,8 @@ const runway = (balanceWei: bigint, spent: bigint | null, window: Summary["windo
 }
 
 /**
- * What updates took from a reserve, less what their pots added. Unknown without an update. An update whose logs were
- * skipped counts as an average one.
+ * Returns what updates took from a reserve, minus what their pots added. `null` without an update. An update whose logs
+ * were skipped counts as an average one.
  */
 const drawnFrom = (name: "settlement" | "protocol", all: Events): bigint | null => {
   const skips = only(all, "LogsSkipped").filter(({ onlyDeposits }) => name === "protocol" || onlyDeposits !== true)
@@ -153,7 +153,8 @@ const drawnFrom = (name: "settlement" | "protocol", all: Events): bigint | null 
 }
 
 /**
- * Counts the blocks that wait, too. By its payments alone, the fund would seem to last longer while no prover settles.
+ * Returns the fund's cost in the window, including the blocks that wait. By its payments alone, the fund would seem to
+ * last longer while no prover settles.
  */
 const fundCostOf = (events: Events): bigint | null => {
   const drawn = drawnFrom("settlement", events)
@@ -183,7 +184,10 @@ const costOf = ({ account, events, samples }: Reading): bigint | null => {
   return fees + (fundCostOf(events) ?? 0n) + gas / BigInt(samples.length)
 }
 
-/** A provider may answer for deleted logs with an empty list. So the window begins with the oldest event it shows. */
+/**
+ * Returns the window's time span. It begins with the oldest event, because a provider may answer for deleted logs with
+ * an empty list.
+ */
 const windowOf = ({ events, eventsUntil: to }: Reading): Summary["window"] => {
   const [oldest] = events
   if (oldest === undefined || timeOf(oldest) >= to) return null

@@ -68,7 +68,7 @@ const waitFigure = ({ progress: { dueIn, isWaitExact, oldest, plannedWait, wait 
   return { ...figure, value: `${isWaitExact ? "" : "at least "}${spanText(wait)}`, note }
 }
 
-/** The steps of a block's way, with the last block that has taken each. A sequencer tells only of the last two. */
+/** Returns each stage of settlement with the last block that has reached it. A sequencer reports only the last two. */
 export const wayOf = ({ progress: { heights }, settling }: Summary): ReadonlyArray<readonly [string, string]> =>
   Object.entries(heights)
     .filter(([, height]) => height !== null || settling.settledHeight !== undefined)
@@ -89,7 +89,7 @@ export const validatorFigures = ({ alarms, sourceLag, validator }: Status): Read
   return [
     isSeated
       ? { name: "role", value: "validator", note: `${key}; L1's validator set has it` }
-      : { name: "role", value: "not in office", note: `${key}; it signs once a hand-over has put it into L1's set` },
+      : { name: "role", value: "not in the set", note: `${key}; it signs once a hand-over has put it into L1's set` },
     batch,
     {
       name: "last signature",
@@ -217,7 +217,7 @@ function* bookingFigures(
   }
 }
 
-/** Who decides, who leads, and who should lead and does not. */
+/** Yields the figures on who governs, who leads, and who should lead and does not. */
 export function* roleFigures(summary: Summary, chainId: number): Generator<Figure> {
   const { absentLeaders, bookedRuns, governance } = summary
   const { governor, pendingGovernor, quorum, validators } = governance

@@ -59,10 +59,10 @@ export interface WatchedState extends Governance {
   readonly line: LinePage | undefined
 }
 
-/** L1 limits the answer to one request to 24 kB. */
+/** The maximum number of provers to read. L1 limits the answer to one request to 24 kB. */
 export const mostProvers = 64
 
-/** A successor numbers its verifiers anew, so the ids in `join.json` may be outdated. */
+/** The verifier ids to probe. A successor numbers its verifiers anew, so the ids in `join.json` may be outdated. */
 const verifierIds = [1, 2, 3, 4]
 
 export const millis = (seconds: bigint | number): number => 1_000 * Number(seconds)
@@ -96,7 +96,7 @@ export const readWatchedState = async (
   })
   const skipsProofsTo = successor === null ? undefined : await resumeOf(client, successor.contract)
   const hasVerifier = times.idleSince !== 0n || verifiers.some((verifier) => verifier !== zeroAddress)
-  // A wind-down names the bookings of its predecessor.
+  // A wind-down points to the bookings of its predecessor.
   const isBooked = hasVerifier && bookings !== zeroAddress
   return {
     ...lasting,

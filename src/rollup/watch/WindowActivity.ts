@@ -70,7 +70,7 @@ export const leftoversIn = (events: Events, l1State: WatchedState): ReadonlyArra
 
 const backlogParts = 96
 
-/** The most blocks that waited, in equal parts of the window. */
+/** Returns the maximum number of waiting blocks, in each of equal parts of the window. */
 export const backlogIn = (events: Events, l1State: WatchedState, window: Summary["window"]): ReadonlyArray<number> => {
   if (window === null) return []
   let tip: number = only(events, "StateUpdated")[0]?.from.number ?? l1State.tip

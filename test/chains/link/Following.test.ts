@@ -216,7 +216,7 @@ test("a link that is cut, stale or silent writes nothing, and a newer one replac
     return Effect.map(Effect.flip(provideCopy(given, at)), ({ message }) => message)
   }
   expect(yield* refusal(team.url)).toMatch(/ends with # and 32 characters/)
-  expect(yield* refusal(link.replace("#", "other/#"))).toMatch(/gives no join\.json.*404/)
+  expect(yield* refusal(link.replace("#", "other/#"))).toMatch(/cannot fetch join\.json.*404/)
   const patient = { settling: { patience: "1 hour" } }
   team.answers["/join.json"] = fileAt([team.url], patient)
   expect(yield* refusal(link)).toMatch(/link is stale.*or someone has altered/)

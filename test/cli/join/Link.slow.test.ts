@@ -200,7 +200,7 @@ test("LK-8: no server can replace a verifier that is switched off, also in a fir
   const creations = { anywhere: async () => undefined }
   const [served, trusted] = [forged, json].map((each) => Schema.decodeSync(JoinFile)(each))
   const pruned = (options) => withL1Client(confirm(served, { creations, ...options }), { url: l1, deployment: json })
-  expect((yield* Effect.flip(pruned({}))).message).toMatch(/first fetch, name a provider that has old blocks/)
+  expect((yield* Effect.flip(pruned({}))).message).toMatch(/first fetch, set --l1 to a provider that has old blocks/)
   expect((yield* pruned({ trusted })).success.proofSystems).toEqual(trusted.proofSystems)
 })
 

@@ -3,7 +3,13 @@ import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
-const patterns = ["*.md", "docs/**/*.md", "examples/*/README.md", "{bench/market,ops,packaging}/README.md", "circuits/**/README.md"]
+const patterns = [
+  "*.md",
+  "docs/**/*.md",
+  "examples/*/README.md",
+  "{bench/market,ops,packaging}/README.md",
+  "circuits/**/README.md"
+]
 
 /** Their paths from the project's root. */
 export const pages: ReadonlyArray<string> = globSync(patterns, { cwd: packageRoot }).toSorted()

@@ -129,7 +129,7 @@ describe("an install", () => {
       )
       const wrong = await shell.attempt(blocks[0])
       assert.strictEqual(wrong.code, 2)
-      assert.match(wrong.stdout, /✗ final block: .*\n +Name a running node/)
+      assert.match(wrong.stdout, /✗ final block: .*\n +Set --source to a running node/)
 
       const status = await shell.run(`test ! -e rehearsal
         trap 'kill $(jobs -p); wait; cat log >&2' EXIT

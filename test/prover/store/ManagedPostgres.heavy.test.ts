@@ -115,7 +115,7 @@ describe("TLS to Postgres", () => {
 
   test("a refusal says what is wrong with the certificates", function*({ at, urlOf }) {
     const refusals = {
-      "sslmode=verify-full": /not trusted \(.+\); name the file of the provider's CA in sslrootcert/,
+      "sslmode=verify-full": /not trusted \(.+\); set sslrootcert to the file of the provider's CA/,
       "sslmode=require&channel_binding=require": /its certificate is not trusted/,
       [`sslmode=verify-full&sslrootcert=${at("ca.crt")}&host=localhost`]: /its certificate is for another host/,
       [`sslmode=verify-ca&sslrootcert=${at("none")}`]:

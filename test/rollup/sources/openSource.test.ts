@@ -5,10 +5,10 @@ import { openSource } from "../../../src/rollup/sources/openSource.ts"
 
 for (
   const [kind, node, words] of [
-    ["evm", "command: http://127.0.0.1:1/SECRET", /name a program/],
-    ["command", "command: ", /name a program/],
+    ["evm", "command: http://127.0.0.1:1/SECRET", /give a program/],
+    ["command", "command: ", /give a program/],
     ["cometbft", "python3 source.py", /write "command:" before/],
-    ["evm", "http://127.0.0.1:1/one,http://127.0.0.1:2/SECRET", /only one node/]
+    ["evm", "http://127.0.0.1:1/one,http://127.0.0.1:2/SECRET", /only one L2 node/]
   ]
 ) {
   it.effect(`refuses "${node}" for the kind ${kind}`, () =>

@@ -257,7 +257,7 @@ governed("an honest upgrade is checked by its record and by both key folders", a
   await ok(deploying)
   await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
   await expectCheck(0, "the verifiers' code", "^ok", ["keys-1", "keys-2"])
-  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the present one", [
+  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the current one", [
     "keys-1"
   ])
   await expectCheck(2, "their creation", "^ok", [])

@@ -95,7 +95,7 @@ live(
       set({ final: 100 })
       const twins = [...validators, { ...configuration.validators[0], url: `${validators[0].url}/` }]
       assert.include(yield* refusal(deploy({ validators: twins }, source)), "the `url` of another one")
-      assert.include(yield* refusal(deploy({}, l1)), "name a program")
+      assert.include(yield* refusal(deploy({}, l1)), "give a program")
       assert.include(yield* refusal(deploy({})), "--source COMMAND")
       assert.include(yield* refusal(deploy({ genesis: configuration.genesis }, source)), "remove `genesis`")
       assert.include(yield* refusal(deploy({ price: { backlog: true } }, source)), "remove `price.backlog`")
@@ -126,7 +126,7 @@ live(
       const mirror = yield* startValidator({ ...options, data: at("mirror") })
       assert.include(yield* refusal(startValidator({ ...options, data: at("own") })), "another process uses it")
       assert.include(yield* refusal(startValidator({ ...options, data: at("join.json") })), "it is no folder")
-      assert.include(yield* refusal(startValidator({ ...options, join: at("rollup.json") })), "Name the join.json")
+      assert.include(yield* refusal(startValidator({ ...options, join: at("rollup.json") })), "Use the join.json")
       const witness = yield* answerWith(`${own}/witness?block=40`, "sha256")
       assert.strictEqual(yield* answerWith(`${mirror}/witness?block=40`, "sha256"), witness)
       assert.deepStrictEqual(JSON.parse(witness).data, { source: "command", from: 179, to: 180 })

@@ -24,7 +24,7 @@ export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFil
     : Option.some(yield* readPasswords(passwordFile))
   if (Option.isNone(passwords))
     return yield* unusable(
-      "it is encrypted: name the file with its password in `l1.passwordFile` (--l1-password-file), or start lignum in a terminal, which asks for it"
+      "it is encrypted: set `l1.passwordFile` (--l1-password-file) to the file with its password, or start lignum in a terminal, which asks for it"
     )
   const decrypted = yield* Effect.mapError(
     decryptKey(Redacted.value(text), ...passwords.value),

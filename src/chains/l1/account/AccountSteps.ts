@@ -15,11 +15,11 @@ export class L1StepFailed extends Schema.TaggedError<L1StepFailed>()("L1StepFail
   }
 }
 
-/** Gives a failure the name of the step that it belongs to. */
+/** Replaces the step in an effect's `L1StepFailed`, so that the error describes the caller's whole step. */
 export const named = <A, R>(step: string, part: Effect.Effect<A, L1StepFailed, R>): Effect.Effect<A, L1StepFailed, R> =>
   Effect.mapError(part, ({ reason }) => new L1StepFailed({ step, reason }))
 
-/** Runs a step on L1 and names it in errors. */
+/** Runs a request to L1, and turns its rejection into an `L1StepFailed` for this step. */
 export const onL1Step = <A>(step: string, task: () => Promise<A>) =>
   Effect.tryPromise({ try: task, catch: (error) => new L1StepFailed({ step, reason: reasonOf(error) }) }).pipe(
     waitingFor(`L1: ${step}`)

@@ -13,8 +13,8 @@ import { answerIn, urlsOf } from "../Providers.ts"
 const usualCap = parseEther("1")
 
 /**
- * The cap in wei, if a provider's refusal is about it. Some clients round the figure, and some state none. So the
- * result is always below the fee that was refused.
+ * Parses the fee cap in wei from a provider's error. Returns undefined for any other error. Some clients round the
+ * figure, and some state none, so the result is always below the fee that was refused.
  */
 export const feeCapIn = (refusal: string, refusedFee: bigint): bigint | undefined => {
   if (!/exceeds the configured cap|fee cap exceeded/i.test(refusal)) return undefined
@@ -23,7 +23,11 @@ export const feeCapIn = (refusal: string, refusedFee: bigint): bigint | undefine
   return stated < refusedFee ? stated : refusedFee * 9n / 10n
 }
 
-/** @param gas the transaction's gas limit */
+/**
+ * Returns the message for a transaction that exceeds the provider's fee cap.
+ *
+ * @param gas the transaction's gas limit
+ */
 export const explainFeeCap = (cap: bigint, gas: bigint, price: bigint): string =>
   `the L1 provider's fee cap of ${ether(cap)} for one transaction allows ${gwei(cap / gas)} per gas, and this one ` +
   `needs ${gwei(price)}. Wait until gas is cheaper, or use a provider with a higher cap (geth's --rpc.txfeecap)`

@@ -30,19 +30,22 @@ const SpendingsFile = Schema.Struct({ spendings: Schema.Array(Entry) })
 export type Slot = Pick<Entry, "account" | "nonce">
 
 export interface GasBudget {
-  /** The most wei that L1 may take for gas in 24 hours. */
+  /** The maximum wei that gas may cost in 24 hours. */
   readonly daily: bigint
   readonly read: Effect.Effect<ReadonlyArray<Entry>, L1StepFailed>
   readonly write: (entries: ReadonlyArray<Entry>) => Effect.Effect<void, L1StepFailed>
 }
 
-/** A budget that lasts as long as the process. */
+/** Creates a gas budget that is lost when the process ends. */
 export const budgetInMemory = (daily: bigint): GasBudget => {
   let kept: ReadonlyArray<Entry> = []
   return { daily, read: Effect.sync(() => kept), write: (entries) => Effect.sync(() => void (kept = entries)) }
 }
 
-/** A budget that survives restarts. Programs that share the file must hold the account's lock. */
+/**
+ * Opens a gas budget that is stored in a file, and so survives restarts. Programs that share the file must hold the
+ * account's lock.
+ */
 export const budgetInFile = Effect.fnUntraced(function*(daily: bigint, path: string) {
   const fs = yield* FileSystem.FileSystem
   const onDisk = <A>(work: Effect.Effect<A, Error, FileSystem.FileSystem>) =>
@@ -65,7 +68,10 @@ export const budgetInFile = Effect.fnUntraced(function*(daily: bigint, path: str
 
 const isIn = (slot: Slot) => ({ account, nonce }: Entry) => account === slot.account && nonce === slot.nonce
 
-/** What the account's other nonces count. L1 includes only one transaction with each. */
+/**
+ * Returns the recorded costs of the account's other nonces. This nonce is left out, because L1 includes only one
+ * transaction with it.
+ */
 export const spendingsBeside = (
   budget: GasBudget | undefined,
   slot: Slot
@@ -77,6 +83,7 @@ export const spendingsBeside = (
       (entries) => entries.filter((entry) => entry.account === slot.account && !isIn(slot)(entry))
     )
 
+/** Replaces a nonce's entry in the budget, and drops the entries that are older than a day. */
 const rewrite = Effect.fnUntraced(
   function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "cost" | "limit" | "worst">) {
     const at = yield* Clock.currentTimeMillis

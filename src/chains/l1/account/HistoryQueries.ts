@@ -22,7 +22,7 @@ export const checkHistory = Effect.fnUntraced(function*({ deployment }: RollupCo
   yield* requireAllLogs(yield* openHistory(deployment), "the rollup's history")
 }, withL1Client)
 
-/** The update that proved a block, as L1 shows it. */
+/** The update that settled a block, with its related events. */
 export interface UpdateOnL1 {
   readonly update: StateUpdated
   /** The checkpoint that continues its last block (ST-2). */
@@ -43,13 +43,13 @@ const updateAmong = (events: ReadonlyArray<L1Event>, block: number): UpdateOnL1 
   }
 }
 
-/** The most that L1's clock may be behind that of the ledger, in seconds. */
+/** The maximum time by which L1's clock may be behind the ledger's, in seconds. */
 const clockSkew = 60n
 
 const ofUpdates: ReadonlyArray<EventKind> = ["CheckpointRegistered", "UpdatedInTurn", "StateUpdated", "Resumed"]
 
 /**
- * Finds the update that proved a block. Returns undefined if L1 has none: not yet, or because it has resumed past it.
+ * Finds the update that settled a block. Returns undefined if L1 has none: not yet, or because it has resumed past it.
  *
  * @param madeAt the time of the block, in seconds since 1970
  */

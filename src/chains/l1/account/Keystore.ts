@@ -23,7 +23,7 @@ const Salt = digits(/^([0-9a-f]{2})+$/i)
 const Hex16 = digits(/^[0-9a-f]{32}$/i)
 const Hex32 = digits(/^[0-9a-f]{64}$/i)
 
-/** The most memory that a password may take, in bytes. The usual files take 256 MiB. */
+/** The maximum memory that deriving a key from a password may take, in bytes. Typical files take 256 MiB. */
 const maxMemory = 2 ** 30
 
 const Scrypt = Schema.Struct({
@@ -90,13 +90,14 @@ export const isKeystore = (text: string): boolean => /^[{/]/.test(text) && text.
 
 const WithAddress = Schema.Struct({ address: digits(/^(0x)?[0-9a-f]{40}$/i) })
 
-/** The account of an encrypted key, if the file names it. geth does, and `cast wallet` does not. */
+/** Returns the address in a keystore's text, if it has one. geth writes it, and `cast wallet` does not. */
 export const accountIn = (text: string): Option.Option<Address> =>
   Result.getSuccess(parseKeystore(text)).pipe(
     Option.flatMap(Schema.decodeUnknownOption(WithAddress)),
     Option.map(({ address }) => toAddress(`0x${address.replace(/^0x/i, "")}`))
   )
 
+/** Derives the decryption key from a password, with the keystore's own function. */
 const stretch = ({ crypto }: typeof Keystore.Type, password: string): Promise<Uint8Array> =>
   crypto.kdf === "scrypt"
     ? stretchByScrypt(crypto.kdfparams, password)

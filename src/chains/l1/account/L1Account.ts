@@ -17,7 +17,7 @@ import { withAccountLock } from "./AccountLock.ts"
 import { ranOutOfGas } from "../gas/OutOfGas.ts"
 import { callWithFees, estimateWithFees } from "../gas/PricedCall.ts"
 
-/** Without `to`, it creates a contract. */
+/** An unsigned transaction. Without `to`, it creates a contract. */
 export interface Transaction {
   readonly to?: Address
   readonly data: Hex
@@ -41,13 +41,15 @@ export class L1Account extends Context.Service<L1Account, {
   readonly gasMarket: Step<GasMarket>
   /** Fails with the contract's error if L1 would revert the transaction. */
   readonly estimateGas: (transaction: Transaction) => Step<bigint>
-  /** Whether the transaction would succeed with this gas limit. Without it, estimates are believed. */
+  /**
+   * Simulates whether the transaction would succeed with this gas limit. Without this member, estimates are trusted.
+   */
   readonly fitsInto?: (transaction: Transaction, gas: bigint) => Effect.Effect<boolean>
-  /** Whether L1 shows that a transaction which has reverted with this limit only lacked gas. */
+  /** Checks whether a transaction that has reverted with this gas limit would have succeeded with more gas. */
   readonly ranOutOfGas?: (transaction: Transaction, gas: bigint) => Effect.Effect<boolean>
   readonly sign: (transaction: NumberedTransaction, bid: Bid) => Step<SignedTransaction>
   readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1StepFailed>
-  /** Fails if L1 shows none. */
+  /** Fetches a transaction's receipt. Fails if the provider has none. */
   readonly receipt: (hash: TransactionHash) => Step<Pick<Receipt, "cost" | "gasUsed" | "succeeded">>
   readonly withLock: (urgent: boolean) => <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }>()("lignum/L1Account") {
@@ -55,7 +57,7 @@ export class L1Account extends Context.Service<L1Account, {
     Layer.effect(L1Account, L1Client.useSync((l1) => make(l1, signer)))
 }
 
-/** What L1 takes for gas at the moment. */
+/** Fetches L1's current base fee, suggested priority fee and block gas limit. */
 export const marketOf = async (client: PublicClient): Promise<GasMarket & { readonly blockGasLimit: bigint }> => {
   const [block, priorityFee] = await Promise.all([client.getBlock(), client.estimateMaxPriorityFeePerGas()])
   return { baseFee: block.baseFeePerGas ?? 0n, priorityFee, blockGasLimit: block.gasLimit }

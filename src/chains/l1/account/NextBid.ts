@@ -1,10 +1,11 @@
 /**
- * The next offer of a sender that stores nothing, and so may not know what is pending with its nonce (ND-3). Pure.
+ * Chooses the next fees of a sender that stores nothing, and so may not know what is pending with its nonce (ND-3).
+ * Pure.
  *
  * A mempool takes a replacement only if both of its fees are higher, and does not say which one was too low. So after a
- * refusal, each fee rises until it meets its own limit, and the other one goes on alone. Example: a cap of 5 gwei with
- * a tip of 1 is pending, and the market asks for 18 and 0.05. The cap stops below its limit of 100 after 14 steps, and
- * the tip wins after 27.
+ * refusal, each fee rises until it meets its own limit, and the other one continues alone. Example: a cap of 5 gwei
+ * with a tip of 1 is pending, and the market asks for 18 and 0.05. The cap stops below its limit of 100 after 14 steps,
+ * and the tip wins after 27.
  */
 import { Result } from "effect"
 import { max, min } from "effect/BigInt"
@@ -12,12 +13,14 @@ import type { Bid, Candidate, Funds, NoBid, SenderLimits } from "../../../domain
 import { bidFor, marketWithin, savesLastRaises, widestBid } from "../../../domain/outbox/Bid.ts"
 import { type Fees, raised, stopLoss } from "../../../domain/outbox/GasPolicy.ts"
 
+/** The fees of the newest transaction that was sent with a nonce, and whether the mempool accepted it. */
 export interface LastOffer {
   readonly fees: Fees
   /** False if L1 keeps another transaction with the nonce, because these fees are too low to replace it. */
   readonly isTaken: boolean
 }
 
+/** How a transaction's fees are chosen. A `Final` one will never be cancelled. */
 export type Purpose =
   | { readonly _tag: "Final" }
   /** It may have to be cancelled, so it leaves room for one more raise if L1's price allows that. */
@@ -35,6 +38,7 @@ export type NextBid = Result.Result<Bid, NoBid | Outbid>
 
 const noFees: Fees = { maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }
 
+/** Returns the highest fees from which one more fee bump stays within the given ones. */
 const oneRaiseBelow = ({ maxFeePerGas, maxPriorityFeePerGas }: Fees): Fees => ({
   maxFeePerGas: maxFeePerGas * 8n / 9n,
   maxPriorityFeePerGas: maxPriorityFeePerGas * 8n / 9n
@@ -53,6 +57,7 @@ const stepsAbove = (refused: Fees, usual: Fees, ceiling: Fees): ReadonlyArray<Fe
     })
 }
 
+/** Returns the first affordable fee bump above rejected fees, or why there is none. */
 const outbid = (
   limits: SenderLimits,
   funds: Funds,
@@ -68,7 +73,11 @@ const outbid = (
   return bids.find(Result.isSuccess) ?? bids.at(-1) ?? Result.fail({ _tag: "Outbid", fees: refused })
 }
 
-/** @param last the newest offer that a mempool has judged by its fees */
+/**
+ * Returns the gas limit and fees of the next attempt, or the limit that prevents one.
+ *
+ * @param last the newest offer that a mempool has judged by its fees
+ */
 export const nextBid = (
   limits: SenderLimits,
   funds: Funds,

@@ -54,7 +54,10 @@ const bytesOf = (transaction: Transaction): Hex => {
   return serializeTransaction({ ...rest, data: input } as unknown as TransactionSerializable, signature as never)
 }
 
-/** Undefined if the providers give the block, but twice refuse its transactions, whose size strangers decide. */
+/**
+ * Fetches a block with its transactions. Returns undefined if the providers give the header, but twice refuse the
+ * transactions, whose size anyone can inflate.
+ */
 const wholeBlock = async (client: PublicClient, blockNumber: bigint): Promise<Block<bigint, true> | undefined> => {
   const read = (): Promise<Block<bigint, true>> => client.getBlock({ blockNumber, includeTransactions: true })
   return await read().catch(async () => {

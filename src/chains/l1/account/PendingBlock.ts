@@ -1,5 +1,5 @@
 /**
- * Decides how far a node believes L1's `pending` block.
+ * Decides how far a node trusts L1's `pending` block.
  *
  * That block holds what one provider's mempool would build, not what builders take. A rival's update in
  * it is usually included next, and a second update would only lose gas. But an update with too low a tip
@@ -21,17 +21,20 @@ type Gas = Effect.Effect<bigint, CallRefused | L1Unavailable>
 /** Ethereum's slot, in milliseconds. */
 const slot = 12_000
 
-/** How long a call gives way to pending transactions, in milliseconds. */
+/** How long a call waits for other accounts' pending transactions, in milliseconds. */
 export const givesWayFor = 3 * slot
 
-/** A call that is refused again after so many milliseconds has met another rival. Not so an update. */
+/**
+ * The milliseconds after which a new refusal starts a new wait, because it comes from another rival. It does not apply
+ * to updates.
+ */
 const forgottenAfter = 60 * 60_000
 
 /** A series of refusals by the pending block. Times are those of `uptime`. */
 interface Wait {
   readonly since: number
   readonly last: number
-  /** For an update: the proven tip from which on the first refused update is useless (ST-1). */
+  /** For an update: the last settled block from which on the first refused update is useless (ST-1). */
   readonly uselessFrom: number | undefined
   readonly isOver: boolean
 }
@@ -43,15 +46,22 @@ const firstWait = (call: Call, now: number): Wait => ({
   isOver: false
 })
 
-/** Only a rival that has settled the blocks earns a new wait. A small update beside a parked one does not. */
+/**
+ * Whether a call continues an earlier wait. For an update, that holds until a rival has settled its blocks, so a small
+ * update beside a parked one starts no new wait.
+ */
 const goesOn = ({ last, uselessFrom = 0 }: Wait, call: Call, now: number): boolean =>
   call.kind === "update" ? call.update.statement.from.number < uselessFrom : now - last < forgottenAfter
 
-/** The dry runs of one account. */
+/** Simulates one account's calls against the pending block, and falls back to the latest block after three slots. */
 export class DryRuns {
   readonly #waits = new Map<Call["kind"], Wait>()
 
-  /** @param gasAt simulates the call in a block */
+  /**
+   * Estimates a call's gas, or fails if it would revert.
+   *
+   * @param gasAt simulates the call in a block
+   */
   run(call: Call, gasAt: (block: BlockTag) => Gas): Gas {
     return gasAt("pending").pipe(Effect.matchEffect({
       onSuccess: (gas) => this.#enoughForBoth(call, gas, gasAt("latest")),
@@ -60,8 +70,9 @@ export class DryRuns {
   }
 
   /**
-   * A parked update that overlaps makes the pending estimate too low. Other refusals by the latest block do not
-   * count, because a call may become valid only at the time of the next block.
+   * Returns the higher of the pending and the latest estimate, because a parked update that overlaps makes the pending
+   * one too low. Other refusals by the latest block do not count, because a call may become valid only at the time of
+   * the next block.
    */
   #enoughForBoth(call: Call, pending: bigint, atLatest: Gas): Gas {
     this.#waits.delete(call.kind)
@@ -71,6 +82,7 @@ export class DryRuns {
     )
   }
 
+  /** Fails with the pending block's refusal for three slots, and then estimates against the latest block. */
   #giveWay(call: Call, refusal: CallRefused, atLatest: Gas): Gas {
     return Effect.gen({ self: this }, function*() {
       const now = yield* uptime

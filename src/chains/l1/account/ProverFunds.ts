@@ -41,14 +41,19 @@ export interface ProverFunds {
   readonly payee: Address
   /** Updates that included the prover's own work. */
   readonly updates: bigint
-  /** What L1 takes for gas at the moment, in wei per gas. */
+  /** The current base fee plus the suggested priority fee, in wei per gas. */
   readonly gasPrice: bigint
 }
 
-/** A faulty provider may name a sum of debts that no blocks have. */
+/**
+ * The maximum number of blocks whose debts are read. A faulty provider may return a sum of debts that no blocks have.
+ */
 const mostDebtBlocks = 100_000
 
-/** The vault knows only the sum of all debts, and each block's. So this goes back until it has found that sum. */
+/**
+ * Reads the wei that the vault's debts will bring an account. The vault stores only the sum of all debts and each
+ * block's debt, so this reads backwards until it has found that sum.
+ */
 export const readOwed = async (
   client: PublicClient,
   contracts: Pick<Deployment, "registry" | "vault">,
@@ -112,15 +117,18 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
   return withL1Client(readL1(`reading the funds of prover ${account}`, read), contracts)
 }
 
-/** How often a claim is offered if other transactions take its place, such as those of a running node. */
+/** How often a claim is sent if other transactions take its nonce, such as those of a running node. */
 const mostOffers = 5
 
-/** A claim searches only the blocks since it began. At ten blocks a request, this covers about three hours. */
+/**
+ * The maximum requests with which a claim searches the blocks since it began. At ten blocks a request, that is about
+ * three hours.
+ */
 const mostLogRequests = 100
 
 /**
- * Draws a prover's credit. Any account can pay for it. Returns what L1 paid out, to which account, and what this
- * account paid for the gas. Returns undefined if there is no credit.
+ * Claims a prover's credit from the vault. Any account can pay for it. Returns what L1 paid out, to which account, and
+ * what this account paid for the gas. Returns undefined if there is no credit.
  *
  * The credit may grow meanwhile, and a node may draw it at the same time. So the amount is that of L1's events.
  */

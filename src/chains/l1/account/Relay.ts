@@ -23,7 +23,7 @@ import { type L1, L1Unavailable, type SignedTransaction, TransactionRefused } fr
 import type { Reply } from "../providers/Replies.ts"
 import type { Upstream } from "../providers/Upstream.ts"
 
-/** The public providers, as the port shows them without a relay. */
+/** The members of the `L1` service that use the public providers' mempool. */
 export interface Mempool extends Pick<L1["Service"], "send" | "knows" | "pendingNonce"> {
   readonly isCancellation: (transaction: SignedTransaction) => boolean
 }
@@ -31,18 +31,21 @@ export interface Mempool extends Pick<L1["Service"], "send" | "knows" | "pending
 type Sent = ReturnType<Mempool["send"]>
 
 // All in milliseconds.
-/** How long the node believes that the relay still has a transaction. */
+/** How long the node assumes that the relay still has a transaction. */
 const believedFor = Duration.toMillis("1 minute")
 /** How long the relay may fail or refuse before the public providers get a transaction. */
 const mayFailFor = Duration.toMillis("36 seconds")
 /** How long a nonce is left to the relay alone. Flashbots Protect gives up after the same 25 blocks. */
 const privateFor = Duration.toMillis("5 minutes")
-/** The same for a relay that has got the last transaction into no block. */
+/** How long a nonce is left to a relay whose last transaction got into no block. */
 const onProbationFor = Duration.toMillis("1 minute")
-/** A failure after so long a pause does not continue the failure before it. */
+/** The pause after which a failure no longer continues the failure before it. */
 const forgottenAfter = Duration.toMillis("15 minutes")
 
-/** How clients say that they have a transaction. A relay's word on that cannot be checked with any provider. */
+/**
+ * Matches the errors with which clients say that they already have a transaction. For a relay, no provider can confirm
+ * that.
+ */
 const saysKnown = /already.?(known|imported|exists|submitted)|\bknown transaction|same hash/i
 
 /** The nonce that the node is trying to use. Times are those of `uptime`. */
@@ -54,6 +57,7 @@ interface Flight {
   isPublic: boolean
 }
 
+/** Sends transactions to a private relay, and falls back to the public mempool. */
 export class Relay {
   readonly #relay: Pick<Upstream, "name" | "send">
   readonly #mempool: Mempool
@@ -90,7 +94,10 @@ export class Relay {
       return this.#sendPublicly(transaction, flight, `no block has included its transaction in ${time}`)
     })
 
-  /** If the nonce before was used although only the relay had its transaction, the relay works. */
+  /**
+   * Starts tracking a new nonce. If the previous nonce was used although only the relay had its transaction, the
+   * relay's probation ends.
+   */
   #begin(nonce: number, now: number): void {
     const last = this.#flight
     if (last?.nonce === nonce - 1 && !last.isPublic && last.acceptedAt.size > 0) this.#isOnProbation = false
@@ -101,7 +108,10 @@ export class Relay {
     return this.#relay.send({ method: "eth_sendRawTransaction", params: [raw] })
   }
 
-  /** The relay's answer is ignored: the relay refuses a second withdrawal, and that of an expired transaction. */
+  /**
+   * Sends a cancellation to the public mempool, and a copy to the relay. The relay's answer is ignored, because it
+   * refuses a second withdrawal, and that of an expired transaction.
+   */
   #cancel(cancellation: SignedTransaction, flight: Flight): Sent {
     const withdraw = flight.isPublic ? Effect.void : this.#offer(cancellation)
     return Effect.andThen(this.#mempool.send(cancellation), () => {
@@ -131,7 +141,10 @@ export class Relay {
     })
   }
 
-  /** The relay is blamed only if the public providers accept the transaction. Otherwise the transaction is at fault. */
+  /**
+   * Sends a transaction to the public mempool, and raises `RelayFailing` if that accepts it. Otherwise the transaction
+   * is at fault, and not the relay.
+   */
   #sendPublicly(transaction: SignedTransaction, flight: Flight, reason: string): Sent {
     return Effect.andThen(this.#mempool.send(transaction), () => {
       flight.isPublic = true

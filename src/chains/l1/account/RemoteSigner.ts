@@ -74,7 +74,10 @@ export const expectAccountAt = async ({ account, url }: RemoteSigner): Promise<v
     throw refuse(`it has no key of ${account}`)
 }
 
-/** An account that lets a remote signer sign. Its functions fail with {@link SignatureMissing}. */
+/**
+ * Creates a viem account that a remote signer signs for, and checks each signature. Its functions fail with {@link
+ * SignatureMissing}.
+ */
 export const remoteAccount = ({ account, url }: RemoteSigner): LocalAccount => {
   const ask = async (method: string, parameters: ReadonlyArray<unknown>): Promise<Hex> => {
     const answer = await request(url, method, parameters)
@@ -82,7 +85,7 @@ export const remoteAccount = ({ account, url }: RemoteSigner): LocalAccount => {
     return answer
   }
 
-  /** Whether this is the account's signature, in the only form that L1 takes. */
+  /** Whether this is the account's signature, in the only form that L1 accepts. */
   const isValid = async (hash: Hex, given: Signature | Hex): Promise<boolean> => {
     try {
       const signature = typeof given === "string" ? parseSignature(given) : given

@@ -2,9 +2,9 @@
  * What a `TxManager` remembers of its reverts, by the rules of `domain/outbox/Reverts.ts`. A kind of transaction is
  * a contract's function.
  *
- * Any account may register a checkpoint first, or make a payment need more gas. A pause after such reverts would let a
- * stranger stop the rollup. So a row of reverts begins anew if the race is another one, or if L1's estimate has risen
- * above the limit that failed.
+ * Any account may register a checkpoint first, or make a payment need more gas. A pause after such reverts would let an
+ * attacker stop the rollup. So a streak of reverts begins anew if the race is another one, or if L1's estimate has
+ * risen above the limit that failed.
  */
 import { Array, Clock, Effect } from "effect"
 import { explainRevert, learn, type Lessons, marginFor, mostReverts, pauseEnd } from "../../../domain/outbox/Reverts.ts"
@@ -13,21 +13,26 @@ import { observeIfWatched } from "../../../platform/telemetry/Alarms.ts"
 import { L1StepFailed } from "./AccountSteps.ts"
 import type { Included, TxCandidate } from "./Bidding.ts"
 
+/** The consecutive reverts of one kind of transaction. */
 export interface Row {
   readonly race: string | undefined
   readonly reverts: number
   readonly gasLimit: bigint
   readonly at: number
   readonly outOfGas: boolean
-  /** Names the newest transaction, and says how it failed. */
+  /** Identifies the newest transaction, and says how it failed. */
   readonly reason: string
 }
 
-/** Checkpoints wait meanwhile, so the pause does not grow. */
+/**
+ * How long a kind of transaction pauses after repeated reverts, in milliseconds. Checkpoints wait meanwhile, so the
+ * pause does not grow.
+ */
 const pauseLength = 9 * 60_000
 
 const kindOf = ({ transaction: { data, to } }: TxCandidate): string => `${to} ${data.slice(0, 10)}`
 
+/** Tracks each kind of transaction's reverts, widens its gas limit, and pauses it after three in a row. */
 export class RevertRows {
   #lessons: Lessons = {}
   readonly #rows = new Map<string, Row>()
@@ -36,7 +41,10 @@ export class RevertRows {
     return marginFor(this.#lessons, kindOf(candidate), now)
   }
 
-  /** Leaves out the kinds that pause. After a revert, one transaction of a kind shows whether the others would work. */
+  /**
+   * Returns the candidates that may be sent now, and fails if all of them pause. After a revert, only one transaction
+   * of that kind is allowed, which shows whether the others would work.
+   */
   allowedOf(wanted: ReadonlyArray<TxCandidate>): Effect.Effect<ReadonlyArray<TxCandidate>, L1StepFailed> {
     return Effect.flatMap(Clock.currentTimeMillis, (now) => {
       const tried = Array.dedupeWith(wanted, (a, b) => kindOf(a) === kindOf(b) && this.#rowOf(a) !== undefined)
@@ -46,7 +54,10 @@ export class RevertRows {
     })
   }
 
-  /** Learns from a burst, and returns its first revert. Later reverts of the same kind only follow from that one. */
+  /**
+   * Records the receipts of transactions that were sent together, and returns the first revert. Later reverts of the
+   * same kind only follow from that one.
+   */
   readonly record = Effect.fnUntraced(function*(
     this: RevertRows,
     burst: ReadonlyArray<readonly [TxCandidate, Included | undefined]>

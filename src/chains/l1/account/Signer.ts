@@ -11,7 +11,7 @@ import { accountIn } from "./Keystore.ts"
 import { SignatureMissing } from "../L1.ts"
 import { type RemoteSigner, remoteAccount } from "./RemoteSigner.ts"
 
-/** The part of a configuration that names the account. */
+/** The part of a configuration that sets the signing account. */
 export interface SignerConfig {
   readonly keyFile?: string | undefined
   readonly passwordFile?: string | undefined
@@ -31,23 +31,23 @@ export interface Signer {
   readonly key: Redacted.Redacted<`0x${string}`> | undefined
 }
 
-/** Opens the account that a configuration names. */
+/** Opens the signing account of a configuration: reads its key file, or connects to its remote signer. */
 export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, signer }: SignerConfig) {
   if (signer !== undefined && keyFile !== undefined)
     return yield* new SignerUnclear({
-      reason: "both `l1.keyFile` and `l1.signer` name the account that sends transactions: remove one of them"
+      reason: "both `l1.keyFile` and `l1.signer` set the account that sends transactions: remove one of them"
     })
   if (signer !== undefined) return { account: remoteAccount(signer), key: undefined } satisfies Signer as Signer
   if (keyFile === undefined)
     return yield* new SignerUnclear({
       reason:
-        "no account can send transactions: name the file of its key in `l1.keyFile`, or a remote signer in `l1.signer`"
+        "no account can send transactions: set `l1.keyFile` to the file of its key, or `l1.signer` to a remote signer"
     })
   const key = yield* readAccountKey({ keyFile, passwordFile })
   return { account: privateKeyToAccount(Secret.value(key)), key } satisfies Signer as Signer
 })
 
-/** The address of the account that a configuration names. Needs no password if the key's file has the address. */
+/** Reads the address of a configuration's signing account. Needs no password if the key's file has the address. */
 export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
   const named = config.keyFile === undefined || config.signer !== undefined
     ? Option.none()
@@ -55,7 +55,7 @@ export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
   return Option.isSome(named) ? named.value : toAddress((yield* openSigner(config)).account.address)
 })
 
-/** Lets an account sign. Only a remote signer can fail. */
+/** Runs a signing function, and fails with `SignatureMissing` if a remote signer does. Any other error is a defect. */
 export const signed = <A>(sign: () => Promise<A>): Effect.Effect<A, SignatureMissing> =>
   Effect.tryPromise({ try: sign, catch: (error) => error }).pipe(
     Effect.catch((error) => error instanceof SignatureMissing ? Effect.fail(error) : Effect.die(error))

@@ -30,11 +30,14 @@ export interface TxLimits extends FeeLimits {
   readonly confirmations?: number
 }
 
+/** The default time after which a pending transaction is replaced at higher fees. */
 export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAfter", { defaultValue: () => "1 minute" })
 
 /**
- * `lost`: L1 has reverted a transaction, or has included another one in its place.
- * `pending`: L1 has taken back an earlier nonce, and may still include these transactions.
+ * How sending some transactions has ended.
+ *
+ * - `lost`: a transaction has reverted, or another one was included in its place.
+ * - `pending`: a reorg has freed an earlier nonce, and these transactions may still be included.
  */
 export type Outcome = "included" | "lost" | "pending" | "unsent"
 
@@ -46,15 +49,15 @@ export interface Missing extends Transaction {
   readonly step?: string
 }
 
-/** Something that L1's state should show. */
+/** A state of L1 that the manager sends transactions to reach, such as "this prover is registered". */
 export interface Goal<E, R> {
-  /** Names it in errors. */
+  /** Describes the goal in errors. */
   readonly step: string
   /** What to send as of a block, in which the account has this nonce. Undefined if the goal is reached there. */
   readonly missing: (block: bigint, nonce: number) => Effect.Effect<Missing | undefined, E | L1StepFailed, R>
   /**
-   * How many nonces it may use. Default: 1, so that it pays once even if L1 never admits the payment.
-   * A transaction that has run out of gas is sent again besides, twice at most.
+   * How many nonces it may use. Default: 1, so that it pays once even if no provider ever shows the payment. A
+   * transaction that has run out of gas is sent again besides, twice at most.
    */
   readonly nonces?: number
   /** The error if no nonce is left. Default: one that says to look at the account. */
@@ -62,6 +65,7 @@ export interface Goal<E, R> {
   readonly beforeOffer?: (nonce: number, block: bigint) => Effect.Effect<void, E, R>
 }
 
+/** The result of reaching a goal. */
 export interface Reached {
   /** A block that shows the goal. */
   readonly block: bigint
@@ -92,7 +96,7 @@ export class TxManager extends Context.Service<TxManager, {
   readonly awaitPending: Effect.Effect<void, L1StepFailed>
   /** Says what it waits for, in words that follow "waits for". Undefined while it sends nothing. */
   readonly waitsFor: Effect.Effect<string | undefined>
-  /** Names the first transaction of the last offer that L1 has reverted. */
+  /** Describes the first reverted transaction of the last `offer`. */
   readonly lastRevert: Effect.Effect<string | undefined>
   /** In milliseconds. */
   readonly replaceAfter: number
@@ -107,21 +111,24 @@ export class TxManager extends Context.Service<TxManager, {
 }
 
 /**
- * How a reading is repeated before it decides a failure: for 15 seconds, which is more than a slot. Behind one URL
- * are often several clients, and one of them may lack the newest block's state.
+ * The retry options for a read from L1: 15 seconds, which is more than a slot. Behind one URL are often several
+ * clients, and one of them may lack the newest block's state.
  */
 export const rereading = { what: "read L1", pause: { first: "1 second", longest: "8 seconds" }, times: 4 } as const
 
-/** Milliseconds between looks at a pending transaction. They grow while nothing happens. */
+/** The milliseconds between two polls of a pending transaction. They grow while nothing happens. */
 const polling = { first: 50, longest: 4_000 }
 
-/** A development chain that makes no block for so many milliseconds mines only on demand. */
+/** The milliseconds without a block after which a development chain counts as one that mines only on demand. */
 const onDemandAfter = 15_000
 
-/** The least milliseconds for which a full or lagging mempool is asked again. It may lag by two slots. */
+/** The minimum milliseconds for which a full or lagging mempool is retried. It may lag by two slots. */
 const leastPatience = 30_000
 
-/** More than a poster leaves pending. A faulty provider may name any count. */
+/**
+ * The maximum number of pending transactions that one `cancel` replaces. That is more than a poster leaves, and a
+ * faulty provider may return any count.
+ */
 const mostCancelled = 16
 
 type Sent = Missing & { readonly outcome: Outcome }
@@ -226,7 +233,11 @@ class Manager {
     return (this.#limits.confirmations ?? 1) - 1
   }
 
-  /** @param isFirst whether nothing was offered yet. A goal's refusal then counts at once, but a provider may lag. */
+  /**
+   * Reads a block's number, the account's nonce in it, and the transaction that the goal still needs there.
+   *
+   * @param isFirst whether nothing was sent yet. A goal's refusal then counts at once, but a provider may lag.
+   */
   #read<E, R>(goal: Goal<E, R>, at?: number, isFirst = false) {
     return Effect.gen({ self: this }, function*() {
       const block = at ?? (yield* named(goal.step, this.#account.blockNumber))
@@ -291,7 +302,10 @@ class Manager {
     })
   }
 
-  /** A planned nonce allows no second attempt, so its gas limit is tried first. If none works, the estimate stays. */
+  /**
+   * Estimates a transaction's gas, and raises the estimate until a simulation succeeds with its limit, because a
+   * planned nonce allows no second attempt. If no limit works, the first estimate stays.
+   */
   #triedEstimate(transaction: Transaction): Effect.Effect<bigint, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const { estimateGas, fitsInto = () => Effect.succeed(true) } = this.#account
@@ -303,7 +317,7 @@ class Manager {
     })
   }
 
-  /** Waits until enough blocks follow one. Returns false if L1 has replaced it. */
+  /** Waits until a block has its confirmations. Returns false if a reorg has replaced it. */
   #confirm(step: string, block: number, hash: string): Effect.Effect<boolean, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const isDevelopment = isDevelopmentChain(this.#account.chainId)
@@ -324,7 +338,11 @@ class Manager {
     })
   }
 
-  /** @param cancels whether each of them must replace what is pending at once */
+  /**
+   * Sends transactions with consecutive nonces, waits until the first nonce is used, and records their receipts.
+   *
+   * @param cancels whether each of them must replace what is pending at once
+   */
   #offer(nonce: number, candidates: ReadonlyArray<TxCandidate>, cancels = false): Effect.Effect<Outcome, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const now = yield* Clock.currentTimeMillis
@@ -346,12 +364,15 @@ class Manager {
     }).pipe(Effect.ensuring(Effect.sync(() => this.#describe = undefined)))
   }
 
-  /** Offers until L1 has used the first nonce, or taken back an earlier one. Returns the account's next nonce. */
+  /**
+   * Sends and fee-bumps until the first nonce is used, or a reorg has freed an earlier one. Returns the account's next
+   * nonce.
+   */
   #offerUntilUsed(burst: Array.NonEmptyReadonlyArray<Bidding>, cancels: boolean): Effect.Effect<number, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const [first, ...later] = burst
       const count = (block: "latest" | "pending") => this.#count(first.step, block)
-      // The first transaction that L1 does not take leads the caller's next offer, and fails there.
+      // The first transaction that the mempool rejects leads the caller's next offer, and fails there.
       const offerAll = Effect.fnUntraced(function*(isOverdue: boolean) {
         if (!(yield* first.offer(isOverdue)) && !cancels) return
         for (const each of later) {

@@ -1,8 +1,8 @@
 /**
- * Reads a prover's events of a period, page by page, with its credits proven (`logs/ProvenPages.ts`).
+ * Reads a prover's events of a period, page by page, and checks that no credit is missing (`logs/ProvenPages.ts`).
  *
- * Without an archive, the proof needs the whole time between two claims. So the reading begins at the last claim before
- * the period, and goes on to the first claim after it, or to L1's newest block.
+ * Without an archive, that check needs the whole time between two claims. So the reading begins at the last claim
+ * before the period, and continues to the first claim after it, or to L1's newest block.
  */
 import { Effect, Result, Stream } from "effect"
 import { pad, type PublicClient } from "viem"
@@ -22,7 +22,10 @@ import { blockAt, latestBlock } from "../viem/Reading.ts"
 import { depositsAt } from "./Holdings.ts"
 import { subject, withShorterPeriod } from "./Period.ts"
 
-/** A `LogsSkipped` among its events stands for a block with more of them than a provider returns. */
+/**
+ * A prover's events in a range of blocks. A `LogsSkipped` among them stands for a block with more events than a
+ * provider returns.
+ */
 export interface AccountPage extends EventPage<L1Event>, Pick<ProvenPage, "unproven"> {
   /** The credit in the vault before and after the page, where the logs or the state tell it. */
   readonly creditBefore: bigint | undefined
@@ -62,13 +65,20 @@ const claimsOf = ({ deployment }: History, prover: Address): LogFilter => {
   return { address: [deployment.vault], topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
 }
 
-/** Each kind has its own filter, because a crowd of paid debts has both, and may exceed a provider's limit together. */
+/**
+ * Returns the filters for a prover's credits, paid debts and claims. Each kind has its own filter, because a block with
+ * many paid debts has as many credits, and both together may exceed a provider's limit.
+ */
 const selectCredits = (history: History, prover: Address): EventSelection => {
   const address = [history.deployment.vault]
   const credits = topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] }))
   return { filters: [...credits, claimsOf(history, prover)], isWanted: () => true }
 }
 
+/**
+ * Streams a prover's events of a period, in pages that are checked for missing credits. Fails if the providers lack the
+ * logs, or keep leaving some out.
+ */
 export const accountPages = (
   history: History,
   prover: Address,

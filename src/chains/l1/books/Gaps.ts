@@ -7,6 +7,7 @@ import type { AccountPage } from "./AccountPages.ts"
 
 export const unloggedEntries = "transfers, and the gas of reverts, lost races and cancellations"
 
+/** Collects the entries and balances that a statement could not read. */
 export class Gaps {
   readonly skippedBlocks: Array<number> = []
   receipts = 0
@@ -28,7 +29,11 @@ export class Gaps {
     this.#withoutStates = { from: this.#withoutStates?.from ?? from, to }
   }
 
-  /** @param providers how many were asked */
+  /**
+   * Returns one sentence for each thing that the statement lacks.
+   *
+   * @param providers how many were asked
+   */
   sentences(providers: number): ReadonlyArray<string> {
     const { receipts, skippedBlocks } = this
     const blocks = countOf(skippedBlocks.length, "L1 block")

@@ -24,7 +24,9 @@ type Entries = ReadonlyArray<StatementEntry>
 
 const positionOf = ({ at }: L1Event) => ({ time: at.timestamp, l1Block: at.block, transaction: at.transaction })
 
-/** Whether an event names the prover, or the account that votes for it. Only the vault's state says whose a debt is. */
+/**
+ * Whether an event is about the prover, or the account that votes for it. Only the vault's state says whose a debt is.
+ */
 const isOwnEvent = ({ payer, prover }: Owner) => (event: L1Event): boolean => {
   if (event._tag === "Flagged") return event.prover === payer
   if (event._tag === "RunBooked") return event.booking.leader === prover
@@ -54,6 +56,7 @@ const selectEvents = ({ deployment }: History, owner: Owner, stateUpdates: Itera
   }
 }
 
+/** Returns the log filters of an owner's statement, and a function that turns their events into entries. */
 export const openLogged = Effect.fnUntraced(function*(history: History, owner: Owner, period: BlockRange, gaps: Gaps) {
   const { client, deployment } = history
   const { prover } = owner

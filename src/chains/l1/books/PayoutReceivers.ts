@@ -1,5 +1,6 @@
 /**
- * Finds who received a prover's payouts. The log of a claim does not name the receiver, which is the payee of that moment.
+ * Finds who received a prover's payouts. The log of a claim does not contain the receiver, which is the payee of that
+ * moment.
  *
  * So the claims and the changes of the payee are replayed in L1's order. The payee before them comes from an archive's
  * state, from the newest state if no change lies in between, or from the last earlier change. Otherwise it is unknown.
@@ -22,25 +23,29 @@ import { type AskEvents, eventsOf, hasAny, patientReader, readNewest } from "../
 import { latestBlock } from "../viem/Reading.ts"
 import { ifAnswered } from "./Holdings.ts"
 
-/** By the claim's transaction. */
+/** The receiver of each claim, by the claim's transaction. */
 type Receivers = ReadonlyMap<string, Address | undefined>
 
 const changeTopic = toEventSelector(getAbiItem({ abi: rewardVaultAbi, name: "PayoutChanged" }))
 
-/** The most requests for the last change before a claim. With ranges of 2,000 blocks, they cover nearly half a year. */
+/**
+ * The maximum number of requests for the last change before a claim. With ranges of 2,000 blocks, they cover nearly
+ * half a year.
+ */
 const maxSearchRequests = 600
 
-/** The logs are read on to L1's newest block if that adds at most so many blocks, or the period's own length. */
+/** The logs are read on to L1's newest block if that adds at most this number of blocks, or the period's own length. */
 const maxExtraBlocks = 50_000
 
 const isChange = ({ topics }: Log): boolean => topics[0] === changeTopic
 
-/** The vault stores the zero address for the prover itself. */
+/** Returns the payee that a `PayoutChanged` log sets. The vault stores the zero address for the prover itself. */
 const payeeAfter = ({ topics }: Log, prover: Address): Address => {
   const named = toAddress(slice(topics[2]!, 12))
   return named === zeroAddress ? prover : named
 }
 
+/** Returns each claim's receiver, given the payee before the logs. */
 const replay = (payeeBefore: Address | undefined, logs: ReadonlyArray<Log>, prover: Address): Receivers => {
   const receivers = new Map<string, Address | undefined>()
   let payee = payeeBefore

@@ -1,5 +1,5 @@
 /**
- * The L1 blocks of some whole days.
+ * Finds the L1 blocks of some whole days.
  */
 import { Clock, Duration, Effect, Result, Schema } from "effect"
 import { chooseDays, dateOf, dayOf, type Days, type DaysAsked, startOf } from "../../../domain/Days.ts"
@@ -7,6 +7,7 @@ import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import { retry } from "../../../platform/telemetry/Retry.ts"
 import { firstBlockSince, type History, LogsMissing, logsMissing } from "../logs/Commands.ts"
 
+/** The requested days are invalid, such as a first day after the last. */
 export class DaysRefused extends Schema.TaggedError<DaysRefused>()("DaysRefused", { reason: Schema.String }) {
   override get message(): string {
     return this.reason
@@ -23,11 +24,11 @@ export class DayUnfinished extends Schema.TaggedError<DayUnfinished>()("DayUnfin
 }) {
   override get message(): string {
     return `cannot read the books up to the end of ${this.day}, because the L1 provider's newest block is of ` +
-      `${new Date(this.newest).toISOString()}. Run this again when it has caught up, or name another provider with --l1`
+      `${new Date(this.newest).toISOString()}. Run this again when it has caught up, or pass another provider with --l1`
   }
 }
 
-/** A sound provider has a new block within this time. */
+/** The maximum age of a healthy provider's newest block, in milliseconds. */
 const longestSilence = Duration.toMillis("2 minutes")
 
 /** Opens a history that has all of the last day, if that day is over. Right after midnight, it waits for L1. */
@@ -47,12 +48,12 @@ export const reachingDay = <E, R>(open: Effect.Effect<History, E, R>, day: strin
     while: (error) => error instanceof DayUnfinished && error.mayPass
   }))
 
-/** It has no block if `from` is greater than `to`. */
+/** The days of a statement, and their L1 blocks. It has no block if `from` is greater than `to`. */
 export interface Period extends Days, BlockRange {}
 
 export const subject = "the books of that period"
 
-/** Adds the days for which the providers have the logs. */
+/** Adds advice to a `LogsMissing`: the first day for which the providers have all logs. */
 export const withShorterPeriod = ({ latest }: History) => ({ oldest }: LogsMissing): LogsMissing => {
   const first = oldest === undefined ? Infinity : dayOf(oldest.timestamp) + 1
   const alternative = first <= dayOf(latest.timestamp)
@@ -61,6 +62,7 @@ export const withShorterPeriod = ({ latest }: History) => ({ oldest }: LogsMissi
   return new LogsMissing({ subject, oldest, alternative })
 }
 
+/** Finds the L1 blocks of the requested days. Fails if the days are invalid, or if the providers lack their blocks. */
 export const findPeriod = Effect.fnUntraced(function*(history: History, asked: DaysAsked) {
   const { deployment, latest } = history
   const chosen = chooseDays(asked, dayOf(latest.timestamp))

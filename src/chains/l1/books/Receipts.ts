@@ -16,7 +16,10 @@ import { topicsOf } from "../logs/EventDecoder.ts"
 import type { History } from "../logs/Commands.ts"
 import { ifAnswered } from "./Holdings.ts"
 
-/** The first event that a transaction has decides. An update also books a run, for example. */
+/**
+ * The events that tell a transaction's purpose. The first match decides, because an update also books a run, for
+ * example.
+ */
 const purposes: ReadonlyArray<readonly [purpose: string, topics: ReadonlyArray<Hex>]> = [
   ["update", topicsOf(["StateUpdated"])],
   ["lost race", [toEventSelector(getAbiItem({ abi: stateUpdateAbi, name: "AlreadyProven" }))]],
@@ -37,6 +40,7 @@ const purposeOf = ({ from, logs, status, to }: TransactionReceipt): string => {
 const gasCostOf = ({ blobGasPrice = 0n, blobGasUsed = 0n, ...receipt }: TransactionReceipt): bigint =>
   receipt.gasUsed * receipt.effectiveGasPrice + (blobGasUsed ?? 0n) * (blobGasPrice ?? 0n)
 
+/** Who sent a transaction, what its gas cost, and what it was for. */
 export interface Payment {
   readonly sender: Address
   readonly hasSucceeded: boolean
@@ -45,7 +49,9 @@ export interface Payment {
   readonly purpose: string
 }
 
-/** Undefined if the providers do not give the receipt. */
+/**
+ * Reads a transaction's cost and purpose from its receipt. Returns undefined if the providers do not give the receipt.
+ */
 export const readPayment = ({ client }: History, hash: Hash): Effect.Effect<Payment | undefined> =>
   ifAnswered(`the receipt of ${hash}`, async () => {
     const receipt = await client.getTransactionReceipt({ hash }).catch((error: unknown) => {
@@ -64,6 +70,7 @@ export const readPayments = (
   return Effect.map(Effect.forEach(new Set(transactions), read, { concurrency: 4 }), (found) => new Map(found))
 }
 
+/** Counts the transactions whose receipt is missing. */
 export const countLacking = (payments: ReadonlyMap<TransactionHash, Payment | undefined>): number => {
   return [...payments.values()].filter((payment) => payment === undefined).length
 }

@@ -3,7 +3,7 @@
  *
  * The node's store cannot give the books, because commands and wallets send transactions too. Logs show the credits,
  * debts, bonds and payouts (`Logged.ts`). With an archive, the balances then show all the rest (`Unlogged.ts`), so the
- * statement reconciles to the wei. Without one, it names what it lacks (`Gaps.ts`).
+ * statement reconciles to the wei. Without one, it lists what it lacks (`Gaps.ts`).
  */
 import { Effect, Stream } from "effect"
 import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
@@ -16,6 +16,7 @@ import { depositsAt, type Holdings, holdingsAt, ifAnswered, owedAt, type Owner }
 import { openLogged } from "./Logged.ts"
 import { Unlogged } from "./Unlogged.ts"
 
+/** The summary of a statement that has been read. */
 export interface Closing {
   readonly opening: Balances
   readonly closing: Balances
@@ -24,13 +25,13 @@ export interface Closing {
   readonly missing: ReadonlyArray<string>
 }
 
-/** Takes a statement as it is read. `open` waits for the first proven page, so most failures come before it. */
+/** Receives a statement as it is read. `open` waits for the first verified page, so most failures come before it. */
 export interface StatementSink {
   readonly open: (opening: Balances) => Effect.Effect<void>
   readonly add: (entries: ReadonlyArray<StatementEntry>) => Effect.Effect<void>
 }
 
-const withoutArchive = "the provider keeps no state of that time, so name an archive with --l1"
+const withoutArchive = "the provider keeps no state of that time, so pass an archive with --l1"
 
 const balancesAt = Effect.fnUntraced(function*(history: History, owner: Owner, block: number) {
   const holdings = yield* holdingsAt(history, owner, block)
@@ -50,7 +51,10 @@ const emptyPage = (range: BlockRange): AccountPage => {
   return { ...range, events, unproven: [], creditBefore: 0n, creditAfter: 0n }
 }
 
-/** The vault rounds each payment of a debt down, so a debt that is paid in parts can bring some wei less. */
+/**
+ * Returns the difference in the owed balance that rounding explains, or 0. The vault rounds each payment of a debt
+ * down, so a debt that is paid in parts can bring some wei less.
+ */
 const roundingOf = ({ closing, opening, sums }: Omit<Closing, "missing">): bigint => {
   if (opening.owed === null || closing.owed === null) return 0n
   const rest = closing.owed - opening.owed - sums.total.owed
@@ -58,6 +62,7 @@ const roundingOf = ({ closing, opening, sums }: Omit<Closing, "missing">): bigin
   return rest >= -payments && rest <= payments ? rest : 0n
 }
 
+/** Records each unknown balance, and each change of a balance that no entry explains. */
 const noteDifferences = ({ closing, opening, sums }: Omit<Closing, "missing">, gaps: Gaps): void => {
   for (const [name, balances] of Object.entries({ opening, closing })) {
     const unknown = places.filter((place) => balances[place] === null)
@@ -71,6 +76,9 @@ const noteDifferences = ({ closing, opening, sums }: Omit<Closing, "missing">, g
   }
 }
 
+/**
+ * Reads a prover's statement for a range of L1 blocks. Passes the entries to `sink`, and returns the balances and sums.
+ */
 export const readStatement = Effect.fnUntraced(function*(
   history: History,
   owner: Owner,

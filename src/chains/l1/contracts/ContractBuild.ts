@@ -31,7 +31,9 @@ export const contractNames = [
 ] as const
 export type ContractName = typeof contractNames[number]
 
-/** As explorers name it. A test compares it with the compiler, which takes a second to load. */
+/**
+ * The version of solc, as block explorers write it. A test compares it with the compiler, which takes a second to load.
+ */
 export const compilerVersion = "v0.8.37+commit.f401782d"
 
 /** The compiler's settings. They equal those of `foundry.toml`, so that the tested code is the deployed code. */
@@ -42,16 +44,19 @@ export const compilerSettings = {
   metadata: { bytecodeHash: "none", appendCBOR: false }
 } as const
 
-/** With the runs of the other contracts, the state update's code exceeds L1's limit of 24,576 bytes. */
+/**
+ * The optimizer's settings for the `StateUpdate` contract. With the runs of the other contracts, its code exceeds L1's
+ * limit of 24,576 bytes.
+ */
 export const stateUpdateOptimizer = { enabled: true, runs: 800 } as const
 
-/** The contracts do not compile. Fix the source that the message names. If a file is missing, run `npm ci`. */
+/** The contracts do not compile. Fix the source file in the message. If a file is missing, run `npm ci`. */
 export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotCompile>()("ContractsDoNotCompile", {
   /** The output of the compiler, or the error of the file system. */
   output: Schema.String
 }) {
   override get message() {
-    return `the contracts do not compile:\n${this.output.trim()}\nFix the source that this names; if a file is missing, check the manifest's \`verifier\`, or run \`npm ci\`.`
+    return `the contracts do not compile:\n${this.output.trim()}\nFix that source file; if a file is missing, check the manifest's \`verifier\`, or run \`npm ci\`.`
   }
 }
 
@@ -82,7 +87,10 @@ type Sources = Record<string, { readonly content: string }>
 
 const require = createRequire(import.meta.url)
 
-/** The file of a source. Contracts of other projects import those of this package as `lignum/contracts/src/…`. */
+/**
+ * Resolves a Solidity import to a file. Contracts of other projects import those of this package as
+ * `lignum/contracts/src/…`.
+ */
 const remapped = (name: string): string => {
   if (name.startsWith("solady/")) return require.resolve(`solady/src/${name.slice("solady/".length)}`)
   if (name.startsWith("@openzeppelin/contracts/")) return require.resolve(name)
@@ -143,7 +151,7 @@ const CompilerOutput = Schema.Struct({
 
 const Code = Schema.Struct({ object: Schema.String })
 
-/** The same for a generated contract. */
+/** The parts of solc's output that are used for a generated contract. */
 const GeneratedOutput = Schema.fromJsonString(Schema.Struct({
   errors: CompilerOutput.fields.errors,
   contracts: Schema.optionalKey(
@@ -227,10 +235,10 @@ const compileOne = Effect.fnUntraced(function*(sources: Sources, file: string) {
   return { abi: contract.abi, bytecode: `0x${contract.evm.bytecode.object}` } as const
 })
 
-/** The most concurrent compilers. Each needs half a gigabyte. */
+/** The maximum number of concurrent compilers. Each needs half a gigabyte. */
 const mostCompilers = 4
 
-/** Compiles the contracts on one thread per core, at most `mostCompilers`. */
+/** Compiles the contracts on one thread per core, at most `maxCompilers`. */
 const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
   const each = Record.fromIterableWith(contractNames, (name) => [name, compileOne(sources, sourceOf(name))])
   const contracts = yield* Effect.all(each, { concurrency: Math.min(availableParallelism(), mostCompilers) })
@@ -248,7 +256,8 @@ export interface ContractSource {
 }
 
 /**
- * Returns the function that names a rollup's files without this machine's folders, because the input gets published.
+ * Returns a function that removes this machine's folders from the paths of a rollup's files, because the input gets
+ * published.
  */
 const publicNames = (sources: Sources): (name: string) => string => {
   const own = Object.keys(sources).filter((name) => path.isAbsolute(name))
@@ -282,7 +291,7 @@ export const compileSource = Effect.fnUntraced(
   }
 )
 
-/** The inputs from which {@link buildContracts} has made its result. */
+/** Returns the compiler inputs from which {@link buildContracts} has made its result. */
 export const sourcesOfBuild = (build: ContractBuild): Effect.Effect<Array<ContractSource>, ContractsDoNotCompile> =>
   Effect.map(attempt(() => collectSources(contractNames.map(sourceOf))), (sources) =>
     contractNames.map((name) => {

@@ -1,6 +1,6 @@
 /**
  * Finds the transaction that created a contract. The code on L1 is not enough to trust a contract: other creation code
- * can leave the same code with a hidden verifier or a proven block in its storage.
+ * can leave the same code with a hidden verifier or a settled block in its storage.
  *
  * No standard request returns that transaction, so the search reads whole blocks. Hints only say which ones. An address
  * follows from the transaction's sender and nonce, so a false hint cannot lead to a false creation.
@@ -13,7 +13,7 @@ import { isTooLarge, lacksHistory } from "../Providers.ts"
 import { checkpointRegistryAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 
-/** The most blocks, or ranges of logs, that are read for one hint. */
+/** The maximum number of blocks, or of ranges of logs, that are read for one hint. */
 export const searched = 1_000
 
 export interface FoundCreation {
@@ -23,7 +23,7 @@ export interface FoundCreation {
 }
 
 /**
- * The usual factory for CREATE2, which every public chain has had for years. Code at an old block shows that the
+ * The standard factory for CREATE2, which every public chain has had for years. Code at an old block shows that the
  * provider has that block's state.
  */
 const ancientContract = toAddress("0x4e59b44847b379578588920cA78FbF26c0B4956C")
@@ -40,6 +40,7 @@ export const unlessPruned = <A, B>(reading: Promise<A>, absent: B): Promise<A | 
     throw error
   })
 
+/** Searches L1's blocks for the transactions that created contracts, and caches the blocks that it has read. */
 export class CreationSearch {
   readonly #client: PublicClient
   /** The number of transactions in each block that was read. */
@@ -58,7 +59,8 @@ export class CreationSearch {
   }
 
   /**
-   * Tries every hint, the cheapest first. A provider may lack the old blocks, states or events that one of them needs.
+   * Finds a contract's creation by every hint, the cheapest first. Returns undefined if none leads to it. A provider
+   * may lack the old blocks, states or events that one of them needs.
    *
    * @param successor the contract itself, or the successor whose verifier it is
    */
@@ -104,12 +106,13 @@ export class CreationSearch {
     return await this.#client.getCode({ address, blockNumber: BigInt(block) }) !== undefined
   }
 
+  /** Reads blocks until one has the contract's creation. */
   async #among(blocks: ReadonlyArray<number>, address: Address): Found {
     let refusal: unknown
     for (const block of blocks) {
       if (this.#found.has(address)) break
       if (this.#readBlocks.has(block)) continue
-      // A stranger's large block must not fail the search for a contract in a later one.
+      // An attacker's large block must not fail the search for a contract in a later one.
       await this.#read(block).catch((error: unknown) => isTooLarge(error) ? refusal = error : Promise.reject(error))
     }
     if (refusal !== undefined && !this.#found.has(address)) throw refusal
@@ -125,8 +128,8 @@ export class CreationSearch {
   }
 
   /**
-   * A binary search. A pruned provider leads it to its oldest state. It covers the whole chain, because a forger can
-   * create its contract before the rollup.
+   * Finds the first block in which an address has code, by a binary search. A pruned provider leads it to its oldest
+   * state. It covers the whole chain, because a forger can create its contract before the rollup.
    */
   async #firstBlockWithCode(address: Address): Promise<number> {
     if (this.#firstBlocks.has(address)) return this.#firstBlocks.get(address)!
@@ -141,6 +144,7 @@ export class CreationSearch {
     return low
   }
 
+  /** Finds the block in which a successor was scheduled, by the event `SuccessorNamed`. */
   async #blockOfNaming(
     rollup: Pick<Deployment, "block" | "registry">,
     successor: Address

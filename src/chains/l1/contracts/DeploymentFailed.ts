@@ -29,7 +29,7 @@ export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("De
   reason: Schema.String,
   /** Whether the contracts that exist can never be completed, so that only a new deployment helps. */
   isFinal: defaulting(Schema.Boolean, false),
-  /** Set if waiting alone can cure it, as when gas is too expensive. */
+  /** Set if waiting alone can fix it, as when gas is too expensive. */
   isPassing: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message() {
@@ -75,7 +75,7 @@ export const reasonOf = (error: unknown): string => {
   )
 }
 
-/** Runs one step of a deployment. */
+/** Runs one step of a deployment, and turns its rejection into a `DeploymentFailed`. */
 export const attempt = <A>(step: string, task: () => Promise<A>): Effect.Effect<A, DeploymentFailed> =>
   Effect.tryPromise({ try: task, catch: (error) => new DeploymentFailed({ step, reason: reasonOf(error) }) }).pipe(
     waitingFor(`L1: ${step}`)

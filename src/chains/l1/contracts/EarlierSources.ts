@@ -1,6 +1,6 @@
 /**
- * The earlier texts of the contracts that a rollup's own verifier inherits. With them, a key folder compiles to the
- * code that an earlier version has deployed from it.
+ * The earlier texts of the contracts that a rollup's own verifier inherits. With them, a proving-key folder compiles to
+ * the code that an earlier version has deployed from it.
  */
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"

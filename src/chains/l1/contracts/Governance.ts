@@ -14,7 +14,10 @@ const safeAbi = parseAbi([
   "function nonce() view returns (uint256)"
 ])
 
-/** Any contract can answer like a Safe. So this finds a mistyped address, and no fraud. */
+/**
+ * What is at an address: nothing, a key, a Safe or another contract. Any contract can answer like a Safe, so this finds
+ * a mistyped address, and no fraud.
+ */
 export type AccountKind =
   | { readonly is: "unused" | "key" | "contract" }
   | { readonly is: "safe"; readonly threshold: number; readonly owners: number; readonly nonce: number }
@@ -44,12 +47,15 @@ export const accountText = (kind: AccountKind): string => {
   return kind.is === "key" ? "a single key" : "a contract that is no Safe"
 }
 
-/** A new cold wallet looks the same, so a command asks about such an address, and does not refuse it. */
+/**
+ * Returns the warning for an address without code or transactions. A new cold wallet looks the same, so a command asks
+ * about such an address, and does not refuse it.
+ */
 export const unusedWarning = (address: Address): string =>
   `on this L1, ${address} is ${accountText({ is: "unused" })}. If it is mistyped, or a Safe on another chain, ` +
   "no one can use what it gets. Have its owner send a transaction from it on this L1 first"
 
-/** How many of so many validators' keys may be lost before no quorum is left. */
+/** Returns how many keys of a validator set may be lost before no quorum is left. */
 export const spareKeys = (validators: number): number => validators - quorumOf(validators)
 
 export const spareKeysText = (validators: number): string => {
@@ -58,7 +64,7 @@ export const spareKeysText = (validators: number): string => {
   return `${quorumOf(validators)} of ${validators} validators must sign, so ${lost} may be lost`
 }
 
-/** For a rollup without a governor. */
+/** The warning for a rollup without a governor, in which every validator is needed for a quorum. */
 export const lostKeyWarning: string = "one lost validator key stops the rollup for ever, and locks its fund and all " +
   "unsettled withdrawals. Use at least four validators"
 

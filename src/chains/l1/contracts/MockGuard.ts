@@ -3,8 +3,8 @@
  */
 import { type Hex, toEventSelector } from "viem"
 
-/** No optimiser can shorten a hash, so every compiler's output has these bytes. */
+/** The selector of the guard's error. No optimiser can shorten a hash, so every compiler's output has these bytes. */
 const mark = toEventSelector("AnyoneCanForgeProofs()").slice(2)
 
-/** Whether this code creates a mock. */
+/** Whether creation code deploys a mock verifier, which accepts forged proofs. */
 export const createsMock = (code: Hex): boolean => code.includes(mark)

@@ -1,9 +1,10 @@
 /**
- * Compares a named successor with the switch-offs (ST-11), whichever decision came first. It may have the keys of a
- * verifier that is off in the active state update. Or its own verifiers may all be off.
+ * Checks a scheduled successor contract against the verifiers that validators have switched off (ST-11), whichever
+ * decision came first. The successor may have the keys of a verifier that is off in the active `StateUpdate` contract.
+ * Or its own verifiers may all be off.
  *
- * L1 deletes a verifier's address when it switches that verifier off. So the keys come from the caller, who has them
- * from `join.json`, or has read them while the verifier was on.
+ * The contract deletes a verifier's address when it switches that verifier off. So the keys come from the caller, who
+ * has them from `join.json`, or has read them while the verifier was on.
  */
 import { Array } from "effect"
 import type { Hex, PublicClient } from "viem"
@@ -14,7 +15,7 @@ import type { Deployment } from "./Deployment.ts"
 import { type Block, type Getter, gettersOf, readEach, registryGetters, stateUpdateGetters } from "./Getters.ts"
 import { isWindDown } from "./Successors.ts"
 
-/** A verifier of a state update. `keys` is null if it does not tell them. */
+/** A verifier of a `StateUpdate` contract, with the hash of its verifying keys. `keys` is null if it exposes none. */
 export interface VerifierKeys {
   readonly id: number
   readonly keys: Hex | null
@@ -24,9 +25,11 @@ export interface SystemKeys extends VerifierKeys {
   readonly system: string
 }
 
+/** Lists a deployment's proof systems with their verifier ids and the hashes of their verifying keys. */
 export const systemsOf = ({ proofSystems }: Pick<Deployment, "proofSystems">): ReadonlyArray<SystemKeys> =>
   Object.entries(proofSystems).map(([system, { id, verifyingKeys }]) => ({ system, id, keys: verifyingKeys }))
 
+/** The active `StateUpdate` contract, its scheduled successor, and the L1 block at which both are read. */
 export interface Succession {
   readonly registry: Address
   readonly active: Address
@@ -34,11 +37,14 @@ export interface Succession {
   readonly block: Block
 }
 
-/** So many ids are read in one request. Further ones are read only if the last one has a verifier. */
+/** How many verifier ids are read in one request. Further ones are read only if the last one has a verifier. */
 const idsAtOnce = 32
 
 /**
- * A successor's code can be anything. The first call always succeeds, and so tells its reverts from a failed request.
+ * Calls view functions of an untrusted contract in one request, and returns null for each that reverts.
+ *
+ * A successor's code can be anything. So the request begins with a call that always succeeds, which distinguishes the
+ * contract's reverts from a failed request.
  */
 export const readOrNull = async <A>(
   client: PublicClient,
@@ -54,7 +60,7 @@ export const readOrNull = async <A>(
 export const keysGetter = (verifier: Address): Getter<Hex> =>
   gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
 
-/** The verifiers that are on in a state update, with their keys. */
+/** Reads the verifiers that are switched on in a `StateUpdate` contract, with their keys. */
 export const keysOn = async (
   client: PublicClient,
   at: Pick<Succession, "block" | "registry">,
@@ -71,7 +77,7 @@ export const keysOn = async (
   return found
 }
 
-/** The verifiers that have the keys of one of these systems. One that does not tell its keys may be the same one. */
+/** Finds the verifiers that have the keys of one of `systems`. A verifier that exposes no keys is matched by its id. */
 export const sameKeys = (
   verifiers: ReadonlyArray<VerifierKeys>,
   systems: ReadonlyArray<SystemKeys>
@@ -81,8 +87,9 @@ export const sameKeys = (
     return same === undefined ? [] : [{ system: same.system, id }]
   })
 
-/** What speaks against installing a successor. */
+/** The reasons against installing a successor contract. */
 export interface Objections {
+  /** Its verifiers that have the keys of a verifier that validators have switched off. */
   readonly revivals: ReadonlyArray<Revival>
   /** Whether it has no verifier that is on, although it is no wind-down. */
   readonly isDisabled: boolean
@@ -90,7 +97,11 @@ export interface Objections {
 
 export const noObjections: Objections = { revivals: [], isDisabled: false }
 
-/** @param systems those that the active state update was deployed with */
+/**
+ * Reads the reasons against installing a scheduled successor contract.
+ *
+ * @param systems the proof systems that the active `StateUpdate` contract was deployed with
+ */
 export const readObjections = async (
   client: PublicClient,
   at: Succession,

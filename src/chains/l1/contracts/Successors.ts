@@ -1,8 +1,8 @@
 /**
- * Reads the line of a rollup's state updates (ST-10).
+ * Reads the sequence of a rollup's `StateUpdate` contracts, each the successor of the one before (ST-10).
  *
- * A rollup's files always name the first state update, because events and hints begin there. After an upgrade, the
- * verifiers and parameters in the files are those of a later one.
+ * A rollup's files always contain the address of the first contract, because events and hints begin there. After an
+ * upgrade, the verifiers and parameters in the files are those of a later one.
  */
 import { Array } from "effect"
 import { parseAbi, type PublicClient } from "viem"
@@ -26,17 +26,20 @@ export const windDownAbi = parseAbi([
   "function sweep()"
 ])
 
+/** Whether a contract is a wind-down: a successor that ends the rollup and accepts no updates. */
 export const isWindDown = (client: PublicClient, contract: Address): Promise<boolean> =>
   hasView(client, contract, "woundDownTo")
 
+/** A successor contract that the validators have scheduled for installation. */
 export interface NamedSuccessor {
   readonly contract: Address
-  /** In seconds. */
+  /** When it can be installed, in Unix seconds. */
   readonly dueAt: bigint
-  /** Whether the time to install it is over. L1 keeps such a successor until the next naming, which may never come. */
+  /** Whether the time to install it is over. The registry keeps an expired successor until another one is scheduled. */
   readonly isExpired: boolean
 }
 
+/** Reads the scheduled successor contract. Returns undefined if there is none. */
 export const readSuccessor = async (
   client: PublicClient,
   deployment: Deployment
@@ -48,10 +51,11 @@ export const readSuccessor = async (
   return { contract: named.contract, dueAt: named.dueAt, isExpired: timestamp > named.dueAt + BigInt(delay) }
 }
 
+/** A rollup's past, active and scheduled `StateUpdate` contracts. */
 export interface Line {
-  /** The state updates that are or were in office, newest first, without those that wind the rollup down. */
+  /** The contracts that are or were active, newest first, without those that wind the rollup down. */
   readonly served: readonly [Address, ...Array<Address>]
-  /** The state update that the validators have named, unless it winds the rollup down. */
+  /** The successor that the validators have scheduled, unless it winds the rollup down. */
   readonly named: Address | undefined
   readonly isWoundDown: boolean
 }
@@ -68,33 +72,39 @@ export const readLine = async (client: PublicClient, deployment: Deployment): Pr
   return { served, named: isUpgrade ? named : undefined, isWoundDown: served[0] !== inOffice }
 }
 
-/** The zero address if the system has no verifier, or the validators have switched it off. */
+/**
+ * Reads the address of a proof system's verifier. It is zero if there is none, or the validators have switched it off.
+ */
 export const verifierIn = (client: PublicClient, address: Address, system: number): Promise<Address> =>
   readOne(client, "latest", stateUpdateGetters(address).verifierOf(system))
 
 /**
- * The block up to which a successor skips all proofs (ST-11). Undefined if it skips none, or if it is older than the
- * third revision and does not tell.
+ * Reads the L2 block up to which a successor skips all proofs (ST-11). Returns undefined if it skips none, or if it is
+ * older than the third revision and does not expose that block.
  */
 export const resumeOf = async (client: PublicClient, address: Address): Promise<number | undefined> => {
   if (!await hasView(client, address, "resumeAt")) return undefined
-  // A successor's code can be anything. If it refuses the call, that must not blind a watcher.
+  // A successor's code can be anything. If the call reverts, the caller must still see the successor.
   const contracts = [{ address, abi: stateUpdateAbi, functionName: "resumeAt" }] as const
   const [{ result }] = await client.multicall({ contracts, deployless: true, allowFailure: true, batchSize: 0 })
   return result === undefined || BigInt(result[0]) === 0n ? undefined : Number(result[1])
 }
 
-/** All verifiers that are on. A state update does not tell their number, so every id is tried. */
+/** Reads all verifiers that are switched on. The contract does not expose their number, so every id is tried. */
 export const verifiersById = async (client: PublicClient, address: Address): Promise<ReadonlyMap<number, Address>> => {
   const found = await readEach(client, "latest", Array.makeBy(256, stateUpdateGetters(address).verifierOf))
   return new Map([...found.entries()].filter(([, verifier]) => verifier !== zeroAddress))
 }
 
+/** Reads the addresses of all verifiers that are switched on in a `StateUpdate` contract. */
 export const verifiersIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<Address>> => {
   return [...(await verifiersById(client, address)).values()]
 }
 
-/** The state update that a file describes: the newest one, or the named one if only that has the file's verifiers. */
+/**
+ * Finds the `StateUpdate` contract that a deployment record describes: the newest one, or the scheduled successor if
+ * only that has the record's verifiers.
+ */
 export const describedBy = async (client: PublicClient, deployment: Deployment): Promise<Address> => {
   const { named, served: [newest] } = await readLine(client, deployment)
   const hasVerifiers = async (address: Address): Promise<boolean> => {

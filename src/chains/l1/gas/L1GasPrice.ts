@@ -4,7 +4,10 @@
 import { Effect, type Option } from "effect"
 import type { L1Client } from "../L1Client.ts"
 
-/** Wei per gas, cached for a slot. None if L1 does not answer quickly, because quotes must not wait for it. */
+/**
+ * Creates a reader of L1's gas price in wei, cached for a slot. It returns none if the provider does not answer within
+ * 5 seconds, because quotes must not wait.
+ */
 export const makeL1GasPrice = (
   { client }: L1Client["Service"]
 ): Effect.Effect<Effect.Effect<Option.Option<bigint>>> => {

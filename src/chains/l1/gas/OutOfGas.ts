@@ -1,5 +1,5 @@
 /**
- * Asks L1 whether a reverted transaction ran out of gas. Its receipt does not tell that: since Amsterdam, a reverted
+ * Finds out whether a reverted transaction ran out of gas. Its receipt does not show that: since Amsterdam, a reverted
  * call gets back the gas for the storage that it had created, so it may show only 70 % of its limit as used.
  */
 import { Effect, Result } from "effect"
@@ -18,6 +18,7 @@ export interface RevertedCall {
   readonly gas: bigint
 }
 
+/** Whether a call failed in the EVM, and not because of the provider. */
 const isRefusal = (error: unknown): boolean => revertOf(error) !== undefined || halted.test(answerIn(error) ?? "")
 
 type Question = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>

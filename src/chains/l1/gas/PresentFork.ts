@@ -1,5 +1,5 @@
 /**
- * Asks L1 which fork's gas costs apply.
+ * Reads which Ethereum fork L1 runs, because gas costs depend on it.
  */
 import { Effect } from "effect"
 import type { PublicClient } from "viem"
@@ -7,9 +7,10 @@ import { forkOfBlock, type L1Fork, newestFork } from "../../../domain/fees/ForkG
 import { readL1, withL1Client } from "../L1Client.ts"
 import type { ProviderUrls } from "../Providers.ts"
 
+/** The fork whose gas costs apply now. */
 export interface PresentFork {
   readonly fork: L1Fork
-  /** Whether L1 has not told it. */
+  /** Whether the provider could not be read, so that the newest fork is assumed. */
   readonly isForkAssumed: boolean
 }
 
@@ -17,6 +18,7 @@ export const assumedFork: PresentFork = { fork: newestFork, isForkAssumed: true 
 
 export const readFork = async (client: PublicClient): Promise<L1Fork> => forkOfBlock(await client.getBlock())
 
+/** Reads L1's current fork. Assumes the newest one if the provider does not answer within 10 seconds. */
 export const presentFork = (l1: { readonly chainId: number; readonly url: ProviderUrls }): Effect.Effect<PresentFork> =>
   withL1Client(readL1("reading L1's fork", readFork), l1).pipe(
     Effect.timeout("10 seconds"),

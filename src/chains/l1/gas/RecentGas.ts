@@ -12,7 +12,10 @@ import { activeStateUpdate } from "../contracts/Getters.ts"
 /** The L1 blocks to search: an hour of Ethereum, and ten hours if that has nothing. */
 const spans = { first: 300, most: 3_000 }
 
-/** Where the provider limits ranges, the search covers fewer blocks, so that quotes do not use up a small plan. */
+/**
+ * The maximum number of log requests per search. If the provider limits ranges, the search covers fewer blocks, so that
+ * quotes do not use up a small plan.
+ */
 const mostRequests = 16
 
 const updated = getAbiItem({ abi: stateUpdateAbi, name: "StateUpdated" })
@@ -23,7 +26,10 @@ interface Logged {
   readonly transactionHash: Hash
 }
 
-/** The newest logs with the gas of their transactions. One that came through another contract may have done more. */
+/**
+ * Fetches the newest logs with the gas used by their transactions. Skips transactions that came through another
+ * contract, because they may have done other work.
+ */
 const sample = async <Log extends Logged>(
   client: PublicClient,
   { fromBlock: from, toBlock: to }: LogRange,
@@ -40,6 +46,7 @@ const sample = async <Log extends Logged>(
   return samples.flat()
 }
 
+/** Returns the range of L1 blocks in which recent updates are searched. */
 const recentSpan = async (client: PublicClient, deployedAt: number): Promise<LogRange> => {
   const toBlock = await client.getBlockNumber()
   return { fromBlock: BigInt(Math.max(Number(toBlock) - spans.most, deployedAt)), toBlock }
@@ -66,7 +73,7 @@ const updatesIn = async (client: PublicClient, registry: Address, span: LogRange
   })
 }
 
-/** The newest updates of the active state update. Empty if the provider does not give them. */
+/** Reads the newest updates of the active `StateUpdate` contract. Returns none if the provider fails. */
 export const readRecentUpdates = (
   client: PublicClient,
   registry: Address,
@@ -87,6 +94,9 @@ const read = async (client: PublicClient, registry: Address, deployedAt: number)
   }
 }
 
-/** Finds no samples if the provider does not give them. Callers then keep the figures that they have. */
+/**
+ * Reads the gas used by recent updates and checkpoints. Returns no samples if the provider fails, and callers then keep
+ * the figures that they have.
+ */
 export const readRecentGas = (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> =>
   read(client, registry, deployedAt).catch(() => noSamples)

@@ -1,5 +1,5 @@
 /**
- * Reads what tells whether a deployed rollup's refund covers an update (RW-11), and checks that on request.
+ * Checks whether a deployed rollup's gas refund covers the cost of an update (RW-11), and reads the facts for that.
  */
 import { Effect } from "effect"
 import { maxUint64, type PublicClient } from "viem"
@@ -25,6 +25,7 @@ import type { Cover, RefundFacts, GasSimulation, Verifier } from "../../../domai
 import type { Address } from "../../../domain/Hash.ts"
 import { Unchecked } from "../../../platform/errors/Unchecked.ts"
 
+/** A verifier as `rollup.json` describes it, before it has an id on L1. */
 export type StatedVerifier = Omit<Verifier, "id">
 
 export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
@@ -38,6 +39,7 @@ export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
 
 const builtIn: ReadonlyArray<StatedVerifier> = Object.values(builtInSystems).map((system) => ({ system }))
 
+/** Reads the gas that recent updates have used, each with the gas that the rules refund for it. */
 const readReceipts = async (
   options: GapOptions,
   rules: MarketRules,
@@ -76,7 +78,7 @@ const readVerifiers = async (
   })
 }
 
-/** Undefined if the contracts in office refund no gas. */
+/** Reads the refund rules, verifiers and recent receipts. Returns undefined if the active contracts refund no gas. */
 export const readRefundFacts = (options: GapOptions): Effect.Effect<RefundFacts | undefined, DeploymentFailed> =>
   attempt("comparing the refund with an update's gas", async () => {
     const { checkpointInterval, client, deployment } = options
@@ -91,14 +93,21 @@ export const readRefundFacts = (options: GapOptions): Effect.Effect<RefundFacts 
 
 type Warning = { readonly problem: string; readonly cure: string } | undefined
 
-/** @param subject the update and a verb */
+/**
+ * Formats the warning that an update costs more gas than the fund refunds.
+ *
+ * @param subject which update is meant, with a verb, such as "the newest update took"
+ */
 const warningOf = (subject: string, { gas, refund }: Cover): Warning => ({
   problem: `the refund does not cover an update: ${subject} ${gas.toLocaleString("en")} gas, and the ` +
     `fund refunds ${refund.toLocaleString("en")}. Provers pay the rest, and stop when gas is expensive`,
   cure: raisesRefund
 })
 
-/** After the fork, a team would learn a whole timelock too late that its upgrade is missing. */
+/**
+ * Warns if the refund will not cover an update under the fork that `rollup.json` plans for. A team that learnt this
+ * after the fork would be a whole timelock too late with its upgrade.
+ */
 const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning => {
   if (fork === facts.fork) return undefined
   const gap = facts.verifiers.map((verifier) => fullUpdate({ ...facts, fork }, verifier)).find(isShort)
@@ -113,15 +122,17 @@ const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning 
 }
 
 /**
- * Unlike the alarm, a check also reports receipts that no simulation confirms, such as those of updates with many
+ * Returns a warning if the refund does not cover an update, and fails with `Unchecked` if that cannot be determined.
+ *
+ * Unlike the alarm, this check also reports receipts that no simulation confirms, such as those of updates with many
  * provers.
  */
 export const refundWarning = Effect.fnUntraced(
   function*(options: GapOptions, simulation?: GasSimulation): Effect.fn.Return<Warning, Unchecked> {
     const facts = yield* Effect.mapError(readRefundFacts(options), ({ reason }) => {
-      return new Unchecked({ reason: `L1 did not tell the refund: ${reason}` })
+      return new Unchecked({ reason: `cannot read the refund from L1: ${reason}` })
     })
-    if (facts === undefined) return yield* new Unchecked({ reason: "the contracts in office refund no gas" })
+    if (facts === undefined) return yield* new Unchecked({ reason: "the active contracts refund no gas" })
     const known = facts.verifiers.filter(isKnown)
     for (const verifier of known) {
       const gap = fullUpdate(facts, verifier, simulation && (yield* simulation(facts, verifier)))

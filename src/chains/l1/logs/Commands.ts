@@ -13,13 +13,13 @@ import { blockAt, filteredEvents, latestBlock, type ReadFiltered } from "../viem
 import { findGenesis, isPruned, type LogSource } from "./Depth.ts"
 import { filtersOfKinds } from "./Filters.ts"
 
-/** L1's providers no longer have the logs that a question needs. */
+/** The L1 providers have pruned the logs that a command needs. */
 export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing", {
-  /** What was asked for. */
+  /** What the command tried to read. */
   subject: Schema.String,
-  /** The oldest block whose logs they do not refuse, and its time in seconds. */
+  /** The oldest block whose logs the providers still serve, and its time in seconds. */
   oldest: Schema.UndefinedOr(Schema.Struct({ number: Schema.Int, timestamp: Schema.BigInt })),
-  /** Another way out than an archive. */
+  /** A remedy other than using an archive provider. */
   alternative: Schema.optional(Schema.String)
 }) {
   get finding(): string {
@@ -29,7 +29,7 @@ export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing"
   }
 
   override get message(): string {
-    return `cannot read ${this.subject}: ${this.finding}. Name a provider that keeps all logs with --l1` +
+    return `cannot read ${this.subject}: ${this.finding}. Set --l1 to a provider that keeps all logs` +
       (this.alternative === undefined ? "" : `, or ${this.alternative}`)
   }
 }
@@ -41,29 +41,30 @@ export class LogsIncomplete extends Schema.TaggedError<LogsIncomplete>()("LogsIn
 }) {
   override get message(): string {
     return `cannot read ${this.subject}, because the L1 provider leaves out or invents logs: ${this.reason}. ` +
-      "Run this again later, or name another provider with --l1"
+      "Run this again later, or set --l1 to another provider"
   }
 }
 
 export type HistoryFailure = LogsMissing | LogsIncomplete | L1Unavailable
 
-/** How often a command asks all providers again after a gap. That takes about eight seconds. */
+/** How many times a command asks all providers again after a gap in the logs. That takes about eight seconds. */
 export const commandRetries = 5
 
-/** The rollup's history up to one L1 block. */
+/** The clients and contracts with which a command reads the rollup's logs up to one L1 block. */
 export interface History {
   readonly deployment: Deployment
   readonly latest: L1Block
-  /** Compares the providers' answers about money. */
+  /** A client that compares the providers' answers about money. */
   readonly client: PublicClient
   /** The clients for logs: of all providers together, and then of each one alone. */
   readonly sources: ReadonlyArray<PublicClient>
   readonly providers: number
   readonly filtered: ReadFiltered
-  /** The registry's logs, which tell how old a provider's logs are. */
+  /** The registry's logs, which show how far back a provider's logs reach. */
   readonly registry: LogSource & { readonly isDevelopment: boolean }
 }
 
+/** Prepares to read the rollup's logs up to L1's latest block. */
 export const openHistory = Effect.fnUntraced(function*(
   deployment: Deployment
 ): Effect.fn.Return<History, L1Unavailable, L1Client> {
@@ -77,7 +78,10 @@ export const openHistory = Effect.fnUntraced(function*(
   return { deployment, latest, client, sources: [client, ...each], providers: hostsOf(urls).size, filtered, registry }
 })
 
-/** The first block of a range that has a property which all later ones have too, or else the block after the range. */
+/**
+ * Finds by binary search the first block of a range for which `holds` is true. It must then hold for all later blocks.
+ * Returns the block after the range if there is none.
+ */
 const firstWhere = Effect.fnUntraced(function*<E>(
   { from, to }: BlockRange,
   holds: (block: number) => Effect.Effect<boolean, E>
@@ -93,18 +97,21 @@ const firstWhere = Effect.fnUntraced(function*<E>(
 
 const isGone = ({ historyMissing }: L1Unavailable): boolean => historyMissing === true
 
-/** Undefined if the providers lack the block. */
+/** Fetches a block's header. Returns undefined if the providers lack the block. */
 const headerOf = ({ client }: History, block: number): Effect.Effect<L1Block | undefined, L1Unavailable> =>
   Effect.catchIf(Effect.map(blockAt(client, block), Option.getOrUndefined), isGone, () => Effect.undefined)
 
-/** The first block from a time on, in seconds. Undefined if the providers lack the blocks of that time. */
+/**
+ * Finds the first L1 block at or after `time`, in Unix seconds. Returns undefined if the providers lack the blocks of
+ * that time.
+ */
 export const firstBlockSince = Effect.fnUntraced(function*(history: History, time: bigint, oldest: number) {
   const isLater = (block: number) => Effect.map(headerOf(history, block), (found) => !!found && found.timestamp >= time)
   const first = yield* firstWhere({ from: oldest, to: history.latest.number }, isLater)
   return first === oldest || (yield* headerOf(history, first - 1)) !== undefined ? first : undefined
 })
 
-/** Names the oldest logs that the providers have, if they refuse older ones. */
+/** Builds a `LogsMissing` error, after searching for the oldest block whose logs the providers still serve. */
 export const logsMissing = Effect.fnUntraced(function*(history: History, subject: string) {
   const { latest, registry: { deployedAt, events } } = history
   const isKept = (block: number): Effect.Effect<boolean> =>
@@ -117,7 +124,10 @@ export const logsMissing = Effect.fnUntraced(function*(history: History, subject
   return new LogsMissing({ subject, oldest: oldest && { number: oldest.number, timestamp: oldest.timestamp } })
 })
 
-/** Says why the logs from a block on could not be read. */
+/**
+ * Converts a failure to read logs from block `from` on into `LogsMissing` or `LogsIncomplete`, if one of them is the
+ * cause.
+ */
 export const explainFailure = (history: History, from: number, subject: string) =>
   Effect.fnUntraced(function*(error: L1Unavailable): Effect.fn.Return<never, HistoryFailure> {
     if (yield* isPruned(history.registry, error, from, history.latest.number)) {
@@ -126,7 +136,9 @@ export const explainFailure = (history: History, from: number, subject: string) 
     return yield* error.logsUnusable === true ? new LogsIncomplete({ subject, reason: error.reason }) : error
   })
 
-/** Fails unless the providers show the rollup's first checkpoint. One empty answer does not count. */
+/**
+ * Fails with `LogsMissing` unless the providers return the rollup's first checkpoint. An empty answer is retried once.
+ */
 export const requireAllLogs = Effect.fnUntraced(function*(history: History, subject: string) {
   const find = findGenesis(history.registry, history.latest.number)
   if ((yield* find) === undefined && (yield* Effect.delay(find, "1 second")) === undefined) {

@@ -1,5 +1,5 @@
 /**
- * Compares a page between providers, where no tally can prove it.
+ * Compares a page of logs between providers, where the contracts' totals cannot show that it is complete.
  *
  * The pool compares old logs too, but leaves out a provider that refuses the range. So each provider is read in its own
  * ranges. A block on which they differ is then read from all at once, and their receipts decide (`LogReader.ts`).
@@ -11,7 +11,7 @@ import { type EventPage, eventsOf, type PageReader } from "./Pages.ts"
 
 type Page = EventPage<L1Event>
 
-/** A provider that fails cannot disagree, and is not waited for longer. */
+/** How long to wait for one provider's page. A provider that fails or is slower is left out of the comparison. */
 const patience = "15 seconds"
 
 const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => {
@@ -22,6 +22,10 @@ const textOf = (events: ReadonlyArray<L1Event> = []): string => {
   return JSON.stringify(events, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 }
 
+/**
+ * Reads a page again from each provider alone, and replaces the events of each block on which they differ with the
+ * events that all providers together return.
+ */
 export const compared = Effect.fnUntraced(function*(
   page: Page,
   together: PageReader<L1Event>,

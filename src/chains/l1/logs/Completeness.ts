@@ -17,7 +17,7 @@ export interface Tip {
   readonly hash?: string | undefined
 }
 
-/** What L1 holds between two of its blocks, as far as that is known. */
+/** The contracts' state between two L1 blocks, as far as it is known. */
 export interface Tally {
   /** The last settled block. */
   readonly tip?: Tip | undefined
@@ -25,7 +25,7 @@ export interface Tally {
   readonly credit?: bigint | undefined
 }
 
-/** A tally while events are being added to it. */
+/** The totals computed from the events so far, and how far they have been checked. */
 export interface Count {
   readonly tip: Tip | undefined
   /** No settlement can be missing before this L1 block. */
@@ -39,7 +39,7 @@ export interface Count {
   readonly unproven: ReadonlyArray<BlockRange>
 }
 
-/** The failure says what is wrong with the logs. */
+/** The totals after a check, or a text that says what is wrong with the logs. */
 export type Checked = Result.Result<Count, string>
 
 export const startCount = ({ credit, tip }: Tally, from: number): Count => ({
@@ -53,7 +53,7 @@ export const startCount = ({ credit, tip }: Tally, from: number): Count => ({
 
 export const tallyOf = ({ credit, isExact, tip }: Count): Tally => ({ tip, credit: isExact ? credit : undefined })
 
-/** Gives up proving the credits up to an L1 block. */
+/** Marks the credits up to an L1 block as impossible to check. */
 export const withUnproven = (count: Count, block: number): Count => {
   const last = count.unproven.at(-1)
   const isAdjacent = last !== undefined && last.to + 1 >= count.creditCheckedBefore
@@ -62,6 +62,7 @@ export const withUnproven = (count: Count, block: number): Count => {
   return { ...count, unproven, creditCheckedBefore: block + 1 }
 }
 
+/** Checks that the settlements so far end at the given L2 block. */
 const checkTip = (count: Count, { hash, number }: Tip, block: number): Checked => {
   const { tip = { number, hash } } = count
   const isSame = tip.number === number && (tip.hash ?? hash) === (hash ?? tip.hash)
@@ -72,7 +73,11 @@ const checkTip = (count: Count, { hash, number }: Tip, block: number): Checked =
   )
 }
 
-/** @param block the L1 block in or after which the account had that credit */
+/**
+ * Checks that the credits so far add up to `credit`.
+ *
+ * @param block the L1 block in or after which the account had that credit
+ */
 const checkCredit = (count: Count, credit: bigint, block: number): Checked => {
   if (count.isExact ? count.credit !== credit : count.credit > credit) {
     const since = `its credits from L1 block ${count.creditCheckedBefore} to ${block}`
@@ -83,6 +88,7 @@ const checkCredit = (count: Count, credit: bigint, block: number): Checked => {
   return Result.succeed({ ...checked, credit, isExact: true, creditCheckedBefore })
 }
 
+/** Adds an event to the running totals. Fails if the event shows that an earlier one is missing. */
 export const afterEvent = (count: Count, event: L1Event, account: Address | undefined): Checked => {
   const { block } = event.at
   switch (event._tag) {
@@ -110,7 +116,7 @@ export const afterEvents = (count: Count, events: ReadonlyArray<L1Event>, accoun
     Result.succeed(count)
   )
 
-/** Compares a count with what the contracts store after an L1 block. */
+/** Compares the running totals with what the contracts store after an L1 block. */
 export const withStored = (count: Count, { credit, tip }: Tally, block: number): Checked => {
   const checked = tip === undefined ? Result.succeed(count) : checkTip(count, tip, block + 1)
   if (credit === undefined) return checked

@@ -1,15 +1,17 @@
 /**
  * Reads past an L1 block that has more logs than a provider returns, or than a program should keep.
  *
- * Any account can fill a block with 80,000 logs of the rollup's contracts. A higher limit is no cure, because providers
- * have their own. So each reader asks only for the kinds that it needs. A stranger can multiply some of those too, with
- * bonds or while the vault has debts. Of such a block, the reader gets only the scarce kinds, after a `LogsSkipped`.
+ * Any account can fill a block with 80,000 logs of the rollup's contracts. A higher limit does not help, because
+ * providers have their own. So each reader asks only for the kinds that it needs. An attacker can multiply some of
+ * those too, with bonds or while the vault has debts. Of such a block, the reader gets a `LogsSkipped`, and then only
+ * the kinds that cannot be spammed.
  *
- * Invariant: a scarce event is never skipped. So a provider that refuses logs hides no revert, vote or upgrade.
- * Lag and rate limits never cause a skip. The view and the stream of settlements read a skipped block again later.
+ * Invariant: an event of those kinds is never skipped. So a provider that refuses logs hides no revert, vote or
+ * upgrade. Lag and rate limits never cause a skip. The view and the stream of settlements read a skipped block again
+ * later.
  *
- * Example: block 100 has an update, and 30,000 payments of 2 wei for a debt. The provider refuses its logs, but gives
- * the scarce ones. The view folds the update, and takes the credits and debts from the contracts' state.
+ * Example: block 100 has an update, and 30,000 payments of 2 wei for a debt. The provider refuses its logs, but returns
+ * the update alone. The view applies the update, and takes the credits and debts from the contracts' state.
  */
 import { Effect, Option } from "effect"
 import { type EventKind, type L1Event, L1Position, LogsSkipped, unknownTransaction } from "./Events.ts"
@@ -18,7 +20,7 @@ import { type L1, L1Unavailable } from "../L1.ts"
 type Port = Pick<L1["Service"], "block" | "events">
 type Events = ReadonlyArray<L1Event>
 
-/** Each of these needs a certificate, a proof or a quorum, or comes once for such an event. */
+/** The events that no one can spam. Each needs a certificate, a proof or a quorum, or comes once with such an event. */
 export const scarceKinds: ReadonlyArray<EventKind> = [
   "CheckpointRegistered",
   "ValidatorSetChanged",
@@ -36,7 +38,9 @@ export const scarceKinds: ReadonlyArray<EventKind> = [
   "PetitionCarried"
 ]
 
-/** A stranger can repeat these. `Credited` is not listed, because it is repeated only together with `DebtPaid`. */
+/**
+ * The events that anyone can repeat. `Credited` is not listed, because it is repeated only together with `DebtPaid`.
+ */
 const repeatable: ReadonlySet<EventKind> = new Set<EventKind>([
   "Funded",
   "DebtPaid",
@@ -48,19 +52,27 @@ const repeatable: ReadonlySet<EventKind> = new Set<EventKind>([
   "Flagged"
 ])
 
-/** A view keeps the events of up to 128 blocks. The poster's own `payDebts` covers at most 256 debts. */
+/**
+ * The maximum number of repeatable events in a block that is not skipped. A view keeps the events of up to 128 blocks,
+ * and the poster's own `payDebts` covers at most 256 debts.
+ */
 export const mostRepeated = 512
 
 /**
- * A refusal that does not name the size may be a passing fault. So it must recur so many times in a row, each time with
- * an answer for the scarce kinds and for a neighbour. Within so many `blocks` of a skipped one, fewer refusals suffice,
- * or a reader would fall behind in a long crowd.
+ * How many refusals in a row make a reader skip a block, if the provider does not say that the answer is too large.
+ *
+ * Such a refusal may be a temporary fault. So it counts only if the provider answers for the unspammable kinds and for
+ * a neighbouring block. Within `blocks` of a skipped block, `inCrowd` refusals suffice, or a reader would fall behind
+ * during a long attack.
  */
 const patience = { refusals: 4, inCrowd: 2, blocks: 64 }
 
-/** The distances of the blocks that show whether a provider serves a request. The nearest ones may be crowded, too. */
+/**
+ * The distances of the blocks that show whether a provider serves a request. The nearest ones may be oversized, too.
+ */
 const neighbours = [-1, 1, -200]
 
+/** Keeps only a block's unspammable events, after a `LogsSkipped` marker. */
 const onlyScarce = (at: L1Position, events: Events): Events => {
   const scarce = events.filter(({ _tag }) => scarceKinds.includes(_tag))
   return [new LogsSkipped({ at }), ...scarce]
@@ -84,7 +96,10 @@ const positionOf = Effect.fnUntraced(function*(l1: Port, block: number): Effect.
   return new L1Position({ block, blockHash: header.hash, timestamp: header.timestamp, transaction: unknownTransaction })
 })
 
-/** Passes a block that providers refuse. A refused range still fails, and its caller narrows it down to that block. */
+/**
+ * Wraps `l1.events` so that it skips a single block whose logs the providers refuse. A refused range still fails, and
+ * its caller narrows it down to that block.
+ */
 export const passingRefusals = (l1: Port): Port["events"] => {
   let refused = { block: -1, times: 0 }
   let lastSkipped = Number.NEGATIVE_INFINITY
@@ -119,12 +134,17 @@ export const passingRefusals = (l1: Port): Port["events"] => {
   }
 }
 
-/** Also passes a block that providers return, but whose events are too many to keep. */
+/**
+ * Wraps `l1.events` so that it skips blocks whose logs the providers refuse, and blocks with too many events to keep.
+ */
 export const passingCrowds = (l1: Port): Port["events"] => {
   const events = passingRefusals(l1)
   return (from, to, kinds) => Effect.map(events(from, to, kinds), withoutCrowds)
 }
 
-/** One provider's own events. It cannot skip a block alone: one that it finds too large is read from all providers. */
+/**
+ * Reads events from one provider. A block that it finds too large is read from all providers, because one provider
+ * alone must not cause a skip.
+ */
 export const aloneOrAll = (alone: Port["events"], all: Port["events"]): Port["events"] => (from, to, kinds) =>
   Effect.catchIf(alone(from, to, kinds), ({ tooLarge }) => tooLarge === true && from === to, () => all(from, to, kinds))

@@ -9,10 +9,13 @@ import type { CheckpointRegistered } from "./Events.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import { type AskEvents, pagesOf, quickReader, readNewest } from "./Pages.ts"
 
-/** The events must include those of registered checkpoints. */
+/** A reader of the rollup's events. They must include those of registered checkpoints. */
 export type LogSource = Pick<L1["Service"], "deployedAt" | "events">
 
-/** How far the genesis checkpoint is looked for: in so many pages, or blocks. The first contracts have no events. */
+/**
+ * The minimum extent of the search for the genesis checkpoint, in pages and in blocks. The contracts that are deployed
+ * first emit no events.
+ */
 const deployment = { pages: 12, blocks: 120 }
 
 export const checkpointsIn = ({ events }: Pick<LogSource, "events">): AskEvents<CheckpointRegistered> => (from, to) =>
@@ -20,13 +23,14 @@ export const checkpointsIn = ({ events }: Pick<LogSource, "events">): AskEvents<
     return found.filter((event) => event._tag === "CheckpointRegistered")
   })
 
+/** The event of the rollup's first checkpoint, as a provider has returned it. */
 export interface Genesis {
   readonly event: CheckpointRegistered
-  /** The blocks of the page in which the provider has shown it. */
+  /** The number of blocks in the request that returned it. */
   readonly width: number
 }
 
-/** The rollup's first checkpoint. Undefined if the providers do not show it. */
+/** Searches the logs for the rollup's first checkpoint. Returns undefined if the providers do not return it. */
 export const findGenesis = (source: LogSource, latest: number): Effect.Effect<Genesis | undefined, L1Unavailable> =>
   pagesOf(quickReader(checkpointsIn(source)), { from: source.deployedAt, to: latest }).pipe(
     Stream.takeUntil(({ events, to }, index) => {

@@ -23,7 +23,7 @@ export class L1Position extends Schema.Class<L1Position>("lignum/L1Position")({
   transaction: TransactionHash
 }) {}
 
-/** For the position of something that no log tells. */
+/** The zero hash, for the position of an event that comes from no log. */
 export const unknownTransaction: TransactionHash = TransactionHash.make(toHex32(0n))
 
 /** The registry accepted a checkpoint (CP-1) and its certificate (CP-2). */
@@ -39,18 +39,18 @@ export class ValidatorSetChanged extends Schema.TaggedClass<ValidatorSetChanged>
   validators: ValidatorSet
 }) {}
 
-/** The unproven checkpoints will be reverted unless an update comes (CP-4). */
+/** The unsettled checkpoints will be reverted unless an update comes in time (CP-4). */
 export class RevertAnnounced extends Schema.TaggedClass<RevertAnnounced>()("RevertAnnounced", {
   at: L1Position,
-  /** Number of the proven tip. */
+  /** The number of the last settled block. */
   tip: BlockNumber,
   /** Time after which any account can revert. */
   dueAt: L1Time
 }) {}
 
 /**
- * The oldest unproven checkpoint exceeded its deadline. All checkpoints after `head` are reverted, and consensus
- * continues from the tip (CP-4).
+ * The oldest unsettled checkpoint exceeded its deadline. All checkpoints after `head` are reverted, and consensus
+ * continues from the last settled block (CP-4).
  */
 export class CheckpointsReverted extends Schema.TaggedClass<CheckpointsReverted>()("CheckpointsReverted", {
   at: L1Position,
@@ -59,11 +59,11 @@ export class CheckpointsReverted extends Schema.TaggedClass<CheckpointsReverted>
   /** The new head of the registry: the newest checkpoint that is not beyond the tip. */
   head: CheckpointId,
   headNumber: BlockNumber,
-  /** Number of the proven tip. The next checkpoint must be beyond it. */
+  /** The number of the last settled block. The next checkpoint must be beyond it. */
   tip: BlockNumber
 }) {}
 
-/** The proven tip moved (ST-1 to ST-3). */
+/** An update settled the L2 blocks after `from`, up to `to` (ST-1 to ST-3). */
 export class StateUpdated extends Schema.TaggedClass<StateUpdated>()("StateUpdated", {
   at: L1Position,
   from: BlockRef,
@@ -77,28 +77,28 @@ export class StateUpdated extends Schema.TaggedClass<StateUpdated>()("StateUpdat
   baseFee: Schema.BigIntFromString
 }) {}
 
-/** The validators named a successor of the state update, or withdrew it (ST-10). */
+/** The validators scheduled a successor of the `StateUpdate` contract, or withdrew it (ST-10). */
 export class SuccessorNamed extends Schema.TaggedClass<SuccessorNamed>()("SuccessorNamed", {
   at: L1Position,
   /** The zero address if it was withdrawn. */
   successor: Address,
-  /** Time from which on it may take office. */
+  /** The time from which it may be installed. */
   dueAt: L1Time
 }) {}
 
-/** Another state update took office (ST-10). */
+/** A successor became the active `StateUpdate` contract (ST-10). */
 export class SuccessorInstalled extends Schema.TaggedClass<SuccessorInstalled>()("SuccessorInstalled", {
   at: L1Position,
   predecessor: Address,
   successor: Address
 }) {}
 
-/** The validators switched off a verifier of the state update in office, for good (ST-11). */
+/** The validators permanently switched off a verifier of the active `StateUpdate` contract (ST-11). */
 export class VerifierSwitchedOff
   extends Schema.TaggedClass<VerifierSwitchedOff>()("VerifierSwitchedOff", { at: L1Position, system: Schema.Int })
 {}
 
-/** A successor left a false tip for the block of a checkpoint (ST-11). */
+/** A successor contract abandoned a falsely settled block, and resumed settlement from a checkpoint's block (ST-11). */
 export class Resumed extends Schema.TaggedClass<Resumed>()("Resumed", { at: L1Position, to: BlockRef }) {}
 
 /** The vault received money. */
@@ -144,14 +144,14 @@ export class UpdatedInTurn extends Schema.TaggedClass<UpdatedInTurn>()("UpdatedI
   bounty: Wei
 }) {}
 
-/** A prover joined the turns (ST-6). */
+/** A prover posted its bond, and joined the rotation of turns (ST-6). */
 export class ProverRegistered extends Schema.TaggedClass<ProverRegistered>()("ProverRegistered", {
   at: L1Position,
   prover: Address,
   position: Schema.Int
 }) {}
 
-/** A prover left the turns (ST-6). */
+/** A prover left the rotation of turns (ST-6). */
 export class ProverLeft extends Schema.TaggedClass<ProverLeft>()("ProverLeft", {
   at: L1Position,
   prover: Address,
@@ -246,7 +246,7 @@ export class MultiplierRaised extends Schema.TaggedClass<MultiplierRaised>()("Mu
   multiplier: Schema.BigIntFromString
 }) {}
 
-/** Most provers ask those without a cost to hold their updates back (FM-8). */
+/** A majority of provers voted to ask the provers without a configured cost to delay their updates (FM-8). */
 export class PetitionCarried extends Schema.TaggedClass<PetitionCarried>()("PetitionCarried", { at: L1Position }) {}
 
 /** The certified fees limited what the settlement fund added to an update's pots (RW-11). */
@@ -290,14 +290,17 @@ export const L1Event = Schema.Union([
   RunBooked
 ])
 
-/** No log, but a reader's note at the start of a block: only its scarce events follow (`logs/Crowds.ts`). */
+/**
+ * A marker that a reader inserts at the start of an oversized block. Only the block's unspammable events follow
+ * (`logs/OversizedBlocks.ts`).
+ */
 export class LogsSkipped extends Data.TaggedClass("LogsSkipped")<{
   readonly at: L1Position
   /** Set if the block lacks nothing but deposits and `Reserved`. */
   readonly onlyDeposits?: boolean
 }> {}
 
-/** No log, but a view's note at the end of a block: what the contracts store, in place of skipped logs. */
+/** A marker that a view inserts at the end of a block. It carries the contracts' state, in place of skipped logs. */
 export class StateRead extends Data.TaggedClass("StateRead")<{
   readonly at: L1Position
   readonly contracts: ContractState

@@ -1,5 +1,5 @@
 /**
- * The requests for the rollup's logs. The programs and the probes of a provider both take them from here.
+ * Builds the `eth_getLogs` requests for the rollup's logs. The programs and the probes of a provider both use them.
  */
 import { Array, Effect } from "effect"
 import { formatLog, type Hex, type Log, numberToHex, type PublicClient } from "viem"
@@ -19,19 +19,26 @@ export interface LogFilter {
 
 export type Emitters = Pick<Deployment, "feeSignal" | "provers" | "registry" | "vault">
 
-/** The contracts that emit events, without the state updates. */
+/** Lists the contracts that emit events, except the `StateUpdate` contracts. */
 export const emittersOf = ({ feeSignal, provers, registry, vault }: Emitters): ReadonlyArray<Address> => {
   return [registry, provers, vault, feeSignal]
 }
 
-/** Some providers limit the addresses of a filter. A new rollup has so many, and no upgrade must raise their need. */
+/**
+ * The maximum number of addresses in one filter, because some providers limit it. A new rollup needs five, and an
+ * upgrade must not ask more of a provider.
+ */
 const mostAddresses = 5
 
 /** Splits a filter into requests with few enough addresses. */
 export const filtersFor = (contracts: ReadonlyArray<Address>, topics: LogFilter["topics"]): ReadonlyArray<LogFilter> =>
   Array.chunksOf(contracts, mostAddresses).map((address) => ({ address, topics }))
 
-/** @param kinds default: all */
+/**
+ * Builds the filters for some kinds of event.
+ *
+ * @param kinds default: all
+ */
 export const filtersOfKinds = (
   contracts: ReadonlyArray<Address>,
   kinds: ReadonlyArray<EventKind> | undefined
@@ -45,7 +52,7 @@ const inL1Order = (one: Log, other: Log): number => {
   return Number(one.blockNumber! - other.blockNumber!) || one.logIndex! - other.logIndex!
 }
 
-/** The logs that match any of some filters, in L1's order. No log must match two. */
+/** Fetches the logs that match any of the filters, in L1's order. No log may match two filters. */
 export const readLogs = (
   client: PublicClient,
   filters: ReadonlyArray<LogFilter>,

@@ -1,8 +1,8 @@
 /**
- * Finds a state update's tip as of an L1 block whose state the providers no longer keep.
+ * Finds the last settled L2 block as of an L1 block whose state the providers no longer keep.
  *
  * L1's finalized block is 64 to 95 blocks old, and a provider must keep only 64 states. So the tip is read from a newer
- * state, and the settlements since that block are taken back. They must lead from the last older one to that tip.
+ * state, and the settlements since that block are undone. They must lead from the last older settlement to that tip.
  */
 import { Effect, Stream } from "effect"
 import type { PublicClient } from "viem"
@@ -18,6 +18,7 @@ import { filtersOfKinds } from "./Filters.ts"
 import { tipBefore } from "./Openings.ts"
 import { provenPages, witnessesOf } from "./ProvenPages.ts"
 
+/** The last settled L2 block as of an older L1 block, and the contract that had settled it. */
 export interface FormerTip {
   readonly stateUpdate: Address
   readonly tip: BlockRef
@@ -27,7 +28,7 @@ export interface FormerTip {
 
 interface Question {
   readonly registry: Address
-  /** Default: the one that was in office. */
+  /** Default: the contract that was active at that block. */
   readonly stateUpdate: Address | undefined
   readonly block: number
 }
@@ -38,7 +39,10 @@ const isGenesis = (event: L1Event): boolean => {
   return event._tag === "CheckpointRegistered" && BigInt(event.checkpoint.parent) === 0n
 }
 
-/** Undefined if the state update was not deployed or not in office yet. */
+/**
+ * Reconstructs the last settled L2 block as of L1 block `block`, from a newer state and the logs in between. Returns
+ * undefined if the `StateUpdate` contract was not deployed or not active yet.
+ */
 export const formerTip = Effect.fnUntraced(function*(
   { each, reader }: Clients,
   { block, registry, stateUpdate: trusted }: Question

@@ -1,5 +1,5 @@
 /**
- * Finds where a proof of completeness can begin, if no provider keeps the state before the first block of interest.
+ * Finds where a check for missing logs can begin, if no provider keeps the state before the first block of interest.
  */
 import { Effect } from "effect"
 import type { L1Event } from "./Events.ts"
@@ -9,15 +9,22 @@ import { type AskEvents, hasAny, readNewest } from "./Pages.ts"
 import type { Opening } from "./ProvenPages.ts"
 import type { Tally } from "./Completeness.ts"
 
-/** Beyond this, the first events stay unproven. It covers two days where the provider takes ranges of 2,000 blocks. */
+/**
+ * The maximum number of requests of a search. It covers two days if the provider accepts ranges of 2,000 blocks. If it
+ * finds nothing, the first events stay unchecked.
+ */
 const mostRequests = 8
 
+/** Searches backwards for the newest event before `block`. `isNone` is true if there is none back to `oldest`. */
 const searchBefore = (ask: AskEvents<L1Event>, oldest: number, block: number) =>
   Effect.map(readNewest(ask, { from: oldest, to: block - 1, mostRequests, isEnough: hasAny }), ({ events, from }) => {
     return { newest: events.at(-1), isNone: events.length === 0 && from <= oldest }
   })
 
-/** Where the last settlement before an L1 block has ended. If the provider hides it, the next one shows a gap. */
+/**
+ * Finds the L2 block at which the last settlement before an L1 block has ended. If the provider omits that settlement,
+ * the next one reveals a gap.
+ */
 export const tipBefore = Effect.fnUntraced(function*(events: ReadEvents, oldest: number, block: number) {
   const { isNone, newest } = yield* searchBefore(
     (from, to) => events(from, to, ["StateUpdated", "Resumed"]),
@@ -27,7 +34,10 @@ export const tipBefore = Effect.fnUntraced(function*(events: ReadEvents, oldest:
   return { isNone, tip: newest?._tag === "StateUpdated" || newest?._tag === "Resumed" ? newest.to : undefined }
 })
 
-/** Empty unless the providers show the deployment's logs, and so all later ones. */
+/**
+ * Returns the contracts' totals at their deployment. They are unknown unless the providers return the deployment's
+ * logs, and so have all later ones.
+ */
 const atDeployment = (source: LogSource, latest: number): Effect.Effect<Tally> =>
   Effect.map(Effect.orElseSucceed(findGenesis(source, latest), () => undefined), (genesis) => {
     const checkpoint = genesis?.event.checkpoint
@@ -40,13 +50,19 @@ interface Search {
   readonly latest: number
 }
 
-/** The same tip, or else the tally at the deployment if nothing was settled before. */
+/**
+ * Finds the last settled block before an L1 block, or returns the totals at the deployment if nothing was settled
+ * before.
+ */
 export const tallyBefore = (source: LogSource, { block, latest }: Search): Effect.Effect<Tally> =>
   Effect.flatMap(tipBefore(source.events, source.deployedAt, block), ({ isNone, tip }) => {
     return isNone ? atDeployment(source, latest) : Effect.succeed({ tip })
   })
 
-/** Begins at an account's last claim before an L1 block, after which it had no credit, or else at the deployment. */
+/**
+ * Finds where to start checking an account's credits: at its last claim before an L1 block, after which it had no
+ * credit, or else at the deployment.
+ */
 export const openingAtClaim = Effect.fnUntraced(function*(
   source: LogSource,
   claims: AskEvents<L1Event>,

@@ -2,20 +2,18 @@
  * Reads logs page by page, in ranges that the provider accepts. It is the entry to this folder, which reads L1's
  * history for all programs.
  *
- * | part              | what it does                                                                   |
- * | ----------------- | ------------------------------------------------------------------------------ |
- * | `Width.ts`        | chooses the blocks of a page                                                   |
- * | `Filters.ts`      | makes the request, for programs and for the probes of a provider               |
- * | `Crowds.ts`       | passes a block that has too many logs                                          |
- * | `Completeness.ts` | says whether a list of settlements and credits has a gap                       |
- * | `ProvenPages.ts`  | gives pages only once they are proven, and asks other providers after a gap    |
- * | `Openings.ts`     | finds where such a proof can begin                                             |
- * | `Compared.ts`     | compares between providers what nothing proves                                 |
- * | `Depth.ts`        | finds evidence that a provider keeps old logs                                  |
- * | `FinalTip.ts`     | finds the tip as of a block whose state is pruned                              |
- * | `Commands.ts`     | gives commands the blocks of a time, and their errors                          |
+ * - `PageSize.ts` chooses the number of blocks in a page.
+ * - `Filters.ts` builds the request, for programs and for the probes of a provider.
+ * - `OversizedBlocks.ts` skips a block that has too many logs.
+ * - `Completeness.ts` decides whether a list of settlements and credits has a gap.
+ * - `VerifiedPages.ts` emits pages only once they are known to be complete, and asks other providers after a gap.
+ * - `ScanStart.ts` finds where such a check can begin.
+ * - `Compared.ts` compares between providers the logs that cannot be checked.
+ * - `LogRetention.ts` finds evidence that a provider keeps old logs.
+ * - `FinalTip.ts` finds the last settled block as of an L1 block whose state is pruned.
+ * - `Commands.ts` gives commands the blocks of a time, and their errors.
  *
- * Below it, `providers/LogReader.ts` compares the providers' answers, and notices logs that a provider has pruned.
+ * Below it, `providers/LogReader.ts` compares the providers' answers, and detects logs that a provider has pruned.
  */
 import { Duration, Effect, Option, Result, Stream } from "effect"
 import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
@@ -40,10 +38,13 @@ interface Paging<A, E> {
   readonly width: Width
   /** Whether the first page is the newest. */
   readonly isBackwards?: boolean
-  /** Changes the width or waits, so that the next request can succeed. Fails to give up. */
+  /**
+   * Handles a failed request: reduces the page size or waits, so that the next request can succeed. Fails to give up.
+   */
   readonly refused: (error: E, blocks: number) => Effect.Effect<void, E>
 }
 
+/** Fetches the first page of a range, and retries with smaller pages until `refused` gives up. */
 const firstPage = Effect.fnUntraced(function*<A, E>(
   { ask, isBackwards = false, refused, width }: Paging<A, E>,
   range: BlockRange
@@ -62,10 +63,14 @@ const firstPage = Effect.fnUntraced(function*<A, E>(
   }
 })
 
+/** Handles a failed request by reducing the page size. Fails if the page was a single block. */
 const narrowing = (width: Width) => <E>(error: E, blocks: number): Effect.Effect<void, E> =>
   width.retreat() || width.narrow(blocks) ? Effect.void : Effect.fail(error)
 
-/** For a caller that cannot wait. It fails as soon as a single block does, and then starts with a wide range again. */
+/**
+ * Creates a page reader that never waits. It fails as soon as a single block does, and then starts with a wide range
+ * again.
+ */
 export const quickReader = <A, E>(ask: AskEvents<A, E>): PageReader<A, E> => {
   let width = new Width()
   const startAnew = Effect.sync(() => width = new Width())
@@ -78,19 +83,20 @@ export interface EventSource<A> extends Pick<L1["Service"], "latest"> {
 }
 
 export interface ReaderLimits {
-  /** The reader fails once a page has failed for so long. Default: never. */
+  /** The reader fails once a page has failed for this long. Default: never. */
   readonly patience?: Duration.Input
-  /** The most blocks of a page. */
+  /** The maximum number of blocks in a page. */
   readonly widest?: number | undefined
 }
 
-/** Delay after a refusal. */
+/** The delay after a failed request. */
 const rest = Duration.seconds(1)
 
 /**
- * Retries until L1 answers, and reports a failure that lasts. Fails if no provider has the logs any more.
+ * Creates a page reader that retries until the provider answers, and raises an alarm if a failure lasts. It fails if no
+ * provider has the logs any more.
  *
- * A request that fails twice, although L1 answers other requests, is too wide.
+ * If a request fails twice while the provider answers other requests, its range counts as too wide.
  */
 export const patientReader = <A>(source: EventSource<A>, { patience, widest }: ReaderLimits = {}): PageReader<A> => {
   const attempts = new Attempts({ what: "read the contracts' events", alarm: l1Alarm })
@@ -118,26 +124,26 @@ export const patientReader = <A>(source: EventSource<A>, { patience, widest }: R
   }, Effect.ensuring(attempts.ended))
 }
 
-/** The pages of a range, oldest first. */
+/** Streams the pages of a range, oldest first. */
 export const pagesOf = <A, E>(read: PageReader<A, E>, { from, to }: BlockRange): Stream.Stream<EventPage<A>, E> =>
   from > to ? Stream.empty : Stream.paginate(from, (next) =>
     Effect.map(read({ from: next, to }), (page) => {
       return [[page], page.to < to ? Option.some(page.to + 1) : Option.none()] as const
     }))
 
-/** All events of a range at once, for a caller that knows them to be few. */
+/** Fetches all events of a range into one array, for a caller that knows them to be few. */
 export const eventsOf = <A, E>(read: PageReader<A, E>, range: BlockRange): Effect.Effect<ReadonlyArray<A>, E> =>
   Effect.map(Stream.runCollect(pagesOf(read, range)), (pages) => pages.flatMap(({ events }) => events))
 
-/** The same with a new patient reader. */
+/** Fetches all events of a range into one array, and retries until the provider answers. */
 export const readEvents = <A>(source: EventSource<A>, from: number, to: number): ReturnType<AskEvents<A>> =>
   Effect.suspend(() => eventsOf(patientReader(source), { from, to }))
 
 export interface BackwardSearch<A> extends BlockRange {
-  /** The most blocks of the first page, and of each page. Default: 2,000. */
+  /** The maximum number of blocks in the first page, and in each page. Default: 2,000. */
   readonly firstWidth?: number
   readonly widest?: number
-  /** No page is begun after so many requests. */
+  /** The maximum number of requests, after which no page is begun. */
   readonly mostRequests: number
   readonly isEnough?: (events: ReadonlyArray<A>) => boolean
 }
@@ -171,7 +177,7 @@ export const readNewest = Effect.fnUntraced(function*<A, E>(
   return found
 })
 
-/** A range as viem takes it. */
+/** A range of blocks in viem's format. */
 export interface LogRange {
   readonly fromBlock: bigint
   readonly toBlock: bigint

@@ -1,5 +1,5 @@
 /**
- * How many blocks a reader asks for at once.
+ * Adapts the number of blocks in a request for logs to the provider's limit.
  *
  * Providers limit the range or the number of logs, and share no error for that. So a reader narrows after any failure.
  * The steps are steep, because free plans allow only ten or five blocks. It then widens by an eighth at a time.
@@ -11,7 +11,8 @@
 export const widths = [2_000, 200, 10, 5, 2, 1] as const
 
 /**
- * The width to try after a request for so many blocks has failed. Undefined if the width cannot be the cause.
+ * Returns the width to try after a request for `blocks` blocks has failed, or undefined if the width cannot be the
+ * cause.
  *
  * @param accepted the widest range that the provider has accepted. Up to that width, the step is only one half.
  */
@@ -37,7 +38,11 @@ export class Width {
     this.blocks = widest
   }
 
-  /** @param mayWiden whether a wider range would have saved a request */
+  /**
+   * Records a successful request for `blocks` blocks, and may try a wider range next.
+   *
+   * @param mayWiden whether a wider range would have saved a request
+   */
   accept(blocks: number, mayWiden: boolean): void {
     this.#widestAccepted = Math.max(this.#widestAccepted, blocks)
     if (this.#proven !== undefined) this.#acceptedBeforeTrying = 1
@@ -58,7 +63,10 @@ export class Width {
     return true
   }
 
-  /** False if the refused range was a single block, whose failure has another cause. */
+  /**
+   * Reduces the width after a refused request. Returns false if the range was a single block, whose failure has another
+   * cause.
+   */
   narrow(refused: number): boolean {
     const narrower = narrowerThan(refused, this.#widestAccepted)
     if (narrower === undefined) return false

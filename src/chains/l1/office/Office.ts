@@ -1,5 +1,5 @@
 /**
- * Finds the state update in office. The validators can replace it (ST-10), and the node follows without a new
+ * Tracks the active `StateUpdate` contract. The validators can replace it (ST-10), and the node follows without a new
  * configuration.
  */
 import { Duration, Effect } from "effect"
@@ -13,25 +13,26 @@ import { SecondProviderMissing } from "../providers/Provider.ts"
 import { activeStateUpdate, predecessorsOf } from "../contracts/Getters.ts"
 import { LogsUnusable } from "../viem/Clients.ts"
 
-/** How long an answer is used. Events tell of a successor earlier. */
+/** How long the active contract's address is cached. An event of an upgrade invalidates it earlier. */
 const lifetime = Duration.toMillis("10 minutes")
 
 /**
- * @param client compares the answers of all providers: one that lies must not choose the contract that this node pays
- *   for
- * @param first the state update that the rollup was deployed with
+ * Creates a cache of the active `StateUpdate` contract's address, and of its predecessors.
+ *
+ * @param client compares the answers of all providers, so that a single one cannot choose where this node sends money
+ * @param first the contract that the rollup was deployed with
  */
 export const makeOffice = <E>(
   client: PublicClient,
   { registry, stateUpdate: first }: { readonly registry: Address; readonly stateUpdate: Address },
   ask: <A>(operation: string, request: () => Promise<A>) => Effect.Effect<A, E>
 ) => {
-  /** All state updates that are or were in office. Their events are one history. */
+  /** All contracts that are or were active. Their events are one history. */
   const known = new Set([first])
   let current = first
   let askedAt = Number.NEGATIVE_INFINITY
 
-  /** Whether the last question failed only because no second provider answers. */
+  /** Whether the last request failed only because no second provider answers. */
   let lacksSecond = false
 
   const askOf = (one: PublicClient) => activeStateUpdate(one, { registry })
@@ -48,7 +49,7 @@ export const makeOffice = <E>(
     return found
   })
 
-  /** The state update in office. */
+  /** The active contract's address, from the cache or from the registry. */
   const present = Effect.gen(function*() {
     const now = yield* uptime
     if (now - askedAt >= lifetime) {
@@ -59,8 +60,8 @@ export const makeOffice = <E>(
   })
 
   /**
-   * Makes sure that events are read from the state update in office. While a second provider is missing, one may
-   * confirm the last answer, but cannot name another contract. Its word is not kept, so no transaction follows it.
+   * Checks that events are read from the active contract. While a second provider is missing, a single one may confirm
+   * the cached address, but cannot change it. Its response is not cached, so no transaction depends on it.
    */
   const checkForReading = (single: PublicClient): Effect.Effect<void, E> =>
     Effect.catch(Effect.asVoid(present), (error) => {
@@ -69,10 +70,10 @@ export const makeOffice = <E>(
       return Effect.flatMap(asked, (found) => found === current ? Effect.void : Effect.fail(error))
     })
 
-  /** The state updates up to the one in office, oldest first. */
+  /** The contracts up to the active one, oldest first. */
   let line: ReadonlyArray<Address> = [first]
 
-  /** The state update that had so many predecessors. */
+  /** Finds the contract with the given number of predecessors. */
   const after = Effect.fnUntraced(function*(predecessors: number): Effect.fn.Return<Address, E> {
     if (predecessors === 0) return first
     if (predecessors >= line.length) askedAt = Number.NEGATIVE_INFINITY
@@ -81,7 +82,8 @@ export const makeOffice = <E>(
       if (line.at(-1) !== newest) {
         line = [newest, ...await predecessorsOf(client, { registry, stateUpdate: first }, newest)].toReversed()
       }
-      return line[predecessors] ?? Promise.reject(new LogsUnusable("an upgrade that events tell of is not active yet"))
+      return line[predecessors] ??
+        Promise.reject(new LogsUnusable("the logs show an upgrade that the registry does not show yet"))
     })
   })
 
@@ -89,16 +91,16 @@ export const makeOffice = <E>(
     present,
     after,
     checkForReading,
-    /** The last answer. */
+    /** Returns the cached address, without a request. */
     last: (): Address => current,
     known: known as ReadonlySet<Address>,
-    /** Makes the next question ask L1 again. */
+    /** Invalidates the cached address. */
     forget: () => {
       askedAt = Number.NEGATIVE_INFINITY
     },
     /**
-     * Asks again if events tell of a succession. Returns whether there are new state updates, whose events were not
-     * asked for. Fails while the providers do not know a successor yet.
+     * Reads the active contract again if the events include an upgrade. Returns whether there are new contracts, whose
+     * events have not been read. Fails while the providers do not return the successor yet.
      */
     learn: Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
       const named = events.flatMap((event) =>
@@ -109,7 +111,7 @@ export const makeOffice = <E>(
       askedAt = Number.NEGATIVE_INFINITY
       yield* present
       if (!named.every((each) => known.has(each))) {
-        const unknown = new LogsUnusable("the contract StateUpdate that events name is not active yet")
+        const unknown = new LogsUnusable("the logs show a StateUpdate contract that is not active yet")
         return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(unknown))
       }
       return known.size > before

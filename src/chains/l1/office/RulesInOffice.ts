@@ -13,13 +13,13 @@ type Port = Pick<L1["Service"], "deployedParameters" | "revision">
 type Office = Pick<RollupState, "predecessors" | "successor">
 
 /**
- * While a successor is named, the file may already be the successor's. And no file says whether led runs are booked,
- * or still rotate (ST-12).
+ * Whether the configured parameters are certain to be the active ones. While a successor is scheduled, the file may
+ * already be the successor's. And no file says whether led runs are booked, or still rotate (ST-12).
  */
 const isAsConfigured = ({ predecessors, successor }: Office, { market }: ProtocolParameters): boolean =>
   predecessors === 0 && successor === null && !market?.leadTime
 
-/** The parameters of the state update in office. */
+/** Fetches the parameters of the active `StateUpdate` contract, unless the configured ones are certain. */
 export const askParameters = (
   { deployedParameters }: Port,
   office: Office,
@@ -29,26 +29,28 @@ export const askParameters = (
     ? Effect.succeed(configured)
     : deployedParameters(configured)
 
-/** The same, as far as L1 answers. */
+/** Fetches the active parameters, and returns the configured ones if the provider fails. */
 export const parametersInOffice = (
   l1: Port,
   office: Office,
   configured: ProtocolParameters
 ): Effect.Effect<ProtocolParameters> => Effect.orElseSucceed(askParameters(l1, office, configured), () => configured)
 
-/** No file says which revision a state update has. `which` is its address, or the number of its predecessors. */
+/** Fetches the revision of a `StateUpdate` contract. `which` is its address, or the number of its predecessors. */
 export const askRevision = ({ revision }: Port, which: Address | number): Effect.Effect<number, L1Unavailable> => {
   return revision?.(which) ?? Effect.succeed(presentRevision)
 }
 
+/** The parameters and the revision under which a transaction was rewarded. */
 export interface PayingRules {
   readonly parameters: ProtocolParameters
   readonly revision: number
 }
 
 /**
- * The rules of the state update that paid a transaction. Neither the file nor the one in office need have them.
- * If an earlier version has stored the transaction, any of the rollup's state updates may have paid it.
+ * Fetches the rules of the `StateUpdate` contract that rewarded a transaction. They may differ from both the configured
+ * and the active ones. For a transaction that an earlier release has stored, the contract is unknown, so the rules of
+ * all are returned.
  */
 export const rulesOfDeed = (
   l1: Port,

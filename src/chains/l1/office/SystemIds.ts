@@ -1,13 +1,13 @@
 /**
- * Finds a proof system's id on L1 by its keys (ST-3). A successor numbers its verifiers anew, and L1 knows no names. So
- * the id in `join.json` is only the first guess.
+ * Finds a proof system's id on L1 by its keys (ST-3). A successor numbers its verifiers anew, and the contracts store
+ * no names. So the id in `join.json` is only the first guess.
  */
 import { Array, Effect, Option } from "effect"
 
-/** A state update does not tell the number of its verifiers, and each id costs a request. */
+/** The ids to try. The contract does not expose the number of its verifiers, and each id costs a request. */
 const ids = Array.range(1, 8)
 
-/** Undefined if the contract takes the keys under no id. */
+/** Returns the first id for which `takes` is true, beginning with `guess`. Returns undefined if there is none. */
 export const findSystemId = <E>(
   guess: number,
   takes: (id: number) => Effect.Effect<boolean, E>

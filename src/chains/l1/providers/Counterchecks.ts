@@ -1,8 +1,9 @@
 /**
  * Finds out why a provider has refused a request about numbered blocks, by asking it a simpler question.
  *
- * Words cannot tell: Besu says "Invalid params" for logs of a block that it lacks, and a free plan that limits the
- * range speaks of subscriptions. A provider that answers the simpler question is sound, and the blocks were the cause.
+ * The error's text does not show the cause: Besu says "Invalid params" for logs of a block that it lacks, and a free
+ * plan that limits the range speaks of subscriptions. A provider that answers the simpler question is sound, and the
+ * blocks were the cause.
  *
  * Example: the newest block is 500, and the provider refuses the logs of 469 to 500. It gives those of 469, so it is
  * sound. If it gives those of 500, too, the range was too wide. Otherwise it lags.
@@ -22,7 +23,7 @@ import {
   toleratedLag
 } from "./Replies.ts"
 
-/** The same request about one block. */
+/** Rewrites a request so that it is about a single block. */
 const about = (request: RpcRequest, number: number): RpcRequest => {
   const { method } = request
   const params = paramsOf(request)
@@ -31,7 +32,11 @@ const about = (request: RpcRequest, number: number): RpcRequest => {
   return { method, params: params.with(method === "eth_getStorageAt" ? 2 : 1, block) }
 }
 
-/** @param head the number of the provider's newest block */
+/**
+ * Returns a failure with its true cause, after sending the provider simpler requests about single blocks.
+ *
+ * @param head the number of the provider's newest block
+ */
 export const countercheck = Effect.fnUntraced(function*(
   send: (request: RpcRequest) => Effect.Effect<Reply>,
   request: RpcRequest,

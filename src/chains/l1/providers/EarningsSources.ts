@@ -28,8 +28,9 @@ const CreditLogs = Schema.Array(Schema.Struct({
 }))
 
 /**
- * A stranger can pay a debt to the account in thousands of parts. Such a block counts as nothing, also where the
- * provider returns its logs, so that providers with different limits still agree.
+ * The maximum number of credits in a block that counts. An attacker can pay a debt to the account in thousands of
+ * parts. Such a block counts as nothing, also if the provider returns its logs, so that providers with different limits
+ * still agree.
  */
 const mostInBlock = 5_000
 
@@ -82,9 +83,10 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
   }
 }
 
-/** Whether a list has the two providers that must confirm earnings. */
+/** Whether a list has at least two different hosts, as needed to confirm earnings. */
 export const confirmsEarnings = (urls: ProviderUrls): boolean => hostsOf(urls).size > 1
 
+/** Creates one independent reader of the account's credits for each distinct host. */
 export const makeEarningsSources = (
   urls: ProviderUrls,
   options: EarningsOptions

@@ -1,15 +1,17 @@
 /**
- * What the errors of L1's clients and of providers mean. They share no codes, so the words decide
- * where facts do not (`Counterchecks.ts`).
+ * Classifies the errors of L1's clients and providers by their texts, because they share no codes. Where a simpler
+ * request can show the cause, that decides instead (`Counterchecks.ts`).
  *
- * A wrong "L1 says no" stops a command, and a wrong "the provider fails" only costs another request. So an error
- * counts as L1's word only if it names a property of the call or the transaction. Any unknown error is a fault.
+ * Mistaking a provider's fault for a revert stops a command, while the opposite mistake only costs another request. So
+ * an error counts as the chain's answer only if it mentions a property of the call or the transaction. Any unknown
+ * error is a fault.
  */
 import type { ProviderError } from "./Provider.ts"
 
 /** A link or an e-mail address. Providers advertise in their errors, and "/billing/plan" says nothing of the cause. */
 const link = /[^\s"'(]*(:\/\/|\w\.[a-z]{2,}\/|\w\.(com|dev|io|net|org|xyz)\b)[^\s"')]*/gi
 
+/** A matcher for the texts of errors. */
 export interface Words {
   /** Whether an error has one of the phrases outside its links. */
   readonly test: (reason: string) => boolean
@@ -33,7 +35,7 @@ const tooFast = anyOf(
 
 const spent = anyOf("daily", "monthly", "(per |/ ?)(day|month)")
 
-/** Whether a provider refuses a request that it would take a moment later. */
+/** Whether an error is a limit per second or minute, so that the same request would succeed a moment later. */
 export const isTooSoon = ({ code, reason, status }: ProviderError): boolean => {
   return (status === 429 || code === 429 || tooFast.test(reason)) && !spent.test(reason)
 }
@@ -42,7 +44,7 @@ const plan = anyOf("quota", "credit", "capacity", "api.?key", "unauthori", "paym
 
 const unready = anyOf("syncing", "sync.*in progress", "not (yet |fully )?(in sync|synced|ready)", "indexing")
 
-/** Whether the plan, the key or the client's own state is the problem. Then other words of the error mean nothing. */
+/** Whether the error is about the provider's plan, API key or sync state. Its other words then mean nothing. */
 export const isAboutProvider = (error: ProviderError): boolean => {
   return isTooSoon(error) || [tooFast, spent, plan, unready].some((words) => words.test(error.reason))
 }
@@ -159,7 +161,7 @@ const broken = anyOf(
 /** The codes for a rejected transaction: of EIP-1474, and of Nethermind. */
 const rejectionCodes = [-32_003, -32_010]
 
-/** Whether an error is L1's refusal of a transaction. */
+/** Whether an error is the mempool's rejection of a transaction, and not a fault of the provider. */
 export const refusesTransaction = (error: ProviderError): boolean => {
   const { code = 0, reason, status = 400 } = error
   if (status !== 400 || isAboutProvider(error) || broken.test(reason)) return false
@@ -180,7 +182,10 @@ const methodCodes = [-32_601, -32_004, -32_604]
 export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean =>
   methodCodes.includes(code) || noSuchMethod.test(reason)
 
-/** Whether a client has looked at the bytes of a transaction, and the error is its verdict. */
+/**
+ * Whether an error shows that the client has decoded or validated the transaction, and so serves
+ * `eth_sendRawTransaction`.
+ */
 export const judgesBytes = (error: ProviderError): boolean => {
   const { code, reason, status = 400 } = error
   if (code === undefined || status !== 400) return false

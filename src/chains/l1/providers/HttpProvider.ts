@@ -1,5 +1,5 @@
 /**
- * A provider behind a URL.
+ * Implements a `Provider` over HTTP.
  */
 import { Context, Effect } from "effect"
 import { HttpRequestError, RpcRequestError, TimeoutError } from "viem"
@@ -28,7 +28,7 @@ const fromHttpError = ({ cause, status }: HttpRequestError): ProviderError => {
   return cause instanceof SyntaxError ? new ProviderError({ reason: notRpc }) : unreachable(cause)
 }
 
-/** Describes what viem's HTTP transport throws. */
+/** Converts an error of viem's HTTP transport to a `ProviderError`, without the API key. */
 export const providerErrorOf = (error: unknown): ProviderError => {
   for (const cause of causesOf(error)) {
     if (cause instanceof RpcRequestError) return fromRpcError(cause)
@@ -39,10 +39,17 @@ export const providerErrorOf = (error: unknown): ProviderError => {
   return new ProviderError({ reason: "its answer is invalid" })
 }
 
-/** By URL. A plan's limit covers all connections of a process: those of its roles, its checks and its commands. */
+/**
+ * The rate limiters by URL. A plan's limit covers all connections of a process: those of its roles, its checks and its
+ * commands.
+ */
 const pacers = new Map<string, Pacer>()
 
-/** @param onResponse sees each HTTP response before its body is read */
+/**
+ * Creates the provider for a URL.
+ *
+ * @param onResponse is called with each HTTP response before its body is read
+ */
 export const httpProvider = (url: string, onResponse?: (response: Response) => void): Provider => {
   const pacer = pacers.getOrInsertComputed(url, () => new Pacer())
   return {

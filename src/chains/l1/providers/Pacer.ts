@@ -4,17 +4,18 @@
  * A caller cannot do that by trying again: a step makes several requests back to back, so each new attempt uses up the
  * limit before its last request. So the single request that was refused is repeated here, and callers only wait.
  *
- * Plans count requests, credits or compute units, and do not tell their limits. So the pacer starts without any delay.
- * It widens the gap between requests after a refusal, and narrows the gap after each answer. Cheap requests could keep
- * a dear one out for ever. So a request that is refused again gets a longer silence before it, up to a whole second.
+ * Plans count requests, credits or compute units, and do not expose their limits. So the limiter starts without any
+ * delay. It widens the gap between requests after a refusal, and narrows the gap after each answer. Cheap requests
+ * could keep an expensive one out for ever. So a request that is refused again gets a longer pause before it, up to a
+ * whole second.
  */
 import { Effect, Semaphore } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 
 // All in milliseconds.
-/** After so long a silence, every limit per second has room for a request. */
+/** The longest gap between requests. After it, every limit per second has room for a request. */
 const longestGap = 1_100
-/** The least silence before the first attempts of a request. Later attempts get the longest gap. */
+/** The minimum pause before each of a request's first attempts. Later attempts get the longest gap. */
 const silences = [0, 100, 250, 500]
 /** With these steps, fewer than one request in ten is refused while the callers want more than the limit. */
 const widened = (gap: number): number => Math.min(1.25 * gap + 100, longestGap)
@@ -43,7 +44,10 @@ export class Pacer {
     return this.#gap > slowGap
   }
 
-  /** Makes a request when its turn has come, and repeats it while it is too soon. Returns the last outcome. */
+  /**
+   * Runs a request once the rate limit allows it, and repeats it while the provider reports a rate limit. Returns the
+   * last outcome.
+   */
   run<A>(attempt: Effect.Effect<A>, { isTooSoon, patience }: Pacing<A>): Effect.Effect<A> {
     return Effect.gen({ self: this }, function*() {
       // The time in the queue does not count, because a long queue is no fault of the provider.
@@ -73,7 +77,10 @@ export class Pacer {
     this.#widenedAt = now
   }
 
-  /** Waiting does not help with such a provider. Its refusals are passed on at once, until it answers again. */
+  /**
+   * Whether the provider has refused every request for `patience` milliseconds. Waiting then does not help, so its
+   * refusals are passed on at once until it answers again.
+   */
   #isSpent(now: number, patience: number): boolean {
     return now - (this.#refusingSince ?? now) >= patience
   }

@@ -27,7 +27,7 @@ const isUseful = (reply: Reply): boolean => reply._tag !== "Failure" && !isEmpty
 
 const asSubstitute = (reply: Reply): Reply => reply._tag === "Failure" ? reply : { ...reply, isSubstitute: true }
 
-/** Wraps the requests to one provider. */
+/** Wraps the requests to one provider, so that a refused request at `pending` is repeated at `latest`. */
 export const withPendingFallback = (send: Send): Send => {
   /** The methods that the provider refuses at `pending`. They go straight to `latest` during a back-off. */
   const refusals = new Health()

@@ -28,7 +28,7 @@ export interface UpstreamReply<R extends Reply = Reply> {
 export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> =>
   response.reply._tag !== "Failure"
 
-/** Whether no other provider can have a better answer. */
+/** Whether an answer is neither empty nor a substitute, so that no other provider can have a better one. */
 const isFinal = ({ reply }: UpstreamReply<Answer>): boolean => !isEmpty(reply) && reply.isSubstitute !== true
 
 export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
@@ -37,7 +37,10 @@ export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
 /** A provider that has failed for this long is not waited for, in milliseconds. */
 export const outageGrace = 2 * 60_000
 
-/** Whether a provider's own block contains a transaction. Undefined if it does not show the block. */
+/**
+ * Fetches a provider's own block, and returns whether it contains a transaction. Returns undefined if it lacks the
+ * block.
+ */
 export const includes = (upstream: Upstream, place: RpcPlace): Effect.Effect<boolean | undefined> =>
   Effect.map(upstream.send({ method: "eth_getBlockByNumber", params: [place.blockNumber, false] }), (reply) => {
     const block = reply._tag === "Result" ? reply.value as RpcBlock | null : null
@@ -50,7 +53,7 @@ const blockOf = (answer: Answer): number | undefined => {
   return blockNumber === undefined ? undefined : Number(blockNumber)
 }
 
-/** Numbers the providers that have the same host. */
+/** Returns a unique name for each provider, by numbering those with the same host. */
 const namesOf = (providers: ReadonlyArray<Provider>): ReadonlyArray<string> =>
   providers.map(({ name }, i) => {
     const before = providers.slice(0, i).filter((other) => other.name === name).length
@@ -119,7 +122,7 @@ export class Pool {
       return best ?? (yield* this.#unanswered(heard))
     })
 
-  /** Reads from one provider. */
+  /** Reads from the first provider that answers. */
   readonly any: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
       const [block, withTransactions] = paramsOf(request)
@@ -170,6 +173,7 @@ export class Pool {
     return first()?.head?.block ?? (yield* this.#unanswered([]))
   })
 
+  /** Fails with the error that sums up why no provider has answered. */
   #unanswered(heard: ReadonlyArray<UpstreamReply>): Effect.Effect<never, ProvidersFail | HistoryMissing> {
     return Effect.flatMap(uptime, (now): Effect.Effect<never, ProvidersFail | HistoryMissing> => {
       const all = this.upstreams.map((upstream) => {

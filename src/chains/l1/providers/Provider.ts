@@ -27,13 +27,13 @@ export class ProviderError extends Schema.TaggedError<ProviderError>()("Provider
 export interface Provider {
   /** The host name of its URL. The rest may contain a key and must not be logged. */
   readonly name: string
-  /** Returns the result as it came. It needs no time limit. */
+  /** Sends a request, and returns the result unchecked. The caller applies the timeout. */
   readonly request: (request: RpcRequest) => Effect.Effect<unknown, ProviderError>
-  /** Paces all users of the provider together. Default: each user has its own pace. */
+  /** The rate limiter that all users of the provider share. Default: each user has its own. */
   readonly pacer?: Pacer
 }
 
-/** L1's own answer: a call reverts, or a transaction is refused. */
+/** A call has reverted, or the mempool has rejected a transaction. This is an answer, and no fault of the provider. */
 export class L1Refuses extends Schema.TaggedError<L1Refuses>()("L1Refuses", {
   reason: Schema.String,
   code: Schema.Finite,
@@ -86,11 +86,11 @@ export class SecondProviderMissing extends Schema.TaggedError<SecondProviderMiss
   }
 }
 
-/** The request has no answer. It does not mean "no". */
+/** The errors of a request that got no usable answer. None of them means that a call has reverted. */
 export type Unanswered = ProvidersFail | HistoryMissing | ProvidersDisagree | SecondProviderMissing
 
 export const isUnanswered = (error: unknown): error is Unanswered =>
   [ProvidersFail, HistoryMissing, ProvidersDisagree, SecondProviderMissing].some((each) => error instanceof each)
 
-/** Asks the providers, and returns L1's result. */
+/** Sends a JSON-RPC request to the providers, and returns its result. */
 export type Ask = (request: RpcRequest) => Effect.Effect<unknown, L1Refuses | Unanswered>

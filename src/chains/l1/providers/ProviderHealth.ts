@@ -32,6 +32,7 @@ const forgottenAfter = 15 * 60_000
 export class Health {
   readonly #faults = new Map<string, Fault>()
 
+  /** Records a failed request, and starts or extends the backoff for its kind. */
   fail(kind: string, failure: Failure, { isOrdinary = false, now, waited = 0 }: FailureNote): void {
     const before = this.#faults.get(kind)
     const known = before !== undefined && now - before.last < forgottenAfter ? before : undefined
@@ -63,8 +64,8 @@ export class Health {
   }
 
   /**
-   * For how long the provider has failed in one of these kinds of request, or in any. A fault ends with its last
-   * back-off.
+   * Returns for how many milliseconds the provider has failed in one of these kinds of request, or in any. A fault ends
+   * with its last backoff.
    */
   failingFor(now: number, kinds?: ReadonlyArray<string>): number {
     const faults = this.#unusual(now).filter((fault) => kinds?.some((kind) => this.#faults.get(kind) === fault) ?? true)

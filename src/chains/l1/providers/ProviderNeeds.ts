@@ -22,6 +22,7 @@ import { isEmpty, keptStates, neededStates, type RpcBlock, toleratedLag } from "
 import { Upstream } from "./Upstream.ts"
 import { foldedKinds } from "../RollupState.ts"
 
+/** The program whose needs are probed: its rollup, and the account that it sends from. */
 export interface Asker {
   readonly deployment: Emitters & Pick<Deployment, "block" | "chainId" | "stateUpdate">
   /** The account that sends the program's transactions. Undefined if it sends none. */
@@ -36,16 +37,21 @@ const day = 7_200
 /** The L1 blocks that a view reads at once while it follows the chain. */
 const followed = 32
 
-/** A crowd of logs rarely lasts for so many L1 blocks. */
+/** The number of L1 blocks that a flood of logs rarely outlasts. */
 const crowd = 200
 
 /** Returns why the provider does not serve a kind of request, or undefined if it does. */
 type Probe = Effect.Effect<string | undefined>
 
-/** Creation code that fails unless it has so much gas, and otherwise returns one word. It shows a low gas cap. */
+/**
+ * Returns creation code that fails unless it has `gas` gas, and otherwise returns one word. It reveals a low gas cap.
+ */
 const needing = (gas: bigint): string => `0x63${gas.toString(16).padStart(8, "0")}5a11600b57fe5b60206000f3`
 
-/** No bytes are no transaction. A client that says so would take a real one. */
+/**
+ * Wraps a provider so that its rejection of an empty transaction counts as success. A client that rejects the bytes
+ * would accept a real transaction.
+ */
 const takingNoBytes = (provider: Provider): Provider => ({
   ...provider,
   request: (request) =>
@@ -60,7 +66,7 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
   const send = (method: string, ...params: ReadonlyArray<unknown>) => upstream.send({ method, params })
   const trying = (mayBeEmpty: boolean) => (method: string, ...params: ReadonlyArray<unknown>): Probe =>
     Effect.map(send(method, ...params), (reply) => {
-      // A stranger can make one block too large for any provider.
+      // An attacker can make one block too large for any provider.
       if (reply._tag === "Failure" && reply.cause === "size" && method !== "eth_getLogs") return undefined
       if (reply._tag !== "Result") return reply._tag === "Failure" ? reply.reason : reply.error.reason
       return isEmpty(reply) && !mayBeEmpty ? "its answer is empty" : undefined
@@ -70,7 +76,7 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
   // A new rollup's contracts may be only in the newest block.
   const number = upstream.height - (upstream.height > deployedAt + keptStates ? toleratedLag : 0)
   const block = numberToHex(number)
-  /** The oldest of so many blocks, without those that new ones may push out meanwhile. */
+  /** The oldest of the last `blocks` blocks, without those that new ones may push out meanwhile. */
   const oldestOf = (blocks: number): number => Math.max(upstream.height + 1 - blocks + toleratedLag, 0)
   const getter = { to: registry, data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "generation" }) }
   const creation = { data: needing(0n) }
@@ -92,7 +98,8 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
     const search = { from: Math.max(last - blocks + 1, 0), to: last, mostRequests: 1 }
     const { failure } = yield* readNewest(logsOf(kinds), search)
     if (failure !== undefined) {
-      // A stranger can crowd blocks, which the programs then pass. A provider that refuses the filter does so anywhere.
+      // An attacker can flood blocks, which the programs then skip. A provider that refuses the filter does so
+      // anywhere.
       const elsewhere = last + crowd < number ? last + crowd : Math.max(last - crowd, 0)
       const isCrowd = tooMuch.test(failure) && (yield* Effect.isSuccess(logsOf(kinds)(elsewhere, elsewhere)))
       return isCrowd ? undefined : failure
@@ -100,7 +107,10 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
     const omits = (yield* hasLogsOf(upstream, last)) === false
     return omits ? `it shows no logs of block ${last}, although its header has some` : undefined
   })
-  /** A provider may answer for an unknown transaction, and fail for one that it has. */
+  /**
+   * Probes a method with a real transaction, because a provider may answer for an unknown one and fail for one that it
+   * has.
+   */
   const ofTransaction = (method: string): Probe =>
     Effect.flatMap(send("eth_getBlockByNumber", block, false), (reply) => {
       const [hash] = (reply._tag === "Result" && (reply.value as RpcBlock | null)?.transactions) || []
@@ -148,6 +158,7 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
   }
 }
 
+/** A kind of request that a provider does not serve, with its reason. */
 export interface Refusal {
   readonly provider: string
   readonly request: string
@@ -155,7 +166,8 @@ export interface Refusal {
 }
 
 /**
- * Undefined if the provider does not answer at all, which other checks report.
+ * Runs the probes against a provider, and returns those that it fails. Returns undefined if it does not answer at all,
+ * which other checks report.
  *
  * @param only the probes to repeat. Default: all
  */
@@ -176,13 +188,13 @@ export const refusalsOf = Effect.fnUntraced(function*(
   return refusals
 })
 
-/** Names only the first refusal of each method. The others usually have the same cause. */
+/** Formats the first refusal of each method. The others usually have the same cause. */
 export const describe = (refusals: ReadonlyArray<Refusal>): string =>
   [...Map.groupBy(refusals, ({ request }) => request.split(" ")[0]).values()]
     .map(([first]) => `${first!.request} (${first!.reason})`)
     .join(", ")
 
-/** Returns when a provider has met every need. Only a probe that fails twice in a row raises the alarm. */
+/** Probes a provider until it meets every need. Raises `ProviderUnfit` for a probe that fails twice in a row. */
 const watchProvider = Effect.fnUntraced(function*(
   provider: Provider,
   asker: Asker
@@ -200,7 +212,7 @@ const watchProvider = Effect.fnUntraced(function*(
   }
 })
 
-/** Tries each provider beside a starting program, after the program's own first requests. It never fails. */
+/** Probes each provider while a program starts, after the program's own first requests. It never fails. */
 export const watchNeeds = (urls: ProviderUrls, asker: Asker): Effect.Effect<void, never, Alarms> =>
   ProviderOf.use((providerOf) => {
     const watching = urlsOf(urls).map((url) => watchProvider(providerOf(url), asker))

@@ -20,9 +20,10 @@ const quietFor = 30_000
 const shortWait = "4 seconds"
 
 /**
- * Why a provider that was just asked counts as behind. Block numbers alone do not decide it, and
- * no block counts as newer than the present. Otherwise a liar could make honest providers look
- * behind, and be trusted alone.
+ * Returns a failure if a provider that was just checked is behind the others.
+ *
+ * Block numbers alone do not decide it, and no block counts as newer than the present. Otherwise a liar could make
+ * honest providers look behind, and be trusted alone.
  */
 const lagOf = ({ head }: Upstream, others: ReadonlyArray<Upstream>, now: number): Failure | undefined => {
   if (head === undefined) return undefined
@@ -40,7 +41,7 @@ export class Survey {
     this.#upstreams = upstreams
   }
 
-  /** Asks these providers for their newest blocks, and judges them. */
+  /** Fetches these providers' newest blocks, and records which of them fail or lag. */
   readonly check = (upstreams: ReadonlyArray<Upstream>): Effect.Effect<void> =>
     Effect.gen({ self: this }, function*() {
       const oneIsUp = Latch.makeUnsafe(

@@ -36,12 +36,13 @@ interface Slot {
 class SlotCache {
   #slot: Slot | undefined
 
-  /** For the follower. It always asks, and a new latest block begins a slot. */
+  /** Wraps the follower's requests. They are never cached, and a new latest block begins a slot. */
   readonly polling = (ask: Ask): Ask => (request) =>
     keyOf(request) === keyOf(latestBlock)
       ? Effect.tap(ask(request), (block) => Effect.map(uptime, (now) => this.#note(block as RpcBlock, now)))
       : ask(request)
 
+  /** Wraps requests so that those about the latest block are cached for the start of its slot. */
   readonly cached = (ask: Ask): Ask => (request) =>
     Effect.flatMap(uptime, (now) => {
       const slot = this.#slot

@@ -1,30 +1,31 @@
 /**
- * Finds the provider whose logs the contracts' state refutes, and rests it.
+ * Finds the provider whose logs contradict the contracts' state, and suspends it.
  *
- * The first refutation convicts nobody, because the logs came from several providers, and an omission may have passed.
- * It begins a probation: each request is then answered by one provider alone. If that reading is refuted too, its
- * provider rests, and the next one is tried.
+ * The first contradiction suspends no provider, because the logs came from several, and an omission may have passed. It
+ * begins a probation: each request is then answered by one provider alone. If those logs are wrong too, their provider
+ * is suspended, and the next one is tried.
  *
- * Example: of the providers A and B, A invents a revert. The view reads again, from A alone, and is refuted again. So A
- * rests, and the view reads from B. If B is refuted as well, the two take turns, because one of them must be asked.
+ * Example: of the providers A and B, A invents a revert. The view reads again from A alone, and finds the same
+ * contradiction. So A is suspended, and the view reads from B. If B's logs are wrong as well, the two alternate,
+ * because one of them must be asked.
  */
 import { Duration, Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import type { Upstream } from "./Upstream.ts"
 
-/** What a reader of logs tells the providers' pool. */
+/** Lets a reader report whether the contracts' state has confirmed the logs that it got. */
 export interface LogProviders {
   /**
-   * The logs contradict the contracts' state, and the caller reads them again. Returns whether that reading may come
-   * from a provider that has not been refuted.
+   * Reports that the logs contradict the contracts' state. The caller then reads them again. Returns whether a provider
+   * that is not suspended is left for that.
    */
   readonly refuted: (finding: string) => Effect.Effect<boolean>
-  /** The contracts' state confirms the logs. */
+  /** Reports that the contracts' state confirms the logs. */
   readonly confirmed: Effect.Effect<void>
 }
 
-/** How long a provider rests, and how long a probation lasts after the last refutation. */
+/** How long a provider is suspended, and how long a probation lasts after the last contradiction. */
 const rest = Duration.minutes(15)
 
 const isWithinRest = (since: number | undefined, now: number): boolean => {
@@ -37,7 +38,7 @@ export class Suspects implements LogProviders {
   readonly #upstreams: ReadonlyArray<Upstream>
   /** The providers whose logs were taken since the last verdict, in that order. */
   readonly #sources = new Set<Upstream>()
-  /** When each was last convicted, by `uptime`. */
+  /** When each provider was last suspended, by `uptime`. */
   readonly #convicted = new Map<Upstream, number>()
   #refutedAt: number | undefined
   /** Whether the reading since the last verdict is a second one. */
@@ -47,14 +48,15 @@ export class Suspects implements LogProviders {
     this.#upstreams = upstreams
   }
 
-  /** Whether no provider may add logs to those of another. */
+  /** Whether a probation is running, so that no provider may add logs to those of another. */
   readonly areOnProbation: Effect.Effect<boolean> = Effect.map(uptime, (now) => isWithinRest(this.#refutedAt, now))
 
+  /** Records that a provider's logs were used. */
   gave(upstream: Upstream): void {
     this.#sources.add(upstream)
   }
 
-  /** Puts the resting providers last, and among them the one that has rested longest first. */
+  /** Sorts the suspended providers last, and among them the one that has been suspended longest first. */
   byTrust(upstreams: ReadonlyArray<Upstream>): Effect.Effect<ReadonlyArray<Upstream>> {
     return Effect.map(uptime, (now) => {
       const resting = [...this.#convicted.keys()].filter((upstream) => this.#rests(upstream, now))
@@ -62,7 +64,7 @@ export class Suspects implements LogProviders {
     })
   }
 
-  /** Leaves out the resting providers, unless none would be left. */
+  /** Leaves out the suspended providers, unless none would be left. */
   withoutRested(upstreams: ReadonlyArray<Upstream>): Effect.Effect<ReadonlyArray<Upstream>> {
     return Effect.zipWith(
       this.byTrust(upstreams),
@@ -97,7 +99,7 @@ export class Suspects implements LogProviders {
   }
 
   #convict(upstream: Upstream, finding: string, now: number): Effect.Effect<void> {
-    // The map keeps the order of convictions.
+    // The map keeps the order of suspensions.
     this.#convicted.delete(upstream)
     this.#convicted.set(upstream, now)
     const reason = `the contracts' state refutes its logs: ${finding}`

@@ -1,5 +1,5 @@
 /**
- * The viem clients through which the parts of the L1 port ask the providers.
+ * The viem clients through which the `L1` service sends its requests, and the conversion of their errors.
  */
 import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
@@ -10,7 +10,7 @@ import { isTooLarge, lacksHistory, mayPass, reasonOf } from "../Providers.ts"
 /** The rollup's contracts. */
 export interface Contracts {
   readonly registry: Address
-  /** The state update that the rollup was deployed with. Successors are found through the registry. */
+  /** The `StateUpdate` contract that the rollup was deployed with. Successors are found through the registry. */
   readonly stateUpdate: Address
   readonly vault: Address
   readonly provers: Address
@@ -44,7 +44,7 @@ export const makeClients = (
     rpcUrls: { default: { http: [] } }
   })
   const clientOf = (transport: Transport): PublicClient => {
-    // By default, viem fetches any URL that a contract names in its revert (EIP-3668), and checks call strangers' code.
+    // By default, viem fetches any URL in a contract's revert (EIP-3668), and lignum's checks call untrusted code.
     return createPublicClient({ chain, transport, cacheTime: 0, ccipRead: false }) as PublicClient
   }
   const { all, any, byRequest, each = [], poll } = transports
@@ -68,18 +68,18 @@ const shortReason = (error: unknown): string => {
 /** A provider gave logs that cannot be true. */
 export class LogsUnusable extends Error {}
 
-/** Converts what viem throws to the port's error. */
+/** Converts what viem throws to `L1Unavailable`. */
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
   if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
   const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error), mayPass: mayPass(error) }
   return new L1Unavailable({ operation, reason: shortReason(error), ...causes })
 }
 
-/** Makes a request with viem. */
+/** Runs a viem request, and fails with `L1Unavailable` if it throws. */
 export const ask = <A>(operation: string, request: () => Promise<A>): Effect.Effect<A, L1Unavailable> =>
   Effect.tryPromise({ try: request, catch: unavailable(operation) })
 
-/** Like {@link ask}, but an error of one of these classes means that L1 has no such thing. */
+/** Like {@link ask}, but returns undefined if viem throws an error of one of the `absent` classes. */
 export const askOptional = <A>(
   operation: string,
   request: () => Promise<A>,

@@ -1,5 +1,6 @@
 /**
- * The part of the L1 port that reads the state update contract: its turns, its verifiers and its redundancy claims.
+ * The part of the `L1` service that reads the `StateUpdate` contract: its turns, its verifiers and its redundancy
+ * commitments.
  */
 import { Effect, Option } from "effect"
 import { type PublicClient, zeroAddress } from "viem"
@@ -16,6 +17,7 @@ import type { Office } from "../office/Office.ts"
 import { type BlockTag, nextTurn } from "../account/PendingBlock.ts"
 import { ask, Count } from "./Clients.ts"
 
+/** Reads whether a `StateUpdate` contract has a verifier with these verifying keys under the id `system`. */
 export const takesProofs = (
   client: PublicClient,
   address: Address,
@@ -55,7 +57,7 @@ const redundancyClaim = (client: PublicClient, address: Address, to: BlockHash):
     return claim
   })
 
-/** The rules of a state update never change, so L1 is asked once for each. */
+/** Creates a reader of the active contract's market rules. They never change, so they are cached for each contract. */
 export const makeDeployedRules = (
   client: PublicClient,
   office: Office,
@@ -71,7 +73,10 @@ export const makeDeployedRules = (
   })
 }
 
-/** Its parameters never change either. */
+/**
+ * Creates a reader of a `StateUpdate` contract's protocol parameters. They never change, so they are cached for each
+ * contract.
+ */
 export const makeDeployedParameters = (
   client: PublicClient,
   office: Office,
@@ -87,7 +92,10 @@ export const makeDeployedParameters = (
   })
 }
 
-/** A lagging provider may lack a successor that was just named. So that answer is not kept for its time in office. */
+/**
+ * Creates a cached reader of a `StateUpdate` contract's revision. A lagging provider may lack a successor that was just
+ * scheduled, so the answer for an address is not reused once that contract is active.
+ */
 export const makeRevision = (client: PublicClient, office: Office): NonNullable<L1["Service"]["revision"]> => {
   const known = new Map<string, number>()
   return Effect.fnUntraced(function*(which) {

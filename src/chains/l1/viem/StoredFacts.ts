@@ -1,5 +1,5 @@
 /**
- * The part of the L1 port that reads what a view is compared with.
+ * The part of the `L1` service that reads the stored values with which a view is compared.
  */
 import { Struct } from "effect"
 import type { PublicClient } from "viem"
@@ -18,11 +18,11 @@ export interface FactsOptions extends Contracts, Pick<Clients, "client" | "cross
   readonly account: Address
 }
 
-/** A state update, and how many there were before it. */
+/** A `StateUpdate` contract, and how many there were before it. */
 interface Office {
   readonly address: Address
   readonly predecessors: number
-  /** The contract with its bookings, once it has named one. */
+  /** The contract that holds its bookings, once that address has been read. */
   readonly bookings?: Address
 }
 
@@ -51,7 +51,7 @@ const gettersOf = (options: FactsOptions, { address, bookings }: Office, { head,
 
 class FactsReader {
   readonly #options: FactsOptions
-  /** The state update of the last answer. It rarely changes, so one request usually suffices. */
+  /** The active contract of the last answer. It rarely changes, so one request usually suffices. */
   #office: Office
 
   constructor(options: FactsOptions) {
@@ -83,6 +83,7 @@ class FactsReader {
     }
   }
 
+  /** Reads the stored values with the `StateUpdate` contract that was active at a block. */
   async #readInOffice(client: PublicClient, block: bigint, question: FactsQuestion) {
     const readWith = async (office: Office) => {
       const stored = await Getters.readAt(client, block, gettersOf(this.#options, office, question))
@@ -94,7 +95,7 @@ class FactsReader {
       return complete
     }
     const known = this.#office
-    // After a reorganisation, the last state update may not even exist.
+    // After a reorganisation, the last known contract may not even exist.
     const stored = await readWith(known).catch((error: unknown) => {
       if (known.predecessors === 0 || unansweredIn(error) !== undefined) throw error
       return undefined
@@ -117,7 +118,7 @@ export const makeFacts = (options: FactsOptions): Required<Pick<L1["Service"], "
         `the contracts' state at block ${number}`,
         () =>
           reader.read(crossChecked, BigInt(number), question).catch((error: unknown) => {
-            // The view goes on while a second provider is missing. Payments and final reverts wait for it.
+            // The view continues while a second provider is missing. Payments and final reverts wait for it.
             if (!(unansweredIn(error) instanceof SecondProviderMissing)) throw error
             return reader.read(client, BigInt(number), question)
           })

@@ -1,5 +1,5 @@
 /**
- * The part of the L1 port that reads credits and the provers' weight in the fee signal.
+ * The part of the `L1` service that reads credits and the provers' weight in the fee signal.
  */
 import { Effect, identity } from "effect"
 import type { PublicClient } from "viem"
@@ -14,7 +14,7 @@ import { ask, type Clients } from "./Clients.ts"
 import { latestBlock } from "./Reading.ts"
 
 export interface VaultOptions extends Clients {
-  /** The account that flags. */
+  /** The account that sends price votes. */
   readonly sender: Address
   /** The account that is credited. */
   readonly account: Address

@@ -1,5 +1,6 @@
 /**
- * Verifies the certificates of waiting checkpoints. L1 has checked them too, but does not store them (CP-2).
+ * Verifies the certificates of unsettled checkpoints. The registry has checked them too, but does not store them
+ * (CP-2).
  */
 import { Context, Effect, Result } from "effect"
 import type { BlockNumber } from "../../../domain/Amount.ts"
@@ -15,9 +16,10 @@ export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lig
 /** Number of checkpoints beyond the tip whose certificates are checked. */
 export const checkedAhead = 256
 
-/** Returns the numbers of the waiting checkpoints whose certificates are invalid. */
+/** Returns the numbers of the unsettled checkpoints whose certificates are invalid. */
 export type Uncertified = (state: RollupState) => Effect.Effect<ReadonlyArray<BlockNumber>>
 
+/** Creates a function that finds invalid certificates. It verifies each checkpoint only once. */
 export const makeUncertified = Effect.fnUntraced(function*(
   { chainId, registry }: Omit<CertificateDomain, "epoch">
 ): Effect.fn.Return<Uncertified> {

@@ -26,17 +26,17 @@ export interface ContractState {
   readonly validators: ValidatorSet
   readonly updatedAt: bigint
   readonly revertDueAt: bigint | null
-  /** When the state update took office (ST-10). Age bonuses count no time before it (RW-6). */
+  /** When the active `StateUpdate` contract was installed (ST-10). Age bonuses count no time before it (RW-6). */
   readonly inOfficeSince: bigint
   readonly predecessors: number
   readonly successor: { readonly contract: Address; readonly dueAt: bigint } | null
-  /** Ids of the deployment's proof systems for which the state update has no verifier (ST-11). */
+  /** Ids of the deployment's proof systems for which the active contract has no verifier (ST-11). */
   readonly switchedOff: ReadonlyArray<number>
   /** In seconds (RW-4). */
   readonly redundancyWindow: number
   /** In the order of turns. */
   readonly provers: ReadonlyArray<Address>
-  /** Their number at the last update. Assigned blocks and led runs go round so many (RW-13, ST-12). */
+  /** The number of provers at the last update. Assigned blocks and led runs rotate among that many (RW-13, ST-12). */
   readonly assignees: number
   /** The booked runs beyond the tip (ST-12). */
   readonly bookings: ReadonlyArray<Booking>

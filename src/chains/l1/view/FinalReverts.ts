@@ -1,8 +1,9 @@
 /**
- * The rule for a final revert (CP-4). After one, a sequencer replaces blocks, and a validator signs other batches for
- * the same numbers. Neither can be undone, so no number of confirmations and no single provider's word suffices.
+ * Decides when a revert is final (CP-4). After one, a sequencer replaces blocks, and a validator signs other batches
+ * for the same numbers. Neither can be undone, so no number of confirmations and no single provider's response
+ * suffices.
  *
- * A revert is final when the view has it, and the registry counts it in a block that all providers call finalized.
+ * A revert is final when the view has it, and the registry counts it in a block that all providers report as finalized.
  */
 import { Effect } from "effect"
 import type { L1, L1Unavailable } from "../L1.ts"
@@ -20,7 +21,7 @@ export interface Finality {
 const loggedUpTo = ({ generation, reverts, snapshotAt = 0 }: Rollup, block: number): number =>
   snapshotAt > block ? 0 : generation - reverts.filter(({ event }) => event.at.block > block).length
 
-/** The number of a view's reverts that L1 can no longer drop. */
+/** Reads how many of a view's reverts are final, so that no reorganisation can remove them. */
 export const finalGeneration = Effect.fnUntraced(function*(
   { confirmations = 1, finalized, generationAt }: Finality,
   rollup: Rollup

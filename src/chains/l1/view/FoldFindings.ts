@@ -30,7 +30,7 @@ import type { ContractState } from "./ContractState.ts"
 
 type Compared = "tip" | "headId" | "generation" | "floor" | "revertDueAt" | "predecessors" | "successor" | "debts"
 
-/** A false booking further back is found when it has moved up. */
+/** How many of the first bookings are compared. A false one further back is found when it has moved up. */
 export const comparedBookings = 8
 
 /** What one request reads from the contracts. The optional values cost more, so they come only on demand. */
@@ -39,7 +39,7 @@ export interface Facts extends Pick<ContractState, Compared | "settledFees"> {
   readonly depth: number
   readonly epoch: bigint
   readonly proverCount: number
-  /** Ids of the deployment's proof systems for which the state update has a verifier (ST-11). */
+  /** Ids of the deployment's proof systems for which the active contract has a verifier (ST-11). */
   readonly switchedOn: ReadonlyArray<number>
   /** The provers' signal in the block's epoch (FM-3). */
   readonly signal: { readonly epoch: bigint; readonly multiplier: bigint; readonly decay: number }
@@ -52,6 +52,7 @@ export interface Facts extends Pick<ContractState, Compared | "settledFees"> {
   readonly provers?: ContractState["provers"] | undefined
 }
 
+/** Which of the optional values to read from the contracts. */
 export interface FactsQuestion {
   /** The newest checkpoint by the logs. */
   readonly head: ContractState["headId"] | undefined
@@ -69,6 +70,7 @@ export const onlyStoredValues: FactsQuestion = {
   provers: undefined
 }
 
+/** The differences between a state computed from the logs and the contracts' stored values. */
 export interface Findings {
   /** Differences that show the logs to be wrong, as sentences. */
   readonly contradictions: ReadonlyArray<string>
@@ -99,7 +101,7 @@ const isRising = (numbers: ReadonlyArray<number>): boolean => {
   return numbers.every((number, i) => i === 0 || number > numbers[i - 1]!)
 }
 
-/** What holds for every fold of true and complete logs. */
+/** Lists violations of the invariants that hold for every fold of true and complete logs. */
 const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): ReadonlyArray<string> => {
   if (tip === null || behind === null) return ["the logs lack the deployment"]
   const waiting = beyond.map(({ checkpoint }) => checkpoint)
@@ -112,6 +114,7 @@ const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): Reado
   ]
 }
 
+/** Computes the price multiplier that the logs imply for an epoch. */
 const multiplierBy = ({ raise }: RollupState, { decay, epoch }: Facts["signal"]): bigint | string => {
   if (raise === null) return signalOne
   if (raise.epoch > epoch) return "raised in the future"
@@ -129,7 +132,10 @@ const lineText = (bookings: ReadonlyArray<Booking>, length: number): string => {
   return length === 0 ? "empty" : `${length} long (${first.join(", ")})`
 }
 
-/** Without a verifier, bookings have no effect. A wind-down even names those of its predecessor. */
+/**
+ * Compares the bookings, unless no verifier is on. They then have no effect, and a wind-down even returns those of its
+ * predecessor.
+ */
 const lineRows = ({ bookings = [] }: RollupState, { line, switchedOn }: Facts): ReadonlyArray<Row> =>
   switchedOn.length === 0
     ? []
@@ -160,7 +166,10 @@ const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
 const isSameList = (stored: ReadonlyArray<string> | undefined, logged: ReadonlyArray<string> = []): boolean =>
   stored === undefined || stored.join() === logged.join()
 
-/** A successor may lack a verifier from the start, and no event says so. So only earlier facts show a switch-off. */
+/**
+ * Whether the logs agree with the contracts about which verifiers are switched off. A successor may lack a verifier
+ * from the start, without an event, so only earlier facts show a switch-off.
+ */
 const hasTrueSwitchOffs = ({ switchedOff }: RollupState, facts: Facts, earlier: Facts | undefined): boolean => {
   const wereOn = earlier?.predecessors === facts.predecessors ? earlier.switchedOn : []
   return [...switchedOff, ...wereOn].every((id) => switchedOff.includes(id) !== facts.switchedOn.includes(id))
@@ -178,7 +187,10 @@ const contradictionsOf = (state: RollupState, facts: Facts, earlier: Facts | und
   ]
 }
 
-/** Without facts, it finds only a missing deployment. Certificates are verified elsewhere. */
+/**
+ * Compares a state computed from the logs with the contracts' stored values. Without those values, it finds only a
+ * missing deployment. Certificates are verified elsewhere.
+ */
 export const findingsOf = (
   state: RollupState & { readonly books: Books },
   facts: Facts | undefined,

@@ -7,6 +7,9 @@ import type { Checkpoint } from "../../../domain/Checkpoint.ts"
 export const headOf = ({ behind, beyond }: Pick<Rollup, "behind" | "beyond">): Checkpoint =>
   beyond.at(-1)?.checkpoint ?? behind
 
-/** Changes when other signatures are needed: with a new head, a revert to the same head, or new validators. */
+/**
+ * Returns a key for the current signing round. It changes when other signatures are needed: with a new head, a revert
+ * to the same head, or new validators.
+ */
 export const roundOf = (rollup: Rollup): string =>
   `${headOf(rollup).id} ${rollup.generation} ${rollup.validators.at(-1)?.epoch}`

@@ -1,6 +1,6 @@
 /**
- * Keeps the checkpoints and validator sets of a reading from their listener until that reading is confirmed. A view
- * forgets those that are settled, and a validator needs them all.
+ * Buffers the events of checkpoints and validator sets until their reading is confirmed, and then passes them to a
+ * listener. A view forgets settled checkpoints, and a validator needs them all.
  */
 import type { L1Event } from "../logs/Events.ts"
 import type { EventBlock } from "./RecentBlocks.ts"
@@ -14,7 +14,7 @@ const certifying = (blocks: ReadonlyArray<EventBlock>): ReadonlyArray<L1Event> =
 export class HeldEvents {
   readonly #listener: (event: L1Event) => void
   readonly #released = new WeakSet<L1Event>()
-  /** Those of final blocks, which a reading no longer lists. */
+  /** The buffered events of final blocks, which a reading no longer lists. */
   #final: ReadonlyArray<L1Event> = []
 
   constructor(listener: (event: L1Event) => void) {
@@ -25,7 +25,7 @@ export class HeldEvents {
     this.#final = this.#final.concat(certifying(blocks))
   }
 
-  /** Passes on what a reading has up to an L1 block. */
+  /** Passes a reading's events up to an L1 block to the listener, each only once. */
   release({ base, recent }: Reading, upTo: number): void {
     const final = this.#final.filter(({ at }) => at.block <= base.upTo)
     this.#final = this.#final.slice(final.length)

@@ -1,9 +1,9 @@
 /**
- * Finds the registry's checkpoints around the tip without their events.
+ * Reconstructs the registry's checkpoints around the last settled block without their events.
  *
- * The registry stores only a checkpoint's id, which is the hash of its fields, and the ledger has
- * the fields. Each checkpoint names its parent's id. So the registry's head confirms the whole
- * chain, and the ledger need not be trusted.
+ * The registry stores only a checkpoint's id, which is the hash of its fields, and the ledger has the fields. Each
+ * checkpoint contains its parent's id. So the registry's head confirms the whole chain, and the ledger need not be
+ * trusted.
  */
 import { Effect, Schema, Stream } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -44,10 +44,13 @@ export interface ChainSources {
 type Known = Map<CheckpointId, Certified>
 type Failure = CheckpointUnknown | L1Unavailable | LedgerUnavailable
 
-/** The ledger's stream has no end. After this silence it has sent all that it has. */
+/**
+ * How long to wait for the next checkpoint. The ledger's stream has no end, so after this time it has sent all that it
+ * has.
+ */
 const silence = "10 seconds"
 
-/** The ledger's checkpoints of the blocks after one number, up to the first that reaches another. */
+/** Fetches the ledger's checkpoints after block `after`, up to the first that reaches block `upTo`. */
 const fromLedger = ({ ledger }: ChainSources, after: number, upTo: number) =>
   ledger.checkpoints(BlockNumber.make(after)).pipe(
     Stream.timeout(silence),
@@ -67,6 +70,7 @@ const walkBack = (known: Known, { headId, tip }: ContractState) => {
   return { chain: chain.toReversed(), id }
 }
 
+/** Fetches the newest settled checkpoint from the ledger, and checks it against the registry's id. */
 const findBehind = Effect.fnUntraced(function*(
   sources: ChainSources,
   id: CheckpointId,
@@ -81,6 +85,7 @@ const findBehind = Effect.fnUntraced(function*(
 /** Whether no checkpoint was registered since the last revert. Then the ledger may not have followed it. */
 export const endsWithRevert = ({ generation, head }: ContractState): boolean => head.generation < generation
 
+/** Finds the id of the oldest checkpoint that the last revert has removed, if the ledger still has it. */
 const findReverted = Effect.fnUntraced(function*(sources: ChainSources, { tip }: ContractState) {
   const [next] = yield* fromLedger(sources, tip.number, tip.number + 1)
   if (next === undefined) return undefined
@@ -88,6 +93,7 @@ const findReverted = Effect.fnUntraced(function*(sources: ChainSources, { tip }:
   return record!.registeredAt === 0n ? undefined : next.checkpoint.id
 })
 
+/** Reconstructs the live checkpoints from recent logs and the ledger, and checks them against the registry's head. */
 export const findLiveChain = Effect.fnUntraced(function*(
   sources: ChainSources,
   state: ContractState

@@ -18,7 +18,7 @@ const shortPause = 2_000
  */
 const step = { found: -50, early: 350 }
 
-/** So many blocks in a row must arrive in the rhythm of slots before the requests follow it. */
+/** How many blocks in a row must arrive in the rhythm of slots before the requests follow it. */
 const evidence = 2
 
 export class PollPace {

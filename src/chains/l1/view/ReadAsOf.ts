@@ -1,8 +1,8 @@
 /**
  * Reads state as of an L1 block that may be the newest.
  *
- * While anvil mines, it answers a question about its newest block from the state of the next one,
- * whether the block is named by number or by hash. Its answers about older blocks are right.
+ * While anvil mines, it answers a question about its newest block from the state of the next one, whether the block is
+ * specified by number or by hash. Its answers about older blocks are right.
  */
 import { Effect, Option } from "effect"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"

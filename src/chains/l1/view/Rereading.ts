@@ -1,5 +1,5 @@
 /**
- * Decides how a view goes on after the contracts' state has refuted its logs.
+ * Decides how a view continues after the contracts' state has refuted its logs.
  *
  * It reads again from its last confirmed state, which takes few requests. That state is rarely wrong, and all events
  * since the deployment may be millions. So the view goes back further only when it has been refuted for ten minutes,
@@ -9,13 +9,13 @@
  * 11:10 it also tries all events, and then a snapshot. Soon after 12:00, a reading from the state of 9:00 is confirmed.
  *
  * If only the vault's balances or a certificate differ with every provider, the contracts may be at fault. The program
- * then goes on with that view, and reads the logs again every two minutes. `ProviderFailing` lists all providers until
- * the difference ends.
+ * then continues with that view, and reads the logs again every two minutes. `ProviderFailing` lists all providers
+ * until the difference ends.
  */
 import { Duration } from "effect"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 
-/** Where a reading begins: at the last confirmed state, at the oldest events, or at the contracts' present state. */
+/** Where a reading begins: at the last confirmed state, at the oldest events, or at the contracts' current state. */
 export type Origin = "base" | "events" | "snapshot"
 
 /** The refutations since the last confirmation. Times are milliseconds of `uptime`. */
@@ -49,12 +49,13 @@ export interface Refutation {
 
 const goBack = { after: Duration.toMillis("10 minutes"), every: Duration.toMillis("1 hour") }
 
-/** The least time between two readings: while the view stands still, and while it is published with differences. */
+/** The minimum time between two readings: while the view is stopped, and while it is published with differences. */
 const pauses = {
   stopped: { first: "1 second", longest: "30 seconds" },
   published: { first: "1 second", longest: "2 minutes" }
 } as const
 
+/** Records a refutation, and decides where and when the next reading begins. */
 export const afterRefutation = (before: Refutations | undefined, refutation: Refutation): Refutations => {
   const { hasOthers, isBaseUnchecked, isContradiction, now } = refutation
   const { count = 0, since = now, wentBackAt = Number.NEGATIVE_INFINITY } = before ?? {}

@@ -29,7 +29,7 @@ const version = 7
 /** Number of L1 blocks between two stored states. */
 const rememberEvery = 64
 
-/** Providers are taken to have the headers of so many of the newest blocks. */
+/** The number of newest blocks whose headers every provider is assumed to have. */
 const recentHeaders = 2_000
 
 const MarkJson = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
@@ -52,7 +52,7 @@ export class ViewBase {
   #isUnchecked: boolean
   /** The snapshot that this process took last. */
   #snapshot: Base | undefined
-  /** Whether the present reading continues `#newest`. */
+  /** Whether the current reading continues `#newest`. */
   #isContinued = true
   /** The newest L1 block that this process has read. */
   #readUpTo = 0
@@ -75,7 +75,7 @@ export class ViewBase {
     return this.#isUnchecked
   }
 
-  /** Where a new follower begins. */
+  /** Returns the options with which a new follower begins. */
   begin(origin: Origin): Pick<FollowerOptions<RollupState>, "resume" | "startFrom"> {
     let hasBegun = false
     this.#isContinued = origin === "base"
@@ -89,11 +89,12 @@ export class ViewBase {
     }
   }
 
+  /** Records the newest L1 block that this process has read. */
   reached({ number }: L1Block): void {
     this.#readUpTo = number
   }
 
-  /** Takes the base of a confirmed reading. */
+  /** Adopts and stores the base of a confirmed reading, unless it is within 64 blocks of the stored one. */
   confirmed(base: Base): Effect.Effect<void> {
     const last = this.#newest
     const gain = base.upTo - (last?.upTo ?? Number.NEGATIVE_INFINITY)

@@ -1,5 +1,5 @@
 /**
- * Connects a program of the rollup's side to L1.
+ * Connects a program of the rollup's team, such as a validator, to L1.
  */
 import { Layer } from "effect"
 import type { LocalAccount } from "viem"
@@ -15,10 +15,11 @@ import * as ViemL1 from "../ViemL1.ts"
 
 const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
 
+/** Creates an account that has an address and refuses to sign. */
 export const keylessAccount = (address: Address): LocalAccount =>
   toAccount({ address, signMessage: refuseToSign, signTransaction: refuseToSign, signTypedData: refuseToSign })
 
-/** L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
+/** Provides the `L1` service for an account, or read-only without one. Uses the context's `Alarms`, if any. */
 export const layerL1 = (
   { deployment: { block, ...contracts }, url }: RollupContracts,
   account: LocalAccount = keylessAccount(zeroAddress)
@@ -29,7 +30,7 @@ export const layerL1 = (
     Layer.provide(givenOrOwnAlarms)
   )
 
-/** The same, with the rollup's state. */
+/** Provides the `L1` service together with a `RollupView` of the rollup's state. */
 export const layerView = (
   contracts: RollupContracts,
   account?: LocalAccount

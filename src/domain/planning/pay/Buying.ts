@@ -76,17 +76,18 @@ export interface Prices extends Funds {
   readonly lost: ReadonlyMap<number, bigint>
 }
 
-/** After so many milliseconds, a price no longer keeps the node from trying. */
+/** The age in milliseconds from which an asked price no longer keeps the node from trying. */
 export const forgottenAfter = 10 * 60_000
 
-/** So many recent proofs of a kind make a guess. One odd block must not stop all others. */
+/** The number of recent prices of a kind that a guess uses. One odd block must not stop all others. */
 const compared = 3
 
 const lower = (one: bigint, other: bigint): bigint => one < other ? one : other
 const higher = (one: bigint, other: bigint): bigint => one > other ? one : other
 
 /**
- * The least that a proof should cost. A service charges a fixed part, so a smaller block is no cheaper for each gas.
+ * Returns a lower estimate of a proof's cost. A service charges a fixed part, so a smaller block is no cheaper for each
+ * gas.
  */
 export const leastCost = ({ asked }: Prices, { block, gas, kind }: Product): bigint => {
   const recent = asked.filter((price) => price.kind === kind && price.age < forgottenAfter)
@@ -111,7 +112,8 @@ export const quoteOf = ({ asked }: Prices, { block, gas, kind }: Product): bigin
     : undefined
 
 /**
- * What to set aside for a proof: the day's median price, unless prices have just risen. Undefined if there was none.
+ * Returns an estimator of a proof's cost: the day's median price, unless prices have just risen. Undefined without any
+ * price.
  */
 export const likelyCosts = (prices: Prices): (product: Product) => bigint | undefined => {
   const rate = ({ cost, gas }: AskedPrice): number => Number(cost) / Number(gas + 1n)
@@ -127,7 +129,7 @@ export const likelyCosts = (prices: Prices): (product: Product) => bigint | unde
   }
 }
 
-/** The funds that remain if some proofs must still become one for L1, without which none is paid. */
+/** Returns the funds less the likely cost of the merges and the final proof, without which no proof is paid. */
 export const besideAssembly = (prices: Prices, pieces = 1): Prices => {
   const likely = likelyCosts(prices)
   const costOf = (kind: string): bigint => likely({ kind, block: 0, gas: 0n }) ?? 0n

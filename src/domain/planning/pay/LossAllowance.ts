@@ -22,9 +22,13 @@ export type Drawn = typeof Drawn.Type
 
 export const nothingDrawn: Drawn = { amount: 0n, at: 0 }
 
-/** It refills once a minute, so that its readers do not see news all the time. */
+/**
+ * Returns a time in whole minutes. The allowance refills once a minute, so that its readers do not see changes all the
+ * time.
+ */
 const minuteOf = (time: number): bigint => BigInt(Math.floor(time / 60_000))
 
+/** Refills the allowance for the time that has passed, and then draws a loss from it. */
 export const draw = ({ amount, at }: Drawn, daily: bigint, now: number, loss: bigint): Drawn => {
   const refilled = daily * max(minuteOf(now) - minuteOf(at), 0n) / 1_440n
   // After the operator has lowered the allowance, earlier losses must not lock it for weeks.
@@ -37,8 +41,9 @@ export const allowanceAt = (drawn: Drawn, daily: bigint, now: number): LossAllow
 })
 
 /**
- * The cost of four hours of the rollup's work. Without a reservation price, the deployment's floor stands for that
- * cost. The price in the headers would let the validators choose the allowance.
+ * Returns the default daily allowance: the cost of four hours of the rollup's work.
+ * Without a reservation price, the deployment's floor stands for that cost. The headers' price would let the validators
+ * choose it.
  *
  * @param blockTime in milliseconds
  */

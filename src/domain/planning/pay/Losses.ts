@@ -30,7 +30,7 @@ export class Losses {
     this.#charges = new Map(charges.map((charge) => [charge.number, charge]))
   }
 
-  /** Those of the unsettled blocks. */
+  /** The charges of the unsettled blocks. */
   get charges(): ReadonlyArray<Charge> {
     return [...this.#charges.values()]
   }
@@ -40,7 +40,7 @@ export class Losses {
     return this.#drawn
   }
 
-  /** The first loss for which it has found too little left. */
+  /** The first loss of this decision for which too little was left. */
   get refused(): bigint | undefined {
     return this.#refused
   }
@@ -83,7 +83,7 @@ export class Losses {
     for (const number of this.#charges.keys()) if (number <= tip) this.#charges.delete(number)
   }
 
-  /** A block that replaces another one (CP-4) needs a proof of its own. */
+  /** Returns a block's charge, unless the ledger has replaced that block (CP-4). */
   #chargeOf(number: number): Charge | undefined {
     const charge = this.#charges.get(number)
     return charge?.hash === this.#hashAt(number) ? charge : undefined

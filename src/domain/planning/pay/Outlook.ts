@@ -34,7 +34,11 @@ export interface UpdateCost {
   readonly cover: { readonly gas: number; readonly baseFee: bigint }
 }
 
-/** @param blockTime a slow chain gets smaller updates, because a checkpoint waits only for the node's `patience` */
+/**
+ * Computes the size, gas cost and refund of a typical update.
+ *
+ * @param blockTime a slow chain gets smaller updates, because a checkpoint waits only for the node's `patience`
+ */
 export const updateCostOf = (
   rollup: {
     readonly parameters: ProtocolParameters
@@ -132,7 +136,11 @@ const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.ro
 
 const freeUpdate: UpdateCost = { blocks: 1, gasCost: 0n, refund: 0n, cover: { gas: 0, baseFee: 0n } }
 
-/** @param fees the prover fees of each sampled block */
+/**
+ * Computes one prover's earnings, costs and profit for a day.
+ *
+ * @param fees the prover fees of each sampled block
+ */
 const dayAt = (options: OutlookOptions, fees: ReadonlyArray<bigint>): Day => {
   const { blockTime, costPerHour, costPerProof = 0n, hasLedRuns, otherProvers = 0, pay, proofTime } = options
   const { otherWork = { merge: 0, submission: 0 }, update = freeUpdate } = options

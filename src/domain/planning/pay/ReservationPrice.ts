@@ -30,11 +30,14 @@ export interface WorkPolicy {
   readonly mergeWork: boolean
   /** The rule for the age bonus (RW-6). */
   readonly bonus: BonusRule
-  /** The protocol reserve, which pays the bonuses, and the proven tip at that time. Undefined: it pays every bonus. */
+  /**
+   * The protocol reserve, which pays the bonuses, and the last settled block at that time. Undefined: it pays every
+   * bonus.
+   */
   readonly reserve?: { readonly amount: bigint; readonly tip: number } | undefined
   /** The amount up to which the settlement fund fills a pot (RW-11). Default: 0. */
   readonly minPot?: bigint | undefined
-  /** The settlement fund, and the proven tip at that time. Undefined: it fills every pot. */
+  /** The settlement fund, and the last settled block at that time. Undefined: it fills every pot. */
   readonly fund?: { readonly amount: bigint; readonly tip: number } | undefined
 }
 

@@ -61,13 +61,16 @@ export interface Allowance {
 
 export const noAllowance: Allowance = { worth: 0n, cover: new Map() }
 
-/** A peer's claim delays a loss by so many of this node's proof times. It may be false, so no peer can stretch that. */
+/**
+ * The number of this node's proof times by which a peer's claim delays a loss. It may be false, so no peer can stretch
+ * that.
+ */
 const claimBelievedFor = 12
 
 /** The most blocks whose pay can cover one loss. It bounds the time of a plan. */
 const mostCovering = 1_024
 
-/** Valid while its facts stay the same. */
+/** Decides which proofs to buy, and for how much, in one planning decision. Valid while its facts stay the same. */
 export class Spending {
   readonly #facts: SpendingFacts
   readonly #funds: Prices

@@ -94,9 +94,10 @@ export class Claims {
   }
 
   /**
-   * The time until a running claim should end, negative if it is late. A stranger may be any number of times slower. So
-   * it is not counted on once this node would have finished a usual block. Otherwise the first update after a restart
-   * would wait for the slowest prover.
+   * Returns the time until a running claim should end, negative if it is late.
+   * An untimed peer may be any number of times slower, so it is not counted on once this node would have finished a
+   * typical block.
+   * Otherwise the first update after a restart would wait for the slowest prover.
    */
   restOf(peer: Peer, { range, since }: Announced, now: number): number {
     const elapsed = now - (peer.beganAt(range) ?? since)

@@ -12,11 +12,11 @@ export type Trust = { readonly _tag: "Newcomer" | "Proven" } | { readonly _tag: 
 /** A newcomer's credit, and the highest credit. */
 const initial = 4
 const most = 24
-/** A proof earns so much of its size. */
+/** The credit that a proof earns for each unit of its size. */
 const earned = 0.5
 /** The most that one running claim costs a proven peer, because a proof may take long without its fault. */
 const mostOpen = 2
-/** A first suspension lasts an hour (`suspension` in `Hint.ts`), and further ones double up to so many times. */
+/** How often a suspension doubles at most. The first lasts an hour (`suspension` in `Hint.ts`). */
 const mostDoublings = 6
 
 export class Credit {
@@ -24,13 +24,20 @@ export class Credit {
   balance = initial
   #suspensions = 0
 
-  /** @param delays how late each of its running claims is */
+  /**
+   * Returns the credit that remains after the delays of the peer's running claims.
+   *
+   * @param delays how late each of its running claims is
+   */
   leftAfter(delays: ReadonlyArray<number>): number {
     const limit = this.trust._tag === "Proven" ? mostOpen : Infinity
     return delays.reduce((left, delay) => left - Math.min(Math.max(delay, 0), limit), this.balance)
   }
 
-  /** Until its first timed proof, a slow peer looks like a liar. That proof returns what it has paid. */
+  /**
+   * Credits a delivered proof. Until its first timed proof, a slow peer looks like a liar, so that proof restores its
+   * credit.
+   */
   earn(size: number, isFirst: boolean): void {
     this.balance = Math.min((isFirst ? Math.max(this.balance, initial) : this.balance) + earned * size, most)
     if (this.balance <= 0) return
@@ -38,7 +45,11 @@ export class Credit {
     this.#suspensions = 0
   }
 
-  /** @param first the duration of a first suspension. It doubles with each further one. */
+  /**
+   * Suspends the peer's claims.
+   *
+   * @param first the duration of a first suspension. It doubles with each further one.
+   */
   suspend(first: number, now: number): void {
     this.balance = Math.min(this.balance, 0)
     this.trust = { _tag: "Suspended", until: now + first * 2 ** Math.min(this.#suspensions++, mostDoublings) }

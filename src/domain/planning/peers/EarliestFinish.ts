@@ -13,16 +13,16 @@
 import type { Atom } from "../Atom.ts"
 import type { Member, Rendezvous } from "./Rendezvous.ts"
 
-/** Provers are near equals up to this ratio of their paces. */
+/** The ratio of paces up to which two provers count as equally fast. */
 export const nearEqual = 1.6
 
-/** Begun work is overtaken if its rest takes over so many times as long as another prover needs for all of it. */
+/** The factor by which begun work must be slower than a fresh start for another prover to overtake it. */
 const muchLater = 2
 
-/** Two times count as the same if they differ by this part of a proof's time, plus half of the grace period. */
+/** The share of a proof's time by which two times may differ and count as the same, beside half of the grace period. */
 const sameTime = 0.1
 
-/** A prover, as far as this node believes it. */
+/** A prover's pace, and when each of its workers is free, as far as this node believes it. */
 export interface Workers extends Member {
   /** Its time for a usual block. */
   readonly pace: number
@@ -91,7 +91,10 @@ export class Forecast {
     return chosen
   }
 
-  /** An update waits for each of its merges, so they go to provers of known pace, unless those fail to begin. */
+  /**
+   * Returns when each willing prover would begin and finish a task.
+   * An update waits for each of its merges, so they go to provers of known pace, unless those fail to begin.
+   */
   #bids({ atom, delayOf, isLeftBy, rest, size }: Job): ReadonlyArray<Bid> {
     const isNewMerge = atom.kind === "merge" && rest === undefined && delayOf === undefined
     const willing = this.provers.filter(({ prover, waits }, i) => i === 0 || waits[0] === 0 || !isLeftBy?.(prover))

@@ -5,7 +5,7 @@ import { Schema } from "effect"
 import { BlockNumber } from "../../Amount.ts"
 import { Address } from "../../Hash.ts"
 
-/** A prover's word about itself. Times are in milliseconds since 1970. */
+/** A prover's announcement of its capacity and its current work. Times are in milliseconds since 1970. */
 export const Hint = Schema.Struct({
   prover: Address,
   /** Proofs that it runs at once. */

@@ -26,7 +26,9 @@ export class LeftTasks {
     return late.length === 0 ? undefined : new Map(late)
   }
 
-  /** A prover's first due time stands, or a busy one could put a task off for ever. */
+  /**
+   * Records that a task is left to a prover. Its first due time stands, or a busy one could put a task off for ever.
+   */
   leave(task: Range, prover: Address, dueAt: number, now: number): void {
     const times = new Map(this.late(task, now))
     times.set(prover, Math.min(this.#known.get(atomKey(task))?.get(prover) ?? dueAt, dueAt))
@@ -34,7 +36,8 @@ export class LeftTasks {
   }
 
   /**
-   * A forecast lacks the merges whose parts are not proven yet, so a prover that makes one is late without its fault.
+   * Forgets a prover's due times for the tasks after a merge that it has made.
+   * A forecast lacks the merges whose parts are not proven yet, so that prover is late without its fault.
    * A slower one would take its next tasks, only to be overtaken.
    */
   excuse(prover: Address, merge: Range): void {

@@ -29,10 +29,10 @@ export interface Pace {
   readonly shown: number | undefined
 }
 
-/** So many proofs make a figure. Their median is right although three of them met unusual blocks. */
+/** The number of proofs whose median is a prover's pace. It is right although three of them met unusual blocks. */
 const remembered = 7
 
-/** So many blocks make the usual prover gas. */
+/** The number of blocks whose mean is the typical prover gas. */
 const rememberedBlocks = 32
 
 /** The part of a usual block's time that grows with its prover gas is one of these. */
@@ -41,7 +41,7 @@ const gasParts = [0, 0.4, 0.8]
 /** The weight that earlier evidence of that part keeps with each proof. */
 const evidenceKept = 0.95
 
-/** A peer's transit counts for so long. */
+/** How long a peer's measured transit time counts. */
 const transitKept = 3_600_000
 
 const middle = (values: ReadonlyArray<number>): number | undefined =>
@@ -70,7 +70,7 @@ export class Paces {
     this.guess = guess
   }
 
-  /** A prover of which nothing is known counts as a typical one. */
+  /** Returns a prover's time for a typical block. An unknown prover gets the median of the others. */
   paceOf(prover: Address, by: keyof Pace = "likely"): number {
     return this.of(prover)[by] ?? this.typical ?? this.guess
   }

@@ -6,7 +6,10 @@ import { type AtomKey, atomKey, type Range } from "../Atom.ts"
 import { Credit } from "./Credit.ts"
 import type { Hint, HintRules } from "./Hint.ts"
 
-/** `Unresponsive`: it let its task wait while it was idle. It gets no more tasks until it delivers a proof. */
+/**
+ * Whether a peer has a free worker. `Unresponsive`: it let its task wait while it was idle, and gets no more until it
+ * delivers a proof.
+ */
 type Availability = { readonly _tag: "Busy" | "Unresponsive" } | { readonly _tag: "Idle"; readonly since: number }
 
 /** A believed announcement of one atom. */
@@ -17,7 +20,7 @@ export interface Announced {
   withdrawnAt: number | undefined
 }
 
-/** A finished proof may take so many times its peer's transit time. */
+/** The factor by which a finished proof may exceed its peer's transit time. */
 const transitMargin = 1.5
 /** A quicker proof leaves this part of the transit time. */
 const transitKept = 0.75
@@ -51,7 +54,10 @@ export class Peer {
     return Math.max(this.#rules.grace, Math.min(transitMargin * this.#transit, this.#rules.lifetime))
   }
 
-  /** Undefined if the work may have begun while the peer was not heard. Its end would then make the peer seem fast. */
+  /**
+   * Returns when the peer began some work. Undefined if its hints had lapsed then, because the end would make it seem
+   * fast.
+   */
   beganAt(range: Range): number | undefined {
     return this.#named.get(atomKey(range))?.since
   }
@@ -61,7 +67,7 @@ export class Peer {
     return Math.min(this.expiresAt, withdrawnAt + later)
   }
 
-  /** Returns false if the hint is outdated. */
+  /** Records a hint. Returns false if it is outdated. */
   hear({ atoms, capacity, expiresAt, issuedAt }: Hint, isOpen: (range: Range) => boolean, now: number): boolean {
     const { lifetime, mostCapacity } = this.#rules
     const until = Math.min(expiresAt, issuedAt + lifetime, now + lifetime)

@@ -47,7 +47,11 @@ export class Peers {
   /** Whether the members may be others than they were. */
   #changed = true
 
-  /** @param given provers to expect before their first hint, for the lifetime of one hint */
+  /**
+   * Creates the set of peers.
+   *
+   * @param given provers to expect before their first hint, for the lifetime of one hint
+   */
   constructor(me: Member, given: ReadonlyArray<Member>, rules: HintRules, atoms: Atoms, now: number) {
     this.paces = new Paces(rules.firstGuess)
     this.claims = new Claims(me.prover, rules, this.paces, atoms.taskOf)
@@ -74,7 +78,7 @@ export class Peers {
     this.#changed = true
   }
 
-  /** Takes up the hint of another registered prover. */
+  /** Records the hint of another registered prover. */
   hear(hint: Hint, now: number): void {
     this.advance(now)
     const peer = this.#peer(hint.prover)

@@ -69,7 +69,11 @@ export class Rendezvous {
   /** Holders by level and round, as indices of members. */
   readonly #rounds: Array<Map<number, Uint16Array>> = []
 
-  /** @param members the provers, in any order, at least one */
+  /**
+   * Creates the assignment for a set of provers.
+   *
+   * @param members the provers, in any order, at least one
+   */
   constructor(members: ReadonlyArray<Member>) {
     this.members = [...members].sort((a, b) => (a.prover < b.prover ? -1 : 1))
     this.capacity = members.reduce((sum, { capacity }) => sum + capacity, 0)

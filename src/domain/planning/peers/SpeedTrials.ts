@@ -18,7 +18,7 @@ import { nearEqual } from "./EarliestFinish.ts"
 import { timedEvery } from "../sharing/LeaderPace.ts"
 import { explain, type Reason } from "../Strategy.ts"
 
-/** The pause between two trials in a race doubles up to so many of the fastest prover's proofs. */
+/** The longest pause between two trials in a race, in proofs of the fastest prover. */
 const longestPause = 128
 
 /** A block for a trial, and the prover that has it. */
@@ -100,13 +100,16 @@ export class SpeedTrials {
     this.#workedAt = now
   }
 
-  /** Any proof of a block times the node. */
+  /** Records a finished proof. Any proof of a block times the node. */
   proved(wasTrial: boolean): void {
     this.#untimed = undefined
     if (wasTrial) this.#pause = 1
   }
 
-  /** The planner has stopped a trial. One that has outlasted the bound has its answer, so the next one waits. */
+  /**
+   * Records that the planner has stopped a trial. One that has outlasted the bound has its answer, so the next one
+   * waits.
+   */
   stopped(block: number, lasted: number, isTimed: boolean, now: number): void {
     this.#lengthenPause()
     if (lasted <= (this.#leading?.unmetBound(now) ?? Infinity)) return
@@ -114,7 +117,7 @@ export class SpeedTrials {
     if (!isTimed) this.#untimed = { _tag: "Outlasted", block }
   }
 
-  /** A trial has ended without a proof. Its time is that of the planner's last decision. */
+  /** Records that a trial has ended without a proof. Its time is that of the planner's last decision. */
   failed(block: number): void {
     this.#lengthenPause()
     this.#triedAt = this.#workedAt

@@ -29,7 +29,11 @@ export class Assignees {
   /** When the oldest block was seen that an assignee has missed since its last proof. */
   readonly #owesSince = new Map<Address, number>()
 
-  /** @param targetLag in seconds */
+  /**
+   * Creates the state without an assignment.
+   *
+   * @param targetLag in seconds
+   */
   constructor(targetLag: number) {
     this.#targetLag = 1_000 * targetLag
     this.#timeInDoubt = partInDoubt * this.#targetLag

@@ -43,18 +43,31 @@ export const TooSlow = Schema.Struct({
 }).annotate({ identifier: "TooSlow" })
 export type TooSlow = typeof TooSlow.Type
 
-/** A pace is the median of seven proofs, so four quick ones correct it within the hour. */
+/**
+ * The interval at which a node times itself. A pace is the median of seven proofs, so four quick ones correct it within
+ * the hour.
+ */
 export const timedEvery = 12 * minute
 
-/** A node that has just started knows no rival's pace, and would take itself for the fastest. */
+/**
+ * The time after its start in which a node goes by the bound alone. It knows no rival's pace yet, and would take itself
+ * for the fastest.
+ */
 const listensFor = 10 * minute
 
-/** After so long, only rivals that have booked count. Otherwise a fast one could keep every run without a leader. */
+/**
+ * The time after the start from which only rivals that have booked count. Otherwise a fast one could keep every run
+ * without a leader.
+ */
 const rivalsBookWithin = 60 * minute
 
 const passLasts = 7 * day
 
-/** @param rivals the paces of the other provers, as far as the node has timed them */
+/**
+ * Whether a pace is within the bound, or close to that of the fastest rival.
+ *
+ * @param rivals the paces of the other provers, as far as the node has timed them
+ */
 export const isFastEnough = (pace: number, bound: number, rivals: ReadonlyArray<number>): boolean => {
   return pace <= Math.max(bound, nearEqual * Math.min(...rivals))
 }
@@ -72,12 +85,12 @@ export class LeaderPace {
     this.#record = record
   }
 
-  /** It is another object only after a change that is worth storing. */
+  /** The record to store. It is another object only after a change that is worth storing. */
   get record(): PaceRecord | undefined {
     return this.#record
   }
 
-  /** Undefined if the node may book. */
+  /** Returns the node's pace and the bound if it is too slow to book, and otherwise undefined. */
   tooSlow(now: number): TooSlow | undefined {
     const { pace, passedAt = -Infinity } = this.#record ?? {}
     const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.#bound
@@ -96,7 +109,7 @@ export class LeaderPace {
     this.#record = { ...this.#record, pace: Math.ceil(pace), timedAt: now, ...passes && { passedAt: now } }
   }
 
-  /** The clock of the last process may have been ahead. */
+  /** Whether the node's last timing is too old, or lies in the future because the last process's clock was ahead. */
   isStale(now: number): boolean {
     return Math.abs(now - (this.#record?.timedAt ?? -Infinity)) >= timedEvery
   }

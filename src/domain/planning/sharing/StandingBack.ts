@@ -9,7 +9,7 @@ import type { ProtocolParameters } from "../../contracts/ProtocolParameters.ts"
 
 const minute = 60_000
 
-/** A node stands back after so many proofs in so many updates. Fewer can be bad luck in the race. */
+/** The numbers of replaced proofs and of updates after which a node stands back. Fewer can be bad luck in the race. */
 export const evidence: Pick<Losses, "proofs" | "updates"> = { proofs: 64, updates: 12 }
 
 /** Proving counts as paid if L1 pays for more than one proof in so many. */

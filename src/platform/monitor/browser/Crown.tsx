@@ -1,5 +1,5 @@
 /**
- * A prover's mark.
+ * The icon that identifies a prover: a shape in a colour (see `Species.ts`).
  */
 import { crowns, speciesOf } from "./Species.ts"
 

@@ -9,7 +9,7 @@ import { gravestFirst, isBlocking, type ShownAlarm, type Verdict } from "../Heal
 import { clockTime, sentence } from "./Readable.ts"
 import { Prose } from "./Prose.tsx"
 
-/** The levels differ in their signs, too, for readers who do not see colours. */
+/** The SVG path of each level's icon, so that readers who do not see colours can tell the levels apart. */
 const signs: Readonly<Record<Verdict["level"], string>> = {
   well: "M5 12.5l4.5 4.5L19 7.5",
   starting: "M5 12h.1M12 12h.1M19 12h.1",
@@ -26,6 +26,7 @@ export const Headline = ({ level, text }: Verdict): VNode => (
   </div>
 )
 
+/** Returns the browser tab's title for a verdict. */
 export const titleOf = ({ level, text }: Verdict): string => {
   return `${level === "blocked" || level === "warning" ? "(!) " : ""}lignum: ${sentence(text)}`
 }
@@ -36,7 +37,10 @@ interface AlarmListProps {
   readonly blocking: string
 }
 
-/** Stays the same while an alarm's message changes, so that its links keep the keyboard's focus. */
+/**
+ * Returns an alarm's key in a list. It stays the same while the message changes, so that its links keep the keyboard's
+ * focus.
+ */
 const keyOf = (alarm: ShownAlarm, alarms: ReadonlyArray<ShownAlarm>): string =>
   `${alarm.code} ${alarms.filter(({ code }) => code === alarm.code).indexOf(alarm)}`
 
@@ -65,7 +69,7 @@ export interface Dated {
   readonly isOld: boolean
 }
 
-/** Undefined for figures that the program pushes as they change. */
+/** Provides the age of the figures to the panels. Undefined for figures that the program pushes as they change. */
 export const FiguresDate = createContext<Dated | undefined>(undefined)
 
 interface FiguresProps {
@@ -73,7 +77,10 @@ interface FiguresProps {
   readonly children: ComponentChildren
 }
 
-/** Old figures lose their colours, and each panel says how old it is, because the headline may be out of sight. */
+/**
+ * Wraps panels whose figures have one age. Stale figures lose their colours, and each panel shows its age, because the
+ * headline may be out of sight.
+ */
 export const Figures = ({ children, date }: FiguresProps): VNode => (
   <FiguresDate.Provider value={date}>
     <div class={date?.isOld ? "gone" : ""}>{children}</div>

@@ -37,5 +37,5 @@ export const whole = (amount: string | number): string =>
 /** An address in short. */
 export const shortAddress = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`
 
-/** A text that starts a sentence. */
+/** Capitalizes the first letter of a text. */
 export const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`

@@ -1,5 +1,5 @@
 /**
- * Each prover is a species of tree, with a shape and a colour of its own. No two of the first 42 registered provers have
+ * Assigns each prover a shape and a colour, together called its species. No two of the first 42 registered provers have
  * both in common.
  */
 import { signal } from "@preact/signals"

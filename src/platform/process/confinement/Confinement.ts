@@ -58,6 +58,7 @@ export interface Sandbox {
 
 const launcher = fileURLToPath(moduleUrl("./LandlockLauncher.ts", import.meta.url))
 
+/** Prefixes a command with the launcher that applies Landlock rules. */
 const withLandlock = (rules: Partial<PathRules>, command: Command): Command => {
   return [process.execPath, "--disable-warning=ExperimentalWarning", launcher, JSON.stringify(rules), ...command]
 }
@@ -69,7 +70,7 @@ let knownObstacle: { readonly reason: string | undefined } | undefined
 
 /**
  * Returns why this machine cannot confine a program, or undefined if it can. Any other failure of the trial counts as
- * "it can", so that a passing fault never starts a program unconfined.
+ * "it can", so that a transient fault never starts a program unconfined.
  */
 export const findObstacle: Effect.Effect<string | undefined> = Effect.gen(function*() {
   if (process.platform !== "linux") return "only Linux has Landlock"

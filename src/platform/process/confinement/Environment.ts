@@ -19,12 +19,12 @@ export const isUsualVariable = (name: string): boolean => usualNames.some((patte
 export const pathsIn = (value: string = ""): ReadonlyArray<string> => value.split(delimiter).filter(isAbsolute)
 
 /**
- * The launcher starts in the program's folder, before it is confined. With an empty or relative entry in one of these
- * variables, it would load a shell or a library from that folder.
+ * The variables from which empty and relative entries are removed. The launcher starts in the program's folder before
+ * it is confined, and would load a shell or a library from there.
  */
 const searchPaths: ReadonlyArray<string> = ["PATH", "LD_LIBRARY_PATH"]
 
-/** Returns the usual variables, and those that the operator has named. */
+/** Returns the variables that pass by default, and those that the operator has allowed. */
 export const chooseVariables = (all: NodeJS.ProcessEnv, allowed: ReadonlyArray<string>): Variables =>
   Object.fromEntries(
     Object.entries(all)

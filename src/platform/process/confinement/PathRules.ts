@@ -44,7 +44,7 @@ export interface Needs {
   readonly secrets: Paths
 }
 
-/** The last one is often a link to a file in /run. */
+/** The system paths that every program may read. The last one is often a link to a file in /run. */
 const system = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/sys", "/nix/store", "/etc/resolv.conf"]
 
 /** The folders in which the shipped units keep passwords and providers' URLs. */
@@ -83,7 +83,10 @@ const leaveOut = (closed: Paths) => (tree: string): Paths => {
   return entriesIn(tree).filter((entry) => !closed.includes(entry)).flatMap(leaveOut(closed))
 }
 
-/** What a folder of programs needs beside itself: its libraries, or the versions of a tool such as pyenv. */
+/**
+ * Returns a folder of executables together with what they need: the libraries beside it, or the versions of a tool such
+ * as pyenv.
+ */
 const withInstallation = (programs: string): Paths => {
   const prefix = dirname(programs)
   // A version is often a link to an installation elsewhere.
@@ -102,20 +105,27 @@ const listPackages = (folder: string): Paths => {
   return [...above.filter((path) => realPaths([path])[0] === path), ...own]
 }
 
-/** The tools and files that the operator's usual variables name, such as PATH and SP1_CIRCUIT. */
+/** Lists the tools and files to which the forwarded variables point, such as PATH and SP1_CIRCUIT. */
 const listNamedPaths = (variables: Variables): Paths => {
   const values = Object.entries(variables).flatMap(([name, value]) => isUsualVariable(name) ? pathsIn(value) : [])
   const tools = [...pathsIn(variables["PATH"]), dirname(process.execPath)]
   return [...values, ...tools.flatMap(withInstallation)]
 }
 
-/** CUDA and SP1's GPU server need sockets. So may a program that is allowed a socket, or the usual folder of sockets. */
+/**
+ * Whether the program may make Unix sockets: if it uses a GPU, as CUDA and SP1's GPU server need them, or if it may
+ * write to a socket or to the temporary folder.
+ */
 const needsSockets = ({ allowWrite, variables }: Needs): boolean => {
   const usesGpu = Boolean(variables["SP1_GPU"] || variables["CUDA_VISIBLE_DEVICES"])
   const temporary = realPaths(["/tmp", tmpdir()])
   return usesGpu || realPaths(allowWrite).some((path) => temporary.includes(path) || statSync(path).isSocket())
 }
 
+/**
+ * Computes the Landlock rules for a program: the system, its own folder and what the operator allows, without any
+ * secret.
+ */
 export const listPathRules = (needs: Needs): PathRules => {
   const [folder = needs.folder] = realPaths([needs.folder])
   const here = realPaths(["."])
@@ -125,10 +135,10 @@ export const listPathRules = (needs: Needs): PathRules => {
   // These folders may have secrets of which this process knows nothing.
   const personal = [...here, ...realPaths([homeFolder()]), ...named.map((path) => dirname(path))]
 
-  /** For paths that the operator has chosen for the program. */
+  /** Resolves paths that the operator has allowed, and leaves out the secrets inside them. */
   const chosen = (paths: Paths): Paths =>
     realPaths(paths).filter((path) => !secrets.includes(path)).flatMap(leaveOut(secrets))
-  /** For paths that are merely likely to be needed. */
+  /** Resolves paths that are probably needed, and drops each one that is or contains a secret or a personal folder. */
   const guessed = (paths: Paths): Paths =>
     realPaths(paths).filter((path) => ![...secrets, ...personal].some((own) => own === path || isInside(own, path)))
 
@@ -142,7 +152,8 @@ export const listPathRules = (needs: Needs): PathRules => {
       ...leaveOut(secrets)(folder),
       ...chosen(needs.allowRead)
     ],
-    // CUDA names its threads in /proc. Landlock keeps other processes' memory, files and variables closed all the same.
+    // CUDA writes its threads' names to /proc. Landlock keeps other processes' memory, files and variables closed all
+    // the same.
     overwrite: ["/proc"],
     makeFiles: [needs.exchange],
     // SP1's GPU server has its socket in /tmp, whatever TMPDIR says. The right to delete it covers all of /tmp.

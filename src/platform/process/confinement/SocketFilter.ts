@@ -55,5 +55,5 @@ const judgeCall = [
   allow
 ].flat()
 
-/** The calls of a 32-bit program have other numbers, so they are refused. */
+/** The compiled filter. It refuses all calls of a 32-bit program, because those have other numbers. */
 export const socketFilter = BigUint64Array.from([load(field.processor), ifEqual(id, judgeCall), refuse].flat())

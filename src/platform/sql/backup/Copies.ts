@@ -1,5 +1,5 @@
 /**
- * Names the backups of a database. They are in the folder `backups` beside it, and their names sort by age.
+ * Defines the paths of a database's backups. They are in the folder `backups` beside it, and their names sort by age.
  *
  * Example: a copy of `rollup/ledger.db` is `rollup/backups/ledger-2027-01-08T11-20-00.000Z.db`.
  */
@@ -22,7 +22,7 @@ export const copyMark = "lignum_backup"
 
 export const backupFolderOf = (file: string): string => join(dirname(file), "backups")
 
-/** @param time in milliseconds since 1970 */
+/** Returns the path of the backup of `file` that is made at `time`, in milliseconds since 1970. */
 export const copyPathAt = (file: string, time: number): string => {
   const stamp = new Date(time).toISOString().replaceAll(":", "-")
   return join(backupFolderOf(file), `${parse(file).name}-${stamp}.db`)

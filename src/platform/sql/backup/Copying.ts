@@ -1,5 +1,5 @@
 /**
- * Copies an open database while its connection goes on writing. A copy gets its name only when it is checked and on the
+ * Copies an open database while its connection keeps writing. A copy gets its name only when it is checked and on the
  * disk. Then all older ones but one are deleted.
  */
 import { Clock, Effect } from "effect"
@@ -15,10 +15,13 @@ import { expectFree, leastFree } from "../../files/FreeSpace.ts"
 import { moduleUrl } from "../../process/ModuleUrl.ts"
 import { BackupFailed, backupFolderOf, copyMark, copyPathAt, listCopies } from "./Copies.ts"
 
-/** 2 MB. The connection waits while a step runs. */
+/** The pages that one backup step copies, which are 2 MB. The connection waits while a step runs. */
 const pagesPerStep = 500
 
-/** Node gives up if the first step meets an open transaction. Later steps wait for it. */
+/**
+ * The maximum number of attempts to start a backup. Node gives up if the first step meets an open transaction. Later
+ * steps wait for it.
+ */
 const maxStarts = 100
 
 const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
@@ -51,7 +54,10 @@ const deleteOlderCopies = async (file: string, newest: string): Promise<void> =>
   for (const copy of others.slice(0, -1)) await rm(copy)
 }
 
-/** Returns the path of the new copy. Only one call for a file may run at a time. */
+/**
+ * Makes a checked backup of an open database, deletes all older ones but one, and returns its path. Only one call for a
+ * file may run at a time.
+ */
 export const copyDatabase = Effect.fnUntraced(function*(
   database: DatabaseSync,
   file: string

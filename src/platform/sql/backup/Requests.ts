@@ -21,7 +21,7 @@ const Reply = Schema.fromJsonString(
 
 const pollMillis = 250
 
-/** After so many polls, a holder that has not taken the request will not take it. */
+/** The number of polls after which a lock holder that has not picked up the request counts as unresponsive. */
 const maxPolls = 120
 
 const requestOf = (file: string): string => `${file}.backup-request`
@@ -71,6 +71,10 @@ const copyHere = (file: string): Effect.Effect<string, BackupFailed> =>
     (database) => Effect.sync(() => database.close())
   )
 
+/**
+ * Requests a backup from the process that has locked the database, and returns the copy's path. Copies it here if that
+ * process ends.
+ */
 const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, BackupFailed> {
   yield* attempt(file, () => rm(replyOf(file), { force: true }))
   yield* attempt(file, () => writeFile(requestOf(file), ""))
@@ -86,7 +90,7 @@ const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<st
   return "copy" in reply ? join(backupFolderOf(file), reply.copy) : yield* new BackupFailed({ file, ...reply })
 })
 
-/** Waits until no other backup of the file is under way. */
+/** Waits until no other backup of the file is under way, and returns the lock that excludes others. */
 const awaitTurn = Effect.fnUntraced(function*(file: string): Effect.fn.Return<FileLock, BackupFailed> {
   while (true) {
     const lock = yield* attempt(file, () => tryLockFile(`${file}.backup-lock`))

@@ -179,7 +179,7 @@ export const check = Effect.fn("Ceremony.check")(
   releasingCurve
 )
 
-/** Reads the record alone and refuses the file at once if the step is not due. */
+/** Reads only a ceremony file's record, and fails at once if `objection` says that this step is not next. */
 const expectTurn = Effect.fnUntraced(
   function*(
     file: string,
@@ -278,7 +278,7 @@ export const contribute = Effect.fn("Ceremony.contribute")(
   releasingCurve
 )
 
-/** Adds the beacon, whose source was named at the start. No one can contribute afterwards. */
+/** Adds the beacon, whose source was announced at the start. No one can contribute afterwards. */
 export const drawBeacon = Effect.fn("Ceremony.drawBeacon")(
   function*(
     { value, ...options }: NextFileOptions & { readonly value: string }
@@ -353,7 +353,7 @@ export const finish = Effect.fn("Ceremony.finish")(
           : undefined
     )
     const scratch = yield* scratchBeside(directory)
-    // A wrong attestation is better told of before the long check.
+    // Reject a wrong attestation before the long check.
     yield* attested(yield* unpackCeremony(file), attestations)
     const { compiled, record } = yield* examine({ circuit, file, folder: scratch, ptau, progress })
     const { circuits: { ancestry, block }, powersOfTau } = record

@@ -62,7 +62,7 @@ export const packCeremony = async (file: string, record: CeremonyRecord, keys: s
 }
 
 /**
- * Reads the header at `at`, which must be the one that lignum writes for this name. Answers the size of the contents.
+ * Reads the header at `at`, which must be the one that lignum writes for this name. Returns the size of the contents.
  */
 const readHeader = async (handle: fs.FileHandle, at: number, name: string): Promise<number> => {
   const header = Buffer.alloc(blockBytes)
@@ -84,7 +84,7 @@ const readRecord = async (handle: fs.FileHandle) => {
   }
 }
 
-/** Unpacks the proving keys into `folder`, if there is one, and answers the record. */
+/** Unpacks the proving keys into `folder`, if there is one, and returns the record. */
 const unpack = async (file: string, folder: string | undefined): Promise<CeremonyRecord> => {
   const handle = await fs.open(file)
   try {

@@ -1,6 +1,5 @@
 /**
- * What is written down of a ceremony. The file that travels and the manifest of the finished keys say it in the same
- * words.
+ * The record of a ceremony. The file that travels and the manifest of the finished keys share these fields.
  */
 import { Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
@@ -59,14 +58,17 @@ export const contributionHash = ({ ceremony, circuits, powersOfTau }: Proceeding
   ])))
 }
 
-/** Whose turn it is. Undefined if all have contributed. */
+/** Returns the name of the next contributor, or undefined if all have contributed. */
 export const nextContributor = ({ contributors }: Ceremony): string | undefined =>
   contributors.find(({ hash }) => hash === undefined)?.name
 
 /** The beacon's contribution that comes from a value. */
 export const beaconFrom = (value: string): Beacon => ({ hash: value, iterationsExponent: 10 })
 
-/** What does not fit together in the proceedings, as the end of a sentence. Says nothing of the keys themselves. */
+/**
+ * Returns the first inconsistency in a ceremony's record, as the end of a sentence, or undefined. It does not check the
+ * keys.
+ */
 export const proceedingsFault = (proceedings: Proceedings): string | undefined => {
   const { ceremony: { beacon, contributors }, circuits } = proceedings
   const done = contributors.filter(({ hash }) => hash !== undefined)

@@ -1,5 +1,5 @@
 /**
- * Checks a file of a ceremony before anyone goes on with it: its record, the circuits, the powers of tau, and every
+ * Checks a file of a ceremony before anyone builds on it: its record, the circuits, the powers of tau, and every
  * contribution.
  *
  * A contributor must do this for safety, too. A key with points off the curve would reveal the secret that is applied
@@ -33,7 +33,7 @@ type Both<A> = Readonly<Record<CircuitName, A>>
 /** Where a circuit's proving key is unpacked. */
 export const keyIn = (folder: string, circuit: CircuitName) => path.join(folder, `${circuit}.zkey`)
 
-/** Steps of {@link examine}. */
+/** The number of progress steps that {@link examine} reports. */
 export const examination = 6
 
 interface ExamineOptions {

@@ -6,14 +6,16 @@ import { PeerId } from "../ProofGossip.ts"
 import { endpointOf, rangeOf } from "./AddressRule.ts"
 import { isTrusted, type Source } from "./Places.ts"
 
-/** The most entries: in all, of one source, and of one source in one address range. Provers always get in. */
+/**
+ * The maximum number of entries: in all, of one source, and of one source in one address range. Provers always get in.
+ */
 export const mostEntries = { inAll: 256, ofSource: 32, ofRange: 8 } as const
 
 const mostAddresses = 8
 
 const day = 24 * 60 * 60_000
 
-/** A peer is forgotten when no source has named it for so many days. */
+/** After how many days a peer that no source has listed is forgotten. */
 const daysRemembered = 30
 
 /** Where a peer can be reached. */
@@ -30,7 +32,7 @@ export const StoredEntry = Schema.Struct({
   addresses: Schema.Array(Schema.String),
   sequence: Schema.BigInt,
   source: Schema.Union([Schema.Literals(["bootstrap", "local", "inbound"]), PeerId]),
-  /** The last day on which a source named it, counted from 1970. */
+  /** The last day on which a source listed it, counted from 1970. */
   namedOn: Schema.Int
 })
 export type StoredEntry = typeof StoredEntry.Type
@@ -46,7 +48,7 @@ export interface Entry extends Listing, Backoff {
   sequence: bigint
   source: Source
   namedOn: number
-  /** That of its first address, and then that of the one that was dialled last. */
+  /** The address range of its first address, and later of the address that was dialled last. */
   range: string | undefined
 }
 
@@ -75,7 +77,7 @@ export class AddressBook {
     return this.#entries.get(peer)
   }
 
-  /** The source of the peers that a peer names. */
+  /** Returns the source to record for the peers that `peer` lists. */
   sourceBehind(peer: PeerId): Source {
     const source = this.#entries.get(peer)?.source ?? "inbound"
     return isTrusted(source) ? peer : source
@@ -89,7 +91,7 @@ export class AddressBook {
     const known = this.#entries.get(peer)
     if (known === undefined) return this.#insert(entryOf({ peer, addresses, sequence, source, namedOn }))
     known.namedOn = namedOn
-    // Otherwise a stranger could name honest peers first, and they would all share its places.
+    // Otherwise an attacker could list honest peers first, and they would all share its places.
     if (source === "bootstrap" && known.source !== "local") known.source = source
     // Listings by mDNS have no number.
     if (sequence <= known.sequence && !(source === "local" && known.source === "local")) return
@@ -109,7 +111,7 @@ export class AddressBook {
     }
   }
 
-  /** Peers of the local network are left out: mDNS finds them again, as long as it is switched on. */
+  /** The entries to keep over a restart. Peers of the local network are left out, because mDNS finds them again. */
   get stored(): ReadonlyArray<StoredEntry> {
     return this.entries.filter(({ source }) => source !== "local")
   }

@@ -73,9 +73,9 @@ export class Dialer {
   #ownAddresses: ReadonlyArray<Multiaddr> = []
   /** The zones of the bootstrap addresses. */
   readonly #openZones = new Set<Zone>()
-  /** The outgoing connections beside those to bootstrap peers. A long list of these leaves half of them. */
+  /** The number of outgoing connections beside those to bootstrap peers. It is at least half of `outbound`. */
   #places = 0
-  /** By `uptime`. libp2p dates a connection by `Date.now`. */
+  /** When each connection was first seen, by `uptime`. libp2p dates a connection by `Date.now`. */
   readonly #firstSeen = new WeakMap<Connection, number>()
 
   constructor(options: DialerOptions, ports: DialerPorts) {
@@ -190,7 +190,10 @@ export class Dialer {
     })
   }
 
-  /** The operator's own peers open their zones. One that a link's server has named must stay in its own. */
+  /**
+   * Dials a bootstrap peer. A peer that the operator has set opens its address zone. One that comes from a link must
+   * stay in its own.
+   */
   #dialBootstrap(target: BootstrapPeer): Effect.Effect<void> {
     const address = `${target.address}`
     const host = hostOf(target.address)
@@ -231,7 +234,10 @@ export class Dialer {
     return Effect.map(Effect.timeoutOption(ips, dialTime), Option.getOrElse(() => []))
   }
 
-  /** Counts a failure if the address is missing or does not answer. */
+  /**
+   * Dials an address with a timeout. Counts a failure and returns undefined if the address is missing or does not
+   * answer.
+   */
   #dial(target: BootstrapPeer | Entry, address: Multiaddr | string | undefined): Effect.Effect<Connection | undefined> {
     return Effect.gen({ self: this }, function*() {
       const dial = Effect.tryPromise((signal) => this.#ports.dial(multiaddr(address), signal))

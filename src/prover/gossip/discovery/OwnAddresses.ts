@@ -10,7 +10,7 @@ export const isPublic = (address: string): boolean => {
   return endpoint !== undefined && (isNamed(endpoint) || zoneOf(endpoint.host) === "public")
 }
 
-/** A host of containers can have more addresses than fit into a peer record. */
+/** The maximum number of addresses to advertise. A host of containers can have more than fit into a peer record. */
 const mostTold = 16
 
 /**

@@ -2,8 +2,8 @@
  * Learns of further peers from those that the node dialled, tells others of its own, and stores what it
  * knows for the next start.
  *
- * It only fills the address book. A DHT and gossipsub's own exchange would dial every address that
- * a stranger names, past the limits of `Places.ts`.
+ * It only fills the address book. A DHT and gossipsub's own exchange would dial every address that an attacker lists,
+ * past the limits of `Places.ts`.
  */
 import type { Connection, Stream } from "@libp2p/interface"
 import { Clock, Duration, Effect, Option, Random, Schema } from "effect"
@@ -37,7 +37,10 @@ const Memory = Schema.fromJsonString(
 const encodeMemory = Schema.encodeSync(Memory)
 const decodeMemory = Schema.decodeOption(Memory)
 
-/** A new connection is asked often, because many nodes may be starting together. Later, this is the pause. */
+/**
+ * The maximum pause between two requests to a peer. A new connection is asked more often, because many nodes may be
+ * starting together.
+ */
 const longestPause = Duration.minutes(2)
 
 const forged = (what: string) => new AnswerFailed({ reason: `${what} has no valid signature`, fault: "malformed" })
@@ -109,7 +112,10 @@ export class PeerExchange {
     for (const listing of connections().flatMap((it) => records.get(it) ?? [])) dialer.learn(listing, "inbound", now)
   }
 
-  /** Strangers can open any number of incoming connections, so those are not asked. */
+  /**
+   * Asks the outgoing and bootstrap connections that are due for their peers. Other incoming ones are not asked,
+   * because an attacker can open any number.
+   */
   #askAll(): Effect.Effect<void> {
     const { connections, dialer } = this.#ports
     return Effect.flatMap(uptime, (now) => {

@@ -31,7 +31,9 @@ export type RecordReader = (record: Uint8Array) => Effect.Effect<SignedListing |
 /** Number of records whose signatures a node remembers. */
 const rememberedRecords = 512
 
-/** Checks each signature once, because peers name the same records in answer after answer. */
+/**
+ * Creates a reader that checks each record's signature only once, because peers send the same records in every answer.
+ */
 export const makeRecordReader = (): RecordReader => {
   const opened = new Map<string, Promise<SignedListing | undefined>>()
   return (record) =>

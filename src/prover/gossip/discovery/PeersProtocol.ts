@@ -10,7 +10,7 @@ import { codec, messageVersion, PeerClaim } from "../Messages.ts"
 
 export const peersProtocol = "/lignum/peers/1"
 
-/** The most peers in an answer. */
+/** The maximum number of peers in an answer. */
 export const maxAnswerPeers = 32
 
 /** Enough for that many records and claims of the largest size. */
@@ -34,7 +34,9 @@ export type PeersAnswer = typeof PeersAnswer.Type
 export const peersRequestCodec = codec(PeersRequest, [messageVersion])
 export const peersAnswerCodec = codec(PeersAnswer, [messageVersion])
 
-/** The client's side. A peer that does not know the protocol, or that sends nothing, is not at fault. */
+/**
+ * Asks a peer for its peers' records. A peer that does not know the protocol, or that sends nothing, is not at fault.
+ */
 export const askForPeers = Effect.fnUntraced(function*(
   connection: Connection,
   request: PeersRequest,
@@ -50,7 +52,7 @@ export const askForPeers = Effect.fnUntraced(function*(
     : new AnswerFailed({ reason: "it gave no answer of this version" })
 })
 
-/** The server's side. */
+/** Reads a request for peers from a stream, and writes the answer. */
 export const answerWithPeers = (
   stream: Stream,
   answer: (request: PeersRequest) => Effect.Effect<PeersAnswer, AnswerFailed>,

@@ -9,15 +9,16 @@
 import type { PeerId } from "../ProofGossip.ts"
 
 /**
- * How the node heard of a peer: from a bootstrap peer, by mDNS, because the peer connected to it, or
- * through another peer. A peer's source is also the source of the peers that it names, unless the
- * operator chose that source. So a stranger cannot multiply its share by naming its own identities.
+ * How the node learnt of a peer: from a bootstrap peer, by mDNS, because the peer connected to it, or through another
+ * peer. A peer's source is also the source of the peers that it lists, unless the operator chose that source. So an
+ * attacker cannot multiply its share by listing its own identities.
  */
 export type Source = "bootstrap" | "local" | "inbound" | PeerId
 
 /** Whether the operator chose a source. */
 export const isTrusted = (source: Source): boolean => source === "bootstrap" || source === "local"
 
+/** A peer that could get one of the node's outgoing connections. */
 export interface Applicant {
   /** Whether a registered prover has claimed it. */
   readonly isProver: boolean
@@ -25,7 +26,7 @@ export interface Applicant {
   readonly range: string | undefined
 }
 
-/** The most places of peers that are not provers, for one source and for one address range. */
+/** The maximum number of connections to peers that are not provers, for one source and for one address range. */
 export const mostPlaces = { ofSource: 4, ofRange: 3 } as const
 
 const fits = ({ range, source }: Applicant, taken: ReadonlyArray<Applicant>): boolean => {

@@ -13,8 +13,8 @@ const lookUp = ({ host, protocol }: Endpoint): Promise<ReadonlyArray<string>> =>
     .then((found) => found.map(({ address }) => address), () => [])
 
 /**
- * Asks the system for one name at a time. A lookup holds one of Node's few threads and cannot be
- * cancelled, so a stranger's slow names could otherwise delay those of the L1 providers.
+ * Asks the system for one name at a time. A lookup holds one of Node's few threads and cannot be cancelled, so an
+ * attacker's slow names could otherwise delay those of the L1 providers.
  */
 export const systemResolver = (): Resolver => {
   let last: Promise<ReadonlyArray<string>> = Promise.resolve([])

@@ -1,9 +1,9 @@
 /**
- * Notices a twin: another running node with this node's peer key, as after cloning a disk.
+ * Detects a twin: another running node with this node's peer key, as after cloning a disk.
  *
  * A twin is invisible by itself. Peers take both nodes for one, and never send one's messages to the other. And a
- * stranger's word cannot count, or anyone could make an operator delete a key. So only two proofs count, which both
- * need the key:
+ * peer's unverified report cannot count, or anyone could make an operator delete a key. So only two kinds of evidence
+ * count, which both need the key:
  *
  * - A stamp. Each process signs its random id and the time, and leaves that with a peer. The peer returns the stamp
  *   that this peer id has left before. If another process signed it after this one had started, a twin runs.
@@ -53,7 +53,7 @@ export class Twins {
   readonly #stampsOfPeers = new Map<PeerId, Uint8Array>()
   /** The own addresses at which no twin has answered. */
   readonly #cleared = new Set<string>()
-  /** Only a later stamp counts, so that a peer gains nothing by repeating an old one. */
+  /** The time of the newest stamp. Only a later one counts, so that a peer gains nothing by repeating an old one. */
   #newestStamp = 0
   #arrivals = 0
   /** The incoming connections that are open, with those in their handshake. */
@@ -119,7 +119,10 @@ export class Twins {
     })
   }
 
-  /** Twins choose by the same rule, so that they meet at the same peers. */
+  /**
+   * Chooses the peers with which to exchange stamps. Twins choose by the same rule, so that they meet at the same
+   * peers.
+   */
   #witnesses(): ReadonlyArray<Connection> {
     const { connections, isBootstrap } = this.#ports
     const rank = (connection: Connection): string => `${isBootstrap(peerOf(connection)) ? 0 : 1}${peerOf(connection)}`
@@ -127,7 +130,10 @@ export class Twins {
     return trusted.toSorted((left, right) => rank(left) < rank(right) ? -1 : 1).slice(0, most.witnesses)
   }
 
-  /** A peer that refuses the protocol is not blamed. */
+  /**
+   * Leaves a signed stamp with a peer, and checks whether the stamp that it returns is a twin's. A peer that refuses
+   * the protocol is not blamed.
+   */
   #swapStamps(connection: Connection): Effect.Effect<void> {
     const { key } = this.#ports
     return Effect.gen({ self: this }, function*() {
@@ -150,7 +156,7 @@ export class Twins {
     }).pipe(Effect.ignore)
   }
 
-  /** Dials an address with this node's peer id, until it turns out to be this node's own, or a stranger's. */
+  /** Dials an address with this node's peer id, until it turns out to lead to this node, or to an unrelated peer. */
   #visit(address: Multiaddr): Effect.Effect<void> {
     if (this.#cleared.has(`${address}`)) return Effect.void
     return Effect.promise(async (signal) => {

@@ -15,16 +15,19 @@ import type { PeerScores } from "../PeerScores.ts"
 import type { PeerId } from "../ProofGossip.ts"
 import { Search, type Step } from "./Search.ts"
 
-/** The most peers that are added when the search widens. */
+/** The maximum number of peers that are added when the search widens. */
 const otherSources = 6
 
-/** How often a download that waits looks at its progress. */
+/** How often a waiting download checks its progress. */
 const tick = "100 millis"
 
 /** What downloads need of a network. */
 export interface FileSources {
   readonly peers: () => ReadonlyArray<PeerId>
-  /** Returns no bytes if the peer does not have the file. `onBytes` hears the answer's bytes as they arrive. */
+  /**
+   * Requests a file from a peer. Returns no bytes if the peer does not have it. `onBytes` is called as the answer's
+   * bytes arrive.
+   */
   readonly ask: (
     peer: PeerId,
     request: FileRequest,
@@ -45,7 +48,7 @@ interface Order {
   readonly announcer: PeerId
 }
 
-/** None if no peer sends the file. */
+/** Downloads the file of an announced proof. Returns none if no peer sends it. */
 export const download = (order: Order): Effect.Effect<Option.Option<Delivery>> => {
   return Clock.clockWith((clock) => new Download(order, () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6).run())
 }
@@ -148,7 +151,10 @@ class Download {
     return Effect.void
   }
 
-  /** An announcer that was only overtaken may have a slow line. One that has left may be restarting. */
+  /**
+   * Lowers the announcer's score for withholding the file, unless another peer was merely faster, or the announcer has
+   * disconnected.
+   */
   #judgeAnnouncer(): void {
     const { announcer, scores } = this.#order
     const wasOvertaken = this.#delivery !== undefined && (this.#willing.has(announcer) || scores.isSending(announcer))

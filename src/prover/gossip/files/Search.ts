@@ -1,9 +1,9 @@
 /**
  * What peers have answered about one file, and whom to ask next. It is pure: the caller gives it the time.
  *
- * Asking all peers at once would fetch the file many times, and asking only one would let that peer withhold it. So
- * one request at a time has the download to itself, for as long as it makes progress. A busy peer names those that
- * get the file from it. The node asks these instead, and insists on a turn only if they are of no use.
+ * Asking all peers at once would fetch the file many times, and asking only one would let that peer withhold it. So one
+ * request at a time has the download to itself, for as long as it makes progress. A busy peer lists those that get the
+ * file from it. The node asks these instead, and insists on a turn only if they are of no use.
  *
  * Times are in milliseconds.
  */
@@ -20,7 +20,7 @@ interface Source {
   since: number
   /** Bytes of its latest answer. */
   bytes: number
-  /** The peers that it named when it was last busy. */
+  /** The peers that it referred to when it was last busy. */
   holders: ReadonlyArray<PeerId> | undefined
 }
 
@@ -33,7 +33,10 @@ export type Step =
   | { readonly kind: "wait" }
   | { readonly kind: "giveUp" }
 
-/** How long the node waits for so many bytes before it turns elsewhere: five seconds, and their time at 2 Mbit/s. */
+/**
+ * Returns the milliseconds to wait for `bytes` bytes before asking elsewhere: five seconds, plus their time at 2
+ * Mbit/s.
+ */
 const patienceFor = (bytes: number): number => 5_000 + bytes / 250
 
 /** How long the node waits in a queue before it looks for a shorter one. */
@@ -45,7 +48,7 @@ const queuePatience = 2_000
  */
 const pauses = { ask: 500, widen: 2_000, shareOfAge: 0.4 }
 
-/** If so many peers send slowly, this node's own line is probably the slow one. */
+/** The maximum number of peers that send at once. If they are all slow, this node's own line is probably the cause. */
 const mostSenders = 3
 
 const isOpen = ({ state }: Source): boolean => state === "asked" || state === "queued" || state === "sending"
@@ -58,7 +61,7 @@ export class Search {
   readonly #sources = new Map<PeerId, Source>()
   readonly #announcer: Source
   readonly #startedAt: number
-  /** Referrals count only until then, because the named peers may keep the file to themselves. */
+  /** The time until which referrals are followed, because the referred peers may keep the file to themselves. */
   readonly #overdueAt: number
   #widenedAt: number | undefined
 
@@ -81,14 +84,18 @@ export class Search {
     this.#enter(source, source.bytes > maxReferralBytes ? "sending" : "queued", now)
   }
 
-  /** @param holders those of the named peers that this node is connected to */
+  /**
+   * Records that a peer is busy and has referred to others.
+   *
+   * @param holders the referred peers that this node is connected to
+   */
   noteBusy(peer: PeerId, holders: ReadonlyArray<PeerId>, now: number): void {
     this.#source(peer).holders = holders.filter((holder) => holder !== peer)
     this.#enter(this.#source(peer), "busy", now)
     for (const holder of holders) this.#source(holder)
   }
 
-  /** A peer may get the file later, unless it has already claimed to have it. */
+  /** Records that a peer lacks the file. It may get it later, unless it has already claimed to have it. */
   noteLacking(peer: PeerId, now: number): void {
     const source = this.#source(peer)
     this.#enter(source, source === this.#announcer || source.holders !== undefined ? "failed" : "lacking", now)
@@ -120,7 +127,10 @@ export class Search {
     return { kind: "ask", peer: due.peer, insists }
   }
 
-  /** Peers are asked in turn. Before the node insists on the announcer's line, the named peers get a last chance. */
+  /**
+   * Chooses the next peer to ask, in turn. Before the node insists on the announcer's line, the referred peers get a
+   * last chance.
+   */
   #whoIsNext(now: number): Source | undefined {
     const all = [...this.#sources.values()].toSorted((left, right) => left.since - right.since)
     const hasLastChance = ({ peer, since, state }: Source) =>
@@ -147,7 +157,7 @@ export class Search {
     return this.#in("queued").length === 0 && holders.every((holder) => this.#source(holder).state === "failed")
   }
 
-  /** Peers that no one has named are tried while the announcer is late, and at least once if it fails. */
+  /** Whether to try further peers: while the announcer is late, and at least once if it fails. */
   #shouldWiden(now: number): boolean {
     const { state } = this.#announcer
     if (this.#in("unasked").length > 0 || (state === "busy" && now < this.#startedAt + patienceFor(0))) return false

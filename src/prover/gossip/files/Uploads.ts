@@ -17,7 +17,7 @@ export interface Upload {
   readonly peer: PeerId
   readonly id: ProofId
   readonly size: number
-  /** Whether the peer is more than a free identity. */
+  /** Whether the peer is a bootstrap peer, belongs to a prover, or has merits. */
   readonly isKnown: boolean
 }
 
@@ -38,7 +38,7 @@ interface Delivered extends Upload {
   readonly rate: number
 }
 
-/** The rate of a line that has shown no better one. */
+/** The assumed upload rate until a better one has been measured, in bytes per second. */
 const leastRate = 125_000
 
 /** A line carries two uploads at once for each multiple of this rate. The spare upload discovers a higher rate. */
@@ -125,13 +125,13 @@ export class Uploads {
     this.#open.delete(upload)
   }
 
-  /** The best rate counts, because a lower one may have been the reader's. */
+  /** Returns the best recent upload rate. A lower one may have been the reader's limit. */
   #rate(now: number): number {
     const recent = this.#delivered.filter(({ endedAt }) => now < endedAt + remembered.time)
     return Math.max(leastRate, ...recent.map(({ rate }) => rate))
   }
 
-  /** The uploads that occupy the line. That of a slow reader goes on, but keeps no other peer waiting. */
+  /** The uploads that occupy the line. A slow reader's upload continues, but keeps no other peer waiting. */
   #running(now: number): ReadonlyArray<Upload> {
     return this.#where(({ turnEndsAt }) => now < turnEndsAt)
   }

@@ -156,7 +156,7 @@ export const exchange = (
     released
   )
 
-/** The client's side. */
+/** Requests a page of proofs from a peer on a new stream, and returns its messages. */
 export const ask = (
   open: (signal: AbortSignal) => Promise<Stream>,
   request: FetchRequest,
@@ -186,7 +186,7 @@ export const readRequest = <A>(
           : new AnswerFailed({ reason: failure.reason, fault: "malformed" }))
   )
 
-/** The server's side. */
+/** Reads a peer's request for proofs from a stream, and writes the page. */
 export const answerOn = (
   stream: Stream,
   answer: (request: FetchRequest) => Effect.Effect<ReadonlyArray<Proof>>,

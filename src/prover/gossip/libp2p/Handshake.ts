@@ -11,10 +11,13 @@ import { Effect, type Scope } from "effect"
 import { createLibp2p } from "libp2p"
 import { joinedNoise } from "./Encrypter.ts"
 
-/** `closed`: nothing takes the connection. `stranger`: a peer with another id than the address names. */
+/**
+ * The result of a test handshake. `closed`: nothing accepts the connection. `stranger`: the peer has another id than
+ * the address.
+ */
 export type Greeting = "peer" | "closed" | "noHandshake" | "stranger"
 
-/** noise would otherwise agree on a multiplexer within its handshake. */
+/** noise without the negotiation of a multiplexer, which its handshake would otherwise include. */
 const noiseAlone: typeof joinedNoise = (components) => {
   const encrypter = joinedNoise(components)
   const value: typeof encrypter.secureOutbound = (plain, options) =>

@@ -76,7 +76,7 @@ const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
       gossipThreshold: -40,
       publishThreshold: -60,
       graylistThreshold: -80,
-      // No peer reaches this score, so gossipsub never dials an address that a peer names.
+      // No peer reaches this score, so gossipsub never dials an address that a peer lists.
       acceptPXThreshold: 1_000,
       opportunisticGraftThreshold: 5
     },
@@ -129,18 +129,18 @@ export type Node = Libp2p<{ pubsub: GossipSub }>
 /** Time limit for the handshake of an incoming connection, in milliseconds. */
 const handshakeTime = 5_000
 
-/** What the node asks and tells the gossip above it. */
+/** The callbacks from the libp2p node to the gossip above it. */
 export interface NodeHooks {
   /** Returns the node's current connections, and an empty list while it starts. */
   readonly connections: () => ReadonlyArray<Connection>
   /** Whether a peer keeps its place among the incoming connections. */
   readonly isPreferred: (peer: PeerId) => boolean
   readonly onLocalPeer: (peer: PeerInfo) => void
-  /** Hears of each incoming connection, before its handshake. */
+  /** Is called for each incoming connection, before its handshake. */
   readonly onArrival: (connection: MultiaddrConnection) => void
 }
 
-/** Reports only the peers that mDNS finds. libp2p's own event also has the addresses that any stranger claims. */
+/** Reports only the peers that mDNS finds. libp2p's own event also has the addresses that any peer claims. */
 const localDiscovery = (onPeer: NodeHooks["onLocalPeer"]): ReturnType<typeof mdns> => (components) => {
   const discovery = mdns()(components)
   discovery.addEventListener("peer", ({ detail }) => onPeer(detail))
@@ -152,8 +152,9 @@ interface Transports {
 }
 
 /**
- * libp2p withholds a public address until a service such as AutoNAT has verified it, which takes more peers than a
- * small rollup has. So `filter` replaces libp2p's choice. Only a service can see on which ports the node listens.
+ * Chooses the addresses that the node announces. libp2p withholds a public address until a service such as AutoNAT has
+ * verified it, which takes more peers than a small rollup has. So `filter` replaces libp2p's choice. Only a service can
+ * see on which ports the node listens.
  */
 const ownAddresses = ({ announce }: Libp2pGossipOptions, privateKey: PrivateKey) => {
   const suffix = `/p2p/${peerIdFromPrivateKey(privateKey)}`

@@ -10,10 +10,13 @@ import { yamux } from "@libp2p/yamux"
 /** A connection is dead after this many intervals of pings without a byte. */
 const silentIntervals = 6
 
-/** The most bytes of one stream on their way. Hints wait behind them. They allow 40 Mbit/s at 100 ms. */
+/** The maximum bytes of one stream in flight. Hints wait behind them. They allow 40 Mbit/s at 100 ms. */
 const streamWindow = 512 * 1_024
 
-/** Counts intervals instead of time, so that a process that was suspended does not take all its peers for dead. */
+/**
+ * Aborts a connection that stays silent. It counts intervals instead of time, so that a suspended process does not take
+ * all its peers for dead.
+ */
 const endWhenSilent = (connection: MessageStream, interval: number): void => {
   let silent = 0
   const timer = setInterval(() => {
@@ -25,7 +28,11 @@ const endWhenSilent = (connection: MessageStream, interval: number): void => {
   connection.addEventListener("close", () => clearInterval(timer))
 }
 
-/** @param pingInterval in milliseconds */
+/**
+ * Creates a yamux multiplexer that aborts silent connections.
+ *
+ * @param pingInterval in milliseconds
+ */
 export const watchedYamux = (pingInterval: number) => (): StreamMuxerFactory => {
   const factory = yamux({
     maxInboundStreams: 32,

@@ -28,9 +28,9 @@ export interface Libp2pGossipOptions {
   readonly mdns: boolean
   /** Target number of outgoing connections. */
   readonly outbound: number
-  /** The most incoming connections. One peer may open two. */
+  /** The maximum number of incoming connections. One peer may open two. */
   readonly inbound: number
-  /** The most connections that one host may open per second. Each attempt costs a handshake. */
+  /** The maximum number of connections that one host may open per second. Each attempt costs a handshake. */
   readonly inboundPerSecond: number
   /** Interval of gossipsub's mesh maintenance. */
   readonly heartbeat: Duration.Input

@@ -1,5 +1,5 @@
 /**
- * What the reward auditor shows of this node's money.
+ * The reward auditor's report on this node's money.
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"

@@ -39,7 +39,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
   const alarms = yield* Alarms
   const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
   const isFinal = yield* makeIsFinal(l1)
-  /** What the last audit found in this node's transactions. */
+  /** The differences that the last audit found in this node's transactions. */
   let lastFound: ReadonlyArray<Difference> = []
 
   const differencesIn = makeDeedCheck(l1, parameters)
@@ -59,7 +59,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
         if (credits === undefined) continue
         const audited = isL1Silent ? Option.none() : yield* Effect.option(differencesIn(seen, deed, credits))
         if (Option.isNone(audited)) {
-          // Without the rules, no alarm begins and none ends.
+          // While the rules cannot be read, the previous result stays.
           isL1Silent = true
           all.push(...lastFound.filter((each) => each._tag === "Reward" && each.transaction === deed.at.transaction))
           continue
@@ -88,7 +88,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
     }
   )
 
-  /** Credit that the pending transaction should bring this node, unless L1 has already executed it. */
+  /** Returns the credit that the pending transaction should bring this node, or 0 if L1 has already executed it. */
   const expectedOf = Effect.fnUntraced(
     function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
       const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
@@ -101,7 +101,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
     }
   )
 
-  /** What the other loops have found. They may be faster than the first audit. */
+  /** The results of the auditor's other loops. They may arrive before the first audit. */
   let found: Findings = { claiming: { _tag: "ReadingL1" } }
   const show = (part: Partial<Findings>): Effect.Effect<void> =>
     Effect.suspend(() => {

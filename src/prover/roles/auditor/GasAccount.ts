@@ -1,6 +1,6 @@
 /**
- * Reads what `claimWorth` needs to know of the account that pays for gas. The outbox's loop may run on another host, so
- * its findings come through the alarms, which all hosts share.
+ * Reads the state of the gas account for `claimWorth`. The outbox's loop may run on another host, so its findings come
+ * through the alarms, which all hosts share.
  */
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
@@ -13,10 +13,13 @@ const updatesBy = (cause: Condition): number =>
   cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
 
 export interface GasAccountReader {
-  /** Has an element whenever the account's alarms change. Run it once. */
+  /** Emits whenever the account's alarms change. Run it once. */
   readonly changes: Stream.Stream<unknown>
   readonly isLow: () => boolean
-  /** Undefined if the account needs no ether, if a claim would pay another one, or if L1 does not answer. */
+  /**
+   * Reads the account's balance. Undefined if the account needs no ether, if a claim would pay another one, or if L1
+   * does not answer.
+   */
   readonly read: (rollup: Rollup) => Effect.Effect<GasAccount | undefined>
 }
 
@@ -26,7 +29,10 @@ export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms
   let updatesLeft = Infinity
   let last: { readonly asOf: string; readonly account: GasAccount | undefined } | undefined
 
-  /** Providers count requests. So an answer serves until the credit changes, unless the account is low. */
+  /**
+   * Returns the cache key of a reading. It changes with the credit, or with each block while the account is low, to
+   * save requests.
+   */
   const asOf = ({ block, own }: Rollup): string =>
     updatesLeft < Infinity ? block.hash : `${own.credited} ${own.claimed}`
 

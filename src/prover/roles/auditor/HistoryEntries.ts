@@ -11,7 +11,10 @@ const isProvenIn = ({ unproven }: ProvenPage, block: number): boolean => {
   return !unproven.some(({ from, to }) => from <= block && block <= to)
 }
 
-/** A block's credits are one entry, its last, because a stranger can split a payment of debts into thousands. */
+/**
+ * Returns a page's settlements and credits. All credits of an L1 block become one entry, its last, because an attacker
+ * can split a payment of debts into thousands.
+ */
 export const entriesIn = (page: ProvenPage, account: Address): ReadonlyArray<Entry> => {
   const settlements: Array<Entry> = []
   const credits = new Map<number, Extract<Entry, { readonly _tag: "Credit" }>>()
@@ -35,7 +38,10 @@ export const entriesIn = (page: ProvenPage, account: Address): ReadonlyArray<Ent
   return [...settlements, ...credits.values()].toSorted((a, b) => a.l1Block - b.l1Block)
 }
 
-/** What L1 held before each block at which a cursor can stand. An unproven credit would mislead later proofs. */
+/**
+ * Returns the tally before each block to which a cursor can point. Unproven credits are left out, because they would
+ * mislead later proofs.
+ */
 export const talliesIn = (
   pages: ReadonlyArray<ProvenPage>,
   final: number,

@@ -1,14 +1,19 @@
 /**
- * Tells whether L1 can still drop a block. Depth alone does not show that, because L1 may stop finalizing.
+ * Determines whether an L1 block can still be reorganised. Depth alone does not show that, because L1 may stop
+ * finalizing.
  */
 import { Effect } from "effect"
 import type { L1 } from "../../../chains/l1/L1.ts"
 import { replaceable } from "../../../chains/l1/view/Follower.ts"
 
-/** @param head the newest block of the view that has shown the block */
+/**
+ * Returns whether an L1 block is final.
+ *
+ * @param head the newest block of the view that contained the block
+ */
 type IsFinal = (block: number, head: number) => Effect.Effect<boolean>
 
-/** L1 finalizes once in 6.4 minutes, and providers count requests. */
+/** How long the finalized block is cached. L1 finalizes once in 6.4 minutes. */
 const askedEvery = "2 minutes"
 
 /** Returns the newest block that L1 cannot drop, as of a head. It is negative if none is known. */

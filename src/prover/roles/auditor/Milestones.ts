@@ -1,12 +1,12 @@
 /**
- * Remembers what a long proof of the logs has shown L1 to hold at final blocks.
+ * Caches the proven tallies at final blocks, as a long proof of the logs passes them.
  *
  * Without an archive, only the next claim or L1's newest state proves an account's credits. A reader that is months
  * behind gets its history in many pages, and each would otherwise read all logs up to that proof again.
  */
 import type { Tally } from "../../../chains/l1/logs/Completeness.ts"
 
-/** The L1 blocks between two milestones, and so about the most that a later page reads. */
+/** The L1 blocks between two milestones, which is about the maximum that a later page reads. */
 const spacing = 10_000
 
 export class Milestones {
@@ -29,7 +29,7 @@ export class Milestones {
     return this.#known.find((known) => known.block >= block)
   }
 
-  /** Forgets all, because logs that contradict a milestone may be the true ones. */
+  /** Clears all milestones, because logs that contradict one may be the true ones. */
   clear(): void {
     this.#known = []
   }

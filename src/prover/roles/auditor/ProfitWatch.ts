@@ -1,6 +1,6 @@
 /**
- * Enters the account's credits and the gas of its commands into the book of its profit, and reads the gas that the
- * outbox has entered there.
+ * Records the account's credits and the gas of its commands in the profit book, and reads the gas that the outbox has
+ * recorded there.
  */
 import { Duration, Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
@@ -12,13 +12,16 @@ import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { Store } from "../../store/Store.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 
-/** The outbox's loop may run on another host, whose payments wake no one here. */
+/** The maximum poll interval. The outbox's loop may run on another host, whose payments trigger nothing here. */
 const longestPause = Duration.minutes(5)
 
-/** Each takes about ten requests, and a provider that is no archive shows only those of the last minutes. */
+/**
+ * The maximum number of commands to look up. Each takes about ten requests, and a provider without an archive shows
+ * only those of the last minutes.
+ */
 const mostCommands = 16
 
-/** Finds the account's transactions that the node has not sent, by their nonces. */
+/** Finds the account's transactions that the node has not sent, by their nonces, and records their gas. */
 const countCommands = Effect.gen(function*() {
   const l1 = yield* L1
   const store = yield* Store

@@ -1,5 +1,6 @@
 /**
- * Asks the operator to update lignum if the active state update, or the named one, has rules that this version lacks.
+ * Raises an alarm if the active state update contract, or its pending successor, has rules that this version of lignum
+ * lacks.
  */
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
@@ -8,7 +9,11 @@ import { askRevision } from "../../../chains/l1/office/RulesInOffice.ts"
 import { isKnownRevision } from "../../../domain/contracts/Revision.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
-/** @param tell learns why no rewards are audited, or `undefined` if they are */
+/**
+ * Checks the contracts' revision at each change of the view.
+ *
+ * @param tell receives why no rewards are audited, or `undefined` if they are
+ */
 export const watchRevision = Effect.fnUntraced(function*(
   tell: (unaudited: string | undefined) => Effect.Effect<void>
 ): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {

@@ -26,7 +26,7 @@ export const AuditorOptions = Context.Service<AuditorOptions>("lignum/AuditorOpt
 /** How often a claim that is due is offered again. The price of gas may have fallen. */
 const claimInterval = Duration.seconds(2)
 
-/** The same for a claim that only the balance calls for. Its gas may be too costly for days. */
+/** How often a claim is offered again that only a low balance calls for. Its gas may be too costly for days. */
 const earlyClaimInterval = Duration.minutes(1)
 
 export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming) => Effect.Effect<void>) {
@@ -39,8 +39,8 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
   let isAsked = false
   const gasAccount = yield* makeGasAccountReader
   /**
-   * An early claim is urgent only for a low account. Otherwise it waits for a new credit, so that a start costs no
-   * requests.
+   * The credit at the node's start. Unless the account is low, an early claim waits for a new credit, so that a start
+   * costs no requests.
    */
   let creditedAtStart: bigint | undefined
   /**
@@ -71,7 +71,7 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
   }, (attempt) => orObstacle(attempt))
 
   let shown: Claiming = { _tag: "ReadingL1" }
-  /** Returns the longest time until the next look. */
+  /** Makes one attempt to claim, and returns the maximum time until the next one. */
   const look = Effect.gen(function*() {
     const seen = yield* rollup.present
     const state = yield* claim(seen)
@@ -86,8 +86,8 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
   const wakeup = new Wakeup()
   const credits = Stream.map(rollup.changes, ({ own }) => own.credited - own.claimed)
   const news = runLoops({
-    "hear of new credit": wakeup.follow(Stream.changes(credits)),
-    "hear of the account's balance": wakeup.follow(gasAccount.changes)
+    "follow the credit": wakeup.follow(Stream.changes(credits)),
+    "follow the account's balance": wakeup.follow(gasAccount.changes)
   })
   return {
     run: Effect.andThen(news, wakeup.loop(look)),

@@ -1,6 +1,6 @@
 /**
- * Finds prover fees that wait on L1 without money in the vault. An update records a debt for each such block (RW-9),
- * and its sender pays for that storage. No choice of proofs avoids that, so only people can help.
+ * Detects unsettled prover fees that the vault has no money for. An update records a debt for each such block (RW-9),
+ * and its sender pays for that storage. No choice of proofs avoids that, so the operator gets an alarm.
  */
 import { Effect, Stream } from "effect"
 import type { L1 } from "../../../chains/l1/L1.ts"
@@ -9,7 +9,7 @@ import type { Condition } from "../../../domain/Condition.ts"
 import { available } from "../../../domain/contracts/Audit.ts"
 import { retryForever } from "../../../platform/telemetry/Retry.ts"
 
-/** What the vault owes this node. A reading can take many requests, so it follows only changes of the debts. */
+/** Streams what the vault owes this node. A read can take many requests, so it happens only when the debts change. */
 export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service"]): Stream.Stream<bigint> => {
   const read = Effect.flatMap(view.present, ({ block, books }) => {
     return books.debts === 0n || owedAt === undefined ? Effect.succeed(0n) : owedAt(block.number)

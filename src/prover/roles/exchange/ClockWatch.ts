@@ -15,13 +15,13 @@ import { RollupView } from "../../../chains/l1/RollupView.ts"
  * may be late.
  */
 const blocksCompared = 5
-/** Fewer blocks say nothing: a node that catches up with L1 reads old ones first. */
+/** The minimum number of blocks for a comparison. A node that catches up with L1 reads old ones first. */
 const fewestBlocks = 3
 /** How long a prover's signed time counts, in milliseconds. */
 const timeLifetime = 5 * 60_000
 /** The alarm rounds the error to this many seconds, because each block gives a slightly different value. */
 const step = 10
-/** The clock can be set while L1 sends no block, and the alarm must follow. */
+/** The maximum time between comparisons. The clock can be set while L1 sends no block. */
 const longestPause = "30 seconds"
 
 export const makeClockWatch = Effect.gen(function*() {
@@ -46,7 +46,7 @@ export const makeClockWatch = Effect.gen(function*() {
   })
 
   return {
-    /** Takes note of a time that a registered prover signed, in milliseconds since 1970. Call it on arrival. */
+    /** Records a time that a registered prover signed, in milliseconds since 1970. Call it on arrival. */
     hear: (prover: Address, time: number): Effect.Effect<void> =>
       Effect.map(uptime, (now) => {
         provers.set(prover, { offset: time - now, at: now })

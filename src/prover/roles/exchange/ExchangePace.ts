@@ -1,5 +1,5 @@
 /**
- * How often the proof exchange speaks to its peers.
+ * The intervals at which the proof exchange sends requests and hints.
  */
 import { Context, type Duration } from "effect"
 

@@ -37,6 +37,8 @@ interface Heard {
 }
 
 /**
+ * Makes the validator of incoming hints.
+ *
  * @param isRegistered whether a prover is registered on L1 now
  * @param listen receives each valid hint, with its times converted to this node's clock
  * @param hearTime receives every time that a registered prover signed

@@ -14,7 +14,7 @@ type Judge = (message: GossipMessage, from: PeerId, fetchFile: FetchFile) => Eff
 interface MissingProofs {
   /** Signals that a proof is missing, or may be. */
   readonly miss: Effect.Effect<void>
-  /** Takes from the planner's view where the missing proofs begin. */
+  /** Updates the block from which proofs are missing, from the planner's view. */
   readonly hearPlanner: (view: PlannerView) => void
   /** Signals missing proofs when a new peer connects, or when messages were dropped. */
   readonly noticeGaps: Effect.Effect<void>
@@ -45,7 +45,9 @@ export const makeMissingProofs: Effect.Effect<MissingProofs, never, ProofGossip>
     return isNew ? miss : Effect.void
   })
 
-  /** When merges were last fetched, by `uptime`. Strangers can signal a gap at any time. */
+  /**
+   * When merges were last fetched, by `uptime`. It limits their rate, because any peer can signal a gap at any time.
+   */
   let mergesFetchedAt = Number.NEGATIVE_INFINITY
   const pause = Duration.toMillis(fetchPause)
   const fetch = Effect.fnUntraced(function*(judge: Judge): Effect.fn.Return<number> {

@@ -1,5 +1,5 @@
 /**
- * Tells other provers what this node works on (OC-3).
+ * Publishes hints, which tell other provers what this node works on (OC-3).
  */
 import { Clock, Duration, Effect, Stream } from "effect"
 import { Address } from "../../../domain/Hash.ts"
@@ -15,9 +15,9 @@ import { TreePlanner } from "../planner/TreePlanner.ts"
 import { ExchangePace } from "./ExchangePace.ts"
 
 /**
- * The atoms beyond the tip that this node works on, and how many it could. Peers divide the work by that number, and
- * take the node for idle while it names fewer atoms. So it is the planner's own, without the slot that a host keeps for
- * updates.
+ * Returns the unsettled atoms that this node works on, and its capacity. Peers divide the work by capacity, and treat
+ * the node as idle while it lists fewer atoms. So the capacity is the planner's own, without the slot that a host
+ * reserves for updates.
  */
 const hintedWork = (
   { capacity = 1, running, tip }: PlannerView
@@ -44,9 +44,11 @@ export const publishHints = Effect.fnUntraced(function*(
   const wakeup = new Wakeup()
   let newest: ReturnType<typeof hintedWork> | undefined
   let usedUntil = Number.NEGATIVE_INFINITY
-  /** By `uptime`. Peers accept hints at a limited rate, so only the newest one is sent. */
+  /**
+   * When the next hint may be sent, by `uptime`. Peers accept hints at a limited rate, so only the newest one is sent.
+   */
   let allowedAt = Number.NEGATIVE_INFINITY
-  yield* runLoops({ "hear of new work": wakeup.follow(Stream.map(work, (one) => newest = one)) })
+  yield* runLoops({ "follow the planner's work": wakeup.follow(Stream.map(work, (one) => newest = one)) })
   return yield* wakeup.loop(Effect.gen(function*() {
     const now = yield* uptime
     if (now < allowedAt) return allowedAt - now

@@ -10,13 +10,13 @@ import { type ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
 import type { FetchFile } from "../../gossip/ProofGossip.ts"
 import { type BlocksUnknown, orNotStored, type ProofNotStored, TreePlanner } from "../planner/TreePlanner.ts"
 
-/** Returns whether the planner has kept the proof. */
+/** Offers a proof to the planner, and returns whether the planner has kept it. */
 export type ProofIntake = (
   proof: Proof,
   fetchFile: FetchFile
 ) => Effect.Effect<boolean, ProofInvalid | BlocksUnknown | ProofNotStored>
 
-/** Offers a large proof. The caller has checked that the file is the one that the proof names. */
+/** Stores a large proof's file and offers the proof. The caller has checked the file against the proof's hash. */
 export const offerWithFile = Effect.fnUntraced(function*(
   planner: TreePlanner["Service"],
   files: ProofFiles,
@@ -27,7 +27,11 @@ export const offerWithFile = Effect.fnUntraced(function*(
   return yield* Effect.tapError(planner.offer({ proof }), () => orNotStored(files.discard(proof.id)))
 })
 
-/** @param onMissing runs when no peer has sent a file */
+/**
+ * Makes the intake for peers' proofs.
+ *
+ * @param onMissing runs when no peer has sent a file
+ */
 export const makeProofIntake = Effect.fnUntraced(function*(
   onMissing: Effect.Effect<void>
 ): Effect.fn.Return<ProofIntake, never, ProofSystem | TreePlanner> {

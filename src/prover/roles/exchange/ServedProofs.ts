@@ -10,7 +10,7 @@ import type { ProofId } from "../../../domain/Hash.ts"
 import type { Proof } from "../../../domain/Proof.ts"
 import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
-/** Exceeds the number of proofs that peers ask for. */
+/** The size of the cache of verdicts. It exceeds the number of proofs that peers ask for. */
 const remembered = 16_384
 
 export class ServedProofs {
@@ -21,18 +21,21 @@ export class ServedProofs {
     this.#system = system
   }
 
-  /** Notes a verdict of this process, so that serving the proof costs no verification. */
+  /** Caches a verdict of this process, so that serving the proof costs no verification. */
   note(id: ProofId, isValid: boolean): void {
     this.#isValid.set(id, isValid)
     if (this.#isValid.size > remembered) this.#isValid.delete(this.#isValid.keys().next().value!)
   }
 
-  /** Call it when the verifier may have changed its mind. */
+  /** Clears the cache. Call it when the verifier may have changed. */
   forget(): void {
     this.#isValid.clear()
   }
 
-  /** Leaves out a proof without a verdict, too. A later request asks the verifier again. */
+  /**
+   * Returns the stored proofs that verify. One whose verification crashes is left out too, and verified again at the
+   * next request.
+   */
   validAmong(stored: ReadonlyArray<Proof>): Effect.Effect<ReadonlyArray<Proof>> {
     return Effect.filter(stored, (proof) => {
       const known = this.#isValid.get(proof.id)

@@ -26,7 +26,7 @@ import type { Fence } from "../../store/Fence.ts"
 
 /** The operator's flagging policy. */
 export interface FlagOptions extends FlagPolicy {
-  /** The most wei that a flag's gas may cost. Without it, only the stop-loss limits the cost. */
+  /** The maximum gas cost of a flag, in wei. Without it, only the stop-loss limits the cost. */
   readonly maxCost?: bigint
 }
 
@@ -58,7 +58,7 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no price votes")
   })
 
-  /** In L1's time, which may differ from the headers'. */
+  /** Since when the policy has wanted a flag, in L1's time, which may differ from the headers'. */
   let wantedSince: bigint | undefined
   const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?

@@ -1,5 +1,5 @@
 /**
- * Keeps the settlement gas of quotes in step with L1 (FM-5). It asks L1 only when quotes are wanted.
+ * Measures the settlement gas for quotes from L1's receipts (FM-5). It reads L1 only when quotes are requested.
  */
 import { Effect, Fiber } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"

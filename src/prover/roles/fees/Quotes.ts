@@ -20,7 +20,7 @@ interface QuoteRequest {
 export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, prices: PriceFollower) {
   const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))
   const deployedRules = Option.getOrUndefined(yield* Effect.serviceOption(L1))?.deployedRules
-  /** A successor may refund other gas (ST-10). */
+  /** The active market rules. A successor may refund other gas (ST-10). */
   const marketInOffice = Effect.suspend(() => {
     const configured = options.settlement?.market
     return prices.isUpgraded() && configured && deployedRules

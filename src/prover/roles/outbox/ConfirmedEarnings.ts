@@ -1,6 +1,6 @@
 /**
- * Has the providers confirm the account's earnings (`domain/outbox/Confirmation.ts`). Nothing of it is stored: a
- * process that starts asks again, so a writer of the database cannot invent earnings.
+ * Confirms the account's earnings with two providers (`domain/outbox/Confirmation.ts`). Nothing is stored: each process
+ * asks again, so a writer of the database cannot invent earnings.
  */
 import { Clock, Effect, Fiber, Option, type Scope } from "effect"
 import type { L1, L1Unavailable, EarningsSource } from "../../../chains/l1/L1.ts"
@@ -16,10 +16,10 @@ import {
 } from "../../../domain/outbox/Confirmation.ts"
 import type { Budgets, Earnings } from "../../../domain/outbox/NetBudget.ts"
 
-/** How long a transaction waits for the providers. They are asked on after that. */
+/** How long a transaction waits for the providers. The requests continue after that. */
 const longestWait = "10 seconds"
 
-/** After this time the providers are asked anew, because a slow one could keep the others waiting for hours. */
+/** Timeout of one round of requests. A slow provider could otherwise keep the others waiting for hours. */
 const longestRound = "5 minutes"
 
 interface Stated<A> {
@@ -27,7 +27,7 @@ interface Stated<A> {
   readonly value: A
 }
 
-/** The answers of those that give one. */
+/** Queries all sources concurrently, and returns the successful answers. */
 const askEach = <A>(
   sources: ReadonlyArray<EarningsSource>,
   ask: (source: EarningsSource) => Effect.Effect<A, L1Unavailable>
@@ -61,10 +61,10 @@ export class ConfirmedEarnings {
   }
 
   /**
-   * Asks the providers if the budget is getting tight.
+   * Starts a round of confirmation if the budget is getting tight.
    *
-   * @param needed the most that the next transaction can cost
-   * @param waits whether to wait a while for their answers
+   * @param needed the maximum cost of the next transaction
+   * @param waits whether to wait up to ten seconds for the answers
    */
   confirm(spendings: ReadonlyArray<Cost>, needed: bigint, waits: boolean): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {

@@ -1,5 +1,6 @@
 /**
- * Keeps the lessons of `domain/outbox/Reverts.ts` in the store, because the host that signs may not read the receipts.
+ * Stores the gas margins that `domain/outbox/Reverts.ts` derives from reverts, because the host that signs may not read
+ * the receipts.
  */
 import { Effect, Option, Schema } from "effect"
 import { Lessons } from "../../../domain/outbox/Reverts.ts"

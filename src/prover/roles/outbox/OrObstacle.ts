@@ -1,6 +1,6 @@
 /**
- * Converts a failed L1 step of a role into the obstacle that the role's status shows. The role repeats the step, so
- * a failure that lasts must not stay in the status alone, where the operator may never look.
+ * Converts a failed L1 step of a role into the obstacle that the role's status shows. The role retries the step, so a
+ * persistent failure also raises an alarm.
  */
 import { Effect, type LogLevel } from "effect"
 import type { Obstacle } from "../../../domain/outbox/Obstacle.ts"
@@ -29,9 +29,13 @@ const isBusy = (failure: Failure): failure is OutboxBusy => failure._tag === "Ou
 /** Runs one attempt at a step. The result is the step's own, or its obstacle. */
 export type OrObstacle = <A, R>(attempt: Effect.Effect<A, Failure, R>) => Effect.Effect<A | Obstacle, never, R | Alarms>
 
-/** @param step completes "the node cannot …" */
+/**
+ * Makes the wrapper for one step.
+ *
+ * @param step completes "the node cannot …"
+ */
 export const makeOrObstacle = (step: string): OrObstacle => {
-  // The alarms that name a cause come first.
+  // Wait ten minutes, so that alarms with a specific cause come first.
   const attempts = new Attempts<Failure>({ what: step, reportAfter: "10 minutes" })
   let logged = ""
   const onFailure = Effect.fnUntraced(function*(failure: Failure): Effect.fn.Return<Obstacle, never, Alarms> {

@@ -15,7 +15,7 @@ import type { Sender } from "./Sender.ts"
 /** How long the facts of an L1 block may be used for a first estimate, in milliseconds. */
 const freshFor = 15_000
 
-/** The last day's spendings. A row of reverts may reach back further, because its rests grow up to a day. */
+/** Reads the last day's spending, and any older consecutive reverts, because their backoff grows to 24 hours. */
 const readSpendings = Effect.fnUntraced(function*({ store }: Sender, now: number) {
   const recent = yield* store.spendings(now - day)
   const reverted = new Set(recent.filter(({ outcome }) => outcome === "reverted").map(({ kind }) => kind))
@@ -44,7 +44,7 @@ export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.f
   return memory.account.facts
 })
 
-/** The account as of the newest L1 block, from memory if possible. */
+/** Returns the account's state as of the newest L1 block, from the cache if possible. */
 export const recentAccount = Effect.fnUntraced(function*(sender: Sender) {
   const { block } = yield* sender.view.present
   const { account } = sender.memory
@@ -66,7 +66,7 @@ export const findInclusion = Effect.fnUntraced(
 const unused = { included: undefined, foreignIn: undefined, usedBy: undefined } as const
 const notPending = { waiting: undefined, call: Result.succeed(0n) } as const
 
-/** What has used the nonce of a transaction. */
+/** Finds the transaction that has used a stored transaction's nonce. */
 const readUse = Effect.fnUntraced(function*(sender: Sender, outgoing: Outgoing) {
   const included = yield* findInclusion(sender, outgoing)
   if (included !== undefined) return { ...unused, included }
@@ -76,7 +76,7 @@ const readUse = Effect.fnUntraced(function*(sender: Sender, outgoing: Outgoing) 
   return use.hash === undefined ? { ...unused, usedBy: use.block } : { ...unused, foreignIn: use.block }
 })
 
-/** Whether L1's mempool has a transaction, and what its call would do now. */
+/** Reads whether L1's mempool has a transaction, and simulates its call. */
 const readPending = Effect.fnUntraced(function*({ l1 }: Sender, { cancelled, newest, variants }: Outgoing) {
   const known = yield* Effect.findFirst(variants.toReversed(), ({ hash }) => l1.knows(hash))
   const waiting = Option.getOrUndefined(known)?.hash

@@ -16,7 +16,7 @@ import { holdBack, type Sender } from "./Sender.ts"
 
 type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable, Fence>
 
-/** What L1 charged for a nonce, if it shows that. */
+/** Reads what L1 charged for a nonce. Undefined if L1 does not show it. */
 const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {
   const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
   const receipt = hash === undefined ? undefined : Option.getOrUndefined(yield* l1.receipt(hash))
@@ -43,10 +43,10 @@ const abandonUnreadable = Effect.fnUntraced(function*(sender: Sender, { id, nonc
 const readable = <A>(sender: Sender, read: Effect.Effect<A, TransactionUnreadable>): Stored<A> =>
   Effect.catch(read, (unreadable) => Effect.andThen(abandonUnreadable(sender, unreadable), readable(sender, read)))
 
-/** The pending transaction. */
+/** Reads the pending transaction. */
 export const storedPending = (sender: Sender): Stored<Outgoing | undefined> =>
   Effect.map(readable(sender, sender.store.inFlight), Option.getOrUndefined)
 
-/** The first confirmed transaction that a reorganisation has removed. */
+/** Finds the first confirmed transaction that a reorg has removed. */
 export const storedRemoved = (sender: Sender, nextNonce: number): Stored<Outgoing | undefined> =>
   Effect.map(readable(sender, sender.store.confirmedFrom(nextNonce)), ([first]) => first)

@@ -56,7 +56,11 @@ export class AskedProofs {
     }
   )
 
-  /** @param proving runs until the proof exists or has been given up */
+  /**
+   * Records a request, and runs it in its own fiber.
+   *
+   * @param proving runs until the proof exists or has been given up
+   */
   readonly ask = Effect.fnUntraced(
     function*(this: AskedProofs, atom: Atom, work: PlannedWork, proving: Effect.Effect<void>) {
       const key = atomKey(atom)

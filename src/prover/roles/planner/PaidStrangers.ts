@@ -9,14 +9,17 @@ import type { LeafPayments } from "../../../domain/planning/sharing/Sharing.ts"
 
 export class PaidStrangers {
   readonly #l1: Pick<L1["Service"], "reputationOf">
-  /** The last block of the newest update that was looked at. */
+  /** The last block of the newest update that was checked. */
   #askedTo = -1
 
   constructor(l1: Pick<L1["Service"], "reputationOf">) {
     this.#l1 = l1
   }
 
-  /** Asks L1 once for each payment to an unknown prover. Without an answer, it stays unknown until its next one. */
+  /**
+   * Marks the paid provers without a reputation. It reads L1 once for each payment to an unknown prover. Without an
+   * answer, the prover stays unknown until its next payment.
+   */
   readonly mark = Effect.fnUntraced(function*(
     this: PaidStrangers,
     updates: ReadonlyArray<LeafPayments>,

@@ -23,10 +23,10 @@ const decode = Option.flatMap(Schema.decodeUnknownOption(Note))
 const encode = Schema.encodeSync(Note)
 
 export interface StoredAllowance {
-  /** Those that the store had when it was opened. */
+  /** The charges that the store had when it was opened. */
   readonly charges: ReadonlyArray<Charge>
   readonly read: (daily: bigint) => LossAllowance
-  /** Also raises or ends the alarm, so call it even without a loss. */
+  /** Stores a plan's loss. It also raises or ends the alarm, so call it even without a loss. */
   readonly draw: (
     daily: bigint,
     plan: Pick<LedgerPlan, "loss" | "refusedLoss">,

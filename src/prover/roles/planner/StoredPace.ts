@@ -12,7 +12,7 @@ const decode = Option.flatMap(Schema.decodeUnknownOption(Note))
 const encode = Schema.encodeSync(Note)
 
 export interface StoredPace {
-  /** What the store had when it was opened. */
+  /** The record that the store had when it was opened. */
   readonly record: PaceRecord | undefined
   readonly keep: (record: PaceRecord | undefined) => Effect.Effect<void>
 }

@@ -106,7 +106,7 @@ export const TreePlannerRpcs = RpcGroup.make(
     error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored])
   })
     .annotate(Deadline, Duration.infinity),
-  /** Whether `offer` would look at a proof of these blocks. Ask before fetching a large one. */
+  /** Whether `offer` would verify a proof of these blocks. Ask before fetching a large one. */
   Rpc.make("wants", { payload: { statement: Statement }, success: Schema.Boolean, error: BlocksUnknown }),
   /**
    * Passes on a prover's hint about its work, which is only advice (OC-3). The caller has checked the signature and
@@ -157,7 +157,7 @@ const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], 
 const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> =>
   Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
 
-/** Only while this host alone proves. Among several, any host may get the next job. */
+/** Prefetches witnesses while this is the only proving host. Among several, any host may get the next job. */
 const prefetchWitnesses = Effect.fnUntraced(function*({ parts: { pool, view } }: Planning, prefetcher: Prefetcher) {
   const { name } = yield* ProvingHost
   const views = Stream.filter(SubscriptionRef.changes(view), (each) => each !== undefined)
@@ -169,12 +169,12 @@ const prefetchWitnesses = Effect.fnUntraced(function*({ parts: { pool, view } }:
   )
 })
 
-/** Takes over from the planner before this one, and then plans again after each news. */
+/** Takes over from the previous planner, and then plans again after each event. */
 const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   const { asked, pool } = planning.parts
   const watcher = yield* CheckpointWatcher
   const prefetcher = yield* HostPrefetcher
-  // The first item only says that there may have been news before.
+  // The first item only signals that there may have been earlier notifications.
   const revisions = Stream.drop(yield* (yield* Database).news("revisions"), 1)
   const first = yield* firstOf(watcher.changes())
   yield* planning.hearPool(yield* firstOf(pool.changes()))
@@ -185,7 +185,7 @@ const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
     "follow the ledger": feed.watch(),
     "follow L1": Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)),
     "follow the pool": Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)),
-    "hear of deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)),
+    "follow deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)),
     "follow the prices of bought proofs": planning.followPrices(),
     "fetch witnesses ahead": prefetcher && prefetchWitnesses(planning, prefetcher)
   })

@@ -6,16 +6,19 @@ import type { HostView } from "../../jobs/Jobs.ts"
 import { classOf } from "../../jobs/JobTimes.ts"
 
 export const HostSpeed = Schema.Struct({
-  /** The proof system with its keys, as jobs name it. */
+  /** The proof system with its keys, in the form that jobs use. */
   system: Schema.String,
   /** Its workers for blocks. */
   workers: Schema.Int,
-  /** Its usual milliseconds for each kind of proof that it has timed. */
+  /** Its typical milliseconds for each kind of proof that it has timed. */
   times: Schema.Record(Schema.String, Schema.Finite)
 })
 export type HostSpeed = typeof HostSpeed.Type
 
-/** Of several sizes of jobs, the quickest counts, because the others are the exception. */
+/**
+ * Returns the speed of each host and proof system. Of several job sizes, the quickest counts, because the others are
+ * the exception.
+ */
 export const hostSpeeds = (hosts: ReadonlyArray<HostView>): ReadonlyArray<HostSpeed> =>
   hosts.filter(({ draining }) => !draining).flatMap(({ can }) =>
     can.proofSystems.map((proofSystem) => {

@@ -24,13 +24,13 @@ export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailu
 /** What each proof of the running request earns, in wei. A node that buys its proofs pays no more for one (OC-8). */
 export const Worth = Context.Reference<bigint>("lignum/Worth", { defaultValue: () => 0n })
 
-/** The time between two looks at the attempts of a job that has not ended. */
+/** How often the attempts of an unfinished job are polled. */
 const lookAgain = Duration.minutes(1)
 
 /** The time in quarantine before the next attempt, in milliseconds. */
 const quarantineTime = 3 * 60_000
 
-/** After so many milliseconds without a request, no caller needs a quarantined job. */
+/** How long a quarantined job is tracked without a request, in milliseconds. */
 const remembered = 7 * 24 * 3_600_000
 
 const isFailure = ({ outcome }: Attempt): boolean => outcome === "failed" || outcome === "lost"
@@ -83,7 +83,10 @@ export class JobRequests {
     return refusal === undefined ? outcome.output : yield* again(refusal)
   })
 
-  /** Deletes a job whose output is invalid. The reason names the job's host, because that host has seen no fault. */
+  /**
+   * Verifies a job's output, and returns why it is refused. An invalid output deletes the job. The reason includes the
+   * job's host, because that host has seen no fault.
+   */
   readonly #whyRefused = Effect.fnUntraced(function*(this: JobRequests, spec: JobSpec, output: Uint8Array) {
     const checked = yield* Effect.result(this.#check(spec, output))
     if (Result.isSuccess(checked)) return undefined
@@ -110,8 +113,9 @@ export class JobRequests {
   }
 
   /**
-   * A prover may crash on a wrong input, and not call it invalid. Such a job takes long to reach quarantine.
-   * Only failures of the present input count. An older one would replace a right witness while it is being proven.
+   * Builds a job again after each new failure. A prover may crash on a wrong input without calling it invalid, and such
+   * a job takes long to reach quarantine. Only failures of the current input count: an older one would replace a
+   * correct witness while it is being proven.
    */
   readonly #rebuildAfterFailures = Effect.fnUntraced(function*(
     this: JobRequests,

@@ -1,5 +1,5 @@
 /**
- * What the prover pool shows of its hosts and jobs.
+ * The prover pool's status: its hosts and jobs.
  */
 import { Option, Schema } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -81,8 +81,10 @@ export const runningProofs = ({ hosts }: JobsView): ReadonlyArray<RunningProof> 
   )
 
 /**
- * @param system the one in use. Hosts without its keys add no capacity, unless that would hide the jobs that no host
- *   can do.
+ * Converts the jobs' view to the pool's status.
+ *
+ * @param system the proof system in use. Hosts without its keys add no capacity, unless that would hide the jobs that
+ *   no host can do.
  */
 export const statusOf = (view: JobsView, system: string): PoolStatus => {
   const { counts, hosts } = view

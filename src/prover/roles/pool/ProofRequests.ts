@@ -24,7 +24,7 @@ interface Parts extends ReviewParts {
   readonly review: ProofReview
 }
 
-/** For work that takes no time. */
+/** A progress callback for work that takes no time. */
 const noProgress = (): Effect.Effect<void> => Effect.void
 
 export class ProofRequests {
@@ -148,8 +148,8 @@ export class ProofRequests {
   }
 
   /**
-   * Asks the ledger for a block's witness until it answers. If the ledger has replaced the block (CP-4), cancels the
-   * job and fails.
+   * Fetches a block's witness, and retries until the ledger answers. If the ledger has replaced the block (CP-4),
+   * cancels the job and fails.
    */
   readonly #witnessOf = Effect.fnUntraced(
     function*(this: ProofRequests, block: BlockRef, job: JobId, hasFailed: boolean) {

@@ -39,14 +39,14 @@ export interface ReviewParts {
   readonly account: Address
 }
 
-/** The least time between two restarts of a verifier. It grows while the tip stands still. */
+/** The minimum time between two restarts of a verifier. It grows while nothing is settled. */
 const restartPause = { first: "10 seconds", longest: "2 minutes" } as const
 
 const sweepPause = { first: "5 seconds", longest: "2 minutes" } as const
 
 class NoVerdict extends Data.TaggedError("NoVerdict")<{ readonly message: string }> {}
 
-/** Why a verifier refuses a proof, or undefined. */
+/** Verifies a proof, and returns why it is refused, or undefined if it is valid. */
 const objectionTo = (
   subject: string,
   verify: Effect.Effect<void, ProofInvalid>
@@ -71,7 +71,10 @@ export class ProofReview {
     this.#parts = parts
   }
 
-  /** The first tip starts a sweep, because another build may have stored the proofs beyond it. */
+  /**
+   * Records the last settled block. The first call starts a sweep, because another build may have stored the proofs
+   * beyond it.
+   */
   hearTip(tip: BlockNumber): void {
     if (this.#tip === undefined) this.#sweepIsDue.openUnsafe()
     if (tip !== this.#tip) this.#restarts.clear()
@@ -84,7 +87,10 @@ export class ProofReview {
     return Effect.forever(Effect.all([this.#sweepIsDue.await, this.#sweepIsDue.close, sweep]))
   }
 
-  /** Asks the verifier again about the proofs from which a failed step was built. Returns whether one is invalid. */
+  /**
+   * Verifies again the proofs from which a failed step was built, and deletes the invalid ones. Returns whether there
+   * was one.
+   */
   readonly doubt = Effect.fnUntraced(
     function*(this: ProofReview, system: System, proofs: ReadonlyArray<Proof>, ancestry?: AncestryProof) {
       yield* this.#restartVerifier(system)
@@ -111,7 +117,7 @@ export class ProofReview {
     yield* restart("verifier")
   })
 
-  /** One proof without a verdict does not keep the others from theirs. */
+  /** Verifies all unsettled proofs. A verifier's crash at one proof does not stop the others. */
   readonly #sweep = Effect.fnUntraced(function*(this: ProofReview) {
     let failure: NoVerdict | undefined
     for (const system of this.#parts.systems) {

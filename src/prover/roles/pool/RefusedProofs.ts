@@ -25,17 +25,17 @@ export interface Refusal {
   readonly ancestry?: AncestryProof
 }
 
-/** In milliseconds. */
+/** How long refusals must last before a proof is made again, in milliseconds. */
 const patience = { first: 5_000, longest: 5 * 60_000 } as const
 
 /** After so many milliseconds without a refusal, the next one counts as the first. */
 const remembered = 6 * 3_600_000
 
 interface Refused {
-  /** When L1 first refused the job's present output. Undefined after that output was deleted. */
+  /** When L1 first refused the job's current output. Undefined after that output was deleted. */
   since: number | undefined
   last: number
-  /** The number of outputs that L1 has refused, with the present one. */
+  /** The number of outputs that L1 has refused, including the current one. */
   outputs: number
 }
 
@@ -52,7 +52,9 @@ export class Refusals {
     this.#l1 = l1
   }
 
-  /** Ignores a refusal while an earlier one is being examined. The settler will report it again. */
+  /**
+   * Handles a refusal. It is ignored while an earlier one is being examined, because the settler will report it again.
+   */
   hear(refusal: Refusal): Effect.Effect<unknown> {
     return this.#oneAtATime.withPermitsIfAvailable(1)(this.#examine(refusal))
   }
@@ -77,7 +79,11 @@ export class Refusals {
     yield* jobs.forget([job])
   })
 
-  /** @param cost the milliseconds that it took to make the job's output */
+  /**
+   * Records a refusal, and returns whether refusals have lasted long enough to make the proof again.
+   *
+   * @param cost the milliseconds that it took to make the job's output
+   */
   #hasLasted(job: JobId, cost: number, now: number): boolean {
     for (const [id, { last }] of this.#jobs) if (now - last > remembered) this.#jobs.delete(id)
     const refused = this.#jobs.getOrInsertComputed(job, () => ({ since: undefined, last: now, outputs: 1 }))

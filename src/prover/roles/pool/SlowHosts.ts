@@ -5,7 +5,10 @@ import type { SlowHost } from "../../../domain/planning/OwnWorkers.ts"
 import type { HostView } from "../../jobs/Jobs.ts"
 import { classOf, fastestFor, isMuchLonger } from "../../jobs/JobTimes.ts"
 
-/** A host is not slow if it is among the fastest for one size of blocks, or the only one that takes that size. */
+/**
+ * Returns the slow hosts. A host is not slow if it is among the fastest for one size of blocks, or the only one that
+ * takes that size.
+ */
 export const slowHosts = (
   hosts: ReadonlyArray<HostView>,
   proofSystem: string

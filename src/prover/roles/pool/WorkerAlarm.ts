@@ -14,7 +14,10 @@ import { ProvingHost, type WorkerStatus } from "../../jobs/ProvingWorker.ts"
 /** Failures in a row after which the operator is told that this host cannot prove. */
 const failuresToAlarm = 5
 
-/** A cluster shows the same alarm of several hosts as one, with the facts of the first. */
+/**
+ * Returns the hosts that a `ProverFailing` alarm is about. A cluster merges the same alarm of several hosts into one,
+ * with the facts of the first.
+ */
 export const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undefined> => {
   return cause._tag === "ProverFailing" ? hosts ?? [cause.host] : []
 }
@@ -22,7 +25,10 @@ export const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undef
 export const hasWorkers = ({ hosts }: JobsView): boolean =>
   hosts.some(({ can, draining }) => !draining && freeWorkers(can, []) > 0)
 
-/** A host with 0 workers relies on its peers on purpose, so it needs no alarm while they work. */
+/**
+ * Returns `NoWorkers` if blocks wait and no host can prove. A host with 0 workers relies on its peers on purpose, so it
+ * gets no alarm while they work.
+ */
 export const lackOfWorkers = (view: JobsView, { elsewhere, head, provenTo }: PlannerView): Condition | undefined => {
   const hosts = view.hosts.filter(({ draining }) => !draining).length
   const reliesOnPeers = hosts > 0 && elsewhere.length > 0

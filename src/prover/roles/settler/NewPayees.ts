@@ -16,7 +16,7 @@ export class NewPayees {
   #tip: BlockHash | undefined
   readonly #answers = new Map<Address, boolean>()
 
-  /** False for a payee that L1 was not asked about at this tip. */
+  /** Whether the payee has no storage. False if it was not looked up at this tip. */
   has(tip: BlockHash, payee: Address): boolean {
     return tip === this.#tip && this.#answers.get(payee) === true
   }

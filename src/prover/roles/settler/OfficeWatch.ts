@@ -1,6 +1,6 @@
 /**
- * Tells the operator when the validators name a successor of the state update (ST-10), and when the state update in
- * office does not take this node's proofs (ST-11).
+ * Raises alarms when a successor of the state update contract is pending (ST-10), and when the active contract does not
+ * accept this node's proofs (ST-11).
  */
 import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
@@ -13,11 +13,11 @@ import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { retry, type RetryOptions } from "../../../platform/telemetry/Retry.ts"
 
-/** What the validators decided about the state update. */
+/** The upgrade status of the state update contract. */
 export interface Office extends Pick<RollupState, "predecessors" | "switchedOff"> {
   /** Null once the successor has expired. */
   readonly successor: RollupState["successor"]
-  /** The same, even after it has expired. The node's `join.json` may describe that contract. */
+  /** The successor, even after it has expired. The node's `join.json` may describe that contract. */
   readonly named: RollupState["successor"]
 }
 
@@ -26,7 +26,7 @@ export const SpareSystems = Context.Reference<ReadonlyArray<ProofSystem["Service
   defaultValue: () => []
 })
 
-/** Whether the node lacks the keys in office. It then proves nothing. */
+/** Whether the node lacks the active keys. It then proves nothing. */
 export class IsPaused extends Context.Service<IsPaused, boolean>()("lignum/IsPaused") {}
 
 const asking: RetryOptions<L1Unavailable> = {
@@ -38,12 +38,15 @@ const asking: RetryOptions<L1Unavailable> = {
 
 type Timelock = Pick<ProtocolParameters, "successionDelay">
 
-/** The successor that can still be installed. L1 keeps an expired one until the next naming, which may never come. */
+/**
+ * Returns the successor that can still be installed. L1 keeps an expired one until the next proposal, which may never
+ * come.
+ */
 export const pendingSuccessor = ({ block, successor }: Rollup, { successionDelay }: Timelock): Office["successor"] => {
   return successor !== null && block.timestamp <= successor.dueAt + BigInt(successionDelay) ? successor : null
 }
 
-/** Asks L1 when the validators have decided about the state update, and when a successor expires. */
+/** Calls `ask` when the upgrade status changes or a successor expires, and again every five minutes. */
 export const followOffice = Effect.fnUntraced(function*(
   parameters: Timelock,
   ask: (office: Office) => Effect.Effect<void, L1Unavailable>
@@ -61,7 +64,7 @@ export const followOffice = Effect.fnUntraced(function*(
   )
 })
 
-/** The id under which the state update in office, or its named successor, takes a system's proofs. */
+/** Finds the id under which the active state update contract, or its successor, accepts a system's proofs. */
 export const idOnL1 = (
   l1: L1["Service"],
   { id: name, verifyingKeys }: ProofSystem["Service"],
@@ -69,7 +72,7 @@ export const idOnL1 = (
 ): Effect.Effect<number | undefined, L1Unavailable> =>
   findSystemId(systemIdOf(l1, name), (id) => l1.takesProofs(id, verifyingKeys, successor))
 
-/** Raises the alarms. */
+/** Raises and ends the alarms `ProofsNotTaken` and `SuccessorNamed`. */
 export const watchOffice = Effect.fnUntraced(function*(parameters: Timelock) {
   const alarms = yield* Alarms
   const l1 = yield* L1

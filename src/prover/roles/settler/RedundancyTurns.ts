@@ -35,10 +35,12 @@ import { ProverPool } from "../pool/ProverPool.ts"
 import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 import { TurnProofs } from "./TurnProofs.ts"
 
-/** L1 has settled these blocks, so the ledger has them at once, unless it lags behind. */
+/**
+ * Timeout for reading an update's headers. L1 has settled these blocks, so the ledger has them at once, unless it lags.
+ */
 const ledgerTimeout = Duration.seconds(10)
 
-/** How often a running turn is weighed again. */
+/** How often a running turn is checked for profit. */
 const reviewEvery = Duration.seconds(15)
 
 /** Receives the state of the newest turn (ND-5) and the L1 time at which that turn closes, or `null` without one. */
@@ -47,13 +49,13 @@ export type ShowTurn = (turn: { activity: Redundant.TurnActivity; closesAt: bigi
 /** An open turn, and what this node remembers about it. */
 interface OpenTurn extends RedundancyTurn {
   readonly blocks: Redundant.TurnBlocks
-  /** The update's blocks and the most that a second proof of them can earn, once the ledger has returned them. */
+  /** The update's blocks and the maximum that a redundant proof of them can earn, once the ledger has returned them. */
   prize?: { readonly transition: Transition; readonly most: bigint }
   /** The stored proofs in each usable system, kept so that they are not read at every price check. */
   stored?: ReadonlyArray<TurnProofs> | undefined
-  /** The gas of the finished proof, once L1 has told it. The node then proves no further block. */
+  /** The gas of the finished proof, once L1 has estimated it. The node then proves no further block. */
   weighed?: { readonly system: ProofSystemId; readonly gas: bigint }
-  /** A buyer has counted the merges and the proof for L1 by then. */
+  /** Whether the work has begun. A node that buys proofs has counted the merges and the final proof by then. */
   hasBegun?: boolean
   isOver?: boolean
 }
@@ -74,13 +76,13 @@ const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: R
   return new Transition({ from, system, leaves: [first!, ...rest], shares, holder, settledAt })
 })
 
-/** The operator's cost of proving, in wei per prover gas, as far as the configuration names it. */
+/** The operator's cost of proving, in wei per prover gas, as far as the configuration states it. */
 const provingCost = Effect.gen(function*() {
   const fees = Option.getOrUndefined(yield* Effect.serviceOption(FeeOptions))
   return fees?.flagging?.costPerGas ?? (yield* (yield* PlannerOptions).reservationPrice)
 })
 
-/** What is left of a prize when the node has bought a turn's proofs (OC-8). */
+/** Returns a turn's reward minus the cost of its bought proofs (OC-8). */
 const afterPurchases = Effect.fnUntraced(
   function*({ leaves }: Transition, { prove, worth: prize }: TurnPlan, { mergeWork }: ProofSystem["Service"]) {
     const purchases = yield* Purchases
@@ -93,8 +95,8 @@ const afterPurchases = Effect.fnUntraced(
 )
 
 /**
- * Ends when the time for blocks is up, or when the turn no longer pays, because the node is slower or busier than
- * planned. Running proofs count as a further round, and the price of gas stays that of the start.
+ * Completes when the time for blocks is up, or when the turn no longer pays, because the node is slower or busier than
+ * planned. Running proofs count as a further round, and the gas price stays that of the start.
  */
 const untilHopeless = Effect.fnUntraced(
   function*(proofs: TurnProofs, window: number, cost: bigint, pays: (worth: bigint) => boolean) {
@@ -124,7 +126,7 @@ export class RedundancyTurns {
   readonly #show: ShowTurn
   /** By the last block and the L1 block that opened the turn. An update that L1 includes again opens a new turn. */
   #turns: ReadonlyMap<string, OpenTurn> = new Map()
-  /** The last proof of each system whose gas L1 has told. */
+  /** The last proof of each system whose gas L1 has estimated. */
   readonly #lastWeighed = new Map<ProofSystemId, WeighedProof>()
 
   constructor(parameters: ProtocolParameters, show: ShowTurn) {
@@ -132,13 +134,13 @@ export class RedundancyTurns {
     this.#show = show
   }
 
-  /** Looks once in each `tick` while a turn is unfinished, and otherwise with each new block of L1. */
+  /** Works on open turns: once in each `tick` while one is unfinished, and otherwise at each new L1 block. */
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
     const rollup = yield* RollupView
     const wakeup = new Wakeup()
     const orObstacle = makeOrObstacle("make its redundant proof")
     let shown: OpenTurn | undefined
-    yield* runLoops({ "hear L1 for redundant proofs": wakeup.follow(rollup.changes) })
+    yield* runLoops({ "follow L1 for redundant proofs": wakeup.follow(rollup.changes) })
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
       const { block, own } = yield* rollup.present
       const turns = this.#follow(own.turns)

@@ -32,10 +32,10 @@ export interface SettlerOptions extends Omit<Settling, "patience" | "replaceAfte
 
 export const SettlerOptions = Context.Service<SettlerOptions>("lignum/SettlerOptions")
 
-/** How soon the settler and the outbox look again while something is pending, held back or failing. */
+/** How soon the settler and the outbox retry while something is pending, held back or failing. */
 export const SettlerTick = Context.Reference<Duration.Input>("lignum/SettlerTick", { defaultValue: () => "1 second" })
 
-/** The settings, within the limits of the proof system. */
+/** Returns the settings, within the limits of the proof system. */
 export const policyOf = Effect.fnUntraced(function*(
   options: SettlerOptions
 ): Effect.fn.Return<SettlingPolicy, never, L1 | ProofSystem> {

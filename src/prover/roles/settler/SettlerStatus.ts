@@ -1,5 +1,5 @@
 /**
- * What the settler shows of itself.
+ * The settler's status.
  */
 import { Effect, Equal, Option, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -50,7 +50,7 @@ export class SettlerStatus extends Schema.Class<SettlerStatus>("lignum/SettlerSt
 
 export type Show = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
 
-/** The status, and the way in which the loops change a part of it. */
+/** Makes the status, and the function with which the loops update a part of it. */
 export const makeStatus = Effect.fnUntraced(function*(
   progress: ProgressWatch
 ): Effect.fn.Return<{ readonly changes: Stream.Stream<SettlerStatus>; readonly show: Show }> {

@@ -13,7 +13,7 @@ import type { Ended } from "../outbox/Outbox.ts"
 /** The stages of a transaction, in order. */
 const stages = ["sent", "included", "confirmed"] as const
 
-/** The most blocks that wait for the next claim. */
+/** The maximum number of blocks that are tracked until the next claim. */
 const mostUnpaid = 1_000
 
 export const makeUpdateTrace = () => {

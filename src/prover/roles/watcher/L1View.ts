@@ -55,7 +55,7 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   l1Block: Schema.Int,
   /** That block's timestamp, in milliseconds since 1970. */
   l1Time: Schema.optionalKey(Schema.Finite),
-  /** The last proven block. */
+  /** The last settled block. */
   tip: BlockRef,
   /** Whether the tip is the block of a checkpoint. Otherwise the tip may be false (ST-11). */
   isTipCertified: Schema.optionalKey(Schema.Boolean),
@@ -96,7 +96,7 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   leaders: Schema.optionalKey(Assignment),
   /** The booked runs beyond the tip. */
   bookings: Schema.optionalKey(Schema.Array(Booking)),
-  /** How many state updates there were before the one in office (ST-10). */
+  /** The number of state update contracts before the active one (ST-10). */
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
 
@@ -126,7 +126,7 @@ export const viewOf = (
     predecessors: rest.predecessors
   })
 
-/** The blocks that validators have certified, from the tip on, oldest first. */
+/** Returns the blocks that validators have certified, from the tip on, oldest first. */
 export const certifiedBlocks = ({ checkpoints, isTipCertified, tip }: L1View): ReadonlyArray<CertifiedBlock> => [
   ...(isTipCertified ? [tip] : []),
   ...checkpoints.map(({ checkpoint }) => ({ number: checkpoint.number, hash: checkpoint.blockHash }))

@@ -24,17 +24,19 @@ import { type Client, inspect, keepsSessions, sharedSessions } from "./Requireme
 type Session = PgConnection.PgConnection
 type Take = Effect.Effect<Session, SqlError.SqlError, Scope.Scope>
 
-/** Says why a session must not be used. */
+/** Checks a session, and returns why it must not be used, or undefined. */
 export type Requirement = (session: Session) => Effect.Effect<Diagnosis | undefined, SqlError.SqlError>
 
-/** The driver's types hide the socket. */
+/** Returns a session's socket, which the driver's types hide. */
 export const socketOf = (session: Session): Duplex =>
   (session as Session & { session: { socket: Duplex } }).session.socket
 
 /**
- * A host that stops or disconnects within a transaction must not block others for long. Statements are
- * short and few, so each is planned once and not compiled. Plans must not use sequential scans, because
- * a plan made for a small table would be slow once it has grown.
+ * The statement that gives a session lignum's settings.
+ *
+ * A host that stops or disconnects within a transaction must not block others for long. Statements are short and few,
+ * so each is planned once and not compiled. Plans must not use sequential scans, because a plan made for a small table
+ * would be slow once it has grown.
  */
 const applySettings = `SELECT
   set_config('idle_in_transaction_session_timeout', '2s', false),
@@ -42,10 +44,13 @@ const applySettings = `SELECT
   set_config('plan_cache_mode', 'force_generic_plan', false),
   set_config('jit', 'off', false)`
 
-/** A pooler keeps its connection to the server when a client leaves, and would offer it again. */
+/**
+ * The statement that ends a session's server process. A pooler would otherwise keep that connection, and offer it
+ * again.
+ */
 const endBackend = "SELECT pg_terminate_backend(pg_backend_pid())"
 
-/** The least milliseconds between two attempts to reach a server, however many requests wait. */
+/** The minimum milliseconds between two attempts to reach a server, however many requests wait. */
 const attemptEvery = 200
 
 const moved: Diagnosis = { reason: "its address leads to another server now", isTransient: true }
@@ -93,7 +98,7 @@ export class Admission {
     return this.#admitted.size === 0 ? Effect.fail(unfit(lost)) : this.#check(session)
   }
 
-  /** Hears of each statement that failed. */
+  /** Handles a failed statement: closes all sessions if the server has become read-only. */
   readonly noteFailure = (error: SqlError.SqlError): Effect.Effect<void> =>
     Effect.sync(() => {
       if (isReadOnly(error)) this.#closeAll(diagnose(error))
@@ -142,7 +147,7 @@ export class Admission {
     return Effect.fail(unfit(why))
   }
 
-  /** The driver fails the sessions' statements with the reason, and takes the sessions out of its pool. */
+  /** Closes all sessions. The driver fails their statements with the reason, and takes them out of its pool. */
   #closeAll(why: Diagnosis): void {
     for (const session of this.#connected) {
       this.#forget(session)

@@ -51,12 +51,12 @@ const failureOf = (error: SqlError.SqlError): Failure => {
 }
 
 /**
- * The server stops, starts, is read-only for now, or lacks disk space, memory or connections; it ended
- * a session that was idle in a transaction; or transactions conflicted.
+ * The SQLSTATEs that may pass by themselves. The server stops, starts, is read-only for now, or lacks disk space,
+ * memory or connections; it ended a session that was idle in a transaction; or transactions conflicted.
  */
 const transientStates = /^(080..|57P0[1-5]|53...|58030|25006|25P0[34]|40001|40P01|55P03|57014)$/
 
-/** PgBouncer reports everything as a violation of the protocol, so only its words tell what will pass. */
+/** The SQLSTATE with which PgBouncer reports every error, so that only its text shows what will pass. */
 const protocolViolation = "08P01"
 const transientWords = new RegExp(
   "timeout|try again|cannot connect|connect failed|conn crashed|closed|no more connections|too many|" +
@@ -88,7 +88,7 @@ const lastingReason = (failure: Failure): string | undefined => {
     return `its certificate is for another host (${text}); connect by that name, or use sslmode=verify-ca`
   }
   if (distrustsServer(failure)) {
-    return `its certificate is not trusted (${text}); name the file of the provider's CA in sslrootcert`
+    return `its certificate is not trusted (${text}); set sslrootcert to the file of the provider's CA`
   }
   if (failsHandshake(failure)) return `the TLS handshake failed (${code}); check sslcert and sslkey`
   if (deniesAccess(failure)) return "it refuses this kind of connection; check sslmode, sslcert and pg_hba.conf"
@@ -120,6 +120,7 @@ const mayPass = ({ code, error, isFromServer, text }: Failure): boolean => {
   return code === protocolViolation ? transientWords.test(text) : transientStates.test(code)
 }
 
+/** Explains a database error, with its remedy and whether it may pass by itself. */
 export const diagnose = (error: SqlError.SqlError): Diagnosis => {
   const known = [...causesOf(error.reason.cause)].find((cause) => cause instanceof ServerUnfit)
   if (known !== undefined) return known.diagnosis
@@ -146,5 +147,5 @@ export const isForbidden = (error: SqlError.SqlError): boolean => lacksRight(fai
 /** Whether the server refuses a statement because it takes no writes. */
 export const isReadOnly = (error: SqlError.SqlError): boolean => failureOf(error).code === "25006"
 
-/** Whether a statement names a table that does not exist. */
+/** Whether a statement has failed because a table does not exist. */
 export const lacksTable = (error: SqlError.SqlError): boolean => failureOf(error).code === "42P01"

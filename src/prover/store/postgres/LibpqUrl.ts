@@ -25,7 +25,7 @@ const lookAlikes = new Set(["sslsni", "sslcrldir", "sslcertmode", "gssencmode"])
 const parts = /^postgres(?:ql)?:\/\/(?:((?:(?!\?\w+=)[^/])*)@)?([^/?]*)([^?]*)(?:\?(.*))?$/s
 
 export interface LibpqUrl {
-  /** Means the same under the web's rules. */
+  /** The URL, rewritten so that it means the same under the web's rules. */
   readonly url: URL
   /** The names of the parameters that have no effect. */
   readonly ignored: ReadonlyArray<string>
@@ -44,7 +44,10 @@ const forTheWeb = (text: string): URL | null => {
   return URL.parse(`postgres://${authority}${escaped(path, /#/g)}?${parameters.join("&")}`)
 }
 
-/** Fails with the reason if the text is no such URL, or if a parameter of TLS is misspelt. */
+/**
+ * Parses a Postgres URL by libpq's rules. Fails with the reason if the text is no such URL, or if a parameter of TLS is
+ * misspelt.
+ */
 export const readLibpqUrl = (text: string): Result.Result<LibpqUrl, string> => {
   const url = forTheWeb(text)
   if (url === null) return Result.fail(urlForm + passwordCause(text))

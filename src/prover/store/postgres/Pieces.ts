@@ -9,7 +9,7 @@ import { Effect, Number as Numbers } from "effect"
 import type { SqlClient, SqlConnection, SqlError, Statement } from "effect/sql"
 import { uptime } from "../../../platform/time/Uptime.ts"
 
-/** In bytes. The first piece takes a second at 0.5 Mbit/s, and a transaction may be idle for two. */
+/** The size of a piece, in bytes. The first takes a second at 0.5 Mbit/s, and a transaction may be idle for two. */
 const pieceSize = { first: 2 ** 16, minimum: 2 ** 14, maximum: 2 ** 20 }
 
 /**
@@ -42,7 +42,10 @@ const inPieces = Effect.fnUntraced(function*<A, E>(
 
 const isLarge = (value: unknown): value is Uint8Array => value instanceof Uint8Array && value.length > pieceSize.first
 
-/** The pieces wait in settings of the transaction. Unlike a table, those need no right, no disk and no clean-up. */
+/**
+ * The statement that stores a piece in a setting of the transaction. Unlike a table, that needs no right, no disk and
+ * no clean-up.
+ */
 const keepPiece = "SELECT set_config('lignum.piece_' || $1::text, encode($2, 'hex'), true) IS NULL"
 
 const joinPieces = (numbers: string): string => `(
@@ -72,7 +75,7 @@ export const uploadingInPieces = (connection: SqlConnection.Connection): SqlConn
 
 /** The result of `headColumns`. Both are null if there is no such row. */
 export interface Head {
-  /** Null, too, if they must be downloaded in pieces. */
+  /** Null, too, if the bytes must be downloaded in pieces. */
   readonly bytes: Uint8Array | null
   readonly byte_count: number | null
 }

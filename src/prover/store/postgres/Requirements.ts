@@ -60,7 +60,10 @@ const askForRights = `SELECT
   pg_backend_pid() AS "backend",
   concat(extract(epoch FROM pg_postmaster_start_time()), ' ', current_database()) AS "server"`
 
-/** A host creates tables at every start. A command does so only in an empty database. A reader changes nothing. */
+/**
+ * The kind of process that connects. A host creates tables at every start. A command does so only in an empty database.
+ * A reader changes nothing.
+ */
 export type Client = "host" | "command" | "reader"
 
 const missingRight = (rights: typeof Rights.Type, client: Client): string | undefined => {
@@ -82,7 +85,7 @@ export const sharedSessions: Diagnosis = {
   isTransient: false
 }
 
-/** This may pass, because a replica may be about to take over. */
+/** The diagnosis for a read-only server. It may pass, because a replica may be about to take over. */
 const readOnly = ({ isReplica }: typeof Rights.Type): Diagnosis => ({
   reason: isReplica
     ? "it is a read-only replica; let its address lead to the primary server"
@@ -93,13 +96,17 @@ const readOnly = ({ isReplica }: typeof Rights.Type): Diagnosis => ({
 
 /** What a session leads to. */
 export interface Inspection {
-  /** Differs between servers, after a restart, and through a pooler. */
+  /** Identifies the server. It differs between servers, after a restart, and through a pooler. */
   readonly server: string
   readonly isPooled: boolean
   /** The first requirement that is not met. */
   readonly unmet: Diagnosis | undefined
 }
 
+/**
+ * Finds which server a session leads to, and checks the user's rights, the data's format and that the server accepts
+ * writes.
+ */
 export const inspect = Effect.fnUntraced(function*(
   session: Session,
   client: Client

@@ -17,7 +17,7 @@ import type { Transport, Transports } from "./TlsSettings.ts"
 
 type Session = PgConnection.PgConnection
 
-/** The most connections of one process, including one for news and one for the cluster's locks. */
+/** The maximum number of connections of one process, including one for news and one for the cluster's locks. */
 export const maxConnections = 6
 
 const isRefusal = <E>(error: E): error is E & SqlError.SqlError => SqlError.isSqlError(error) && refusesTransport(error)
@@ -32,7 +32,7 @@ export class Sessions {
     this.admission = new Admission(this.#unchecked, client)
   }
 
-  /** Connects only when a session is needed. */
+  /** Creates the pools. They connect only when a session is needed. */
   static readonly make = Effect.fnUntraced(function*(
     url: Redacted.Redacted<string>,
     [first, second]: Transports,
@@ -105,7 +105,9 @@ const forTransaction = (
 ): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
   Effect.map(session.pin, (pinned) => uploadingInPieces(connectionOf(sessions, pinned, socketOf(session))))
 
-/** Postgres answers the COMMIT of an aborted transaction with ROLLBACK, and with no error. */
+/**
+ * Commits a transaction, and fails if it was aborted. Postgres answers such a COMMIT with ROLLBACK, and with no error.
+ */
 const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
   Effect.flatMap(connection.executeRaw("COMMIT", []), (result) => {
     if ((result as PgConnection.Result).command !== "ROLLBACK") return Effect.void

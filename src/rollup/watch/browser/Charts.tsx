@@ -25,7 +25,7 @@ interface WaitsProps {
   readonly planned: number
 }
 
-/** The chart always reaches the alarm's line, so that a short wait looks short. */
+/** The chart of settlement latency. It always reaches the alarm's line, so that a short wait looks short. */
 export const Waits = ({ history: { step, waits }, planned }: WaitsProps): VNode => {
   const longest = Math.max(0, ...waits.map((wait) => wait ?? 0))
   const top = 1.1 * Math.max(longest, 2 * planned)

@@ -1,5 +1,5 @@
 /**
- * The top of the link's page, for a stranger: which rollup this is, what proving earns and needs, and how to join.
+ * The top of the link's page, for a visitor: which rollup this is, what proving earns and needs, and how to join.
  */
 import { useSignal } from "@preact/signals"
 import type { VNode } from "preact"
@@ -33,7 +33,10 @@ const earningsText = (summary: Summary): string => {
   return `In ${window}, ${countOf(earnings.length, "prover")} earned ${ether(mean)}${each}, before gas and machines.`
 }
 
-/** The link is quoted for a shell. It has the address by which the visitor has reached this page. */
+/**
+ * Returns the command to join, with the link quoted for a shell. The link has the address by which the visitor has
+ * reached this page.
+ */
 const joinCommandOf = ({ fingerprint, isFingerprintValid }: About): string => {
   const link = location.origin + location.pathname + (isFingerprintValid ? location.hash : `#${fingerprint}`)
   return `lignum join '${link.replaceAll("'", "%27")}'`

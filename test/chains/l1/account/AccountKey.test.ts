@@ -48,7 +48,7 @@ describe("the key of an L1 account", () => {
       const text = textOf(examples.pbkdf2)
       assert.match(
         yield* refused(text),
-        /l1\.key: it is encrypted: name the file with its password in `l1.passwordFile`/
+        /l1\.key: it is encrypted: set `l1.passwordFile`/
       )
       assert.match(
         yield* refused(text, write("wrong", "other")),

@@ -137,7 +137,7 @@ it.effect.each([
 
 const isState = (kind) => !["block", "receipt", "logs", "log"].includes(kind)
 const withoutArchive = (kind, block) => isState(kind) && block < 4_990 ? pruned : undefined
-const noState = "the provider keeps no state of that time, so name an archive with --l1"
+const noState = "the provider keeps no state of that time, so pass an archive with --l1"
 const unlogged = "transfers, and the gas of reverts, lost races and cancellations"
 
 it.effect.each([

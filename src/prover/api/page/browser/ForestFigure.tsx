@@ -1,5 +1,5 @@
 /**
- * The proof forest: a canvas that pointer and keys explore, and the story of the picked block in words.
+ * The proof forest: a canvas to explore with pointer and keys, and a description of the selected block.
  */
 import { computed, signal, useSignalEffect } from "@preact/signals"
 import { useEffect, useRef } from "preact/hooks"
@@ -10,12 +10,12 @@ import { type Tree, treesOver } from "./Scene.ts"
 import { describeBlock, Story } from "./Story.tsx"
 import { heightFor } from "./Viewport.ts"
 
-/** The picked block, and how many trees over it the pick has climbed. */
+/** The selected block, and the index of the selected tree above it. 0 selects the block itself. */
 const picked = signal<{ readonly block: number; readonly height: number } | undefined>(undefined)
 /** The last block to show after the reader has moved the picture, or `undefined` while it follows the work. */
 const last = signal<number | undefined>(undefined)
 
-/** In pixels. */
+/** The largest pointer movement that counts as a tap, in pixels. */
 const tapWidth = 4
 
 const pickTree = (block: number, tree: Tree | undefined) => {

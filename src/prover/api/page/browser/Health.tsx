@@ -1,5 +1,5 @@
 /**
- * The top of the page: how the node is, how far the rollup has come, the alarms, and the hosts that are gone.
+ * The top of the page: the node's verdict, the rollup's progress, the alarms, and the hosts that are gone.
  */
 import { computed } from "@preact/signals"
 import type { VNode } from "preact"
@@ -18,7 +18,7 @@ export const verdict = computed((): Verdict => {
   return verdictOf(node.value, chain.value ?? null)
 })
 
-/** How far the rollup has come. It claims only what the node can know. */
+/** Describes the rollup's progress, and qualifies what may be stale. */
 const progressOf = (
   now: State["node"],
   known: NonNullable<State["chain"]>
@@ -61,7 +61,7 @@ const GoneHosts = ({ now }: { readonly now: State["node"] }): VNode => (
   </ul>
 )
 
-/** A blocking alarm says more, so it replaces them. */
+/** The warnings about stale or overdue figures. A blocking alarm replaces them. */
 const Doubts = ({ known }: { readonly known: NonNullable<State["chain"]> }): VNode => (
   <ul class="alarms">
     {doubtsOf(known).map(({ cure, text }) => (

@@ -9,7 +9,7 @@ import { sceneOf } from "./Scene.ts"
 import { withPlainTexts } from "../../../../platform/errors/PlainText.ts"
 import { unlessSilent } from "../../../../platform/net/Silence.ts"
 
-/** The state as it travels: amounts are decimal strings. */
+/** The state in its JSON form: amounts are decimal strings. */
 export type State = typeof NodeState.Encoded
 type Change = typeof StateChange.Encoded
 type Section = Exclude<Change["event"], "state">
@@ -19,7 +19,7 @@ const state = signal<State | undefined>(undefined)
 /** When the node last answered, in milliseconds since 1970, or `null` while it does. */
 export const goneSince = signal<number | null>(null)
 
-/** Each section by itself, so that a panel is drawn again only when its own section changes. */
+/** Returns a signal for one section, so that a panel is drawn again only when its own section changes. */
 const section = <Name extends Section>(name: Name) => computed(() => state.value?.[name])
 export const node = section("node")
 export const chain = section("chain")
@@ -37,7 +37,7 @@ export const unit = computed(() => unitFor(chain.value?.settledHeight))
 /** The delay before a new connection, in milliseconds. */
 const retryAfter = 2_000
 
-/** Applies a change. What reads the state sees it at most once a frame, however many changes come. */
+/** The state with all changes applied. It is published at most once a frame, however many changes come. */
 let newest: NodeState | undefined
 let isPublishing = false
 const apply = (change: StateChange): void => {

@@ -1,6 +1,5 @@
 /**
- * Paints the proof forest on a canvas. It paints only while something moves: each value moves to where it belongs, and
- * then the painter rests.
+ * Paints the proof forest on a canvas. It requests frames only while an animation runs.
  */
 import { type Block, blockOf, branchesOf, type Tree } from "./Scene.ts"
 import { colours, crowns, speciesOf } from "../../../../platform/monitor/browser/Species.ts"
@@ -26,11 +25,11 @@ const paletteOf = (element: Element): Palette => {
 const rootsFrom = 30
 const rootsTo = 92
 
-/** How large a crown is: the heaviest tree is the one with the most prover gas. */
+/** Returns a crown's relative size, which grows with the block's prover gas. */
 const weightOf = (block: Block | undefined, mostGas: number): number =>
   0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
 
-/** The share of a movement that is left after a second is `restless`. */
+/** The share of an animation's distance that remains after one second. */
 const restless = 0.002
 
 export class Painter {
@@ -45,11 +44,11 @@ export class Painter {
   #view: View | undefined
   #frame: number | undefined
   #paintedAt = 0
-  /** How much of each tree in view is there, from 0 to 1. */
+  /** The animation progress of each tree in view, from 0 to 1. */
   #grown = new Map<string, number>()
-  /** The same for what is being proven here, by block. */
+  /** The animation progress of this node's running proofs, by block. */
   #rising = new Map<number, number>()
-  /** The same for the roots of each update, by transaction. */
+  /** The animation progress of each update's roots, by transaction. */
   #reached = new Map<string, number>()
 
   constructor(canvas: HTMLCanvasElement) {
@@ -88,7 +87,7 @@ export class Painter {
     this.#frame ??= requestAnimationFrame((now) => this.#paint(now))
   }
 
-  /** Moves a value to its end, and wakes the painter again until it is there. */
+  /** Returns a value's next step towards its target, and requests another frame until it is there. */
   #moved(from: number, to: number, passed: number, precision: number): number {
     if (this.#still.matches || Math.abs(to - from) < precision) return to
     this.#wake()
@@ -131,7 +130,7 @@ export class Painter {
     this.#paintRoots(view, first, end, passed)
   }
 
-  /** The light that falls on the heaviest tree, from the tip to its end. */
+  /** Paints the highlight behind the heaviest tree, from the tip to its end. */
   #paintLight({ chain: { provenTo, tip } }: View): void {
     if (provenTo.number <= tip.number) return
     const left = this.viewport.x(tip.number)
@@ -164,7 +163,7 @@ export class Painter {
       for (const tree of scene.trees.get(end) ?? []) {
         if (tree.from >= last) continue
         const key = `${tree.from}-${tree.to}`
-        // What is there at the first look has grown before.
+        // Trees of the first frame appear without animation.
         const share = this.#moved(this.#grown.get(key) ?? (this.#grown.size === 0 ? 1 : 0), 1, passed, 0.01)
         grown.set(key, share)
         shown.push([tree, share])
@@ -206,7 +205,7 @@ export class Painter {
     }
   }
 
-  /** A merged proof, with its number of blocks. */
+  /** Paints a merged proof, with its number of blocks. */
   #paintFork(tree: Tree, x: number, y: number, share: number): void {
     const context = this.#context
     const blocks = `${tree.to - tree.from}`
@@ -240,7 +239,7 @@ export class Painter {
     context.restore()
   }
 
-  /** What is being proven: here it grows with the work, and elsewhere it is only announced. */
+  /** Paints the running proofs: this node's with their progress, and other provers' as outlines. */
   #paintSaplings({ account, scene, work }: View, passed: number): void {
     if (work === null) return
     const taken = new Set<number>()
@@ -260,7 +259,11 @@ export class Painter {
     for (const { from, prover, to } of work.elsewhere) paint(prover, from, to, 0)
   }
 
-  /** @param isSecond whether there is another proof of the same blocks, beside which it stays small */
+  /**
+   * Paints one running proof.
+   *
+   * @param isSecond whether there is another proof of the same blocks, beside which it stays small
+   */
   #paintSapling(prover: string, from: number, to: number, share: number, isSecond: boolean): void {
     const context = this.#context
     const radius = this.#radius * (isSecond ? 0.5 : 0.8)
@@ -290,7 +293,7 @@ export class Painter {
     context.restore()
   }
 
-  /** The blocks, what L1 knows of them, and the updates that settled them. */
+  /** Paints the blocks, with marks for the settled ones and the checkpoints. */
   #paintGround({ chain: { checkpoints, provenTo, tip } }: View, first: number, last: number): void {
     const context = this.#context
     const ground = this.viewport.ground
@@ -329,7 +332,7 @@ export class Painter {
     }
   }
 
-  /** The roots of each update: the blocks that it settled, and who brought them to L1. */
+  /** Paints each update as roots: the blocks that it settled, and its submitter. */
   #paintRoots({ chain: { provenTo, tip }, scene }: View, first: number, last: number, passed: number): void {
     const context = this.#context
     const from = this.viewport.ground + rootsFrom

@@ -111,7 +111,7 @@ export const SettlingPanel = () => {
   )
 }
 
-/** Money on its way, each part as wide as its share. */
+/** A stacked bar of the earnings, each part as wide as its share. */
 const Flow = ({ parts }: { readonly parts: ReadonlyArray<readonly [string, string]> }) => (
   <div class="flow" aria-hidden="true">
     {parts.filter(([, wei]) => Number(wei) > 0).map(([name, wei]) => (

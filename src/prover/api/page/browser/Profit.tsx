@@ -68,7 +68,7 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
   )
 }
 
-/** An axis names its ends by their distance from now, because a time of day comes again each day. */
+/** The charts' scales. An axis labels its ends by their distance from now, because a time of day repeats each day. */
 const scales = {
   hours: {
     title: "Profit by hour",

@@ -1,6 +1,6 @@
 /**
- * Finds out what stands where in the proof forest: a tree for each range of blocks that has a proof, with the trees
- * that it has grown from.
+ * Builds the scene of the proof forest: a tree for each range of blocks that has a proof, with the trees that it was
+ * merged from.
  *
  * Nothing is laid out: x is the block, and y follows from the number of blocks.
  */
@@ -28,18 +28,18 @@ export interface Scene {
   readonly updates: ReadonlyArray<Update>
   /** The last block of the forest. The chain may be longer. */
   readonly newest: number
-  /** The most blocks of a tree. */
+  /** The number of blocks of the widest tree. */
   readonly widest: number
 }
 
 type Growing = { -readonly [Key in keyof Tree]: Tree[Key] } & { proofs: Array<Proof> }
 
-/** How high a tree is. It is 0 for a single block, and grows by one when the number of blocks doubles. */
+/** Returns a tree's height. It is 0 for a single block, and grows by one when the number of blocks doubles. */
 export const levelOf = ({ from, to }: { readonly from: number; readonly to: number }): number => Math.log2(to - from)
 
 /**
- * The neighbouring trees from which a tree has grown, the last one first. Blocks without a proof of their own are left
- * out.
+ * Returns the adjacent trees from which a tree was merged, the last one first. Blocks without a proof of their own are
+ * left out.
  */
 export const branchesOf = <T extends Pick<Tree, "from" | "to">>(
   trees: ReadonlyMap<number, ReadonlyArray<T>>,

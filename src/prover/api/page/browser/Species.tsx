@@ -1,5 +1,5 @@
 /**
- * Names provers, and tells this node from the others.
+ * Labels provers, and distinguishes this node from the others.
  */
 import { node } from "./NodeStream.ts"
 import { Crown } from "../../../../platform/monitor/browser/Crown.tsx"
@@ -8,7 +8,7 @@ import { chainId, Hex, proverName } from "../../../../platform/monitor/browser/H
 
 const ownName = (prover: string): string => devnetName(prover, chainId.value) ?? "this node"
 
-/** What a prover is called: by its name on a devnet, by its address, or "this node". */
+/** Returns a prover's label: its name on a devnet, its address, or "this node". */
 export const nameOf = (prover: string): string => prover === node.value?.account ? ownName(prover) : proverName(prover)
 
 /** A prover with its mark. */

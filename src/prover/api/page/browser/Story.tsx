@@ -1,5 +1,5 @@
 /**
- * The story of a block in words: who proved it, when, what it paid, and in which update.
+ * Describes a block: who proved it, when, what it paid, and in which update.
  */
 import { ether } from "../../../../domain/AmountText.ts"
 import { earnings, type State, unit } from "./NodeStream.ts"
@@ -17,7 +17,7 @@ const stateOf = ({ provenTo, tip }: Chain, trees: ReadonlyArray<Tree>, block: nu
   return trees.length > 0 ? `proven, but a ${unit.value.one} before it is not` : "waits for a proof"
 }
 
-/** The story of a block in one sentence, for people who do not see the picture. */
+/** Describes a block in one sentence, for screen readers. */
 export const describeBlock = (scene: Scene, chain: Chain, block: number): string => {
   const trees = treesOver(scene, block)
   const provers = trees[0]?.proofs[0]?.provers.map(nameOf).join(", ")
@@ -80,7 +80,7 @@ const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<T
   </>
 )
 
-/** The story of the picked block or tree, and of the newest update while none is picked. */
+/** Describes the selected block or tree, or the newest update while none is selected. */
 export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   const update = number === undefined ? scene.updates.at(-1) : updateOf(scene, number)
   if (number === undefined) {

@@ -27,7 +27,7 @@ export const stem = 84
 const storey = 46
 const sky = 34
 const soil = 116
-/** The least and the largest width of a block in pixels. */
+/** The minimum and the maximum width of a block, in pixels. */
 const narrowest = 11
 const broadest = 40
 /** Blocks in view before the tip, and after the last one that a prover works on. */
