@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import { formatLog, type RpcLog } from "viem"
-import { decodeInTurns, type TimedLog } from "../../src/chains/l1/logs/EventDecoder.ts"
+import { decodeEventsYielding, type TimedLog } from "../../src/chains/l1/logs/EventDecoder.ts"
 import type { L1Event } from "../../src/chains/l1/logs/Events.ts"
 import { checkResult } from "../../src/chains/l1/providers/Replies.ts"
 import type { History } from "./History.ts"
@@ -38,5 +38,7 @@ export const answerOf = Effect.fnUntraced(function*(history: History, from: numb
 export const eventsIn = (answer: string): Effect.Effect<ReadonlyArray<L1Event>> =>
   Effect.flatMap(checkResult({ method: "eth_getLogs", params: [{}] }, JSON.parse(answer)), (reply) => {
     if (reply._tag !== "Result") return Effect.die(reply)
-    return Effect.orDie(decodeInTurns((reply.value as ReadonlyArray<RpcLog>).map((log) => formatLog(log) as TimedLog)))
+    return Effect.orDie(
+      decodeEventsYielding((reply.value as ReadonlyArray<RpcLog>).map((log) => formatLog(log) as TimedLog))
+    )
   })

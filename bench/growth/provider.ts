@@ -7,7 +7,7 @@ import { toAddress, toHex32, TransactionHash } from "../../src/domain/Hash.ts"
 import { Funded, L1Position } from "../../src/chains/l1/logs/Events.ts"
 import { followL1 } from "../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
-import { Pacer } from "../../src/chains/l1/providers/Pacer.ts"
+import { AdaptiveRateLimiter } from "../../src/chains/l1/providers/AdaptiveRateLimiter.ts"
 import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import { l1Block } from "./History.ts"
@@ -70,7 +70,10 @@ export const readThrough = async ({ density, l1Blocks, provider }: LongRead, see
       yield* Effect.sleep(latency)
       return refusal(yield* Clock.currentTimeMillis)
     })
-    const paced = new Pacer().run(attempt, { isTooSoon: (reason) => reason === "too many requests", patience: 10_000 })
+    const paced = new AdaptiveRateLimiter().run(attempt, {
+      isTooSoon: (reason) => reason === "too many requests",
+      patience: 10_000
+    })
     const request = Effect.fnUntraced(function*<A>(operation: string, answer: () => A, refused?: string) {
       const reason = (yield* paced) ?? refused
       return reason === undefined ? answer() : yield* new L1Unavailable({ operation, reason })

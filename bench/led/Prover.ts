@@ -110,7 +110,7 @@ export class Prover {
     if (this.#final !== undefined && this.#final.tip !== rollup.tip.number) {
       const { endsAt, since } = this.#final
       const assembly = { since, until: Math.min(now, endsAt), wasOvertaken: now < endsAt }
-      this.#memory = Settling.afterAssembly(this.#memory, assembly)
+      this.#memory = Settling.recordAssemblyTime(this.#memory, assembly)
       this.#final = undefined
     }
     if (rollup.open.length === 0 || now < (this.#final?.endsAt ?? 0)) return undefined

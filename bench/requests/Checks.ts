@@ -6,14 +6,14 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { createServer, request as forward, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
-import { refusalsOf } from "../../src/chains/l1/providers/ProviderNeeds.ts"
+import { probeProvider } from "../../src/chains/l1/providers/ProviderNeeds.ts"
 import { httpProvider } from "../../src/chains/l1/providers/HttpProvider.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { clockCheck, contractsCheck } from "../../src/prover/checks/L1Checks.ts"
 import { proverChecks } from "../../src/prover/checks/NodeChecks.ts"
 import { providersCheck } from "../../src/prover/checks/ProvidersCheck.ts"
 import type { World } from "../L1World.ts"
-import { L1Client, lastingClient } from "../../src/chains/l1/L1Client.ts"
+import { L1Client, openDaemonClient } from "../../src/chains/l1/L1Client.ts"
 
 const countingProxy = (target: string, count: () => void) =>
   Effect.acquireRelease(
@@ -35,7 +35,7 @@ export const countChecks = ({ deployment, l1, url: target }: World, providers: n
     let requests = 0
     const proxies = yield* Effect.replicateEffect(countingProxy(target, () => requests++), providers)
     const url = proxies as [string, ...Array<string>]
-    const onL1 = Effect.provideService(L1Client, yield* lastingClient(url, deployment))
+    const onL1 = Effect.provideService(L1Client, yield* openDaemonClient(url, deployment))
     // The connection is new, so this round includes the check of each provider's chain, as each later one does.
     for (const { look } of [clockCheck(url), ...proverChecks({ url }, deployment, l1.account)]) yield* onL1(look)
     const round = requests
@@ -44,6 +44,6 @@ export const countChecks = ({ deployment, l1, url: target }: World, providers: n
     for (const { look } of [each, each, contractsCheck(url, deployment, defaultParameters)]) yield* onL1(look)
     const start = requests
     const asker = { deployment, account: l1.account }
-    for (const provider of url) yield* refusalsOf(httpProvider(provider), asker)
+    for (const provider of url) yield* probeProvider(httpProvider(provider), asker)
     return { round, start, trials: requests - start }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))

@@ -8,7 +8,7 @@ import { Address } from "../domain/Hash.ts"
 import { owedLines } from "../domain/settling/Claiming.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { claimCredit, readFunds } from "../chains/l1/account/ProverFunds.ts"
-import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
+import { openCommandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { flagsOf } from "./support/configuration.ts"
 import { withPlainLog } from "./support/log.ts"
 import { json, print } from "./support/output.ts"
@@ -31,7 +31,7 @@ export const claim = Command.make(
   { ...proverAccount, json },
   Effect.fn(function*({ json, ...given }) {
     const { contracts, earnings, prover } = yield* paying(given)
-    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
+    const onL1 = Effect.provideService(L1Client, yield* openCommandClient(contracts))
     const { owed, payee } = yield* onL1(readFunds(contracts, prover))
     if (payee === prover && earnings !== prover) {
       const flags = [

@@ -7,14 +7,14 @@ import { openSigner } from "../chains/l1/account/Signer.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { Address } from "../domain/Hash.ts"
 import * as Decide from "../rollup/decisions/Decide.ts"
-import { type GoOn, installNamed, notInstalled } from "../rollup/decisions/Install.ts"
+import { type Confirm, installNamed, notInstalled } from "../rollup/decisions/Install.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type RollupFiles, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
 import type { Sender } from "../rollup/decisions/DecisionTransactions.ts"
 import { openRollup, rollupFlags } from "./support/deciding.ts"
-import { expectYes } from "./support/goOn.ts"
+import { requireConfirmation } from "./support/confirmation.ts"
 import { typedFlag } from "./support/typedFlag.ts"
-import { withSentences } from "./support/log.ts"
+import { withUntimedLog } from "./support/log.ts"
 import * as Shared from "./support/sharedFlags.ts"
 
 type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem>
@@ -57,8 +57,8 @@ export const decide = Command.make(
         )
       }
       // The flag contains the successor's address, so that a forgotten one in a script consents to no later decision.
-      const goOn: GoOn = (text, successor) =>
-        expectYes({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
+      const goOn: Confirm = (text, successor) =>
+        requireConfirmation({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
       const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
         return install === undefined ? Decide.decide(rollup, approvals, goOn) : installNamed(rollup, install, goOn)
       }
@@ -72,7 +72,7 @@ export const decide = Command.make(
       const team = yield* withTeamAccount({ ...files, config: files.config })
       yield* carryOut({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas })
     },
-    withSentences
+    withUntimedLog
   )
 ).pipe(
   Command.withExamples([

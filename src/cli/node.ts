@@ -43,7 +43,7 @@ const shutdownGrace = Duration.seconds(10)
  * Bounds the time that a host takes to stop. It exits at the second signal, or when the drain time and the grace period
  * are over.
  */
-const boundStop = (drainWithin: Duration.Duration) => {
+const limitShutdownTime = (drainWithin: Duration.Duration) => {
   const limit = Duration.sum(drainWithin, shutdownGrace)
   const giveUp = () =>
     exitAtOnce(1, `it could not hand its work over within ${Duration.format(limit)}; the database may be down`)
@@ -83,17 +83,17 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
       "it takes its settings from the database and from its flags"
     )
     const settings = yield* settingsOf({ ...flags, data })
-    yield* boundStop(settings.drainWithin)
+    yield* limitShutdownTime(settings.drainWithin)
     const { joinOperator } = yield* load(() => import("../prover/cluster/OperatorHost.ts"))
     return yield* joinOperator(settings)
   }
   const own = { config, fields: yield* withHostFlags(fields, asFields(flags)) }
-  const told = yield* readConfiguration(own)
-  const ofOthers = setVariables().filter((name) => /^LIGNUM_(NODE|RPC|SOURCE)_URL/.test(name))
-  yield* warnOfIgnored("`lignum node`", ofOthers, "only other commands have that setting")
+  const nodeConfig = yield* readConfiguration(own)
+  const unusedVariables = setVariables().filter((name) => /^LIGNUM_(NODE|RPC|SOURCE)_URL/.test(name))
+  yield* warnOfIgnored("`lignum node`", unusedVariables, "only other commands have that setting")
   const { startNode } = yield* load(() => import("../prover/Node.ts"))
-  if (told.cluster !== undefined) yield* boundStop(told.cluster.drainWithin)
-  return yield* nameConfiguration(own)(startNode(told))
+  if (nodeConfig.cluster !== undefined) yield* limitShutdownTime(nodeConfig.cluster.drainWithin)
+  return yield* nameConfiguration(own)(startNode(nodeConfig))
 })
 
 export const node = Command.make(

@@ -20,7 +20,7 @@ import { statesL1Url } from "../rollup/config/Stated.ts"
  * Warns of `LIGNUM_` variables that `post` ignores. It reads only `LIGNUM_L1_URL`, and only if the file has no
  * `l1.url`.
  */
-const warnOfUnread = Effect.fnUntraced(function*(config: string) {
+const warnOfIgnoredVariables = Effect.fnUntraced(function*(config: string) {
   const document = yield* Effect.option(readDocument(config))
   const statesUrl = Option.exists(document, statesL1Url)
   const ignored = variablesBeside(statesUrl ? [] : ["LIGNUM_L1_URL"])
@@ -58,7 +58,7 @@ export const post = Command.make(
   },
   Effect.fn(function*({ config, host, json, port, ...options }) {
     yield* Effect.gen(function*() {
-      yield* warnOfUnread(config)
+      yield* warnOfIgnoredVariables(config)
       const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
       yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(

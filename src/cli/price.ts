@@ -29,7 +29,7 @@ const noBlock = new ConfigurationUnusable({
  * Adds a placeholder data folder if there is no configuration file, so that an operator can get a price before it has a
  * node. The command stores nothing.
  */
-const withoutNode = (given: Configuration): Configuration =>
+const withPlaceholderDataFolder = (given: Configuration): Configuration =>
   Option.isSome(fileOf(given)) ? given : { ...given, fields: { ...given.fields, data: Option.some(".") } }
 
 const workersFlag = Flag.String("workers").pipe(
@@ -59,7 +59,7 @@ export const price = Command.make(
   Effect.fn(function*({ costs: statedCosts, json, otherProvers, save, speed: statedSpeed, ...given }) {
     const saveTo = save ? yield* Effect.fromOption(fileOf(given)).pipe(Effect.mapError(() => noFile)) : undefined
     const costs = yield* readCosts(statedCosts)
-    const node = yield* readConfiguration(withoutNode(given))
+    const node = yield* readConfiguration(withPlaceholderDataFolder(given))
     const wanted = { ...statedSpeed, isService: statedCosts.costPerHour === undefined, isQuiet: json }
     const patience = { duration: "2 minutes", orElse: () => Effect.fail(noBlock) } as const
     const found = yield* readOutlook(node, { costs, otherProvers, patience, speed: wanted })

@@ -27,7 +27,7 @@ import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
 import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
 import { typedFlag } from "./support/typedFlag.ts"
 import { acceptUnusedFlag, type AddressConsent, confirmUnusedAddress, yesWithoutQuestion } from "./support/dangers.ts"
-import { toStderr, withSentences } from "./support/log.ts"
+import { toStderr, withUntimedLog } from "./support/log.ts"
 import { rollupFile } from "./support/rollupFile.ts"
 import { readAccountKind, unusedWarning } from "../chains/l1/contracts/Governance.ts"
 import { type L1Client, readL1, withL1Client } from "../chains/l1/L1Client.ts"
@@ -54,22 +54,22 @@ const blockFlag = (name: string, description: string): Flag.Flag<number | undefi
 const switchFlag = (name: string, description: string): Flag.Flag<boolean> =>
   Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false))
 
-const forValidators = (out: string): string =>
+const validatorInstructions = (out: string): string =>
   `Each runs ${shellCommand("lignum", "validator", "approve", out)} with --key-file, --join and --l1. ` +
   "`lignum decide` takes what they print."
 
-const forOwners = (out: string): string =>
+const safeOwnerInstructions = (out: string): string =>
   `Import ${out} into the Safe's Transaction Builder. Before signing, each owner runs ` +
   `${shellCommand("lignum", "review", out)} with --join and --l1. ` +
   `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}. ` +
   "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
-const forKeys = (out: string): string =>
+const verifierCheckInstructions = (out: string): string =>
   `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new key folder, ` +
   "and for each earlier one."
 
 /** Reads the proposal in a file. Returns undefined if the file does not exist, and fails if it holds something else. */
-const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
+const readExistingProposal = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
   if (!(yield* (yield* FileSystem.FileSystem).exists(out))) return undefined
   return yield* Effect.mapError(
     readProposal(out),
@@ -80,29 +80,31 @@ const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposa
 /**
  * Backs up the proposal that is about to be overwritten. If that proposal's successor is pending, records its timelock.
  */
-const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Registry, out: string): FileStep<void> {
-  const decision = (yield* proposalAt(out))?.decision
-  if (decision === undefined) return
-  yield* keepCopy(out, decision.kind)
-  // An earlier version of lignum may have proposed it.
-  if (decision.kind === "successor" && decision.contract === registry.named)
-    yield* noteTimelock(files, registry.named, [out])
-})
+const backUpExistingProposal = Effect.fnUntraced(
+  function*(files: RollupFiles, registry: Registry, out: string): FileStep<void> {
+    const decision = (yield* readExistingProposal(out))?.decision
+    if (decision === undefined) return
+    yield* keepCopy(out, decision.kind)
+    // An earlier version of lignum may have proposed it.
+    if (decision.kind === "successor" && decision.contract === registry.named)
+      yield* noteTimelock(files, registry.named, [out])
+  }
+)
 
 /** Drafts a decision, prints its review, writes the proposal file, and prints the next steps. */
-const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
+const writeProposal = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
   open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
   draft: (files: Files, registry: Registry) => Effect.Effect<AnyDecision, Error, FileSystem.FileSystem | L1Client>
 ): FileStep<void> {
-  yield* proposalAt(out)
+  yield* readExistingProposal(out)
   const files = yield* open
   const proposing = Effect.gen(function*() {
     const decision = yield* draft(files, yield* readRegistry(files))
     const registry = yield* readRegistry(files)
     const proposal = proposalOf(registry, decision, Duration.toSeconds(validFor))
     for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
-    yield* keepEarlier(files, registry, out)
+    yield* backUpExistingProposal(files, registry, out)
     if (decision.kind === "successor" && decision.contract !== zeroAddress) {
       const { revivals } = yield* objectionsTo(files, registry, decision.contract)
       yield* noteTimelock(files, decision.contract, [out], revivals.map(({ system }) => system))
@@ -113,17 +115,18 @@ const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   toStderr("")
   if (registry.governor === zeroAddress) {
     yield* writeJson(out, encodeProposal(proposal))
-    return toStderr(`Send ${out} to the validators. ${forValidators(out)}`)
+    return toStderr(`Send ${out} to the validators. ${validatorInstructions(out)}`)
   }
   yield* writeJson(out, safeFileOf(proposal, executorOf(registry, proposal), 1_000 * registry.now))
-  toStderr(forOwners(out))
-  if (proposal.decision.kind === "switch-off") toStderr(`The validators can decide this, too. ${forValidators(out)}`)
-}, withSentences)
+  toStderr(safeOwnerInstructions(out))
+  if (proposal.decision.kind === "switch-off")
+    toStderr(`The validators can decide this, too. ${validatorInstructions(out)}`)
+}, withUntimedLog)
 
 const handOver = Command.make(
   "hand-over",
   { config: rollupFile, ...output },
-  (flags) => write(flags, openConfig(flags.config), draftHandOver)
+  (flags) => writeProposal(flags, openConfig(flags.config), draftHandOver)
 ).pipe(
   Command.withDescription("Propose the edited `validators` of rollup.json as the next set"),
   Command.withExamples([{
@@ -141,7 +144,7 @@ const switchOff = Command.make(
     ...output
   },
   (flags) =>
-    write(
+    writeProposal(
       flags,
       openRollup(flags),
       (files, registry) => draftSwitchOff(files, registry, flags.system, flags.inSuccessor)
@@ -161,7 +164,7 @@ const revert = Command.make(
     ...output,
     fromBatch: blockFlag("from-batch", "First batch that is useless; warns if earlier ones can still settle")
   },
-  (flags) => write(flags, openRollup(flags), (files, registry) => draftRevert(files, registry, flags.fromBatch))
+  (flags) => writeProposal(flags, openRollup(flags), (files, registry) => draftRevert(files, registry, flags.fromBatch))
 ).pipe(
   Command.withDescription("Propose a checkpoint revert by the governor, without waiting a day"),
   Command.withExamples([{
@@ -192,13 +195,13 @@ const upgrade = Command.make(
     }
     if (fromBlock !== undefined && successor === undefined) return yield* refuse("--from-block needs --successor")
     const named = withdraw ? zeroAddress : successor
-    yield* write(flags, openRollup(flags), (files, registry) => {
+    yield* writeProposal(flags, openRollup(flags), (files, registry) => {
       if (named !== undefined) return draftSuccessor(files, registry, named, fromBlock)
       if (files.config === undefined)
         return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
       return draftUpgrade({ ...files, config: files.config }, registry, resumeAt)
     })
-    if (named !== zeroAddress) toStderr(forKeys(flags.out))
+    if (named !== zeroAddress) toStderr(verifierCheckInstructions(flags.out))
   })
 ).pipe(
   Command.withDescription("Deploy and propose a successor for the edited `proofSystems` or `parameters`"),
@@ -234,7 +237,7 @@ const windDown = Command.make(
     ...output
   },
   ({ acceptUnused, to, ...flags }) =>
-    write(flags, openConfig(flags.config), (files, registry) => {
+    writeProposal(flags, openConfig(flags.config), (files, registry) => {
       return Effect.andThen(confirmPayee(files, to, { acceptUnused }), draftWindDown(files, registry, to))
     })
 ).pipe(
@@ -261,7 +264,7 @@ const governor = Command.make(
     if ([to !== undefined, accept, withdraw].filter(Boolean).length !== 1) {
       return yield* refuse("pass exactly one of --to ADDRESS, --accept and --withdraw")
     }
-    yield* write(
+    yield* writeProposal(
       flags,
       openRollup(flags),
       (_, registry) => draftRoleChange(registry, to ?? (accept ? "accept" : "withdraw"))

@@ -29,12 +29,12 @@ const table = (rows: ReadonlyArray<readonly [string, string, string]>): Readonly
   return rows.map(([name, value, remark]) => `${name.padEnd(names)}  ${value.padStart(values)}  ${remark}`.trimEnd())
 }
 
-const shareOf = ({ blockCost, gasPerBlock, l1GasPrice }: SettlementShare): string =>
+const explainSettlementShare = ({ blockCost, gasPerBlock, l1GasPrice }: SettlementShare): string =>
   blockCost === undefined
     ? `share of ${grouped(gasPerBlock)} L1 gas a block · ${gwei(l1GasPrice)}`
     : `share of the ${ether(blockCost)} that a block costs the rollup at ${gwei(l1GasPrice)}`
 
-const lines = (
+const quoteLines = (
   { block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote,
   blocks: number
 ): ReadonlyArray<string> => {
@@ -55,7 +55,7 @@ const lines = (
       ],
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
-        : ["settlement", ether(settlement.share), shareOf(settlement)],
+        : ["settlement", ether(settlement.share), explainSettlementShare(settlement)],
       ["total", ether(total), ""]
     ]),
     "",
@@ -110,7 +110,7 @@ export const quote = Command.make(
       }))
     if (json)
       return yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(Quote)))(answer))
-    yield* printLines(lines(answer, blocks))
+    yield* printLines(quoteLines(answer, blocks))
   })
 ).pipe(
   Command.withExamples([

@@ -8,7 +8,7 @@ import { reviewProposal } from "../rollup/decisions/Review.ts"
 import type { FileStep } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/creation/VerifierCode.ts"
 import { builtKeys, openRollup, proposalFile, readProposal, rollupFlags } from "./support/deciding.ts"
-import { withSentences } from "./support/log.ts"
+import { withUntimedLog } from "./support/log.ts"
 import { printLines } from "./support/output.ts"
 
 export const review = Command.make(
@@ -28,7 +28,7 @@ export const review = Command.make(
     const rollup = yield* openRollup(flags)
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
     yield* printLines(yield* withL1Client(reviewProposal({ ...rollup, built, nonce }, proposal), rollup))
-  }, withSentences)
+  }, withUntimedLog)
 ).pipe(
   Command.withExamples([{
     command: "lignum review proposal.json --join join.json --l1 https://l1.example",

@@ -3,10 +3,10 @@
  */
 import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
-import { type AccountPage, accountPages } from "../chains/l1/books/AccountPages.ts"
-import { Gaps } from "../chains/l1/books/Gaps.ts"
-import { accountsOf, owedAt, type Owner } from "../chains/l1/books/Holdings.ts"
-import { countLacking, readPayments } from "../chains/l1/books/Receipts.ts"
+import { type AccountPage, accountPages } from "../chains/l1/accounting/AccountPages.ts"
+import { Gaps } from "../chains/l1/accounting/Gaps.ts"
+import { accountsOf, owedAt, type Owner } from "../chains/l1/accounting/Holdings.ts"
+import { countLacking, readPayments } from "../chains/l1/accounting/Receipts.ts"
 import type { Credited } from "../chains/l1/logs/Events.ts"
 import type { History } from "../chains/l1/logs/Commands.ts"
 import { ether } from "../domain/Ether.ts"
@@ -17,7 +17,7 @@ import { csvCells, csvColumns, type CsvLine, JsonList, writeRows } from "./books
 import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
 import { json, printLines, table } from "./support/output.ts"
 
-const flat = ({ amount, at, block, kind }: Credited) => {
+const flattenCredit = ({ amount, at, block, kind }: Credited) => {
   return { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction, block, kind, amount }
 }
 
@@ -28,7 +28,10 @@ const flat = ({ amount, at, block, kind }: Credited) => {
 export const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray<CsvLine> =>
   credits.map((credit, index) => {
     const { transaction } = credit.at
-    return { ...flat(credit), gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction) }
+    return {
+      ...flattenCredit(credit),
+      gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction)
+    }
   })
 
 /** Fetches the receipts of the credits' transactions, and returns a lookup of the gas that the prover paid for each. */
@@ -83,7 +86,7 @@ export const rewards = Command.make(
       total = credits.reduce((sum, { amount }) => sum + amount, total)
       yield* begin
       if (form === "CSV") yield* writeRows(csvLines(credits, gasOf).map(csvCells))
-      else if (form === "JSON") yield* list.add(credits.map(flat))
+      else if (form === "JSON") yield* list.add(credits.map(flattenCredit))
       else groups.add(page.events, gasOf)
     })
     yield* Stream.runForEach(accountPages(history, prover, period), add)

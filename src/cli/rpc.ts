@@ -4,7 +4,7 @@
 import { Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { readJoinFile } from "../chains/JoinFile.ts"
-import { L1Client, lastingClient } from "../chains/l1/L1Client.ts"
+import { L1Client, openDaemonClient } from "../chains/l1/L1Client.ts"
 import { serversOf } from "../chains/ledger/Heights.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
 import { followLink } from "../chains/link/Follower.ts"
@@ -54,7 +54,7 @@ const serve = Effect.fnUntraced(function*({ host, hostNames, l1, port, ...given 
     unused: ["bootstrap", "payer", "settleWithin", "l1.confirmations", "ledger.maxWitnessFile"]
   })
   yield* followLink(path, join, l1)
-  const withL1 = Effect.provideService(L1Client, yield* lastingClient(l1, join))
+  const withL1 = Effect.provideService(L1Client, yield* openDaemonClient(l1, join))
   const read: RpcOptions["readOpenHeader"] = (blockTag, previous) => {
     const { chainId, registry } = join
     // No server is trusted, so former and future validators may supply a header too.

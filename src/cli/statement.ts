@@ -3,9 +3,9 @@
  */
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
-import { accountsOf } from "../chains/l1/books/Holdings.ts"
-import type { Period } from "../chains/l1/books/Period.ts"
-import { type Closing, readStatement, type StatementSink } from "../chains/l1/books/Statement.ts"
+import { accountsOf } from "../chains/l1/accounting/Holdings.ts"
+import type { Period } from "../chains/l1/accounting/Period.ts"
+import { type Closing, readStatement, type StatementSink } from "../chains/l1/accounting/Statement.ts"
 import { startOf } from "../domain/Days.ts"
 import { type Balances, gainOf, places, type StatementEntry } from "../domain/Statement.ts"
 import { amountCells, type Cell, csvCells, csvColumns, JsonList, writeRows } from "./books/exports.ts"
@@ -34,11 +34,11 @@ const missingRow = (sentence: string): Row => {
 }
 
 /** An output format of the statement: CSV, JSON or text. */
-interface Form extends StatementSink {
+interface OutputFormat extends StatementSink {
   readonly close: (closing: Closing) => Effect.Effect<void>
 }
 
-const asCsv = (period: Period, now: bigint): Form => ({
+const asCsv = (period: Period, now: bigint): OutputFormat => ({
   open: (opening) => writeRows([columns, balanceRow("opening", startOf(period.first), period.from - 1, opening)]),
   add: (entries) => writeRows(entries.map(entryRow)),
   close: ({ closing, missing }) => {
@@ -47,7 +47,7 @@ const asCsv = (period: Period, now: bigint): Form => ({
   }
 })
 
-const asJson = (heading: object): Form => {
+const asJson = (heading: object): OutputFormat => {
   const list = new JsonList()
   return {
     open: (opening) => list.open({ ...heading, opening }, "entries"),
@@ -79,7 +79,7 @@ const textLines = (title: string, { closing, missing, opening, sums }: Closing):
   return [title, "", ...table(rows), "", `The profit is ${signed(sums.profit)}: ${parts}.`, ...verdict]
 }
 
-const asText = (title: string): Form => ({
+const asText = (title: string): OutputFormat => ({
   open: () => Effect.void,
   add: () => Effect.void,
   close: (closing) => printLines(textLines(title, closing))

@@ -34,11 +34,11 @@ const linesOf = (state: NodeState, now: number, show = statusLines): ReadonlyArr
 }
 
 /** Total timeout for reading a node's state, over all transports. The command's start takes some seconds, too. */
-const answerSeconds = 25
+const stateTimeoutSeconds = 25
 
 class StateUnknown extends Schema.TaggedError<StateUnknown>()("StateUnknown", {}) {
   override get message() {
-    return `the node's state is unknown, because no answer came for ${answerSeconds} seconds: ` +
+    return `the node's state is unknown, because no answer came for ${stateTimeoutSeconds} seconds: ` +
       "check the node's hosts, its database, and the connections to them"
   }
 }
@@ -79,7 +79,7 @@ export const status = Command.make(
       return yield* Console.error("the node has stopped")
     }
     const state = yield* Effect.timeoutOrElse(node.state, {
-      duration: 1_000 * answerSeconds,
+      duration: 1_000 * stateTimeoutSeconds,
       orElse: () => new StateUnknown()
     })
     yield* Console.log(json ? yield* encode(state) : linesOf(state, yield* Clock.currentTimeMillis).join("\n"))

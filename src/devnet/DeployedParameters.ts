@@ -6,8 +6,8 @@ import { getContract } from "viem"
 import { feeSignalAbi, proverRegistryAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { attempt } from "../chains/l1/contracts/DeploymentFailed.ts"
-import { rulesInOffice } from "../chains/l1/contracts/MarketCheck.ts"
-import { commandClient } from "../chains/l1/L1Client.ts"
+import { readMarketRules } from "../chains/l1/contracts/MarketCheck.ts"
+import { openCommandClient } from "../chains/l1/L1Client.ts"
 import { Wei } from "../domain/Amount.ts"
 import { hasFund } from "../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
@@ -19,7 +19,7 @@ export const withDeployedParameters = Effect.fnUntraced(function*(config: Devnet
   const fs = yield* FileSystem.FileSystem
   if (!(yield* fs.exists(addressesFile(folder)))) return config
   const { chainId, feeSignal, provers, stateUpdate: address, vault } = yield* readDeployment(addressesFile(folder))
-  const { client } = yield* commandClient({ url, chainId })
+  const { client } = yield* openCommandClient({ url, chainId })
   const kept = yield* attempt("reading the parameters", async () => {
     const { read: update } = getContract({ address, abi: stateUpdateAbi, client })
     const { read: signal } = getContract({ address: feeSignal, abi: feeSignalAbi, client })
@@ -38,7 +38,7 @@ export const withDeployedParameters = Effect.fnUntraced(function*(config: Devnet
       signalDecay: Number(await signal.signalDecay())
     }
   })
-  const rules = yield* attempt("reading the market", () => rulesInOffice(client, { stateUpdate: address, vault }))
+  const rules = yield* attempt("reading the market", () => readMarketRules(client, { stateUpdate: address, vault }))
   const market = hasFund({ market: rules })
     ? { market: Struct.omit(rules, ["dividesLead", "rotates", "vaultRevision"]) }
     : {}

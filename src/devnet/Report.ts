@@ -6,7 +6,7 @@ import { BaseError, createPublicClient, http } from "viem"
 import { Address, BlockHash, CheckpointId, TransactionHash } from "../domain/Hash.ts"
 import { BlockNumber } from "../domain/Amount.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
-import { updateWork } from "../chains/l1/Calls.ts"
+import { decodeUpdateWork } from "../chains/l1/Calls.ts"
 import { readEvents } from "../chains/l1/logs/Pages.ts"
 import type { L1Event } from "../chains/l1/logs/Events.ts"
 import { L1, L1Unavailable, systemNameOf } from "../chains/l1/L1.ts"
@@ -148,7 +148,7 @@ export const describeUpdate = Effect.fnUntraced(
           new L1Unavailable({ operation: "eth_getTransactionReceipt", reason: `no receipt of ${transaction}` })
         ))
     const blocks = update.to.number - update.from.number
-    const work = updateWork(yield* inputOf(url, transaction))
+    const work = decodeUpdateWork(yield* inputOf(url, transaction))
     return {
       from: update.from.number,
       to: update.to.number,

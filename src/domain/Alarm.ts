@@ -7,11 +7,11 @@ import { withRunbook } from "./conditions/Runbooks.ts"
 import { Speaker } from "./conditions/Words.ts"
 
 /** The maximum number of hosts that an alarm's text lists. */
-const mostNamed = 3
+const maxListedHosts = 3
 
 const hostsText = (hosts: ReadonlyArray<string>): string => {
-  const others = hosts.length > mostNamed ? ` and ${hosts.length - mostNamed} more` : ""
-  return `${hosts.length === 1 ? "host" : "hosts"} ${hosts.slice(0, mostNamed).join(", ")}${others}`
+  const others = hosts.length > maxListedHosts ? ` and ${hosts.length - maxListedHosts} more` : ""
+  return `${hosts.length === 1 ? "host" : "hosts"} ${hosts.slice(0, maxListedHosts).join(", ")}${others}`
 }
 
 /** An alarm that is on. */

@@ -22,8 +22,8 @@ export const inUnit = (wei: bigint, unit: Unit): string => {
 }
 
 /** Formats an amount with so many significant digits, or as a whole number if that is finer. */
-const written = (wei: bigint, unit: Unit, digits: number, rounding: "down" | "nearest"): string => {
-  if (wei < 0n) return `-${written(-wei, unit, digits, rounding)}`
+const formatAmount = (wei: bigint, unit: Unit, digits: number, rounding: "down" | "nearest"): string => {
+  if (wei < 0n) return `-${formatAmount(-wei, unit, digits, rounding)}`
   const step = 10n ** BigInt(Math.min(Math.max(String(wei).length - digits, 0), decimalsOf[unit]))
   const kept = (rounding === "down" ? wei : wei + step / 2n) / step * step
   return `${inUnit(kept, unit)} ${unit}`
@@ -36,16 +36,16 @@ const sharedUnit = (wei: bigint, beside: bigint): Unit => unitFor(larger(wei, be
 
 /** Formats money that an account has, gets or pays, such as "0.00065043 ETH". It rounds down. */
 export const ether = (wei: bigint, beside: bigint = 0n): string => {
-  return written(wei, wei === 0n ? "ETH" : sharedUnit(wei, beside), 5, "down")
+  return formatAmount(wei, wei === 0n ? "ETH" : sharedUnit(wei, beside), 5, "down")
 }
 
 /** Formats a gas price or a limit for it, such as "50.625 gwei". */
 export const gwei = (wei: bigint, digits = 5): string =>
-  written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
+  formatAmount(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
 
 /** Formats an amount or a price with three digits: "0.000576 ETH", "1.25 gwei" or "7 wei". */
 export const shortAmount = (wei: bigint, beside: bigint = 0n): string =>
-  written(wei, sharedUnit(wei, beside), 3, "nearest")
+  formatAmount(wei, sharedUnit(wei, beside), 3, "nearest")
 
 /** Returns a formatter that writes the amounts of a table in the unit of the largest. */
 export const inOneUnit = (...compared: ReadonlyArray<bigint>): (wei: bigint) => string => {

@@ -6,7 +6,7 @@ import { Schema } from "effect"
 import { keccak256 } from "viem/utils"
 import { BlockNumber, ProverGas, ProverPrice, Uint64, Wei } from "./Amount.ts"
 import { BlockHash, fieldOrder, InboxHash, poseidon2, StateRoot, toHex32, TransactionsRoot } from "./Hash.ts"
-import { remembered } from "./Remembered.ts"
+import { memoize } from "./Memoize.ts"
 
 /** The multiplier 1.0 of the L1 signal (FM-3), as the fixed-point number that headers carry. */
 export const signalOne = 1_000_000n
@@ -24,7 +24,7 @@ export class BlockRef extends Schema.Class<BlockRef>("lignum/BlockRef")({
  * Hashes a header's fields with Poseidon2. It is cached, because each role decodes its own copy, and a hash takes about
  * a millisecond.
  */
-const hashOf = remembered(
+const hashOf = memoize(
   (fields: ReadonlyArray<bigint>) => BlockHash.make(toHex32(poseidon2(...fields))),
   (fields) => fields.join()
 )

@@ -27,7 +27,7 @@ export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimi
  * The maximum number of headers between an update's last block and its checkpoint, with UltraHonk's default keys
  * (ST-2).
  */
-export const usualHonkHeaders = 256
+export const defaultHonkHeaders = 256
 
 export const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has a published fault"
 

@@ -39,7 +39,7 @@ export interface DaysAsked {
   readonly days?: number | undefined
 }
 
-export const usualDays = 30
+export const defaultDays = 30
 
 /**
  * Turns --from, --to and --days into a range of days. Fails if they contradict each other.
@@ -50,7 +50,7 @@ export const chooseDays = ({ days, from, to }: DaysAsked, today: Day): Result.Re
   if (from !== undefined && days !== undefined) return Result.fail("--from and --days both set the first day: omit one")
   const last = to === undefined ? today : Math.min(parse(to), today)
   const isOpen = last === today
-  const first = from === undefined ? last - (days ?? usualDays) + (isOpen ? 0 : 1) : parse(from)
+  const first = from === undefined ? last - (days ?? defaultDays) + (isOpen ? 0 : 1) : parse(from)
   if (first > today)
     return Result.fail(`--from ${from} is after L1's present day, ${dateOf(today)}: name an earlier day`)
   return first > last

@@ -7,7 +7,7 @@
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { Schema } from "effect"
 import { getAddress } from "viem/utils"
-import { remembered } from "./Remembered.ts"
+import { memoize } from "./Memoize.ts"
 
 /** Order of the BN254 scalar field: every Poseidon2 hash and every circuit signal lies below it. */
 export const fieldOrder = 21888242871839275222246405745257275088548364400416034343698204186575808495617n
@@ -80,7 +80,7 @@ export type TransactionHash = typeof TransactionHash.Type
  * Whether an address has its EIP-55 checksum. It is cached, because the same few addresses are in most messages between
  * roles.
  */
-const hasChecksum = remembered((address: string) => getAddress(address) === address, (address) => address)
+const hasChecksum = memoize((address: string) => getAddress(address) === address, (address) => address)
 
 /** An L1 address in EIP-55 checksum form. */
 export const Address = Schema.TemplateLiteral(["0x", Schema.String]).annotate({ typedAs: "address" }).check(

@@ -46,7 +46,7 @@ export const peerCause = (text: string): string => {
 }
 
 /** Returns where to listen for a server that others reach under this name. Only a name for loopback keeps it there. */
-export const listenerFor = (name: string): string => {
+export const bindAddressFor = (name: string): string => {
   const bare = name.replace(/[[\]]/g, "").replace(/^localhost$/, "127.0.0.1")
   if (/^(127\.[\d.]+|::1)$/.test(bare)) return bare
   return bare.includes(":") ? "::" : "0.0.0.0"

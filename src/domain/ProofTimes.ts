@@ -28,12 +28,12 @@ export const limitFactor = (proverGas: number, blockGas: number): number => Math
 export const deadlineShare = 0.9
 
 /** How often a default timeout doubles at most. It doubles with each attempt that it has ended. */
-export const mostDoublings = 3
+export const maxDoublings = 3
 
 /** Returns the number of the first attempt whose timeout is long enough for a proof. Infinite if none is. */
 export const attemptsFor = (time: number, firstLimit: number): number => {
   const doublings = Math.max(Math.ceil(Math.log2(time / firstLimit)), 0)
-  return doublings > mostDoublings ? Infinity : 1 + doublings
+  return doublings > maxDoublings ? Infinity : 1 + doublings
 }
 
 /** How long a peer may take for a block or a merge before its claim can be overdue. */

@@ -9,7 +9,7 @@ import { Result } from "effect"
 import { encodeAbiParameters, keccak256, parseAbiParameters } from "viem/utils"
 import type { Address, Bytes32, CheckpointId, HexBytes } from "./Hash.ts"
 import { decodeG1, decodeG2, signWith, type ValidatorKey, verifyWith } from "./QuorumCertificate.ts"
-import { remembered } from "./Remembered.ts"
+import { memoize } from "./Memoize.ts"
 
 /** RFC 9380 domain separation tags. */
 const tags = {
@@ -38,10 +38,10 @@ export const signStatement = (secretKey: Uint8Array, statement: Statement): HexB
   signWith(secretKey, digestOf(statement), tags[statement.kind])
 
 /** Decodes a validator's key, with a cache, because the subgroup check is slow. */
-const decodeKey = remembered((publicKey: ValidatorKey) => decodeG2(publicKey), (publicKey) => publicKey, 256)
+const decodeKey = memoize((publicKey: ValidatorKey) => decodeG2(publicKey), (publicKey) => publicKey, 256)
 
 /** Verifies a signature, with a cache, because readers poll and meet the same signature many times. */
-const verify = remembered(
+const verify = memoize(
   (publicKey: ValidatorKey, digest: Bytes32, tag: string, signature: HexBytes): boolean => {
     const points = Result.all({ key: decodeKey(publicKey), point: decodeG1(signature) })
     return Result.isSuccess(Result.flatMap(points, ({ key, point }) => verifyWith(point, digest, tag, key)))

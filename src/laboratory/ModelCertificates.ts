@@ -13,13 +13,13 @@ import {
   validatorKeyPairFrom,
   verifyCertificate
 } from "../domain/QuorumCertificate.ts"
-import { remembered } from "../domain/Remembered.ts"
+import { memoize } from "../domain/Memoize.ts"
 
 /** Number of certificates to remember. */
 const most = 10_000
 
 /** The key pairs of a seed's validators, in the order of the signer bitmap. */
-export const validatorKeys = remembered(
+export const validatorKeys = memoize(
   (seed: string, count: number): ReadonlyArray<ValidatorKeyPair> =>
     Array.from({ length: count }, (_, i) => validatorKeyPairFrom(`${seed}/${i}`)),
   (seed, count) => `${count} ${seed}`
@@ -37,7 +37,7 @@ const noteValid = (claim: string): void => {
 }
 
 /** A digest as certified by the smallest quorum of a seed's validators. */
-export const certify = remembered(
+export const certify = memoize(
   (digest: Bytes32, seed: string, count: number) => {
     const pairs = validatorKeys(seed, count)
     const certificate = certifyDigest(

@@ -17,7 +17,7 @@ import type { AllowedSystem } from "../domain/contracts/Update.ts"
 import { type Address, type BlockHash, type Bytes32, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
 import type { ProofTimes } from "../domain/ProofTimes.ts"
-import { remembered } from "../domain/Remembered.ts"
+import { memoize } from "../domain/Memoize.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
 import {
   ProofInvalid,
@@ -37,7 +37,7 @@ type ModelSystem = keyof typeof modelProofSystems
  */
 type KeyedSystem = `${ModelSystem}${string}`
 
-const leafTag = remembered((system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`)), String)
+const leafTag = memoize((system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`)), String)
 
 /** What a verifier names a system's keys by. */
 export const modelVerifyingKeys = (system: ModelSystem, keys: string): Bytes32 => leafTag(system + keys) as Bytes32
@@ -62,7 +62,7 @@ const hashLeaf = (
   ))
 
 /** The proof of one block. All nodes and L1 check the same leaves again and again. */
-const leafProof = remembered(
+const leafProof = memoize(
   hashLeaf,
   (system, parent, leaf) => [system, parent, leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas].join()
 )

@@ -12,7 +12,7 @@ import { type CallGas, callGasOf, flagGas, lateUpdateGas, redundantGas, updateGa
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import { Address, BlockHash, HexBytes, TransactionHash } from "../domain/Hash.ts"
 import { Statement } from "../domain/Proof.ts"
-import { remembered } from "../domain/Remembered.ts"
+import { memoize } from "../domain/Memoize.ts"
 import { Transition } from "../domain/contracts/Transition.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
 
@@ -85,10 +85,10 @@ const encodeRaw = Schema.encodeSync(Raw)
 export const rawOf = (transaction: ModelTransaction): HexBytes => HexBytes.make(stringToHex(encodeRaw(transaction)))
 
 /** The name that L1 gives to bytes. */
-export const hashOf = remembered((raw: HexBytes) => TransactionHash.make(keccak256(raw)), String, 100)
+export const hashOf = memoize((raw: HexBytes) => TransactionHash.make(keccak256(raw)), String, 100)
 
 /** Bytes as a transaction; throws on any other bytes, which no node of the model sends. */
-export const transactionOf = remembered((raw: HexBytes): ModelTransaction => decodeRaw(hexToString(raw)), String, 100)
+export const transactionOf = memoize((raw: HexBytes): ModelTransaction => decodeRaw(hexToString(raw)), String, 100)
 
 /** The gas of calls with the proof system that has this id on L1. */
 const gasOfSystem = (id: number): CallGas => callGasOf(id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16")

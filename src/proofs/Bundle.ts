@@ -25,7 +25,7 @@ export const packBlock = (
 }
 
 /** Returns the bytes of one block's proof, from the `Proof` itself or from its file. */
-export const contentOf = (block: Proof): Effect.Effect<Uint8Array, ProofInvalid> =>
+export const loadBlockProofBytes = (block: Proof): Effect.Effect<Uint8Array, ProofInvalid> =>
   block.files === undefined ? Effect.succeed(bytesOfHex(`0x${block.bytes.slice(2 + lengthDigits)}`)) : loadFile(block)
 
 /** Concatenates the proofs of two adjacent ranges into one `Proof`. It copies no file. */

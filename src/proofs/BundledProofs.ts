@@ -9,12 +9,12 @@ import type { BlockWitness } from "../domain/BlockWitness.ts"
 import { type Address, BlockHash, type Bytes32, HexBytes } from "../domain/Hash.ts"
 import { blockStatement, concatStatements, Leaf, type Proof, type ProofSystemId } from "../domain/Proof.ts"
 import { headerChains } from "./HeaderChain.ts"
-import { bundle, contentOf, packBlock, unbundle } from "./Bundle.ts"
+import { bundle, loadBlockProofBytes, packBlock, unbundle } from "./Bundle.ts"
 import { bytesOfHex, hexOf, largestInlineProof, tooLarge, usualProofLimit } from "./ProofFiles.ts"
 import { type StatedMemory, statedMemory } from "./ProofMemory.ts"
 import { type OnProgress, ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
 import { VerifiedClaims } from "./VerifiedClaims.ts"
-import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../platform/telemetry/Speaker.ts"
 
 /** What the proof of a block claims: the public inputs of the built-in circuits, by the same names. */
 export const BlockClaim = Schema.Struct({ parentHash: BlockHash, ...Leaf.fields })
@@ -89,7 +89,10 @@ export interface BinaryBlockProver extends Omit<BlockProver, "prove" | "verify" 
 
 const loadBlock = (proof: Proof): Effect.Effect<BinaryBlock, ProofInvalid> => {
   const { from, leaves: [leaf] } = proof.statement
-  return Effect.map(contentOf(proof), (bytes) => ({ statement: { ...leaf, parentHash: from.hash }, proof: bytes }))
+  return Effect.map(loadBlockProofBytes(proof), (bytes) => ({
+    statement: { ...leaf, parentHash: from.hash },
+    proof: bytes
+  }))
 }
 
 const inHex = ({ proof, statement }: BinaryBlock): ProvenBlock => ({ statement, proof: hexOf(proof) })
@@ -147,7 +150,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(
       function*(witness, account, onProgress) {
         const { header, parent } = witness
         const statement = blockStatement(parent, header, account)
-        const subject = `${(yield* ledgerUnit).one} ${header.number}`
+        const subject = `${(yield* currentBlockNoun).one} ${header.number}`
         const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
         yield* onProgress({ fraction: 0, stage: "waiting" })
         const made = yield* proving.withPermit(Effect.andThen(
@@ -166,7 +169,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(
     )
 
     const merge: ProofSystem["Service"]["merge"] = Effect.fn("BundledProofs.merge")(function*(left, right) {
-      const subject = `the merge up to ${(yield* ledgerUnit).one} ${right.statement.to.number}`
+      const subject = `the merge up to ${(yield* currentBlockNoun).one} ${right.statement.to.number}`
       const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
       const statement = yield* Effect.mapError(
         Effect.fromOption(concatStatements(left.statement, right.statement)),
@@ -196,7 +199,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(
       verifyAncestry,
       proveForL1: Effect.fn("BundledProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
         yield* onProgress({ fraction: 0, stage: "waiting" })
-        const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
+        const subject = `the update to ${(yield* currentBlockNoun).one} ${proof.statement.to.number}`
         const load = Effect.mapError(
           Effect.forEach(Option.getOrThrow(unbundle(proof)), loadBlock),
           ({ reason }) => new ProvingFailed({ subject, reason, retry: false })

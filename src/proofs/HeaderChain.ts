@@ -8,7 +8,7 @@ import { Header } from "../domain/Block.ts"
 import type { BlockHash } from "../domain/Hash.ts"
 import { AncestryProof, type ProofSystemId } from "../domain/Proof.ts"
 import { ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
-import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../platform/telemetry/Speaker.ts"
 
 const Headers = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Header)))
 const encodeHeaders = Schema.encodeSync(Headers)
@@ -42,7 +42,7 @@ export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
   const proveAncestry: ProofSystem["Service"]["proveAncestry"] = Effect.fnUntraced(function*(headers) {
     const [first, ...rest] = headers
     const last = headers.at(-1)
-    const subject = `the ancestry of ${(yield* ledgerUnit).one} ${last?.number ?? "?"}`
+    const subject = `the ancestry of ${(yield* currentBlockNoun).one} ${last?.number ?? "?"}`
     const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     if (first === undefined || last === undefined) return yield* failed("there are no headers")
     const proof = new AncestryProof({

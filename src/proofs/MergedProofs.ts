@@ -28,12 +28,12 @@ import {
   encodeMerges,
   encodeWorkTree,
   joinWorkTrees,
-  mostMergedBlocks,
+  maxMergedBlocks,
   unmerged,
   type WorkTree,
   workTreeLength
 } from "./WorkTree.ts"
-import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../platform/telemetry/Speaker.ts"
 
 /** What the proof of a range claims. Its public values are `from`, `to` and `work`; the rest gives `work`. */
 export const RangeClaim = Schema.Struct({
@@ -122,7 +122,7 @@ export const mergedProofs = Effect.fnUntraced(
   function*(prover: MergingProver): Effect.fn.Return<ProofSystem["Service"]> {
     const { id, maxHeaders, verifyingKeys, workers } = prover
     const { maxProofBytes = usualProofLimit } = prover
-    const maxLeaves = Math.min(prover.maxBlocks, mostMergedBlocks)
+    const maxLeaves = Math.min(prover.maxBlocks, maxMergedBlocks)
     const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
     const verified = new VerifiedClaims()
     const proving = yield* Semaphore.make(workers)
@@ -146,7 +146,7 @@ export const mergedProofs = Effect.fnUntraced(
     /**
      * Verifies and loads a proof that another one is built on. A prover may accept an invalid input without an error.
      */
-    const partOf = (subject: string, proof: Proof): Effect.Effect<ProvenRange, ProvingFailed> =>
+    const loadVerifiedPart = (subject: string, proof: Proof): Effect.Effect<ProvenRange, ProvingFailed> =>
       Effect.mapError(
         Effect.andThen(verify(proof), rangeOf(proof)),
         ({ message }) => new ProvingFailed({ subject, reason: message, retry: false })
@@ -167,7 +167,7 @@ export const mergedProofs = Effect.fnUntraced(
       }
     )
 
-    const inTurn = <A, E>(
+    const withProvingSlot = <A, E>(
       turns: Semaphore.Semaphore,
       onProgress: OnProgress,
       work: Effect.Effect<A, E>
@@ -191,22 +191,26 @@ export const mergedProofs = Effect.fnUntraced(
       proveBlock: Effect.fn("MergedProofs.proveBlock")(function*(witness, account, onProgress) {
         const statement = blockStatement(witness.parent, witness.header, account)
         const claim = rangeClaim(statement.from.hash, statement.leaves)
-        const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.prove(claim, witness, onProgress)))
-        return yield* accept(`${(yield* ledgerUnit).one} ${witness.header.number}`, statement, unmerged, made)
+        const made = yield* withProvingSlot(
+          proving,
+          onProgress,
+          Effect.suspend(() => prover.prove(claim, witness, onProgress))
+        )
+        return yield* accept(`${(yield* currentBlockNoun).one} ${witness.header.number}`, statement, unmerged, made)
       }),
       merge: Effect.fn("MergedProofs.merge")(function*(first, second, merger, onProgress) {
-        const subject = `the merge of ${(yield* ledgerUnit).many} ${
+        const subject = `the merge of ${(yield* currentBlockNoun).many} ${
           first.statement.from.number + 1
         } to ${second.statement.to.number}`
         const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
         const statement = Option.getOrUndefined(concatStatements(first.statement, second.statement))
         if (statement === undefined) return yield* failed("the second does not start where the first ends")
         if (statement.leaves.length > maxLeaves) return yield* failed(`one update has at most ${maxLeaves} blocks`)
-        const left = yield* partOf(subject, first)
-        const right = yield* partOf(subject, second)
+        const left = yield* loadVerifiedPart(subject, first)
+        const right = yield* loadVerifiedPart(subject, second)
         const tree = joinWorkTrees(left.statement, right.statement, merger)
         const merge = { statement: rangeClaim(statement.from.hash, statement.leaves, tree), left, right, merger }
-        const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.merge(merge, onProgress)))
+        const made = yield* withProvingSlot(proving, onProgress, Effect.suspend(() => prover.merge(merge, onProgress)))
         return yield* accept(subject, statement, tree, made)
       }),
       mergersOf: (proof) => Result.getOrThrow(treeOf(proof)).mergers,
@@ -214,9 +218,16 @@ export const mergedProofs = Effect.fnUntraced(
       proveAncestry,
       verifyAncestry,
       proveForL1: Effect.fn("MergedProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
-        const range = yield* partOf(`the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`, proof)
+        const range = yield* loadVerifiedPart(
+          `the update to ${(yield* currentBlockNoun).one} ${proof.statement.to.number}`,
+          proof
+        )
         const update = { submitter, range, ancestry: headersOf(ancestry) }
-        const made = yield* inTurn(encoding, onProgress, Effect.suspend(() => prover.encode(update, onProgress)))
+        const made = yield* withProvingSlot(
+          encoding,
+          onProgress,
+          Effect.suspend(() => prover.encode(update, onProgress))
+        )
         return concat([encodeMerges(range.statement), made])
       }),
       // The settler calls the verifier contract before it sends an update.

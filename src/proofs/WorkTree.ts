@@ -21,7 +21,7 @@ export interface WorkTree {
 export const unmerged: WorkTree = { merges: [0], mergers: [] }
 
 /** The maximum number of blocks in a work tree, because one byte counts the merges that end with a block. */
-export const mostMergedBlocks = 256
+export const maxMergedBlocks = 256
 
 /** Returns the size in bytes of an encoded work tree of `blocks` blocks. */
 export const workTreeLength = (blocks: number): number => blocks + addressLength * (blocks - 1)

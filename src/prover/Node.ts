@@ -11,7 +11,7 @@ import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import type { ApiPort } from "./api/ApiPort.ts"
 import { expectFreePorts, mayChangeApiPort } from "./checks/NetworkChecks.ts"
-import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "./node/buildNode.ts"
+import { buildNode, type Control, type NodeOptions, openApi, loadOperatorSettings } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
 import { addressesIn, followJoinOf } from "./node/NodeAddresses.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
@@ -41,7 +41,7 @@ const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWit
 type RpcEndpoint = Parameters<typeof SocketTransport.listening>[0]
 
 /** Runs the proving worker and all roles in this process, and serves them to others at `rpc`. */
-const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
+const runRolesInProcess = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
   Effect.fnUntraced(function*(control: Control | undefined, deployment: Deployment) {
     // A single node always has a signer.
     const { attend, costs, gossip, ports, serve, serveTools } = control!
@@ -74,7 +74,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   const { data, l1, proving } = config
   yield* makeDataFolder(data)
   const signer = yield* openSigner(l1)
-  const operator = yield* operatorOf(config, signer)
+  const operator = yield* loadOperatorSettings(config, signer)
   const rpc = config.rpc && { at: config.rpc, secret: yield* readSecret(config.rpc.secretFile) }
   yield* expectFreePorts(config)
   const file = layerSqlite(join(data, storeFile), { exclusive: true, busyTimeout: "1 second" })
@@ -94,7 +94,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
     signer,
     sharesAccount: false
   }
-  return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), placeHere(data, api, rpc)), own)
+  return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), runRolesInProcess(data, api, rpc)), own)
 })
 
 /** Starts a node, which runs until the scope closes. Returns what {@link buildNode} returns. */

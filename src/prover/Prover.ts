@@ -14,7 +14,7 @@ import type { KeptViews } from "./node/KeptViews.ts"
 import { decodeNodeConfig } from "./node/NodeConfig.ts"
 import type { ProverService, StartedNode } from "./node/ProverService.ts"
 import { answerWith } from "./public/PublicAnswers.ts"
-import { type Line, NodeLost, type NodeRoles, rolesOver, type Settlements } from "./public/PublicRoles.ts"
+import { type NodeConnection, NodeLost, type NodeRoles, rolesOver, type Settlements } from "./public/PublicRoles.ts"
 import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 /**
@@ -41,7 +41,7 @@ const failedBy = (cause: { readonly message: string }): ProverFailed =>
  *
  * @param failure is interrupted if the layer's scope closes first
  */
-const endingWith = (
+const withNodeFailure = (
   failure: Effect.Effect<never, ProverFailed>,
   node: StartedNode<unknown>
 ): ProverService<ProverFailed> => {
@@ -60,7 +60,7 @@ const endingWith = (
 }
 
 /** Creates the connection to a node in this process. Its calls fail with `NodeLost` once the node stops. */
-const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): Line => {
+const inProcessConnection = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): NodeConnection => {
   const lost = Effect.catchCause(failure, (cause) => {
     const reason = Option.match(Cause.findErrorOption(cause), {
       onNone: () => "it has stopped",
@@ -101,7 +101,7 @@ const start = Effect.fnUntraced(function*<E>(given: unknown, { proofSystem, ...o
   // This makes the service follow the roles. In a cluster, they may run only when another host has joined.
   yield* Effect.forkScoped(node.status)
   const failure = Deferred.await(failed)
-  return Context.add(rolesOver(lineTo(failure, node.views)), Prover, endingWith(failure, node))
+  return Context.add(rolesOver(inProcessConnection(failure, node.views)), Prover, withNodeFailure(failure, node))
 })
 
 /**

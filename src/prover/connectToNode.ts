@@ -13,11 +13,11 @@ import type { PrivateFileUnusable } from "../platform/config/PrivateFile.ts"
 import { Address, readSecret } from "../platform/net/SecureSocket.ts"
 import { readDatabaseUrl } from "./node/NodeConfig.ts"
 import { type NodeLost, type NodeRoles, rolesOver, type Settlements } from "./public/PublicRoles.ts"
-import { openLine, patiently, type SecretRefused, usualPatience } from "./public/RemoteLine.ts"
+import { openNodeConnection, retryUntilTimeout, type SecretRefused, defaultNodeTimeout } from "./public/RemoteLine.ts"
 import { RoleTransport } from "./rpc/RoleTransport.ts"
 import { connecting } from "./rpc/SocketTransport.ts"
 
-const patience = field("Fail if the node is away for this long", defaulting(PositiveDuration, usualPatience))
+const patience = field("Fail if the node is away for this long", defaulting(PositiveDuration, defaultNodeTimeout))
 
 const chosenPort = "the port that the node has chosen, from `rpc.json` in its data folder"
 const isChosen = Schema.makeFilter((port: number) => port > 0 || chosenPort)
@@ -40,12 +40,16 @@ export const OfCluster = Schema.Struct({
  */
 export type NodeLocation = SingleNodeLocation | ClusterLocation
 
-interface Way {
+interface NodeRoute {
   readonly transport: RoleTransport["Service"]
   readonly patience: Duration.Duration
 }
 
-type Finding = Effect.fn.Return<Way, ConfigurationUnusable | PrivateFileUnusable | NodeLost, FileSystem.FileSystem>
+type Finding = Effect.fn.Return<
+  NodeRoute,
+  ConfigurationUnusable | PrivateFileUnusable | NodeLost,
+  FileSystem.FileSystem
+>
 
 const name = "the options of `connectToNode`"
 
@@ -59,7 +63,7 @@ const findCluster = Effect.fnUntraced(function*(location: unknown): Finding {
   const { database, patience } = yield* decodeConfiguration(OfCluster, name)(location)
   const url = yield* readDatabaseUrl(database)
   const { addressIn, secretIn } = yield* Effect.promise(() => import("./public/ClusterLookup.ts"))
-  const secret = yield* patiently(secretIn(url), patience)
+  const secret = yield* retryUntilTimeout(secretIn(url), patience)
   return { patience, transport: connecting({ secret, locate: addressIn(url) }) }
 })
 
@@ -72,7 +76,7 @@ const connect = Effect.fnUntraced(function*(location: NodeLocation) {
   const find = Predicate.hasProperty(location, "database") ? findCluster : findNode
   const finding = Effect.provideContext(find(named), secrets)
   const { patience, transport } = yield* Effect.catchTag(finding, "PrivateFileUnusable", unusable)
-  return rolesOver(yield* Effect.provideService(openLine(patience), RoleTransport, transport))
+  return rolesOver(yield* Effect.provideService(openNodeConnection(patience), RoleTransport, transport))
 })
 
 /**

@@ -4,7 +4,7 @@ import { Cause, Console, Duration, Effect } from "effect"
 import { tmpdir } from "node:os"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { Finding, report } from "../../src/cli/check/Findings.ts"
-import { plainLine, withLog, withSentences, withServerLog } from "../../src/cli/support/log.ts"
+import { plainLine, withLog, withUntimedLog, withServerLog } from "../../src/cli/support/log.ts"
 import { print, table } from "../../src/cli/support/output.ts"
 import { statusLines } from "../../src/cli/support/statusLines.ts"
 import { withoutTypedSecrets } from "../../src/cli/support/typedSecrets.ts"
@@ -52,7 +52,7 @@ describe("foreign text stays text", () => {
   it.for(Object.entries({
     "the text log": withServerLog(false)(logging),
     "the JSON log": withServerLog(true)(logging),
-    "the log of a short command": withSentences(logging),
+    "the log of a short command": withUntimedLog(logging),
     "the log of a program that embeds lignum": logging,
     "an error": reportFailure("lignum")(Cause.fail(new Error(foreign))),
     "a defect": reportFailure("lignum")(Cause.die(new Error(foreign))),

@@ -27,7 +27,7 @@ const printers = {
   "chains/l1/account/AccountKey.ts": [...sending, "node", "join", "decide"],
   "chains/l1/account/Bidding.ts": [...sending, "decide"],
   "chains/l1/account/Registration.ts": ["register", "join", "up"],
-  "chains/l1/books/": ["statement", "rewards"],
+  "chains/l1/accounting/": ["statement", "rewards"],
   "chains/l1/logs/Commands.ts": ["statement", "rewards"],
   "chains/link/": ["join", "init", "node", "validator run", "watch"],
   "cli/books/": ["statement", "rewards"],

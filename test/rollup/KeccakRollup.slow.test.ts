@@ -4,7 +4,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger, Schedule, Schema } from "effect"
 import { join } from "node:path"
-import { examineAll } from "../../src/cli/check/Findings.ts"
+import { runChecks } from "../../src/cli/check/Findings.ts"
 import { ledgerChecks } from "../../src/cli/check/LedgerChecks.ts"
 import { Header } from "../../src/domain/Block.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
@@ -55,7 +55,7 @@ describe("a rollup with keccak headers", () => {
       assert.deepStrictEqual(all.slice(0, 3).map(({ number }) => number), [24_628_607n, 24_628_608n, 24_628_610n])
 
       const checks = yield* ledgerChecks(ledger, { blocks: 3, deployed: yield* readCertification(config) })
-      const results = yield* examineAll(checks)
+      const results = yield* runChecks(checks)
       assert.deepStrictEqual(results.filter(({ result }) => result !== "ok").map(({ reason }) => reason), [
         "no witness names a file",
         "the ledger has replaced none meanwhile"

@@ -3,10 +3,10 @@ import { Effect, Layer } from "effect"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { defaultHintRules } from "../../src/domain/planning/peers/Hint.ts"
 import { defaultStrategy } from "../../src/domain/planning/Strategy.ts"
-import { usualClaim, usualClaimGasShare } from "../../src/domain/settling/Claiming.ts"
+import { defaultClaimAtLeast, defaultClaimGasShare } from "../../src/domain/settling/Claiming.ts"
 import { AuditorOptions } from "../../src/prover/roles/auditor/RewardClaims.ts"
 import { PlannerOptions } from "../../src/prover/roles/planner/PlannerOptions.ts"
-import { IsPaused } from "../../src/prover/roles/settler/OfficeWatch.ts"
+import { IsPaused } from "../../src/prover/roles/settler/UpgradeWatch.ts"
 import { ProverPrice } from "../../src/domain/Amount.ts"
 
 export const atAnyPrice = {
@@ -21,7 +21,7 @@ export const atAnyPrice = {
   maxBlocks: Number.POSITIVE_INFINITY
 }
 
-export const usualClaims = { claimAtLeast: usualClaim, claimGasShare: usualClaimGasShare }
+export const usualClaims = { claimAtLeast: defaultClaimAtLeast, claimGasShare: defaultClaimGasShare }
 
 export const racing = { when: "race", redundancy: true, revertUnproven: true, scalesHeadStart: false } as const
 

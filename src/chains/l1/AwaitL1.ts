@@ -10,12 +10,12 @@ import type { L1Unavailable } from "./L1.ts"
 export const l1Alarm = ({ message }: L1Unavailable): Condition => ({ _tag: "L1Unavailable", reason: message })
 
 /** The backoff between two attempts of a failed L1 request. */
-export const l1Pause: Pause = { first: "250 millis", longest: "10 seconds" }
+export const l1Backoff: Pause = { first: "250 millis", longest: "10 seconds" }
 
 /**
  * Repeats a request until a provider answers, and raises `L1Unavailable` while that takes long.
  *
  * @param what completes "cannot …"
  */
-export const untilAnswered = <A>(request: Effect.Effect<A, L1Unavailable>, what: string): Effect.Effect<A> =>
-  retryForever(request, { what, alarm: l1Alarm, pause: l1Pause })
+export const retryL1Forever = <A>(request: Effect.Effect<A, L1Unavailable>, what: string): Effect.Effect<A> =>
+  retryForever(request, { what, alarm: l1Alarm, pause: l1Backoff })

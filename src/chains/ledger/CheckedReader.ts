@@ -16,13 +16,13 @@ import {
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { followBlocks } from "./LedgerFollower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 /**
  * For how many seconds a server may come no closer to a checkpoint before the reader leaves it. Once all servers have
  * been left, the longer time applies, because they may all be slow.
  */
-const patience = { atFirst: 10, afterAll: 25 }
+const idleLimitSeconds = { atFirst: 10, afterAll: 25 }
 
 export interface CheckedReaderOptions {
   /** The first block that the caller still needs. */
@@ -180,10 +180,12 @@ export class CheckedReader {
     const isForked = this.#forkedServer() !== undefined
     if (server && mismatch && isForked)
       yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
-    const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll
+    const limit = this.#idleServers < (servers?.inOrder().length ?? 1)
+      ? idleLimitSeconds.atFirst
+      : idleLimitSeconds.afterAll
     if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
     const block = mismatch?.checkpoint ?? this.#options.from() - 1
-    const unit = yield* ledgerUnit
+    const unit = yield* currentBlockNoun
     const difference = isForked ? `has another ${unit.one} with that number` : `does not have that ${unit.one}`
     const reason = `L1 has a checkpoint of ${unit.one} ${block}, and the ledger at ${nameOf(server)} ${difference}`
     if (!isForked) this.#idleServers++

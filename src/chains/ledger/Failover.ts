@@ -9,7 +9,7 @@ import type { BlockNumber } from "../../domain/Amount.ts"
 import { type Ledger, type LedgerServers, LedgerUnavailable } from "./LedgerSource.ts"
 
 /** The default time after which the next server is asked as well. A dead machine refuses no connection. */
-const usualPatience = Duration.seconds(5)
+const defaultHedgeDelay = Duration.seconds(5)
 
 /** Combines the failures of all servers into one. It is retryable if any server only failed to answer. */
 const summaryOf = <E extends Error>(failures: ReadonlyArray<E | LedgerUnavailable>): E | LedgerUnavailable => {
@@ -60,7 +60,7 @@ export const askInOrder = <A, E extends Error, R>(
 export const askAny = <A, E extends Error, R>(
   ledger: Ledger,
   ask: (server: Ledger) => Effect.Effect<A, E, R>,
-  patience: Duration.Duration = usualPatience
+  patience: Duration.Duration = defaultHedgeDelay
 ): Effect.Effect<A, E | LedgerUnavailable, R> => {
   const { servers } = ledger
   if (servers === undefined) return ask(ledger)

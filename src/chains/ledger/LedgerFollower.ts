@@ -14,7 +14,9 @@ import { retryForever, type RetryForeverOptions, retryStream } from "../../platf
  *
  * @param wanted what the request is for, such as "witness of block 6". Default: the blocks.
  */
-export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUnavailable, "reason" | "invalid">> => ({
+export const ledgerRetryOptions = (
+  wanted?: string
+): RetryForeverOptions<Pick<LedgerUnavailable, "reason" | "invalid">> => ({
   what: `read the ledger's ${wanted ?? "blocks"}`,
   pause: { first: "100 millis", longest: "2 seconds" },
   alarm: ({ invalid, reason }) => ({
@@ -26,7 +28,7 @@ export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUn
 
 /** Asks for the first block until the ledger answers. */
 export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> =>
-  retryForever(ledger.genesis, askingLedger())
+  retryForever(ledger.genesis, ledgerRetryOptions())
 
 export interface FollowOptions {
   /** Returns where to begin a new stream: at the first block that may still be replaced. */
@@ -92,7 +94,7 @@ export const followBlocks = (
       // Known blocks do not show that the trouble is over: the ledger may fail again at the same place.
       Stream.tap(() => onTrouble(null)),
       Stream.tapError(({ reason }) => onTrouble(reason)),
-      (blocks) => retryStream(blocks, askingLedger()),
+      (blocks) => retryStream(blocks, ledgerRetryOptions()),
       // It is repeated without a limit, so no error remains.
       Stream.orDie
     )

@@ -10,8 +10,8 @@ import { L1StepFailed } from "../l1/account/AccountSteps.ts"
 import { CreationSearch } from "../l1/contracts/CreationSearch.ts"
 import { requirementsOf } from "../l1/contracts/DeploymentCheck.ts"
 import { readOne, registryGetters } from "../l1/contracts/Getters.ts"
-import { readParameters } from "../l1/contracts/OfficeParameters.ts"
-import { readLine, verifierIn } from "../l1/contracts/Successors.ts"
+import { readParameters } from "../l1/contracts/UpgradableParameters.ts"
+import { readLineage, readVerifierAddress } from "../l1/contracts/Successors.ts"
 import { type L1Client, l1Reader, readL1 } from "../l1/L1Client.ts"
 import { decodeValidators } from "../l1/logs/EventDecoder.ts"
 
@@ -46,7 +46,7 @@ const confirmSwitchedOff = Effect.fnUntraced(function*(
   const known: Partial<JoinFile["proofSystems"]> = trusted?.proofSystems ?? {}
   const changed = Record.toEntries(join.proofSystems).filter(([name, system]) => !Equal.equals(system, known[name]))
   const switchedOff = yield* Effect.filter(changed, ([, { id }]) => {
-    return readL1(step, async (client) => await verifierIn(client, office, id) === zeroAddress)
+    return readL1(step, async (client) => await readVerifierAddress(client, office, id) === zeroAddress)
   })
   if (switchedOff.length === 0) return Result.succeed(join.proofSystems)
 
@@ -83,7 +83,7 @@ export const confirm = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Result.Result<JoinFile, string>, L1StepFailed, L1Client> {
   const { rollup, vault } = join
   // If this fails, one of the requirements reports the cause, such as another chain.
-  const line = yield* Effect.result(readL1(step, (client) => readLine(client, join)))
+  const line = yield* Effect.result(readL1(step, (client) => readLineage(client, join)))
   const office = Result.getOrUndefined(line)?.served[0]
   const requirements = requirementsOf(yield* l1Reader, join, { office, parameters: rollup.parameters })
   for (const { name, problem } of requirements) {

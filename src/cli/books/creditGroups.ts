@@ -49,7 +49,7 @@ export class CreditGroups {
     for (const [transaction, own] of Map.groupBy(events, ({ at }) => at.transaction)) {
       const credits = creditsIn(own)
       if (credits.length === 0) continue
-      const group = this.#groupOf(credits[0]!)
+      const group = this.#getOrCreateGroup(credits[0]!)
       const gasCost = gasOf(transaction)
       group.gasCost = gasCost === undefined || group.gasCost === undefined ? undefined : group.gasCost + gasCost
       group.updates += Number(isUpdate(own))
@@ -62,7 +62,7 @@ export class CreditGroups {
   }
 
   /** Returns the group to which a credit belongs, and creates it if needed. */
-  #groupOf({ at, block }: Credited): Group {
+  #getOrCreateGroup({ at, block }: Credited): Group {
     const key = this.#by === "day" ? dateOf(dayOf(at.timestamp)) : at.transaction
     const group = this.#groups.get(key) ??
       { at, amounts: new Map(), firstBlock: block, lastBlock: block, updates: 0, gasCost: 0n }

@@ -3,10 +3,10 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
-import { findPeriod, type Period, reachingDay } from "../../chains/l1/books/Period.ts"
+import { findPeriod, type Period, openThroughDay } from "../../chains/l1/accounting/Period.ts"
 import { withL1Client } from "../../chains/l1/L1Client.ts"
 import { openHistory } from "../../chains/l1/logs/Commands.ts"
-import { dateOf, DateText, usualDays } from "../../domain/Days.ts"
+import { dateOf, DateText, defaultDays } from "../../domain/Days.ts"
 import type { Configuration } from "../support/configuration.ts"
 import { moment } from "../support/output.ts"
 import { watched, watchedProver } from "../support/proverAccount.ts"
@@ -20,7 +20,7 @@ export const booksFlags = {
   to: date("to", "Last day in UTC (default: today, as far as it has gone)"),
   days: Flag.Int("days").pipe(
     Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 }))),
-    Flag.withDescription(`Number of finished days to cover, without --from (default ${usualDays})`),
+    Flag.withDescription(`Number of finished days to cover, without --from (default ${defaultDays})`),
     Flag.optional
   )
 }
@@ -36,7 +36,7 @@ interface Given extends Configuration {
 export const openBooks = Effect.fnUntraced(function*({ days, from, to, ...given }: Given) {
   const { contracts, node, payer, prover } = yield* watched(given)
   const asked = { from: Option.getOrUndefined(from), to: Option.getOrUndefined(to), days: Option.getOrUndefined(days) }
-  const history = yield* withL1Client(reachingDay(openHistory(contracts.deployment), asked.to), contracts)
+  const history = yield* withL1Client(openThroughDay(openHistory(contracts.deployment), asked.to), contracts)
   return { history, node, owner: { payer, prover }, period: yield* findPeriod(history, asked) }
 })
 

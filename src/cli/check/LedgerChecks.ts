@@ -61,10 +61,10 @@ export interface LedgerCheckOptions {
 }
 
 /** Timeout for blocks and checkpoints that do not exist yet. */
-const patience = Duration.seconds(30)
+const newBlockTimeout = Duration.seconds(30)
 
 /** Timeout for a stream's next line: ten seconds, and one for the network. */
-const lineWithin = Duration.seconds(11)
+const lineTimeout = Duration.seconds(11)
 
 /** The retry policy for witnesses. A ledger that replaces blocks may have no witness until the new blocks are made. */
 const whileReplaced = { what: "read a witness", pause: "1 second", times: 10 } as const
@@ -97,7 +97,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   const changes = yield* SubscriptionRef.make(0)
 
   /** Waits until a condition on `chain` holds. Returns false on timeout. */
-  const becomes = (condition: () => boolean, within: Duration.Duration) =>
+  const waitUntil = (condition: () => boolean, within: Duration.Duration) =>
     SubscriptionRef.changes(changes).pipe(
       Stream.filter(condition),
       Stream.runHead,
@@ -108,26 +108,26 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   /** Whether a new stream has a block. */
   const isInNewStream = (number: number, hash: BlockHash) =>
     ledger.blocks(BlockNumber.make(number)).pipe(
-      Stream.timeout(lineWithin),
+      Stream.timeout(lineTimeout),
       Stream.runHead,
       Effect.map(Option.exists((header) => header.hash === hash)),
       Effect.orElseSucceed(() => false)
     )
 
-  const notTold = (number: number, hash: BlockHash) =>
+  const replacementNotSent = (number: number, hash: BlockHash) =>
     finding(
       "replaced",
       `block ${number} was replaced by the block ${hash}, but a stream that was open did not send the new header`
     )
 
   /** Fails unless the shared stream delivers a block within the timeout. */
-  const expectTold = Effect.fnUntraced(function*(number: number, hash: BlockHash, otherwise: () => Finding) {
-    if (yield* becomes(() => at(number)?.hash === hash, lineWithin)) return
-    return yield* (yield* isInNewStream(number, hash)) ? notTold(number, hash) : otherwise()
+  const expectInStream = Effect.fnUntraced(function*(number: number, hash: BlockHash, otherwise: () => Finding) {
+    if (yield* waitUntil(() => at(number)?.hash === hash, lineTimeout)) return
+    return yield* (yield* isInNewStream(number, hash)) ? replacementNotSent(number, hash) : otherwise()
   })
 
   /** Validates a header of the shared stream, and adds it to `chain`. */
-  const hear = Effect.fnUntraced(function*(header: Header) {
+  const onHeader = Effect.fnUntraced(function*(header: Header) {
     const { hash, number, parentHash } = header
     const next = start + chain.length
     if (number > next || number < start) {
@@ -144,7 +144,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     const parent = at(number - 1)
     if (parent !== undefined && parent.hash !== parentHash) {
       return yield* (yield* isInNewStream(number - 1, parentHash))
-        ? notTold(number - 1, parentHash)
+        ? replacementNotSent(number - 1, parentHash)
         : finding(
           "order",
           `the parentHash of block ${number} is ${parentHash}, but the hash of block ${number - 1} is ${parent.hash}`
@@ -157,7 +157,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const following = yield* ledger.blocks(start).pipe(
     Stream.mapError(refused("blocks")),
-    Stream.runForEach(hear),
+    Stream.runForEach(onHeader),
     Effect.andThen(Effect.never),
     Effect.forkScoped
   )
@@ -179,11 +179,11 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   })
 
   const stream = Effect.gen(function*() {
-    yield* becomes(() => chain.length > blocks, patience)
+    yield* waitUntil(() => chain.length > blocks, newBlockTimeout)
     if (chain.length < 2)
       return yield* finding(
         "blocks",
-        `it sent ${chain.length === 0 ? "no block" : "only the first block"} within ${Duration.format(patience)}`
+        `it sent ${chain.length === 0 ? "no block" : "only the first block"} within ${Duration.format(newBlockTimeout)}`
       )
     const first = yield* firstBlock
     if (chain[0]!.hash !== first.hash)
@@ -194,10 +194,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   }).pipe(whileFollowing)
 
   /** Forks a check that an idle stream sends keep-alive lines, and returns an effect that awaits its result. */
-  const linesOf = (stream: "blocks" | "checkpoints", question: string) =>
+  const forkKeepAliveCheck = (stream: "blocks" | "checkpoints", question: string) =>
     RemoteLedger.request(client, `${stream}?${question}=${farAway}`).pipe(
       Stream.filter((bytes) => bytes.includes(10)),
-      RemoteLedger.notSilent(lineWithin),
+      RemoteLedger.notSilent(lineTimeout),
       // The first line may be one that the server sends only at the start.
       Stream.take(2),
       Stream.runCount,
@@ -213,7 +213,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         retry(ledger.witness(number), whileReplaced),
         refused("witness")
       )
-      yield* expectTold(
+      yield* expectInStream(
         number,
         header.hash,
         () =>
@@ -254,7 +254,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       decodeRefusal
     )
   }).pipe(
-    Effect.timeout(lineWithin),
+    Effect.timeout(lineTimeout),
     Effect.catchTag(
       ["HttpClientError", "SchemaError", "TimeoutError"],
       ({ message }) =>
@@ -264,10 +264,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const certified: Array<CertifiedCheckpoint> = []
 
-  const hearCheckpoint = Effect.fnUntraced(function*(given: CertifiedCheckpoint) {
+  const onCheckpoint = Effect.fnUntraced(function*(given: CertifiedCheckpoint) {
     const { checkpoint } = given
     const { blockHash, number } = checkpoint
-    yield* expectTold(
+    yield* expectInStream(
       number,
       blockHash,
       () =>
@@ -301,13 +301,13 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const checkpoints = ledger.checkpoints(start).pipe(
     Stream.mapError(refused("checkpoints")),
-    Stream.timeout(patience),
+    Stream.timeout(newBlockTimeout),
     Stream.takeUntil(({ checkpoint }) => checkpoint.number >= start + blocks),
-    Stream.runForEach(hearCheckpoint),
+    Stream.runForEach(onCheckpoint),
     Effect.flatMap(() =>
       certified.length > 0
         ? Effect.void
-        : finding("checkpoints", `it sent no checkpoint within ${Duration.format(patience)}`)
+        : finding("checkpoints", `it sent no checkpoint within ${Duration.format(newBlockTimeout)}`)
     )
   )
 
@@ -331,9 +331,9 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   const replacements = Effect.suspend(() =>
     ledger.blocks(BlockNumber.make(start + 1)).pipe(
       Stream.mapError(refused("blocks")),
-      Stream.timeout(lineWithin),
+      Stream.timeout(lineTimeout),
       Stream.take(Math.min(blocks, chain.length - 1)),
-      Stream.runForEach(({ hash, number }) => expectTold(number, hash, () => notTold(number, hash)))
+      Stream.runForEach(({ hash, number }) => expectInStream(number, hash, () => replacementNotSent(number, hash)))
     )
   ).pipe(
     whileFollowing,
@@ -345,7 +345,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   return [
     { subject: "the first block", look: genesis },
     { subject: "the blocks", needs: "the first block", look: stream },
-    { subject: "empty lines between blocks", needs: "the blocks", look: yield* linesOf("blocks", "from") },
+    { subject: "empty lines between blocks", needs: "the blocks", look: yield* forkKeepAliveCheck("blocks", "from") },
     { subject: "the witnesses", needs: "the blocks", look: witnesses },
     { subject: "the witness files", needs: "the witnesses", look: witnessFiles },
     { subject: "errors", needs: "the first block", look: errors },
@@ -353,7 +353,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     {
       subject: "empty lines between checkpoints",
       needs: "the checkpoints",
-      look: yield* linesOf("checkpoints", "after")
+      look: yield* forkKeepAliveCheck("checkpoints", "after")
     },
     { subject: "the certificates", needs: "the checkpoints", look: certificates },
     { subject: "replaced blocks", needs: "the blocks", look: replacements }

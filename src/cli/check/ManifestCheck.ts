@@ -9,7 +9,7 @@ import { type Check, Finding } from "./Findings.ts"
 const requests = ["prove", "merge", "encode"] as const
 
 /** 4 TiB. A larger figure probably counts bytes or KiB. */
-const mostMebibytes = 4 * 2 ** 20
+const maxMebibytes = 4 * 2 ** 20
 
 const failFor = (problems: ReadonlyArray<string>, cure: string): Check["look"] => {
   return problems.length === 0 ? Effect.void : new Finding({ problem: problems.join("; "), advice: { cure } })
@@ -23,7 +23,7 @@ const memoryCheck = (memory: NonNullable<CommandManifest["memory"]>, machine: nu
   const cure = "Check the figure, and tell operators: a host of a cluster gets only jobs that fit into its memory."
   return {
     subject: "the manifest's memory",
-    look: failFor(above(mostMebibytes, "4 TiB"), "State the memory in MiB: 20480 is 20 GiB."),
+    look: failFor(above(maxMebibytes, "4 TiB"), "State the memory in MiB: 20480 is 20 GiB."),
     caution: Effect.succeed(problem === "" ? undefined : { problem, cure })
   }
 }

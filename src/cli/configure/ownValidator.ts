@@ -47,7 +47,7 @@ export interface OwnValidator {
  * Returns the entry of this machine's validator, with a new key if the folder has none. Fails on a chain with real
  * money.
  */
-export const ownValidator = Effect.fnUntraced(function*(
+export const findLocalValidator = Effect.fnUntraced(function*(
   config: string,
   url: string,
   chainId: number

@@ -5,7 +5,7 @@ import { Effect, Exit } from "effect"
 import { existsSync, rmSync } from "node:fs"
 import { dirname, join as joinPaths } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
-import { provideCopy } from "../../chains/link/Copy.ts"
+import { ensureJoinFileFromLink } from "../../chains/link/Copy.ts"
 import { filesOfCopy } from "../../chains/link/Origin.ts"
 import { l1Variable } from "../../chains/UrlsVariable.ts"
 import { mockFolder } from "./keyConsent.ts"
@@ -29,7 +29,7 @@ export const fetchBeside = Effect.fnUntraced(function*(given: Linked): ScopedSte
   const made = existsSync(join) ? [] : filesOfCopy(join)
   const remove = Effect.sync(() => made.forEach((file) => rmSync(file, { force: true })))
   yield* Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : remove)
-  yield* provideCopy(given.join, join, l1)
+  yield* ensureJoinFileFromLink(given.join, join, l1)
   // No program ever comes from a link. The mock is part of this installation.
   const isMock = "stand-in" in (yield* readJoinFile(join)).proofSystems && !existsSync(beside("keys"))
   return { join, l1, provingKeys: given.provingKeys.length === 0 && isMock ? [mockFolder] : given.provingKeys }

@@ -6,7 +6,7 @@ import { Prompt } from "effect/cli"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
-import { canAsk, mayGoOn } from "../support/goOn.ts"
+import { canAsk, promptYes } from "../support/confirmation.ts"
 
 export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped", { reason: Schema.String }) {
   override get message(): string {
@@ -34,7 +34,7 @@ export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, expl
 export const agrees = Effect.fnUntraced(function*(explanation: string, question: string): Step<boolean> {
   if (!(yield* canAsk)) return false
   yield* Console.log(explanation)
-  return yield* mayGoOn(question)
+  return yield* promptYes(question)
 })
 
 /** Strips quotes from an answer. A question shows its example in quotes, and people type those, too. */

@@ -13,7 +13,7 @@ import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import { lossLimitOf } from "../../domain/outbox/GasPolicy.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
-import { usualClaim } from "../../domain/settling/Claiming.ts"
+import { defaultClaimAtLeast } from "../../domain/settling/Claiming.ts"
 import { liveLimitOf } from "../../prover/checks/LivenessCheck.ts"
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { deriveLimits, refundedUpTo, withOwnLimits } from "../../prover/node/NodeLimits.ts"
@@ -64,7 +64,7 @@ export const explainLimits = (
 ): ReadonlyArray<string> => {
   const { rollup, settling } = node
   const live = liveLimitOf(node, join, newestFork)
-  const { claimAtLeast = usualClaim, dailyBudget, maxFeePerGas } = settling
+  const { claimAtLeast = defaultClaimAtLeast, dailyBudget, maxFeePerGas } = settling
   const refunded = rulesOf(rollup.parameters).refundMaxBaseFee
   const maxLoss = lossLimitOf(settling)
   const refund = refunded === 0n ? "refunds no gas" : `refunds gas only up to ${gwei(refunded)}`

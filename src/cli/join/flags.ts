@@ -9,7 +9,7 @@ import type { Texts } from "../../prover/node/NodeConfig.ts"
 import { flags as initFlags } from "../init.ts"
 import { configuration, type FieldFlag } from "../support/configuration.ts"
 import { acceptUnusedFlag, maxLeaveDelayFlag } from "../support/dangers.ts"
-import { yesFlag } from "../support/goOn.ts"
+import { yesFlag } from "../support/confirmation.ts"
 import { joining } from "../support/joining.ts"
 
 const Link = Schema.String.check(
@@ -51,7 +51,7 @@ export const flags = {
 export type Flags = Command.Command.Config.Infer<typeof flags>
 
 /** Returns the node's fields that the flags set. As with `lignum node`, a flag overrides the file. */
-export const fieldsOf = (given: Flags): Texts => {
+export const configOverridesFromFlags = (given: Flags): Texts => {
   const fields = {
     "l1.url": given.l1,
     "ledger.url": given.ledgerUrl,

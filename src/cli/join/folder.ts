@@ -6,9 +6,9 @@ import { Effect, Exit, Record } from "effect"
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { relative, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
-import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { readSignerAddress } from "../../chains/l1/account/Signer.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
-import { joinPathOf, provideCopy } from "../../chains/link/Copy.ts"
+import { joinPathOf, ensureJoinFileFromLink } from "../../chains/link/Copy.ts"
 import { filesOfCopy, isLink } from "../../chains/link/Origin.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { toAddress } from "../../domain/Hash.ts"
@@ -30,7 +30,7 @@ import { plainKeyWarning } from "../init/summary.ts"
 import type { Prover } from "../launch/bond.ts"
 import { openBondFile } from "../launch/BondFile.ts"
 import { usualFile as config } from "../support/configuration.ts"
-import { fieldsOf, type Flags } from "./flags.ts"
+import { configOverridesFromFlags, type Flags } from "./flags.ts"
 
 export interface JoiningProver extends Prover {
   /** What the operator should know about a new key. */
@@ -41,7 +41,7 @@ export interface JoiningProver extends Prover {
 
 /** Returns the fields from the flags, the variables and `prover.json`. It needs no `join.json`. */
 const readOwnFields = (given: Flags) =>
-  Effect.map(readOwnSources(existsSync(config) ? config : undefined, fieldsOf(given)), merged)
+  Effect.map(readOwnSources(existsSync(config) ? config : undefined, configOverridesFromFlags(given)), merged)
 
 /**
  * Returns the configured L1 URLs. Undefined if they must come from a prompt, or from a development chain's `join.json`.
@@ -51,7 +51,7 @@ export const readProviders = Effect.fnUntraced(function*(given: Flags): Step<str
   return url === undefined ? undefined : yield* decodeConfiguration(HttpUrls, "`l1.url`")(url)
 })
 
-const newProver = Effect.fnUntraced(
+const draftNewProver = Effect.fnUntraced(
   function*({ fields, link, ...given }: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
     const texts = Record.getSomes(fields)
     const own = yield* readTexts(nodeFields, ({ name }) => texts[name], flagNameOf)
@@ -80,30 +80,30 @@ const restoreOnFailure = (paths: ReadonlyArray<string>) => {
 
 /** Ensures that the configured copy of `join.json` exists, and fetches it again if it is lost or damaged. */
 const provideKnownCopy = Effect.fnUntraced(function*(given: Flags): ScopedStep<void> {
-  const node = yield* Effect.orElseSucceed(readNodeConfig(config, fieldsOf(given)), () => undefined)
-  if (node !== undefined) return yield* provideCopy(given.link, node.l1.addressesFile, node.l1.url)
+  const node = yield* Effect.orElseSucceed(readNodeConfig(config, configOverridesFromFlags(given)), () => undefined)
+  if (node !== undefined) return yield* ensureJoinFileFromLink(given.link, node.l1.addressesFile, node.l1.url)
   const path = valueAt(yield* readOwnFields(given), "join")
   const l1 = yield* readProviders(given)
   // Reading the whole configuration will report the mistake.
   if (typeof path !== "string" || l1 === undefined) return
   if (isLink(path)) return yield* Effect.asVoid(joinPathOf(path, l1))
   yield* restoreOnFailure(filesOfCopy(path))
-  yield* provideCopy(given.link, path, l1)
+  yield* ensureJoinFileFromLink(given.link, path, l1)
 })
 
 /** Warns if `--l1` differs from `l1.url` in the file, which other commands still use. */
-const noteStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<void> {
+const warnOfStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<void> {
   const stated = valueAt((yield* readOwnFile(config)).json, "l1.url")
   if (l1 === undefined || stated === undefined || urlsOf([stated].flat().join()).join() === urlsOf(l1).join()) return
   yield* Effect.logWarning(`the node uses --l1, but other commands use the different \`l1.url\` in ${config}`)
 })
 
-const knownProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+const loadExistingProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
   yield* provideKnownCopy(given)
-  const node = yield* readNodeConfig(config, fieldsOf(given))
+  const node = yield* readNodeConfig(config, configOverridesFromFlags(given))
   yield* provideMock(keyFolders(node.proving).map((folder) => relative(".", folder)))
-  yield* noteStaleProviders(given)
-  const address = node.l1.prover?.account ?? (yield* accountOf(node.l1))
+  yield* warnOfStaleProviders(given)
+  const address = node.l1.prover?.account ?? (yield* readSignerAddress(node.l1))
   return { node, address, rollup: yield* readJoinFile(node.l1.addressesFile), remarks: [], write: Effect.void }
 })
 
@@ -113,8 +113,8 @@ const knownProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<J
  */
 export const openProverFolder = Effect.fnUntraced(function*(given: Flags): ScopedStep<JoiningProver> {
   const bondFile = yield* openBondFile(".")
-  if (!existsSync(config)) return { ...yield* newProver(given), bondFile }
-  const prover = yield* knownProver(given)
+  if (!existsSync(config)) return { ...yield* draftNewProver(given), bondFile }
+  const prover = yield* loadExistingProver(given)
   if (bondFile.value !== undefined && bondFile.value.provers !== prover.rollup.provers) {
     const reason = `the prover in ${
       resolve(".")

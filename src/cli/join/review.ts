@@ -17,7 +17,7 @@ import { waitingFor } from "../../platform/telemetry/NamedWaits.ts"
 import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
 import { deploymentChecks } from "../check/deployment.ts"
-import { examineAll, type Result } from "../check/Findings.ts"
+import { runChecks, type Result } from "../check/Findings.ts"
 import { InitStopped, type ScopedStep, type Step } from "../init/questions.ts"
 import { explainBudgets, explainOneProvider } from "../init/spendingLimits.ts"
 import { obstacles } from "../init/summary.ts"
@@ -28,13 +28,13 @@ type Lines = ReadonlyArray<string>
 
 const wholeCheck = "`lignum check deployment LINK --l1 URL --as-prover`"
 
-const check = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<ReadonlyArray<Result>> {
+const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<ReadonlyArray<Result>> {
   // A prover's key folder need not have the verifier's code. A warning then says what remains unverified.
   const read = yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readVerifierCode(folder)))
   const url = urlsOf(l1.url).join()
   const rollup = { file: l1.addressesFile, l1: url, config: Option.none(), verifiers: Array.getSomes(read) }
   const { all, l1Client } = yield* deploymentChecks({ ...rollup, asProver: true })
-  const results = yield* Effect.provideService(examineAll(all), L1Client, l1Client)
+  const results = yield* Effect.provideService(runChecks(all), L1Client, l1Client)
   const fault = results.find(({ result }) => result === "missing")
   if (fault === undefined) return results
   const reason = `L1 does not confirm ${fault.subject}: ${fault.reason}. For all findings, run ${wholeCheck}`
@@ -44,7 +44,7 @@ const check = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<Rea
 /**
  * Returns a sentence on whether proving pays. It makes no proof, so it states the maximum that the machine may cost.
  */
-const forecast = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
+const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
   // Before a rollup's first block, its genesis stands for empty ones.
   const orElse = () => LedgerSource.use(({ genesis }) => Effect.map(genesis, Array.of))
   const { facts, hasBatches, outlook: { day: { profit } } } = yield* readOutlook(node, {
@@ -82,7 +82,7 @@ const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFil
 /** Fails if the node could not prove, or if L1 contradicts the file. */
 export const review = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): ScopedStep<Lines> {
   yield* expectKeys(node, rollup)
-  const results = yield* check(node)
+  const results = yield* verifyDeployment(node)
   const governor = results.find(({ subject }) => subject === "the governor")?.reason ?? "unknown"
   const warned = results.filter(({ severity }) => severity === "warning").map(({ subject }) => subject)
     .filter((subject) => !rollup.mockProofs || subject !== "the verifiers' code")
@@ -97,6 +97,6 @@ export const review = Effect.fnUntraced(function*(node: NodeConfig, rollup: Join
     ...rollup.mockProofs ? [mockWarning] : [],
     ...warned.length === 0 ? [] : [`WARNING about ${warned.join("; ")}: see ${wholeCheck}.`],
     ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
-    yield* forecast(node)
+    yield* describeExpectedProfit(node)
   ]
 })

@@ -17,7 +17,7 @@ import { type BondStep, type Newcomer, nextBondStep } from "../../domain/launch/
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { storeFile } from "../../prover/node/NodeFiles.ts"
 import { type AddressConsent, confirmEarnings } from "../support/dangers.ts"
-import { type Enlistment, enlistmentOf } from "../support/enlist.ts"
+import { type RegistrationStatus, readRegistrationStatus } from "../support/registration.ts"
 import type { BondRecord } from "./BondFile.ts"
 import { pollInterval, type WaitLog } from "./keepTrying.ts"
 import { checkNode, type PlannedNode } from "./preflight.ts"
@@ -48,10 +48,14 @@ export const hasRun = ({ data }: NodeConfig): boolean => existsSync(resolve(data
 /** Reads the prover's registration status on L1, and records a registration or a departure if the disk is writable. */
 export const readEnlistment = Effect.fnUntraced(function*(
   prover: Prover
-): Effect.fn.Return<Enlistment, Error, FileSystem.FileSystem> {
+): Effect.fn.Return<RegistrationStatus, Error, FileSystem.FileSystem> {
   const { address, node, rollup } = prover
   const contracts = { url: urlsOf(node.l1.url).join(), deployment: rollup, account: { address } }
-  const enlistment = yield* enlistmentOf(contracts, rollup, recordOf(prover) ?? { hasRunUnrecorded: hasRun(node) })
+  const enlistment = yield* readRegistrationStatus(
+    contracts,
+    rollup,
+    recordOf(prover) ?? { hasRunUnrecorded: hasRun(node) }
+  )
   if (enlistment._tag === "Left") yield* Effect.ignore(updateRecord(prover, { hasLeft: true }))
   if (enlistment._tag === "Registered") {
     const { bond: maxBond } = rollup.rollup.parameters
@@ -66,7 +70,7 @@ export const readEnlistment = Effect.fnUntraced(function*(
  */
 export const readEnlistmentOrSkip = (
   prover: Prover
-): Effect.Effect<Enlistment | undefined, Error, FileSystem.FileSystem> => {
+): Effect.Effect<RegistrationStatus | undefined, Error, FileSystem.FileSystem> => {
   const record = recordOf(prover)
   const owesBond = record !== undefined && record.anchor === undefined && record.hasLeft !== true
   return Effect.catchIf(readEnlistment(prover), () => hasRun(prover.node) && !owesBond, () => Effect.undefined)
@@ -132,7 +136,7 @@ const confirmPayee = Effect.fnUntraced(function*(prover: Prover, options: BondOp
   return yield* Effect.as(updateRecord(prover, { payee: earnings }), earnings)
 })
 
-const hasLeft =
+const proverLeftWarning =
   "this prover has left, so it has no bond, leads no runs and gets no turns. `lignum register` bonds it again"
 
 /**
@@ -161,7 +165,7 @@ export const ensureBond = Effect.fnUntraced(function*(prover: Prover, options: B
     if (payee !== undefined) yield* payEarningsTo(contracts, payee)
     yield* withL1Client(registerProver(contracts, maxBond), contracts)
   }
-  if (enlistment?._tag === "Left") yield* Effect.logWarning(hasLeft)
+  if (enlistment?._tag === "Left") yield* Effect.logWarning(proverLeftWarning)
   return wasNew && enlistment?._tag === "Registered"
 }, (work, { node, rollup }) => withL1Client(work, { url: node.l1.url, deployment: rollup }))
 

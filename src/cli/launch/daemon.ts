@@ -11,10 +11,10 @@ import { lasting } from "../../platform/process/Lasting.ts"
 import { tellServiceManager } from "../../platform/process/ServiceManager.ts"
 import { NamedWaits } from "../../platform/telemetry/NamedWaits.ts"
 import { usualFile } from "../support/configuration.ts"
-import { withPlainLog, withSentences } from "../support/log.ts"
+import { withPlainLog, withUntimedLog } from "../support/log.ts"
 import { keepTrying } from "./keepTrying.ts"
 import { judgeByProbes, probeDisk } from "./outages.ts"
-import { keepingPasswords, type Passwords } from "./passwords.ts"
+import { withPasswordCache, type Passwords } from "./passwords.ts"
 
 /**
  * Locks the folder until the scope closes. The lock file is in the folder, because a service and a shell may have
@@ -45,8 +45,8 @@ export const runAsDaemon = <E, R>(folder: string, command: (passwords: Passwords
   return Effect.gen(function*() {
     yield* tellServiceManager
     yield* keepTrying(lockFolder(folder), { what: "lock the folder", judge: judgeByProbes(true, [probeDisk(folder)]) })
-    return yield* command(passwords).pipe(withSentences, Effect.provideService(NamedWaits, new Set()))
-  }).pipe(keepingPasswords(passwords), lasting, withPlainLog)
+    return yield* command(passwords).pipe(withUntimedLog, Effect.provideService(NamedWaits, new Set()))
+  }).pipe(withPasswordCache(passwords), lasting, withPlainLog)
 }
 
 /** Switches to the log of running programs: lines have timestamps, and alarms report waits. */

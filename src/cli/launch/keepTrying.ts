@@ -25,7 +25,7 @@ const reminderInterval = 3_600_000
 export class WaitLog {
   /** Undefined while the step does not wait. */
   reason: string | undefined
-  #said = { key: "", at: 0 }
+  #lastLogged = { key: "", at: 0 }
 
   /**
    * Prints a line about a wait that is expected.
@@ -33,25 +33,25 @@ export class WaitLog {
    * @param key distinguishes a new cause from the last one. Default: the text without its figures
    */
   announce(line: string, key?: string): Effect.Effect<void> {
-    return this.#sayOnce(line, printLines([line]), key)
+    return this.#logOnce(line, printLines([line]), key)
   }
 
   /** Logs a fault. */
   warn(reason: string, line: string = reason): Effect.Effect<void> {
-    return this.#sayOnce(reason, Effect.logWarning(line))
+    return this.#logOnce(reason, Effect.logWarning(line))
   }
 
   /** Ends the wait, so that the same cause is reported again. */
   clear(): void {
     this.reason = undefined
-    this.#said = { key: "", at: 0 }
+    this.#lastLogged = { key: "", at: 0 }
   }
 
-  #sayOnce(reason: string, say: Effect.Effect<void>, key = reason.replace(/[\d.]+/g, "")): Effect.Effect<void> {
+  #logOnce(reason: string, say: Effect.Effect<void>, key = reason.replace(/[\d.]+/g, "")): Effect.Effect<void> {
     return Effect.flatMap(uptime, (now) => {
       this.reason = reason
-      if (key === this.#said.key && now < this.#said.at + reminderInterval) return Effect.void
-      this.#said = { key, at: now }
+      if (key === this.#lastLogged.key && now < this.#lastLogged.at + reminderInterval) return Effect.void
+      this.#lastLogged = { key, at: now }
       return say
     })
   }

@@ -14,7 +14,7 @@ import { NodeUnfit } from "../../domain/Condition.ts"
 import { hasCode } from "../../platform/errors/SystemFault.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { exitCode } from "../../platform/process/RunMain.ts"
-import { NoConsent } from "../support/goOn.ts"
+import { NoConsent } from "../support/confirmation.ts"
 import { type Judgement, Unavailable } from "./keepTrying.ts"
 
 /** A health check of one dependency. Returns whether it works. */
@@ -53,7 +53,7 @@ export const probeDisk = (folder: string): Probe =>
     }
   })
 
-const isKnownToPass = (error: unknown): boolean => {
+const isKnownTransient = (error: unknown): boolean => {
   return error instanceof Unavailable || (error instanceof DeploymentFailed && error.isPassing === true)
 }
 
@@ -70,13 +70,13 @@ export const judgeByProbes = <R>(isUnattended: boolean, probes: ReadonlyArray<Pr
   Effect.fnUntraced(function*(cause: Cause.Cause<unknown>): Effect.fn.Return<Judgement, never, R> {
     const error = Cause.squash(cause)
     if (!isUnattended || error instanceof NoConsent) return "final"
-    if (isKnownToPass(error)) return "passing"
+    if (isKnownTransient(error)) return "passing"
     const results = yield* Effect.all(probes, { concurrency: "unbounded" })
     return results.every(Boolean) ? "suspect" : "passing"
   })
 
 /** The conditions that another program or a reorg causes, and not the configuration. */
-const passingConditions: ReadonlyArray<string> = ["PortUnusable", "ContractsMissing"]
+const transientConditions: ReadonlyArray<string> = ["PortUnusable", "ContractsMissing"]
 
 /**
  * Classifies why a node has not started. Until the node has run once, a mistake in its configuration ends the command,
@@ -85,6 +85,6 @@ const passingConditions: ReadonlyArray<string> = ["PortUnusable", "ContractsMiss
 export const judgeFirstStart = (folder: string) => (cause: Cause.Cause<unknown>): Effect.Effect<Judgement> => {
   const error = Cause.squash(cause)
   const isPassing = exitCode(Exit.failCause(cause)) === 1 ||
-    (error instanceof NodeUnfit && passingConditions.includes(error.condition._tag))
+    (error instanceof NodeUnfit && transientConditions.includes(error.condition._tag))
   return isPassing ? Effect.succeed("passing") : judgeByProbes(true, [probeDisk(folder)])(cause)
 }

@@ -10,7 +10,7 @@ import { AskPassword } from "../../platform/config/AskPassword.ts"
 export type Passwords = Map<string, Redacted.Redacted<string>>
 
 /** Caches typed passwords. A key that an earlier password opens needs no prompt. */
-export const keepingPasswords = (passwords: Passwords) =>
+export const withPasswordCache = (passwords: Passwords) =>
   Effect.provideServiceEffect(
     AskPassword,
     Effect.gen(function*() {

@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import type { Prompt } from "effect/cli"
 import type { JoinFile } from "../../chains/JoinFile.ts"
-import { expectAccountAt } from "../../chains/l1/account/RemoteSigner.ts"
+import { requireSignerAccount } from "../../chains/l1/account/RemoteSigner.ts"
 import type { SignerConfig } from "../../chains/l1/account/Signer.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { NodeUnfit } from "../../domain/Condition.ts"
@@ -20,7 +20,7 @@ type Check = Effect.fn.Return<void, Error, Prompt.Environment>
 /** Fails unless a remote signer has the account's key. */
 export const checkRemoteSigner = ({ signer }: SignerConfig): Effect.Effect<void, Unavailable> =>
   signer === undefined ? Effect.void : Effect.tryPromise({
-    try: () => expectAccountAt(signer),
+    try: () => requireSignerAccount(signer),
     catch: (error) => new Unavailable({ reason: (error as Error).message })
   })
 

@@ -2,9 +2,9 @@
  * Reads the inputs of a prover's outlook: L1's market, the ledger's traffic, and the machine's speed.
  */
 import { Duration, Effect, Option } from "effect"
-import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { fetchGasMarket } from "../../chains/l1/account/L1Account.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { readSignerAddress } from "../../chains/l1/account/Signer.ts"
 import { proverGetters, readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
@@ -29,7 +29,7 @@ import { findSpeed, type SpeedOptions } from "./speed.ts"
  * additional prover.
  */
 const readMarket = Effect.fnUntraced(function*({ l1, rollup }: NodeConfig, { deployment }: RollupContracts) {
-  const own = l1.prover?.account ?? Option.getOrUndefined(yield* Effect.option(accountOf(l1)))
+  const own = l1.prover?.account ?? Option.getOrUndefined(yield* Effect.option(readSignerAddress(l1)))
   return yield* readL1("reading the rollup's provers and its newest checkpoint", async (client) => {
     const { count, isRegistered } = proverGetters(deployment)
     const isAmongThem = own !== undefined && await readOne(client, "latest", isRegistered(own))
@@ -37,7 +37,7 @@ const readMarket = Effect.fnUntraced(function*({ l1, rollup }: NodeConfig, { dep
     return {
       newest: (await readOne(client, "latest", record(await readOne(client, "latest", headId)))).number,
       otherProvers: await readOne(client, "latest", count) - Number(isAmongThem),
-      gasPrice: await marketOf(client),
+      gasPrice: await fetchGasMarket(client),
       ...await readGas(client, deployment, rollup)
     }
   })

@@ -8,9 +8,9 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { day } from "../../domain/SpanText.ts"
 
-const fewestBlocks = 16
-const mostBlocks = 4_096
-const shortestSpan = 3_600_000
+const minBlocks = 16
+const maxBlocks = 4_096
+const minSpan = 3_600_000
 
 export interface SampleOptions {
   /** The block of L1's newest checkpoint. */
@@ -21,7 +21,7 @@ export interface SampleOptions {
 }
 
 export const isSmallSample = (blocks: number, blockTime: number): boolean => {
-  return blocks < fewestBlocks || (blocks < mostBlocks && blocks * blockTime < shortestSpan)
+  return blocks < minBlocks || (blocks < maxBlocks && blocks * blockTime < minSpan)
 }
 
 /** Fetches the headers of up to a day before the newest checkpoint. Waits for the first block. */
@@ -35,16 +35,16 @@ export const sampleHeaders = Effect.fnUntraced(function*(
     const first = Math.max(oldest, last - count + 1)
     return Stream.runCollect(Stream.take(ledger.blocks(BlockNumber.make(first)), last - first + 1))
   }
-  const wanted = Math.min(Math.max(Math.ceil(day / blockTime), fewestBlocks), mostBlocks)
+  const wanted = Math.min(Math.max(Math.ceil(day / blockTime), minBlocks), maxBlocks)
   // A ledger may have pruned its old blocks.
-  const certain = yield* newest(wanted).pipe(Effect.timeout("30 seconds"), Effect.catch(() => newest(fewestBlocks)))
+  const certain = yield* newest(wanted).pipe(Effect.timeout("30 seconds"), Effect.catch(() => newest(minBlocks)))
 
   // No ledger says where its blocks end, so this takes those that arrive at once.
   const later = ledger.blocks(BlockNumber.make(last + 1)).pipe(
     Stream.take(wanted),
     Stream.interruptWhen(Effect.sleep("3 seconds"))
   )
-  const all = certain.length >= fewestBlocks ? certain : [...certain, ...yield* Stream.runCollect(later)]
+  const all = certain.length >= minBlocks ? certain : [...certain, ...yield* Stream.runCollect(later)]
   // A rollup starts in the middle of its first batch's period.
   return hasBatches && all.length > 1 ? all.filter(({ number }) => number > 1) : all
 })

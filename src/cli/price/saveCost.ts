@@ -9,7 +9,7 @@ import { ConfigurationUnusable, parseDocument } from "../../platform/config/Conf
 import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /** Returns candidate edits of the text. The caller parses each to find the one that sets only the cost. */
-const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
+const candidateEdits = (text: string, cost: bigint): ReadonlyArray<string> => {
   const field = `"provingCost": "${cost}"`
   const at = (pattern: RegExp, replace: (found: string) => string) =>
     [...text.matchAll(pattern)].map(({ 0: found, index }) =>
@@ -35,7 +35,7 @@ export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) 
   const file = yield* fs.realPath(path)
   const bytes = yield* fs.readFile(file)
   const wanted = complete({ flagging: { provingCost: `${cost}` } }, (yield* parseDocument(path, bytes)).json)
-  for (const text of editsOf(legacyHookDecode(bytes), cost)) {
+  for (const text of candidateEdits(legacyHookDecode(bytes), cost)) {
     const edited = yield* Effect.option(parseDocument(path, new TextEncoder().encode(text)))
     if (!Option.exists(edited, ({ json }) => isDeepStrictEqual(json, wanted))) continue
     // The file may have a provider's key in an address, so the new one gets the same permissions.

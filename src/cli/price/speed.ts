@@ -74,7 +74,7 @@ const offeredWorkers = ({ resident }: ProofSystem["Service"]): Effect.Effect<num
 }
 
 /** Sorts the newest 16 blocks by how close they are to the typical gas. A ledger keeps only recent witnesses. */
-const mostUsual = (headers: ReadonlyArray<Header>, gas: number): ReadonlyArray<Header> => {
+const mostTypical = (headers: ReadonlyArray<Header>, gas: number): ReadonlyArray<Header> => {
   const distance = ({ proverGasUsed }: Header): number => Math.abs(Number(proverGasUsed) - gas)
   return headers.slice(-16).toReversed().toSorted((one, other) => distance(one) - distance(other))
 }
@@ -142,7 +142,7 @@ export const findSpeed = Effect.fnUntraced(function*(
   })
   const configured = Math.max(node.proving.workers, 1)
   const own = time === undefined
-    ? yield* measure(node, deployment, mostUsual(headers, gas), options)
+    ? yield* measure(node, deployment, mostTypical(headers, gas), options)
     : { mergeWork: yield* merges, workers: configured, workerTime: time }
   const facts = { ...own, gas, hasBatches: options.hasBatches, stated: yield* readSpeed(folder) }
   return {

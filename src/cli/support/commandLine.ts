@@ -32,7 +32,7 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
 }
 
 /** Suggests the flag that was probably meant: one with a longer name, or a hidden flag of a node's configuration. */
-const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
+const suggestFlag = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
   if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0) return ""
   const typed = error.option.replace(/^-+/, "")
   const listed = flags.map(({ name }) => name)
@@ -60,7 +60,7 @@ const presenter = (mask: Mask) => CliOutput.layerPresenter({
     if (event._tag !== "InvalidInvocation") return yield* CliOutput.defaultPresenter.present(event)
     const faults = yield* Effect.forEach(
       event.errors,
-      (error) => Effect.map(meantField(error, event.helpDoc), (meant) => plainText(messageOf(error, mask)) + meant)
+      (error) => Effect.map(suggestFlag(error, event.helpDoc), (meant) => plainText(messageOf(error, mask)) + meant)
     )
     yield* Console.error(
       `lignum: ${faults.join("; ")}\nSee \`lignum ${[...event.commandPath.slice(1), "--help"].join(" ")}\`.`

@@ -12,7 +12,7 @@ import { urlList } from "./urlFlags.ts"
 import { readVariable } from "../../platform/config/Variables.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
-const usual: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]
+const visibleFields: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]
 
 export type FieldFlag = Flag.Flag<Option.Option<string>>
 
@@ -32,7 +32,7 @@ const ownFlag = (field: Field): FieldFlag => {
 
 const flagOf = (field: Field): FieldFlag => {
   const flag = Flag.withDescription(sharedFlags[field.name] ?? ownFlag(field), field.description)
-  return usual.includes(field.name) ? flag : Flag.withHidden(flag)
+  return visibleFields.includes(field.name) ? flag : Flag.withHidden(flag)
 }
 
 export const configuration = {

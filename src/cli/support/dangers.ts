@@ -8,11 +8,11 @@ import { Duration, Effect } from "effect"
 import { Flag } from "effect/cli"
 import type { PaidContracts, RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { proverGetters, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
-import { accountText, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
+import { describeAccountKind, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Address, toAddress } from "../../domain/Hash.ts"
-import { expectYes, type NoConsent, type Question } from "./goOn.ts"
+import { requireConfirmation, type NoConsent, type Question } from "./confirmation.ts"
 import { typedFlag } from "./typedFlag.ts"
 
 export interface Danger extends Required<Question> {
@@ -26,7 +26,7 @@ export interface Danger extends Required<Question> {
  * @param json whether a program reads the output, so that no one is asked
  */
 export const confirmDanger = (danger: Danger, json = false): Effect.Effect<void, NoConsent> =>
-  expectYes(danger, { yes: danger.isAccepted, json })
+  requireConfirmation(danger, { yes: danger.isAccepted, json })
 
 /** `--yes` for a command whose only questions are about dangers, so that a script can pass it to every command. */
 export const yesWithoutQuestion: Flag.Flag<boolean> = Flag.Boolean("yes").pipe(
@@ -76,7 +76,7 @@ export const confirmEarnings = Effect.fnUntraced(function*(
   // Once a payee is set, the prover's account cannot change it.
   if (payee !== account.address) return
   if (kind.is !== "unused") {
-    return yield* Effect.logInfo(`on this L1, ${earnings} of l1.earnings is ${accountText(kind)}`)
+    return yield* Effect.logInfo(`on this L1, ${earnings} of l1.earnings is ${describeAccountKind(kind)}`)
   }
   yield* Effect.logWarning(unusedWarning(earnings))
   yield* confirmUnusedAddress("Pay all rewards to it for ever?", earnings, consent)

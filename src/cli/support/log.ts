@@ -115,7 +115,7 @@ export const logToStderr: Writer = logTo(process.stderr, textOf)
 export const withPlainLog = withLog("Info", logToStderr)
 
 /** Runs a short command, and writes its log to standard error without timestamps. */
-export const withSentences = withLog("Info", ({ level, message }) => {
+export const withUntimedLog = withLog("Info", ({ level, message }) => {
   toStderr(level === "INFO" ? message : `${level} ${message}`)
 })
 

@@ -9,7 +9,7 @@ import { providersCheck } from "../../prover/checks/ProvidersCheck.ts"
 import { NodeUnfit } from "../../domain/Condition.ts"
 import { Address, toAddress } from "../../domain/Hash.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { accountOf, openSigner, type SignerConfig } from "../../chains/l1/account/Signer.ts"
+import { readSignerAddress, openSigner, type SignerConfig } from "../../chains/l1/account/Signer.ts"
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { budgetInMemory } from "../../chains/l1/account/GasBudget.ts"
 import { awaitPendingOf } from "../../chains/l1/account/Payer.ts"
@@ -72,7 +72,7 @@ export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, ur
 export const watched = Effect.fnUntraced(
   function*({ account, ...flags }: Configuration & { readonly account: Option.Option<string> }) {
     const node = yield* readConfiguration(flags)
-    const payer = Option.isSome(account) ? toAddress(account.value) : yield* accountOf(node.l1)
+    const payer = Option.isSome(account) ? toAddress(account.value) : yield* readSignerAddress(node.l1)
     return {
       node,
       contracts: yield* contractsIn(node),

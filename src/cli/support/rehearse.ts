@@ -19,7 +19,7 @@ import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { type Status, statusJson, type Summary } from "../../rollup/watch/Status.ts"
 import { reportSource } from "../check/source.ts"
 import { decideSchedule, sourceOfKeys } from "../configure/schedule.ts"
-import { toStderr, withSentences } from "./log.ts"
+import { toStderr, withUntimedLog } from "./log.ts"
 import { table } from "./output.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
 import { reachGoal } from "./stopping.ts"
@@ -69,7 +69,7 @@ const updatesIn = (status: Status | undefined): number =>
   status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
 
 /** Returns a poll that logs what has changed since its last run, and gives the newest status of `watch`. */
-const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
+const makeStatusPoll = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
   let newest: Status | undefined
   let warned: ReadonlySet<string> = new Set()
   return Effect.gen(function*() {
@@ -94,7 +94,7 @@ const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effe
 }
 
 /** The number of polls that a wait must last to be logged. A busy chain passes most steps in a moment. */
-const lastingLooks = 3
+const minPollsToLog = 3
 
 /** Returns a function that logs what the rehearsal waits for, whenever that changes. */
 const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSource) {
@@ -117,7 +117,7 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
     }
     const wait = waitOf(progress, rules.finality)
     last = { step: wait.step, looks: wait.step === last.step ? last.looks + 1 : 1 }
-    if (last.looks === lastingLooks) yield* Effect.logInfo(waitText(wait))
+    if (last.looks === minPollsToLog) yield* Effect.logInfo(waitText(wait))
   })
 })
 
@@ -153,7 +153,7 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
   const rehearsal = yield* Effect.raceFirst(begin(given), Effect.as(stopped, undefined))
   if (rehearsal === undefined) return
   welcomeLines(given, rehearsal).forEach(toStderr)
-  const look = makeLook(rehearsal)
+  const look = makeStatusPoll(rehearsal)
   const logWait = yield* makeWaitLog(given.source, rehearsal.source)
   // Only `watch` counts the updates, so a script would wait for ever without it.
   const needed = untilUpdates === Infinity ? undefined : rehearsal.watch.name
@@ -173,5 +173,5 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
 
 export const rehearse = Effect.fnUntraced(function*(given: RehearsalFlags) {
   yield* endAtSecondSignal(130, () => toStderr("stopping: press Ctrl-C again to end at once"))
-  yield* stoppable((stopped) => withSentences(run(given, stopped)))
+  yield* stoppable((stopped) => withUntimedLog(run(given, stopped)))
 })

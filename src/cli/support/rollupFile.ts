@@ -7,11 +7,11 @@ import { existsSync } from "node:fs"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import * as Shared from "./sharedFlags.ts"
 
-const usualRollupFile = "rollup.json"
+const defaultRollupFile = "rollup.json"
 
 export const rollupFile: Flag.Flag<string> = Shared.config.pipe(
-  Flag.withDescription(`The rollup's configuration (default ${usualRollupFile})`),
-  Flag.withDefault(usualRollupFile)
+  Flag.withDescription(`The rollup's configuration (default ${defaultRollupFile})`),
+  Flag.withDefault(defaultRollupFile)
 )
 
 /**
@@ -25,7 +25,7 @@ export const findRollupFile = (
 ): Effect.Effect<string, ConfigurationUnusable> =>
   Effect.suspend(() => {
     if (Option.isSome(config)) return Effect.succeed(config.value)
-    if (existsSync(usualRollupFile)) return Effect.succeed(usualRollupFile)
+    if (existsSync(defaultRollupFile)) return Effect.succeed(defaultRollupFile)
     const reason = `the file does not exist. Name the rollup with --config FILE, or with ${alternative}`
-    return Effect.fail(new ConfigurationUnusable({ path: usualRollupFile, reason }))
+    return Effect.fail(new ConfigurationUnusable({ path: defaultRollupFile, reason }))
   })

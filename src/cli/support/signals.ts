@@ -9,7 +9,7 @@ import { toStderr } from "./log.ts"
  * The time within which a second signal counts as a duplicate. npm forwards a signal that the terminal has already sent
  * to every process.
  */
-const echo = Duration.millis(250)
+const duplicateWindow = Duration.millis(250)
 
 /** Ends the process without its clean-up, and says why. */
 export const exitAtOnce = (exitCode: number, reason: string): never => {
@@ -29,15 +29,15 @@ export const endAtSecondSignal = (exitCode: number, afterFirst: () => void): Eff
       state = "stopping"
       afterFirst()
     }
-    const heard = () => {
+    const onSignal = () => {
       if (state === "stopping") exitAtOnce(exitCode, "it got a second signal to stop")
       if (state === "ignoring copies") return
       state = "ignoring copies"
       // A busy process reads its signals late. Node reads those that wait between the timer and the callback of
       // `setImmediate`.
-      setTimeout(() => setImmediate(awaitSecond), Duration.toMillis(echo)).unref()
+      setTimeout(() => setImmediate(awaitSecond), Duration.toMillis(duplicateWindow)).unref()
     }
-    process.on("SIGTERM", heard).on("SIGINT", heard)
+    process.on("SIGTERM", onSignal).on("SIGINT", onSignal)
   })
 
 /**

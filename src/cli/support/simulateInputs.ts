@@ -13,7 +13,7 @@ import {
   readConfigurationFile
 } from "../../platform/config/ConfigurationFile.ts"
 import { plainText } from "../../platform/errors/PlainText.ts"
-import { canAsk, mayGoOn } from "./goOn.ts"
+import { canAsk, promptYes } from "./confirmation.ts"
 import { table } from "./output.ts"
 import { fittedToFees } from "../../laboratory/market/Inputs.ts"
 
@@ -79,6 +79,6 @@ export const confirmInputs = Effect.fnUntraced(function*({ read, warnings }: Stu
   for (const warning of warnings) yield* Console.error(plainText(`WARN ${warning}`))
   if (warnings.length === 0 || !mayAsk || !(yield* canAsk)) return
   for (const line of table(readRows(read))) yield* Console.error(plainText(line))
-  if (yield* mayGoOn("Simulate with these values?")) return
+  if (yield* promptYes("Simulate with these values?")) return
   return yield* new ConfigurationUnusable({ path: "these values", reason: "follow the warning, and run this again" })
 })

@@ -11,7 +11,7 @@ import { Price, type TermChange } from "../../domain/source/Terms.ts"
 import { addedRisks } from "../../rollup/config/Incentives.ts"
 import { suggestsWrongUnit } from "../../rollup/terms/NextChange.ts"
 import { confirmDanger, type Danger } from "../support/dangers.ts"
-import type { NoConsent } from "../support/goOn.ts"
+import type { NoConsent } from "../support/confirmation.ts"
 import { typedFlag } from "../support/typedFlag.ts"
 
 export const priceConsentFlags = {

@@ -12,10 +12,10 @@ import { LoggedRemedy } from "../../platform/telemetry/LoggedRemedy.ts"
 import { explainFailure, keepTrying, Unavailable, WaitLog } from "../launch/keepTrying.ts"
 import { hasStarted, machineHealth, obstacleOf, type ProgramState } from "./verdict.ts"
 
-const askInterval = "500 millis"
+const healthPollInterval = "500 millis"
 
 /** Timeouts in seconds. An unresponsive program counts as down after `down`, and is restarted after `restart`. */
-const silence = { down: 15, restart: 90, restartAtStart: 300 }
+const healthTimeouts = { down: 15, restart: 90, restartAtStart: 300 }
 
 const nothing: Health = { starting: undefined, alarms: [] }
 
@@ -102,7 +102,7 @@ export class Machine {
       if (slot.failure === undefined) slot.waits.clear()
       const program = yield* this.#options.programs.start(slot.name, words, { ...secrets, isSupervised: true })
       yield* Effect.addFinalizer(() => this.#record(slot, undefined))
-      const asking = Effect.forever(Effect.andThen(this.#ask(slot, program), Effect.sleep(askInterval)))
+      const asking = Effect.forever(Effect.andThen(this.#pollHealth(slot, program), Effect.sleep(healthPollInterval)))
       return yield* Effect.raceFirst(Effect.flatMap(program.ended, Effect.fail), asking)
     }
   )
@@ -118,16 +118,16 @@ export class Machine {
   }
 
   /** Requests a program's health, and kills the program if it does not answer in time. */
-  readonly #ask = Effect.fnUntraced(function*(this: Machine, slot: Slot, program: RunningProgram) {
+  readonly #pollHealth = Effect.fnUntraced(function*(this: Machine, slot: Slot, program: RunningProgram) {
     const isPage = slot.name === this.#options.page
     const { alarms, starting } = isPage ? yield* this.#healthOf(this.#slots.filter((each) => each !== slot)) : nothing
     const others = { alarms, starting: starting ?? (isPage ? this.#unconfirmed : undefined) }
-    const limit = slot.health === undefined ? silence.restartAtStart : silence.restart
+    const limit = slot.health === undefined ? healthTimeouts.restartAtStart : healthTimeouts.restart
     const endIfSilent = Effect.gen({ self: this }, function*() {
-      yield* Effect.sleep(1_000 * silence.down)
+      yield* Effect.sleep(1_000 * healthTimeouts.down)
       if (slot.health !== undefined) slot.failure = "it does not answer"
       yield* this.#record(slot, undefined)
-      yield* Effect.sleep(1_000 * (limit - silence.down))
+      yield* Effect.sleep(1_000 * (limit - healthTimeouts.down))
       yield* program.kill
       return yield* new Unavailable({ reason: `it has not answered for ${limit} seconds, so it is restarted` })
     })
@@ -140,7 +140,7 @@ export class Machine {
     const keyOf = ({ code, severity, since }: ShownAlarm): string => `${code} ${severity} ${since}`
     let logged = new Map<string, ShownAlarm>()
     while (true) {
-      const { alarms } = yield* Effect.delay(this.#healthOf(this.#slots), askInterval)
+      const { alarms } = yield* Effect.delay(this.#healthOf(this.#slots), healthPollInterval)
       const active = new Map(alarms.filter(({ code }) => code !== "ProgramDown").map((alarm) => [keyOf(alarm), alarm]))
       for (const [key, { code, message }] of logged) {
         if (!active.has(key)) yield* Effect.annotateLogs(Effect.logInfo(`the alarm is over: ${message}`), { code })
@@ -196,7 +196,7 @@ export class Machine {
     while (true) {
       yield* this.#awaitReadiness(confirm)
       yield* announce
-      const obstacle = yield* Effect.repeat(Effect.delay(this.#obstacle, askInterval), {
+      const obstacle = yield* Effect.repeat(Effect.delay(this.#obstacle, healthPollInterval), {
         until: (it) => it !== undefined
       })
       yield* Effect.logError(`the rollup is no longer ready: ${obstacle}`)

@@ -20,7 +20,7 @@ import type { Step } from "../init/questions.ts"
 import { confirmDanger, confirmGovernor } from "../support/dangers.ts"
 import { briefLines } from "../support/deployLines.ts"
 import { readOutlook } from "../support/deployOutlook.ts"
-import { expectYes } from "../support/goOn.ts"
+import { requireConfirmation } from "../support/confirmation.ts"
 import { printLines } from "../support/output.ts"
 import type { Flags } from "./flags.ts"
 import type { TeamFolder } from "./folder.ts"
@@ -35,7 +35,7 @@ export interface PricedPlan extends RollupPlan {
   readonly isMock: boolean
 }
 
-export const priceOf = Effect.fnUntraced(function*(plan: RollupPlan): Step<PricedPlan> {
+export const pricePlan = Effect.fnUntraced(function*(plan: RollupPlan): Step<PricedPlan> {
   const { creation, preview, rollup: { at, file } } = plan
   const isMock = yield* hasMock(preview.keys[0]!)
   const stage = existsSync(at(startedFile)) ? "begun" : creation === undefined ? "deployed" : "new"
@@ -69,7 +69,7 @@ const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpR
   ]
   yield* printLines(briefLines(preview, yield* readOutlook(preview), payments))
   const text = `${preview.isDeployed ? "Run the rollup" : "Deploy"} and pay this?`
-  yield* expectYes({ text, otherwise: "nothing was sent" }, given)
+  yield* requireConfirmation({ text, otherwise: "nothing was sent" }, given)
   if (preview.unusedGovernor !== undefined) yield* confirmGovernor(preview.unusedGovernor, given)
 })
 

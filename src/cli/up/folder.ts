@@ -46,7 +46,7 @@ export const readL1Section = Effect.fnUntraced(function*(config: string): Step<S
 })
 
 /** Writes `prover.json` unless it exists. Its key gets the password of the rollup's key. */
-const provideProver = Effect.fnUntraced(function*(
+const ensureProverConfig = Effect.fnUntraced(function*(
   { at, config, passwords }: TeamFolder,
   passwordFile: string | undefined
 ): Step<void> {
@@ -116,7 +116,7 @@ export const openTeamFolder = Effect.fnUntraced(function*(path: string, password
   yield* openSigner({ keyFile: l1.keyFile && at(l1.keyFile), passwordFile, signer: l1.signer })
   const keys = valueAt(yield* readTeamDefaults(path), "proving.keys") as ReadonlyArray<string>
   yield* provideMock(keys.map((each) => relative(".", each)))
-  yield* provideProver(folder, passwordFile)
+  yield* ensureProverConfig(folder, passwordFile)
   if (record.value !== undefined && record.value.format === undefined) {
     yield* removeCopiedValues(folder)
     yield* record.set({ ...record.value, format: 2 })

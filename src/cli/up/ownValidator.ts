@@ -9,7 +9,7 @@ import { resolve } from "node:path"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { askServer } from "../../chains/link/Requests.ts"
 import { withoutPassword } from "../../chains/link/Fields.ts"
-import { listenerFor, withPort } from "../../domain/HostAndPort.ts"
+import { bindAddressFor, withPort } from "../../domain/HostAndPort.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { Unavailable } from "../launch/keepTrying.ts"
@@ -33,7 +33,7 @@ export const listenerOf = (url: string, chosen: Listener): OwnValidator => {
   const isProxied = protocol === "https:"
   return {
     url,
-    host: chosen.host ?? (isProxied ? "127.0.0.1" : listenerFor(hostname)),
+    host: chosen.host ?? (isProxied ? "127.0.0.1" : bindAddressFor(hostname)),
     port: chosen.port ?? (isProxied || port === "" ? 4_600 : Number(port))
   }
 }
@@ -54,7 +54,7 @@ export const readOwnValidator = Effect.fnUntraced(function*(
   return own?.url === undefined ? undefined : listenerOf(own.url, chosen)
 })
 
-export const validatorWords = (
+export const validatorArguments = (
   at: (name: string) => string,
   { host, port }: OwnValidator,
   given: Flags

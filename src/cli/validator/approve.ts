@@ -13,8 +13,8 @@ import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { confirmDanger } from "../support/dangers.ts"
 import { typedFlag } from "../support/typedFlag.ts"
 import { builtKeys, proposalFile, readProposal } from "../support/deciding.ts"
-import { expectYes, yesFlag } from "../support/goOn.ts"
-import { toStderr, withSentences } from "../support/log.ts"
+import { requireConfirmation, yesFlag } from "../support/confirmation.ts"
+import { toStderr, withUntimedLog } from "../support/log.ts"
 import { withL1Client } from "../../chains/l1/L1Client.ts"
 import { requiredL1Flag } from "../support/urlFlags.ts"
 import * as Shared from "../support/sharedFlags.ts"
@@ -51,9 +51,9 @@ export const approve = Command.make(
       const flag = `--accept-successor ${decision.contract}`
       const isAccepted = acceptSuccessor === decision.contract
       yield* confirmDanger({ text: "Sign this in spite of its warnings?", otherwise, flag, isAccepted })
-    } else yield* expectYes({ text: "Sign this?", otherwise }, { yes })
+    } else yield* requireConfirmation({ text: "Sign this?", otherwise }, { yes })
     yield* Console.log(JSON.stringify(Schema.encodeSync(Approval)(approvalOf(proposal, pair))))
-  }, withSentences)
+  }, withUntimedLog)
 ).pipe(
   Command.withDescription("Show what a proposed decision does, and print this validator's approval"),
   Command.withExamples([{

@@ -4,7 +4,7 @@
 import { Effect, type FileSystem, Schema } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
-import { clientOf } from "../../rollup/sources/EvmClient.ts"
+import { fetchClientVersion } from "../../rollup/sources/EvmClient.ts"
 import type { Call } from "../../rollup/sources/JsonRpc.ts"
 import { openSource } from "../../rollup/sources/openSource.ts"
 import type { SourceSection } from "../../rollup/sources/SourceSection.ts"
@@ -16,7 +16,7 @@ export type RunRules = Pick<SourceSection, "finality" | "witnesses">
 /** anvil and Hardhat can have any chain id, as when they fork a public chain. */
 const isDevelopmentNode = Effect.fnUntraced(function*(call: Call) {
   const chainId = Number(yield* call(Schema.String, "eth_chainId", []))
-  return isDevelopmentChain(chainId) || /^(anvil|hardhat)/i.test((yield* clientOf(call)) ?? "")
+  return isDevelopmentChain(chainId) || /^(anvil|hardhat)/i.test((yield* fetchClientVersion(call)) ?? "")
 }, Effect.orElseSucceed(() => false))
 
 /** A development chain finalizes a block only after dozens more, and often makes one only for a transaction. */

@@ -4,7 +4,7 @@
 import { Context, Duration, Effect } from "effect"
 import { createTestClient, http } from "viem"
 import type { ConditionCode } from "../../domain/Condition.ts"
-import { revertOf } from "../../chains/l1/Calls.ts"
+import { describeRevert } from "../../chains/l1/Calls.ts"
 import { buildContracts } from "../../chains/l1/contracts/ContractBuild.ts"
 import { deploySuccessor } from "../../rollup/creation/Deploy.ts"
 import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
@@ -14,7 +14,7 @@ import { NodeService } from "../../prover/node/NodeService.ts"
 import { l1Accounts } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig, l1ChainId } from "../DevnetConfig.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { commandClient } from "../../chains/l1/L1Client.ts"
+import { openCommandClient } from "../../chains/l1/L1Client.ts"
 import { installSuccessor } from "../../rollup/decisions/DecisionTransactions.ts"
 import { decideUnanimously, switchOffGroth16 } from "./decisions.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
@@ -69,7 +69,7 @@ export const successor: Scenario = {
     yield* see(
       "L1 reverts nothing meanwhile, although the proof deadline has passed",
       Effect.gen(function*() {
-        const { client } = yield* commandClient({ deployment, url })
+        const { client } = yield* openCommandClient({ deployment, url })
         const refusal = yield* onL1Step(
           "trying to announce a revert",
           () =>
@@ -78,7 +78,7 @@ export const successor: Scenario = {
               abi: [...stateUpdateAbi, ...settlementErrorsAbi],
               functionName: "announceRevert"
             })
-              .then(() => undefined, revertOf)
+              .then(() => undefined, describeRevert)
         )
         yield* mustHold(refusal === "ST11_NoVerifier()", `L1 answered ${refusal ?? "that it can be announced"}`)
         return [undefined, { refusal: refusal! }] as const
@@ -133,7 +133,7 @@ export const successor: Scenario = {
           update.from.hash === before?.to.hash,
           `it begins at block ${update.from.number}, and the last one ended at ${before?.to.number}`
         )
-        const { client } = yield* commandClient({ deployment, url })
+        const { client } = yield* openCommandClient({ deployment, url })
         const { to } = yield* onL1Step(
           "reading the update",
           () => client.getTransaction({ hash: update.at.transaction })

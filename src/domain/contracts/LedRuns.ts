@@ -8,7 +8,7 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import { type Address, zeroAddress } from "../Hash.ts"
 import { beyondTip, type Booking, bookingBy, endOfRun, nextBooking, type StoredBooking } from "./Bookings.ts"
 import type { Outcome } from "./Emission.ts"
-import { allowedFrom, leadAt, type Rota } from "./Lead.ts"
+import { allowedFrom, leadAt, type LeaderSchedule } from "./Lead.ts"
 import { rulesOf } from "./MarketRules.ts"
 import { isRegistered } from "./Provers.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
@@ -21,7 +21,7 @@ export const lineIn = ({ bookings = [] }: Office): ReadonlyArray<Booking> => {
   return bookings.map(({ deputy, lastBlock, leader }) => ({ leader, deputy, lastBlock }))
 }
 
-export const rotaIn = ({ office, provers, tip }: Chain): Rota => ({
+export const rotaIn = ({ office, provers, tip }: Chain): LeaderSchedule => ({
   assignment: { order: provers.order.map(({ prover }) => prover), among: tip.proversThen },
   bookings: office.bookings ?? []
 })

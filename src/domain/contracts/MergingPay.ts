@@ -41,10 +41,10 @@ export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: numb
  * it
  * saves, and no choice of shares changes that.
  */
-const leastGatesToMerge = 28_000
+const minGatesToMerge = 28_000
 
 /** Advice for blocks that are too small for merging to pay. Returns undefined for larger ones. */
 export const adviceOnMerging = (blockGates: number): string | undefined =>
-  blockGates >= leastGatesToMerge
+  blockGates >= minGatesToMerge
     ? undefined
-    : `blocks of ${blockGates} gates are too small for merging to pay: put more transactions into a block, until it has ${leastGatesToMerge} gates, or prefer Groth16`
+    : `blocks of ${blockGates} gates are too small for merging to pay: put more transactions into a block, until it has ${minGatesToMerge} gates, or prefer Groth16`

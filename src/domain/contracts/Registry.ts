@@ -65,7 +65,7 @@ export const isLive = (registry: Registry, id: CheckpointId): boolean => {
 /**
  * The maximum number of blocks from one checkpoint to the next, or from the last settled block after a revert (CP-1).
  */
-export const mostSpan = 2_048
+export const maxSpan = 2_048
 
 /** A quorum certificate, and whether its signature is one of its signers over the digest at stake. */
 export interface Signed {
@@ -104,8 +104,8 @@ export const register = (
   const head = records.get(headId)!
   const highest = Math.max(head.number, floor)
   if (checkpoint.number <= highest) return refuse("CP1_NumberNotAboveHead", BigInt(checkpoint.number), BigInt(highest))
-  if (checkpoint.number - highest > mostSpan)
-    return refuse("CP1_TooFar", BigInt(checkpoint.number), BigInt(highest + mostSpan))
+  if (checkpoint.number - highest > maxSpan)
+    return refuse("CP1_TooFar", BigInt(checkpoint.number), BigInt(highest + maxSpan))
   const { id } = checkpoint
   if (records.has(id)) return refuse("CP4_Reverted", id)
   return Result.map(requireCertificate(registry, signed), () => ({

@@ -136,7 +136,7 @@ export const bountyAt = (
  * The maximum number of missed turns that an update or a revert punishes. Its work on L1 must be bounded after any idle
  * time.
  */
-export const mostMissed = 8
+export const maxMissedTurns = 8
 
 /**
  * The turns that have passed without an update at a time, oldest first, and who held them (ST-6). If a place
@@ -149,7 +149,7 @@ export const missedAt = (
   const { endsAt, inFallback, index } = turnAt(sources, now)
   // The first update in the turn settled those before it.
   if (!inFallback || runningAt(sources.tip, now) !== undefined) return []
-  const first = Math.max(0, index - mostMissed)
+  const first = Math.max(0, index - maxMissedTurns)
   const beginsAt = (turn: number) => endsAt - BigInt(index + 1 - turn) * BigInt(sources.parameters.turnLength)
   return Array.from({ length: index - first }, (_, i) => first + i).flatMap((turn) => {
     const { prover, since } = holderOf(sources, turn)

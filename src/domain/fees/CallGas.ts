@@ -46,7 +46,7 @@ export interface WeighedProof {
 }
 
 /** The minimum gas of a redundant proof with any proof system. */
-const leastGas = 200_000n
+const minRedundantGas = 200_000n
 
 /** The gas of a redundant proof before it is made. For a rollup's own verifier, it is a lower bound. */
 export const expectedRedundantGas = (
@@ -56,7 +56,7 @@ export const expectedRedundantGas = (
 ): bigint => {
   if (last?.blocks === blocks) return last.gas
   if (isMeasured(system)) return redundantGas(callGasOf(system), blocks)
-  if (last === undefined) return leastGas + forkGas.Osaka.unmergedBlock * BigInt(blocks)
+  if (last === undefined) return minRedundantGas + forkGas.Osaka.unmergedBlock * BigInt(blocks)
   return last.gas * BigInt(Math.min(blocks, last.blocks)) / BigInt(last.blocks)
 }
 

@@ -58,7 +58,7 @@ const periodsIn = ({ blockTime }: Pace): number => Math.ceil(day / Math.max(Dura
  *
  * @param first the sizes of the deployment. Smaller or slower batches do not lessen a source's traffic.
  */
-export const mostInHonestDay = (terms: DayTerms, first: Pace = terms): bigint => {
+export const maxHonestDayCost = (terms: DayTerms, first: Pace = terms): bigint => {
   const { blockGas, floor, hasSource, parameters } = terms
   const { blocks, gas } = busiest[hasSource ? "source" : "sequencer"]
   const periods = Math.max(periodsIn(terms), Math.ceil(periodsIn(first) * (first.blockGas / blockGas)))

@@ -7,7 +7,7 @@ import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { type PotSplit, splitPot, submissionCover } from "../contracts/Rewards.ts"
 import { gwei } from "../Ether.ts"
 import { countedCost, day } from "../outbox/Budget.ts"
-import { type GasMarket, usualMaxLoss } from "../outbox/GasPolicy.ts"
+import { type GasMarket, defaultMaxLoss } from "../outbox/GasPolicy.ts"
 import { grossBudgetOf } from "../outbox/NetBudget.ts"
 import { gasLimit } from "../outbox/TransactionSize.ts"
 import { type CallGas, lateUpdateGas, redundantGas, updateGas } from "./CallGas.ts"
@@ -177,7 +177,7 @@ const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): Liv
 /** The base fee up to which the limits of so many provers' nodes delay no update beyond their patience. */
 export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
   if (!keepsPace(terms, provers)) return { baseFee: 0n, limitedBy: "maxBlocks" }
-  const { maxFeePerGas, maxLoss = usualMaxLoss } = terms.settling
+  const { maxFeePerGas, maxLoss = defaultMaxLoss } = terms.settling
   const limits: ReadonlyArray<LiveLimit> = [
     withinBudget(terms, provers, "dailyBudget"),
     withinBudget(terms, provers, "grossDailyBudget"),

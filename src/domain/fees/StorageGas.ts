@@ -25,7 +25,7 @@ export const payeeGas = (fork: L1Fork, vault: Vault, payees: ReadonlyArray<Addre
 export const newPayeeCost = (baseFee: bigint): bigint => forkGas[newestFork].newPayee * baseFee
 
 /** The maximum number of new payees whose storage a node pays for beyond its default limit of loss. */
-const mostFirstPaid = 16
+const maxNewPayees = 16
 
 /**
  * The wei that the storage of an update's new payees costs. Only an update makes them known, so a node that refused
@@ -38,7 +38,7 @@ export const firstPayOf = (
 ): bigint => {
   if (!credits.some(({ kind }) => kind === "refund")) return 0n
   const payees = new Set(credits.map(({ account }) => account).filter(isNew))
-  return BigInt(Math.min(payees.size, mostFirstPaid)) * newPayeeCost(baseFee)
+  return BigInt(Math.min(payees.size, maxNewPayees)) * newPayeeCost(baseFee)
 }
 
 /**

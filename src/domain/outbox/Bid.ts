@@ -9,17 +9,17 @@ import type { Cost } from "./Budget.ts"
 import {
   type Fees,
   type GasMarket,
-  offer,
+  initialFees,
   type PriceBound,
-  raised,
+  bumpFee,
   replacementOffer,
   stopLoss,
   type TooDear,
-  usualMinPriorityFeePerGas,
+  defaultMinPriorityFeePerGas,
   withTipLimit
 } from "./GasPolicy.ts"
 import { type Earnings, overBudgets } from "./NetBudget.ts"
-import { emptyGas, gasLimit, type Margin, usualMargin } from "./TransactionSize.ts"
+import { emptyGas, gasLimit, type Margin, defaultMargin } from "./TransactionSize.ts"
 
 /** An operator's limits. Fees are in wei per gas. */
 export interface SenderLimits {
@@ -27,7 +27,7 @@ export interface SenderLimits {
   readonly maxFeePerGas: bigint
   /** The highest tip. It takes precedence over the lowest. */
   readonly maxPriorityFeePerGas: bigint
-  /** The lowest tip. Default: {@link usualMinPriorityFeePerGas}. */
+  /** The lowest tip. Default: {@link defaultMinPriorityFeePerGas}. */
   readonly minPriorityFeePerGas?: bigint | undefined
   /** The most wei that L1 may take for gas in 24 hours, beyond confirmed earnings. Default: no limit. */
   readonly dailyBudget?: bigint | undefined
@@ -74,7 +74,7 @@ export const worstCostOf = ({ fees, gas }: Bid): bigint => gas * fees.maxFeePerG
 
 /** L1's prices, with the suggested tip brought within the operator's limits. */
 export const marketWithin = (limits: SenderLimits, market: GasMarket): GasMarket => {
-  const { maxPriorityFeePerGas, minPriorityFeePerGas = usualMinPriorityFeePerGas } = limits
+  const { maxPriorityFeePerGas, minPriorityFeePerGas = defaultMinPriorityFeePerGas } = limits
   return withTipLimit(market, maxPriorityFeePerGas, minPriorityFeePerGas)
 }
 
@@ -96,7 +96,7 @@ const feesFor = (
 ): Result.Result<Fees, NoBid> => {
   const market = marketWithin(limits, suggested)
   const fees = pending === undefined
-    ? offer(market, bound)
+    ? initialFees(market, bound)
     : replacementOffer(pending, market, bound, limits.maxPriorityFeePerGas)
   return Result.mapError(fees, tooExpensive)
 }
@@ -118,7 +118,7 @@ const withinBalance = ({ balance }: Funds, bid: Bid, value: bigint): Result.Resu
 export const widestBid = (
   limits: SenderLimits,
   funds: Funds,
-  { gas, margin: { least, wanted } = { least: usualMargin, wanted: usualMargin }, value = 0n }: Candidate,
+  { gas, margin: { least, wanted } = { least: defaultMargin, wanted: defaultMargin }, value = 0n }: Candidate,
   fees: Fees
 ): Result.Result<Bid, NoBid> => {
   // A mempool refuses a limit below an empty transaction's, and then no receipt would show the fault.
@@ -171,7 +171,7 @@ export const cancellationBid = (
 export const savesLastRaises = (limits: SenderLimits, suggested: GasMarket, pending: Fees): NoBid | undefined => {
   const { baseFee, priorityFee } = marketWithin(limits, suggested)
   if (pending.maxPriorityFeePerGas < priorityFee || pending.maxFeePerGas < baseFee + priorityFee) return undefined
-  const afterThree = (fee: bigint) => raised(raised(raised(fee)))
+  const afterThree = (fee: bigint) => bumpFee(bumpFee(bumpFee(fee)))
   const price = afterThree(pending.maxFeePerGas)
   const tip = afterThree(pending.maxPriorityFeePerGas)
   if (price > limits.maxFeePerGas) return tooExpensive({ price, bound: stopLoss(limits.maxFeePerGas) })

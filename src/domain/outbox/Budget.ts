@@ -88,7 +88,7 @@ export const overBudget = (
  * @param spendings with all reverts since the last success, also those that are older than a day
  * @param retriedAt when the operator last ended the pauses
  */
-export const restOf = (
+export const revertBackoff = (
   kind: OutgoingKind,
   spendings: ReadonlyArray<Spending>,
   now: number,
@@ -106,7 +106,7 @@ export const restOf = (
 }
 
 /** The number of updates below which a balance is low. */
-export const fewUpdates = 20
+export const lowBalanceUpdateCount = 20
 
 /** Estimated gas of an update, until L1 shows one. */
 export const usualUpdateGas = 800_000n

@@ -14,18 +14,18 @@ export interface Refusal {
   readonly resumesAt: number
 }
 
-const firstRest = 5 * 60_000
-const longestRest = 60 * 60_000
+const firstBackoff = 5 * 60_000
+const maxBackoff = 60 * 60_000
 
 /** Starts a back-off. It is twice as long as the one before, unless that ended long ago. */
 export const afterRefusal = (before: Refusal | undefined, gas: bigint, reason: string, now: number): Refusal => {
-  const isRepeated = before !== undefined && now - before.resumesAt < longestRest
-  const rest = isRepeated ? Math.min(2 * before.rest, longestRest) : firstRest
+  const isRepeated = before !== undefined && now - before.resumesAt < maxBackoff
+  const rest = isRepeated ? Math.min(2 * before.rest, maxBackoff) : firstBackoff
   return { gas, reason, rest, resumesAt: now + rest }
 }
 
 /** Holds back a transaction of the same kind during the back-off, unless it is clearly smaller. */
-export const restAfterRefusal = (refusal: Refusal | undefined, gas: bigint, now: number): Hold | undefined => {
+export const backoffAfterRefusal = (refusal: Refusal | undefined, gas: bigint, now: number): Hold | undefined => {
   if (refusal === undefined || 20n * gas < 19n * refusal.gas) return undefined
   return now < refusal.resumesAt ? { _tag: "TransactionRefused", reason: refusal.reason } : undefined
 }

@@ -9,7 +9,7 @@
  */
 import { Schema, Struct } from "effect"
 import { TransactionHash } from "../Hash.ts"
-import { type Margin, usualMargin } from "./TransactionSize.ts"
+import { type Margin, defaultMargin } from "./TransactionSize.ts"
 
 /** What the newest receipt of a kind of transaction has shown. */
 const Lesson = Schema.Struct({
@@ -22,8 +22,8 @@ const Lesson = Schema.Struct({
 })
 
 /** By kind of transaction. A kind has no entry while its transactions succeed within their estimates. */
-export const Lessons = Schema.Record(Schema.String, Lesson)
-export type Lessons = typeof Lessons.Type
+export const GasMargins = Schema.Record(Schema.String, Lesson)
+export type GasMargins = typeof GasMargins.Type
 
 /** A transaction that L1 has included. */
 export interface Attempt {
@@ -38,14 +38,14 @@ export interface Attempt {
 }
 
 /** The number of reverts in a row after which a kind of transaction pauses. */
-export const mostReverts = 3
+export const maxConsecutiveReverts = 3
 
 const widening = 3
 /**
  * The maximum gas margin. A call that burns any limit looks like one that needs more, so only the retries before the
  * pause widen it.
  */
-const widestMargin = usualMargin * widening ** (mostReverts - 1)
+const widestMargin = defaultMargin * widening ** (maxConsecutiveReverts - 1)
 const recentFor = 60 * 60_000
 const firstPause = 10 * 60_000
 
@@ -53,12 +53,12 @@ const firstPause = 10 * 60_000
  * Returns the gas margin for a kind of transaction. A kind without its own borrows the widest recent one,
  * because a provider that is wrong about one kind is probably wrong about all.
  */
-export const marginFor = (lessons: Lessons, kind: string, now: number): Margin => {
+export const marginFor = (lessons: GasMargins, kind: string, now: number): Margin => {
   const own = lessons[kind]
   const recent = Object.values(lessons).filter(({ at, outOfGas }) => outOfGas && Math.abs(now - at) < recentFor)
-  const wanted = own?.margin ?? Math.max(usualMargin, ...recent.map(({ margin }) => margin))
+  const wanted = own?.margin ?? Math.max(defaultMargin, ...recent.map(({ margin }) => margin))
   // Half of the tripled margin is still more than the one that has just run out.
-  const least = own !== undefined && recent.includes(own) ? Math.ceil(wanted / 2) : usualMargin
+  const least = own !== undefined && recent.includes(own) ? Math.ceil(wanted / 2) : defaultMargin
   return { wanted, least }
 }
 
@@ -70,16 +70,22 @@ export const marginFor = (lessons: Lessons, kind: string, now: number): Margin =
  *
  * @param isRepeated whether L1 has also reverted the attempt before this one
  */
-export const learn = (lessons: Lessons, kind: string, attempt: Attempt, isRepeated: boolean, at: number): Lessons => {
+export const updateGasMargins = (
+  lessons: GasMargins,
+  kind: string,
+  attempt: Attempt,
+  isRepeated: boolean,
+  at: number
+): GasMargins => {
   const { gasLimit, gasUsed, lackedGas = false, margin, succeeded, transaction } = attempt
   if (lessons[kind]?.transaction === transaction) return lessons
   const used = Number(gasUsed) / Number(gasLimit)
   const outOfGas = !succeeded && (lackedGas || used >= 0.88)
   const widens = outOfGas || (isRepeated && used >= 0.5)
-  const withMargin = (next: number): Lessons => ({ ...lessons, [kind]: { transaction, outOfGas, margin: next, at } })
+  const withMargin = (next: number): GasMargins => ({ ...lessons, [kind]: { transaction, outOfGas, margin: next, at } })
   if (!succeeded) return withMargin(widens ? Math.min(widening * margin, widestMargin) : margin)
   const needed = margin * used
-  if (margin === usualMargin || needed <= 100) return Struct.omit(lessons, [kind])
+  if (margin === defaultMargin || needed <= 100) return Struct.omit(lessons, [kind])
   return withMargin(Math.min(Math.ceil(1.5 * needed), margin))
 }
 
@@ -88,9 +94,9 @@ export const learn = (lessons: Lessons, kind: string, attempt: Attempt, isRepeat
  * further revert doubles it, but it never exceeds `longest`.
  */
 export const pauseEnd = (reverts: number, lastAt: number, now: number, longest: number): number | undefined => {
-  const length = Math.min(firstPause * 2 ** (reverts - mostReverts), longest)
+  const length = Math.min(firstPause * 2 ** (reverts - maxConsecutiveReverts), longest)
   // A time in the future was stored while the clock was ahead, and must not prolong the pause by that much.
-  return reverts < mostReverts || Math.abs(now - lastAt) >= length ? undefined : lastAt + length
+  return reverts < maxConsecutiveReverts || Math.abs(now - lastAt) >= length ? undefined : lastAt + length
 }
 
 export const explainRevert = (transaction: string, outOfGas: boolean | undefined): string =>

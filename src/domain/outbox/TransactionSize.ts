@@ -12,7 +12,7 @@ export const maxCallBytes = 128 * 1_024 - 200
 export const emptyGas = 21_000n
 
 /** The default gas limit, in percent of the estimate. The state can change until the inclusion. */
-export const usualMargin = 120
+export const defaultMargin = 120
 
 /**
  * A gas limit in percent of the estimate. A sender offers `wanted` if it can afford that, and never less than `least`.
@@ -30,7 +30,7 @@ export interface Margin {
  *
  * @param blockGasLimit that of the newest block. The next blocks may have slightly less.
  */
-export const gasLimit = (estimate: bigint, blockGasLimit?: bigint, margin: number = usualMargin): bigint => {
+export const gasLimit = (estimate: bigint, blockGasLimit?: bigint, margin: number = defaultMargin): bigint => {
   let limit = (estimate * BigInt(margin)) / 100n
   if (estimate <= gasCap && limit > gasCap) limit = gasCap
   const inBlock = blockGasLimit === undefined ? limit : blockGasLimit - blockGasLimit / 100n

@@ -2,8 +2,8 @@
  * Fits an update into the budget of a node that buys its merges and its proof for L1 (OC-8).
  */
 import type { Range } from "../planning/Atom.ts"
-import { besideAssembly, leastAssembly, type Prices } from "../planning/pay/Buying.ts"
-import { blocksIn, cutPlan } from "./UpdateChoice.ts"
+import { reserveAssemblyCost, minAssemblyCost, type Prices } from "../planning/pay/Buying.ts"
+import { blocksIn, truncatePlan } from "./UpdateChoice.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
 /**
@@ -18,21 +18,23 @@ export const fundsFor = (
 ): Prices => {
   const fullAt = plan.end.number - blocksIn(plan) + policy.blocksPerUpdate
   const rest = running.filter(({ to }) => to > plan.end.number && to <= fullAt)
-  return rest.length === 0 ? prices : besideAssembly(prices, Math.max(...rest.map(({ to }) => to)) - plan.end.number)
+  return rest.length === 0
+    ? prices
+    : reserveAssemblyCost(prices, Math.max(...rest.map(({ to }) => to)) - plan.end.number)
 }
 
 /**
  * Whether the budget turns some proofs into one for L1. A host refuses a merge that leaves too little for that proof.
  */
 export const coversAssembly = (prices: Prices, pieces: number): boolean => {
-  const whole = leastAssembly(prices, pieces)
-  const merges = whole - leastAssembly(prices, 1)
-  return whole <= prices.left && merges <= besideAssembly(prices).left
+  const whole = minAssemblyCost(prices, pieces)
+  const merges = whole - minAssemblyCost(prices, 1)
+  return whole <= prices.left && merges <= reserveAssemblyCost(prices).left
 }
 
 /** The longest part of a plan that the budget covers, or else its shortest part. */
-export const withinBudget = (plan: UpdatePlan, prices: Prices, { maxHeaders }: UpdatePolicy): UpdatePlan => {
+export const trimPlanToBudget = (plan: UpdatePlan, prices: Prices, { maxHeaders }: UpdatePolicy): UpdatePlan => {
   const first = plan.pieces[0]!
   const last = plan.pieces.findLast((_, i) => coversAssembly(prices, i + 1)) ?? first
-  return cutPlan(plan, last.statement.to.number - first.statement.from.number, maxHeaders)
+  return truncatePlan(plan, last.statement.to.number - first.statement.from.number, maxHeaders)
 }

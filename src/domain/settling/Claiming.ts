@@ -13,10 +13,10 @@ import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 const amount = Schema.BigIntFromString
 
 /** The default of `claimAtLeast`: the credit from which a node claims, in wei. */
-export const usualClaim = 5n * 10n ** 16n
+export const defaultClaimAtLeast = 5n * 10n ** 16n
 
 /** The default factor by which a credit must exceed the cost of its claim. */
-export const usualClaimGasShare = 20n
+export const defaultClaimGasShare = 20n
 
 /** The account that pays for gas, while it needs ether and a claim would pay it. */
 export interface GasAccount {

@@ -3,7 +3,7 @@
  */
 import { Schema, Struct } from "effect"
 import { Booking, bookingBy, endOfRun } from "../contracts/Bookings.ts"
-import { leadersOf, type Rota } from "../contracts/Lead.ts"
+import { leadersOf, type LeaderSchedule } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
 import { TooSlow } from "../planning/sharing/LeaderPace.ts"
@@ -41,7 +41,7 @@ export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun =>
 })
 
 /** The first unsettled run that has a leader. Provers that have left do not count. */
-export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | null => {
+export const nextLed = (rules: MarketRules, rota: LeaderSchedule, tip: number): Booking | null => {
   const ends = rules.rotates ? [endOfRun(tip + 1, rules.updateBlocks)] : rota.bookings.map((each) => each.lastBlock)
   for (const lastBlock of ends) {
     const [leader, deputy = null] = leadersOf(rules, rota, lastBlock)

@@ -17,12 +17,12 @@ export interface LostRaces {
 }
 
 /** The number of lost races in a row after which a node goes last. One loss is bad luck. */
-const mostLosses = 2
+const maxLosses = 2
 
 /** The time after its last loss at which the node takes its drawn place again. */
 const yieldTime = 6 * 3_600_000
 
-export const afterRace = (before: LostRaces | undefined, won: boolean, now: number): LostRaces | undefined =>
+export const recordRaceResult = (before: LostRaces | undefined, won: boolean, now: number): LostRaces | undefined =>
   won ? undefined : { count: (before?.count ?? 0) + 1, at: now }
 
 /**
@@ -35,6 +35,6 @@ export const startsYielded = (
   provers: number,
   now: number
 ): number => {
-  const yields = lost !== undefined && lost.count >= mostLosses && now - lost.at < yieldTime
+  const yields = lost !== undefined && lost.count >= maxLosses && now - lost.at < yieldTime
   return yields && hasFund(parameters) ? headStartsBehind(provers) + 1 : 0
 }

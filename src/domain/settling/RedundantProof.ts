@@ -90,7 +90,7 @@ export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): str
  *
  * @param claim what L1 holds a redundant proof against; zero where it takes none
  */
-export const mostOf = (
+export const maxEarningsOf = (
   blocks: TurnBlocks,
   transition: Transition,
   claim: bigint

@@ -5,7 +5,7 @@
  * in order does not count against the next step, and a loop over several steps is still noticed.
  */
 import type { PlannerView } from "../planning/PlannerView.ts"
-import type { Awaited } from "./Awaited.ts"
+import type { WaitReason } from "./WaitReason.ts"
 import type { SettlingPolicy } from "./Settling.ts"
 
 /** What is known since the tip last moved. */
@@ -15,7 +15,7 @@ export interface StallMemory {
   /** The last step that was no aside. */
   readonly last?: string | undefined
   /** The step that has run out of time, if one has. */
-  readonly stalledAt: Awaited | undefined
+  readonly stalledAt: WaitReason | undefined
   /** The milliseconds since the node last waited for that step. */
   readonly awayFor: number
 }
@@ -34,7 +34,12 @@ const firstSteps = ["assembly", "queue"]
  * @param isAside whether the step is a transaction other than an update, such as a price vote. That is no progress,
  *   and the step before it waits meanwhile.
  */
-export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: number, isAside = false): StallMemory => {
+export const afterWaiting = (
+  memory: StallMemory,
+  awaited: WaitReason,
+  elapsed: number,
+  isAside = false
+): StallMemory => {
   const { allowed, progress, step } = awaited
   const known = memory.steps.get(step)
   const advances = known === undefined || progress > known.progress

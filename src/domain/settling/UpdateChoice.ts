@@ -13,13 +13,13 @@ import type { CallGas } from "../fees/CallGas.ts"
 import type { Hold } from "../outbox/OutboxActivity.ts"
 import type { Bid } from "../outbox/Bid.ts"
 import { isLossLimit } from "../outbox/GasPolicy.ts"
-import type { Weight } from "../outbox/NextStep.ts"
+import type { TransactionEstimate } from "../outbox/NextStep.ts"
 import type { Proof } from "../Proof.ts"
 import type { Submit } from "./Settling.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 
 /** An update's gas, and its earnings in wei. */
-export interface Estimate extends Pick<Weight, "firstPay"> {
+export interface Estimate extends Pick<TransactionEstimate, "firstPay"> {
   readonly gas: bigint
   readonly worth: bigint
   readonly bytes?: number
@@ -29,12 +29,12 @@ export interface UpdateLimits extends Pick<UpdatePolicy, "blocksPerUpdate" | "ma
   /** The most blocks that L1 is expected to take: see `blocksAllowed`. */
   readonly mostBlocks?: number
   /** What the operator offers for a transaction, or why the transaction must wait. */
-  readonly bidFor: (weight: Weight) => Result.Result<Bid, Hold>
+  readonly bidFor: (weight: TransactionEstimate) => Result.Result<Bid, Hold>
 }
 
 export interface UpdateChoice {
   readonly plan: UpdatePlan
-  readonly weight: Weight
+  readonly weight: TransactionEstimate
   /** If no update passes, the plan is the largest one, and this is the reason why that one waits. */
   readonly bid: Result.Result<Bid, Hold>
   /** Whether the operator cannot afford the largest update. */
@@ -47,10 +47,10 @@ export const chooseUpdate = (
   estimate: (plan: UpdatePlan) => Estimate
 ): UpdateChoice => {
   const price = (plan: UpdatePlan, mustPay: boolean) => {
-    const weight: Weight = { ...estimate(plan), kind: "update", mustPay }
+    const weight: TransactionEstimate = { ...estimate(plan), kind: "update", mustPay }
     return { plan, weight, bid: limits.bidFor(weight) }
   }
-  const largest = price(cutPlan(proven, limits.mostBlocks ?? Infinity, limits.maxHeaders), false)
+  const largest = price(truncatePlan(proven, limits.mostBlocks ?? Infinity, limits.maxHeaders), false)
   if (Result.isSuccess(largest.bid) || !isUnaffordable(largest.bid.failure)) return { ...largest, isShort: false }
   for (const plan of halvesOf(largest.plan, limits)) {
     // The fixed gas of many tiny updates would burn the rest of the budget for a few blocks.
@@ -79,7 +79,7 @@ const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimi
   for (let blocks = blocksIn(whole);;) {
     const half = Math.floor(blocks / 2)
     const wanted = blocks > blocksPerUpdate ? Math.max(half - half % blocksPerUpdate, blocksPerUpdate) : half
-    const plan = cutPlan(whole, wanted, maxHeaders)
+    const plan = truncatePlan(whole, wanted, maxHeaders)
     if (blocksIn(plan) >= blocks) return halves
     blocks = blocksIn(plan)
     halves.push(plan)
@@ -116,7 +116,7 @@ export const blocksAllowed = (limit: SizeLimit | undefined, now: number): number
 /** The limit that halves a plan; `undefined` if no part of the plan is an update. */
 export const halve = (plan: UpdatePlan, now: number, maxHeaders?: number): SizeLimit | undefined => {
   const blocks = Math.floor(blocksIn(plan) / 2)
-  return blocksIn(cutPlan(plan, blocks, maxHeaders)) < blocksIn(plan) ? { blocks, since: now } : undefined
+  return blocksIn(truncatePlan(plan, blocks, maxHeaders)) < blocksIn(plan) ? { blocks, since: now } : undefined
 }
 
 export const blocksIn = ({ end, pieces }: UpdatePlan): number => end.number - pieces[0]!.statement.from.number
@@ -135,7 +135,7 @@ const planUpTo = (plan: UpdatePlan, { statement: { to: end } }: Proof, index: nu
  *
  * @param maxHeaders the most blocks from an update's last block to its checkpoint
  */
-export const cutPlan = (plan: UpdatePlan, blocks: number, maxHeaders = Infinity): UpdatePlan => {
+export const truncatePlan = (plan: UpdatePlan, blocks: number, maxHeaders = Infinity): UpdatePlan => {
   if (blocksIn(plan) <= blocks) return plan
   const parts = plan.pieces
     .map((piece, index) => planUpTo(plan, piece, index))

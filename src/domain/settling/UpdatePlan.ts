@@ -82,7 +82,7 @@ export interface UpdatePlan {
 }
 
 /** The hash of the tip that a plan continues. */
-export const startOf = ({ pieces }: UpdatePlan): BlockHash => pieces[0]!.statement.from.hash
+export const startBlockHash = ({ pieces }: UpdatePlan): BlockHash => pieces[0]!.statement.from.hash
 
 /**
  * The largest update that the policy allows.

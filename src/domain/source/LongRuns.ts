@@ -12,7 +12,7 @@ import { patienceWithin } from "../fees/MarketSizing.ts"
 import { minute, toWholeMinutes } from "../SpanText.ts"
 
 /** The default long lead. Only with this lead may a run outgrow it. */
-const usualLead = 21 * minute
+const defaultLongLead = 21 * minute
 
 /**
  * The minimum short lead. With less time in a backlog, a prover that is four times as fast takes its rivals' runs after
@@ -34,7 +34,7 @@ const leaderSlack = 3
  * proof for L1, for which a leader after a late one has only a quarter of the lead.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
-  const minutes = usualLead > 4 * encodeTime ? [21, 18, 15, 12, 9, 6] : [24, 27]
+  const minutes = defaultLongLead > 4 * encodeTime ? [21, 18, 15, 12, 9, 6] : [24, 27]
   return minutes.map((each) => each * minute).filter((lead) => lead > 4 * encodeTime)
 }
 
@@ -64,7 +64,7 @@ export interface Run {
 
 /** Whether runs suit a long lead. */
 export const suitsLead = (lead: number, { batchProof, busyTime, time }: Run, encodeTime: number): boolean => {
-  const longest = lead < usualLead ? lead : longestRun
+  const longest = lead < defaultLongLead ? lead : longestRun
   const hold = holdInBacklog(toLeadRules(lead, patienceWithin(lead)), encodeTime)
   return time <= longest && busyTime >= hold && batchProof <= lead / 3
 }

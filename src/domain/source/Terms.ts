@@ -37,9 +37,9 @@ export const TermChange = Schema.Struct({
 )
 export type TermChange = typeof TermChange.Type
 
-export const mostChanges = 2_048
+export const maxTermChanges = 2_048
 
-export const TermChanges = Schema.Array(TermChange).check(Schema.isMaxLength(mostChanges))
+export const TermChanges = Schema.Array(TermChange).check(Schema.isMaxLength(maxTermChanges))
 export type TermChanges = typeof TermChanges.Type
 
 /** A rollup's values with the rules that it was deployed with, which `join.json` keeps in `source`. */

@@ -7,7 +7,7 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { AmountWithUnit, Budget, FeePerGas } from "../../domain/Ether.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
-import { usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
+import { defaultMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { behaviours, playerNames } from "./Players.ts"
@@ -63,7 +63,7 @@ export type TimesFormat = typeof TimesFormat.Type
 
 const Tip = AmountWithUnit.check(
   Schema.makeFilter((wei: bigint) =>
-    2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first priority fee"
+    2n * wei <= defaultMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first priority fee"
   )
 )
 

@@ -35,7 +35,7 @@ import { roleSettings } from "../../prover/node/RoleSettings.ts"
 import type { ProverConfig } from "../../prover/Prover.ts"
 import { servePublic } from "../../prover/public/PublicAnswers.ts"
 import { type NodeLost, type NodeRoles, rolesOver, type Settlements } from "../../prover/public/PublicRoles.ts"
-import { openLine, usualPatience } from "../../prover/public/RemoteLine.ts"
+import { openNodeConnection, defaultNodeTimeout } from "../../prover/public/RemoteLine.ts"
 import { AuditorOptions } from "../../prover/roles/auditor/RewardClaims.ts"
 import { FeeOptions } from "../../prover/roles/fees/FeeOptions.ts"
 import { StrategyOption } from "../../prover/roles/planner/CheckedStrategy.ts"
@@ -153,7 +153,7 @@ const makeSwitch = Effect.fnUntraced(function*(operator: Operator, signer: HintS
 /** Connects as a tool does. The node has done all that a call sets going before the test goes on. */
 const connectInStep = Effect.fnUntraced(function*(inStep: Lockstep) {
   // A transport within one process has no secret.
-  const line = yield* inStep(Effect.catchTag(openLine(usualPatience), "SecretRefused", Effect.die))
+  const line = yield* inStep(Effect.catchTag(openNodeConnection(defaultNodeTimeout), "SecretRefused", Effect.die))
   return rolesOver({ ...line, call: (call) => inStep(line.call(call)) })
 })
 

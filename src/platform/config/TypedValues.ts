@@ -44,7 +44,7 @@ export const isAmount = (ast: SchemaAST.AST): boolean =>
   annotationOf(ast, "typedAs") === "wei" || String(annotationOf(ast, "expected")).startsWith("an amount with its unit")
 
 /** Rewrites an amount with its unit into digits of wei. Without a unit, it needs at least `leastDigits` digits. */
-const wei = (value: unknown, leastDigits: number): Rewritten => {
+const rewriteWei = (value: unknown, leastDigits: number): Rewritten => {
   // JSON rounds large numbers, and a small one is hardly meant as wei.
   if (typeof value !== "string" && value !== 0) {
     return Result.fail(typeof value === "number" ? `${amountForm}: put the value in quotes, with its unit` : amountForm)
@@ -63,7 +63,7 @@ const wei = (value: unknown, leastDigits: number): Rewritten => {
 const countForm = "a whole number without a unit, such as 8"
 const sizeForm = "a whole number of MiB without the unit, such as 20480 for 20 GiB"
 
-const wholeNumber = (value: unknown, form = countForm): Result.Result<bigint, string> => {
+const rewriteWholeNumber = (value: unknown, form = countForm): Result.Result<bigint, string> => {
   if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     return Result.fail(`${form}: put so large a number in quotes`)
   if (typeof value !== "string" && typeof value !== "number") return Result.fail(form)
@@ -88,7 +88,7 @@ const switches: ReadonlyMap<string, boolean> = new Map([
 const withoutPrefix = (text: string): string => text.trim().replace(/^0x/i, "")
 
 /** Rewrites an address into its checksummed form. Fails for a wrong checksum, a chain prefix or a private key. */
-const address = (value: unknown): Rewritten => {
+const rewriteAddress = (value: unknown): Rewritten => {
   const digits = typeof value === "string" ? withoutPrefix(value) : ""
   // Safe copies an address with its chain (EIP-3770). On another chain, the account may not exist.
   if (/^[\w-]+:0x[0-9a-f]{40}$/i.test(digits)) {
@@ -107,14 +107,14 @@ const address = (value: unknown): Rewritten => {
 
 const isHexadecimal = (prefix?: SchemaAST.AST): boolean => prefix?._tag === "Literal" && prefix.literal === "0x"
 
-const hexadecimal = (text: string): Rewritten => {
+const rewriteHexadecimal = (text: string): Rewritten => {
   const digits = withoutPrefix(text).toLowerCase()
   if (text.trim() === "" || /[^0-9a-f]/.test(digits)) return Result.fail("0x and hexadecimal digits")
   return Result.succeed(`0x${digits}`)
 }
 
 /** Expands `~` and `$HOME` in a text. Fails for control characters, and for anything else that only a shell expands. */
-const text = (typed: string, folder: string): Result.Result<string, string> => {
+const rewriteText = (typed: string, folder: string): Result.Result<string, string> => {
   const expanded = expandPath(typed, folder)
   if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
   return needsShell(expanded, folder)
@@ -133,13 +133,13 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string,
   if (typeof value === "bigint") return rewriteValue(ast, isAmount(ast) ? `${value} wei` : String(value), folder, name)
   const typedAs = annotationOf(ast, "typedAs")
   if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
-  if (typedAs === "wei") return wei(value, Number(annotationOf(ast, "leastDigits") ?? 1))
-  if (typedAs === "address") return address(value)
-  if (typedAs === "MiB") return Result.map(wholeNumber(value, sizeForm), Number)
-  if (typedAs === "url" && typeof value === "string") return Result.map(text(value, folder), withScheme)
-  if (typedAs === "peer" && typeof value === "string") return Result.map(text(value, folder), asMultiaddress)
+  if (typedAs === "wei") return rewriteWei(value, Number(annotationOf(ast, "leastDigits") ?? 1))
+  if (typedAs === "address") return rewriteAddress(value)
+  if (typedAs === "MiB") return Result.map(rewriteWholeNumber(value, sizeForm), Number)
+  if (typedAs === "url" && typeof value === "string") return Result.map(rewriteText(value, folder), withScheme)
+  if (typedAs === "peer" && typeof value === "string") return Result.map(rewriteText(value, folder), asMultiaddress)
   const isGas = (typedAs === "gas" || (typedAs !== "factor" && /gas/i.test(name))) && typeof value === "string"
-  if (hasCheck(ast, "isStringBigInt")) return Result.map(isGas ? parseGas(value) : wholeNumber(value), String)
+  if (hasCheck(ast, "isStringBigInt")) return Result.map(isGas ? parseGas(value) : rewriteWholeNumber(value), String)
   const word = typeof value === "object" ? undefined : String(value).trim().toLowerCase()
   switch (ast._tag) {
     case "Boolean":
@@ -148,14 +148,16 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string,
       return Result.succeed(String(ast.literal).toLowerCase() === word ? ast.literal : value)
     case "Number":
       if (typeof value !== "string") return Result.succeed(value)
-      if (hasCheck(ast, "isInt")) return Result.map(isGas ? parseGas(value) : wholeNumber(value), Number)
+      if (hasCheck(ast, "isInt")) return Result.map(isGas ? parseGas(value) : rewriteWholeNumber(value), Number)
       return isGas ? Result.orElse(number(value), () => Result.map(parseGas(value), Number)) : number(value)
     case "TemplateLiteral":
-      return typeof value === "string" && isHexadecimal(ast.parts[0]) ? hexadecimal(value) : Result.succeed(value)
+      return typeof value === "string" && isHexadecimal(ast.parts[0])
+        ? rewriteHexadecimal(value)
+        : Result.succeed(value)
     case "String":
       // Pass a number on as text, so that the schema's own message explains the expected form.
       if (typeof value === "number" && ast.annotations?.expected !== undefined) return Result.succeed(String(value))
-      return typeof value === "string" ? text(value, folder) : Result.succeed(value)
+      return typeof value === "string" ? rewriteText(value, folder) : Result.succeed(value)
     default:
       return Result.succeed(value)
   }

@@ -17,7 +17,7 @@ const explanations: Readonly<Record<string, string>> = {
   ENFILE: "the system has too many open files; raise the limit (`fs.file-max`)"
 }
 
-interface Link {
+interface ErrorFields {
   readonly code?: unknown
   readonly path?: unknown
   readonly pathOrDescriptor?: unknown
@@ -31,7 +31,7 @@ export function* causesOf(error: unknown): Generator<object> {
   for (let each = error; typeof each === "object" && each !== null && !seen.has(each);) {
     seen.add(each)
     yield each
-    const { cause, reason } = each as Link
+    const { cause, reason } = each as ErrorFields
     each = typeof reason === "object" && reason !== null ? reason : cause
   }
 }
@@ -40,7 +40,7 @@ export function* causesOf(error: unknown): Generator<object> {
 export const systemFault = (
   error: unknown
 ): { readonly path: string | undefined; readonly reason: string } | undefined => {
-  const links = [...causesOf(error)] as ReadonlyArray<Link>
+  const links = [...causesOf(error)] as ReadonlyArray<ErrorFields>
   const code = links.map((link) => link.code).find((each) => typeof each === "string" && each in explanations) as
     | string
     | undefined
@@ -56,4 +56,4 @@ export const reasonOf = (error: unknown): string => systemFault(error)?.reason ?
 
 /** Whether an error has this code of the operating system, such as `ENOENT`. */
 export const hasCode = (error: unknown, code: string): boolean =>
-  [...causesOf(error)].some((link: Link) => link.code === code)
+  [...causesOf(error)].some((link: ErrorFields) => link.code === code)

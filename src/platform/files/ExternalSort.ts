@@ -27,7 +27,7 @@ interface Run {
   readonly stored: Array<{ readonly start: number; readonly length: number }>
 }
 
-const usualSizes: SortSizes = { run: 2 ** 24, page: 2 ** 17 }
+const defaultSizes: SortSizes = { run: 2 ** 24, page: 2 ** 17 }
 
 /** Estimates the bytes that a string takes in memory. */
 const bytesOf = (text: string): number => text.length + 32
@@ -51,7 +51,7 @@ export class ExternalSort {
     this.#sizes = sizes
   }
 
-  static in(folder: string, sizes: SortSizes = usualSizes): Effect.Effect<ExternalSort, never, Scope.Scope> {
+  static in(folder: string, sizes: SortSizes = defaultSizes): Effect.Effect<ExternalSort, never, Scope.Scope> {
     return Effect.map(ScratchFile.in(folder), (file) => new ExternalSort(file, sizes))
   }
 

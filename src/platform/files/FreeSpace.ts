@@ -8,7 +8,7 @@ import { WriteFailed, writing } from "./HashedFile.ts"
 export const diskFull = "the disk is nearly full"
 
 /** The bytes that even the most urgent file leaves free. */
-export const leastFree = 2e8
+export const minFreeBytes = 2e8
 
 /** Fails unless the disk that holds `path` has more than `bytes` free. */
 export const expectFree = (path: string, bytes: number): Effect.Effect<void, WriteFailed> =>

@@ -8,7 +8,7 @@ import { Effect, type Scope, Stream } from "effect"
 import { randomUUID } from "node:crypto"
 import { type FileHandle, open, unlink } from "node:fs/promises"
 import { join } from "node:path"
-import { expectFree, leastFree } from "./FreeSpace.ts"
+import { expectFree, minFreeBytes } from "./FreeSpace.ts"
 import { type WriteFailed, writing } from "./HashedFile.ts"
 
 const chunkBytes = 2 ** 20
@@ -32,7 +32,7 @@ export class ScratchFile {
       await (this.#handle ?? await this.#open()).appendFile(bytes)
       this.size += bytes.length
     })
-    return Effect.andThen(expectFree(this.#folder, leastFree + bytes.length), Effect.uninterruptible(write))
+    return Effect.andThen(expectFree(this.#folder, minFreeBytes + bytes.length), Effect.uninterruptible(write))
   }
 
   read(start: number, length: number): Effect.Effect<Buffer, WriteFailed> {

@@ -44,7 +44,7 @@ const readMark = (folder: string): WithFolder<number> =>
  * Reads a data folder's format from its mark, or else from its database. Returns undefined if that database cannot be
  * read now.
  */
-const formatOfFolder = (folder: string, database: string): WithFolder<number | undefined> =>
+const readFolderFormat = (folder: string, database: string): WithFolder<number | undefined> =>
   Effect.suspend(() => {
     if (existsSync(join(folder, formatFile))) return readMark(folder)
     const file = join(folder, database)
@@ -57,7 +57,7 @@ const formatOfFolder = (folder: string, database: string): WithFolder<number | u
  * @param database name of the folder's SQLite file, which need not exist
  */
 export const checkFolderFormat = (folder: string, database: string): WithFolder<number | undefined> =>
-  Effect.tap(formatOfFolder(folder, database), (format) => {
+  Effect.tap(readFolderFormat(folder, database), (format) => {
     const refusal = format === undefined ? undefined : refusalOf(format)
     return refusal === undefined ? Effect.void : new FolderFormatRefused({ folder, ...formatRefusals[refusal] })
   })

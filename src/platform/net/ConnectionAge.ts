@@ -9,7 +9,7 @@ import type { Agent } from "node:http"
 import type { Duplex } from "node:stream"
 
 /** The age at which a connection is closed, in milliseconds. */
-const longestUse = 20_000
+const maxConnectionAgeMs = 20_000
 
 const firstAnswerAt = new WeakMap<Duplex, number>()
 
@@ -18,7 +18,7 @@ const firstAnswerAt = new WeakMap<Duplex, number>()
  */
 const isOld = (socket: Duplex): boolean => {
   const now = performance.now()
-  return now - firstAnswerAt.getOrInsert(socket, now) >= longestUse
+  return now - firstAnswerAt.getOrInsert(socket, now) >= maxConnectionAgeMs
 }
 
 /** Makes an agent of `node:http` close its old connections. */

@@ -5,7 +5,7 @@
 import type { Socket } from "node:net"
 
 /** Returns a listener for a server's `connection` event that keeps at most `max` connections open. */
-export const admitFairly = (most: number): (socket: Socket) => void => {
+export const admitFairly = (max: number): (socket: Socket) => void => {
   const byAddress = new Map<string, Set<Socket>>()
   let count = 0
   const forget = (address: string, socket: Socket): void => {
@@ -17,7 +17,7 @@ export const admitFairly = (most: number): (socket: Socket) => void => {
     const address = socket.remoteAddress ?? ""
     byAddress.getOrInsertComputed(address, () => new Set<Socket>()).add(socket)
     socket.once("close", () => forget(address, socket))
-    if (++count <= most) return
+    if (++count <= max) return
     const [busiest, [oldest]] = [...byAddress].reduce((one, other) => other[1].size > one[1].size ? other : one)
     forget(busiest, oldest!.destroy())
   }

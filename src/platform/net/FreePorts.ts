@@ -25,7 +25,7 @@ const unassignedPort = Random.nextIntBetween(12_000, 32_767)
  * looks free until its server has started, and again while that restarts. So the process holds the UDP port of the
  * same number, which no server of lignum needs, and which the system releases even after a crash.
  */
-const claim = async (port: number): Promise<void> => {
+const reservePort = async (port: number): Promise<void> => {
   const socket = createSocket("udp4").bind(port, "127.0.0.1").unref()
   try {
     await once(socket, "listening")
@@ -37,7 +37,7 @@ const claim = async (port: number): Promise<void> => {
 }
 
 const freePort = unassignedPort.pipe(
-  Effect.tap((port) => Effect.tryPromise(() => claim(port))),
+  Effect.tap((port) => Effect.tryPromise(() => reservePort(port))),
   retry({ what: "find a free port", pause: 0, times: 100 }),
   Effect.orDie
 )

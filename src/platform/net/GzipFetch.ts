@@ -20,7 +20,7 @@ const agents = { http: new Http.Agent(kept), https: new Https.Agent(kept) }
 Object.values(agents).forEach(limitAgeIn)
 
 const statusesWithoutBody: ReadonlyArray<number> = [204, 205, 304]
-const mostRedirects = 5
+const maxRedirects = 5
 
 const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
   if (statusesWithoutBody.includes(answer.statusCode!)) {
@@ -65,7 +65,7 @@ export const gzipFetch = async (address: URL | string, init: RequestInit = {}, i
     sent.on("error", (error) => answer.destroy(error))
     const { location } = answer.headers
     const status = answer.statusCode!
-    if (location === undefined || !isFollowed(status, method) || redirects === mostRedirects) {
+    if (location === undefined || !isFollowed(status, method) || redirects === maxRedirects) {
       return new Response(bodyOf(answer), { status, headers: answer.headers as Record<string, string> })
     }
     answer.destroy()

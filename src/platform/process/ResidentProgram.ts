@@ -7,7 +7,7 @@ import type { Readable } from "node:stream"
 import {
   closeAfterExit,
   explainEnd,
-  hearLog,
+  readProgramLog,
   killProgram,
   lateOutput,
   longestOutput,
@@ -72,7 +72,7 @@ export const startProgram = Effect.fnUntraced(function*(
   // A program that could not be started may have no pipes.
   if (child.pid === undefined) return yield* Deferred.await(failure)
 
-  const log = hearLog(child.stderr, (line) => void (onLine && run(onLine(line))))
+  const log = readProgramLog(child.stderr, (line) => void (onLine && run(onLine(line))))
   readLines(child.stdout, onOutput, () => fail(`it wrote a line of more than ${longestOutput} characters`))
   child.stdin.on("error", () => Deferred.doneUnsafe(closedPipe, Effect.succeed("input")))
   child.stdout.on("end", () => Deferred.doneUnsafe(closedPipe, Effect.succeed("output")))

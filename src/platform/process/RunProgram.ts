@@ -158,7 +158,7 @@ export interface ProgramLog {
 }
 
 /** Reads standard error, and passes on a limited number of its lines. */
-export const hearLog = (stream: Readable, hear: (line: string) => void): ProgramLog => {
+export const readProgramLog = (stream: Readable, hear: (line: string) => void): ProgramLog => {
   let count = 0
   let rest = ""
   let lastWords = ""
@@ -199,7 +199,7 @@ export const runProgram = Effect.fnUntraced(function*(
       child.stdout.destroy()
       killGroup(child)
     })
-    const log = hearLog(child.stderr, (line) => void (onLine && run(onLine(line))))
+    const log = readProgramLog(child.stderr, (line) => void (onLine && run(onLine(line))))
     // A program need not read its input.
     child.stdin.on("error", () => {}).end(input)
     child.once("error", (error) => fail(error.message))

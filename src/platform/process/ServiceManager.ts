@@ -29,8 +29,8 @@ export const tellServiceManager: Effect.Effect<void, never, Scope.Scope> = Effec
   const { NOTIFY_SOCKET, WATCHDOG_USEC } = process.env
   if (NOTIFY_SOCKET === undefined) return
   yield* notify("READY=1")
-  const patience = Number(WATCHDOG_USEC ?? 0) / 1_000
-  if (patience > 0)
-    yield* Effect.forkScoped(Effect.repeat(notify("WATCHDOG=1"), Schedule.spaced(Duration.millis(patience / 3))))
+  const watchdogMs = Number(WATCHDOG_USEC ?? 0) / 1_000
+  if (watchdogMs > 0)
+    yield* Effect.forkScoped(Effect.repeat(notify("WATCHDOG=1"), Schedule.spaced(Duration.millis(watchdogMs / 3))))
   yield* Effect.addFinalizer(() => notify("STOPPING=1"))
 })

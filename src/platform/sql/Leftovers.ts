@@ -8,7 +8,7 @@ import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs"
 import { hasLog } from "../formats/SqliteFormat.ts"
 
 /** Reads `length` bytes of a file. Bytes beyond its end are zeros. */
-const bytesOf = (file: string, position: number, length: number): Buffer => {
+const readBytesAt = (file: string, position: number, length: number): Buffer => {
   const bytes = Buffer.alloc(length)
   const descriptor = openSync(file, "r")
   try {
@@ -19,7 +19,7 @@ const bytesOf = (file: string, position: number, length: number): Buffer => {
   }
 }
 
-const numberAt = (file: string, position: number): number => bytesOf(file, position, 4).readUInt32BE()
+const numberAt = (file: string, position: number): number => readBytesAt(file, position, 4).readUInt32BE()
 
 const inDatabase = { writeVersion: 18, changeCounter: 24 }
 const inJournal = { records: 8, pagesBefore: 16, sectorSize: 20, pageSize: 24 }
@@ -49,8 +49,8 @@ const fitsJournal = (file: string, journal: string): boolean => {
 export const hasForeignLog = (file: string): boolean => {
   if (!existsSync(file) || statSync(file).size === 0) return false
   // lignum leaves the mode of write-ahead logs when it closes a file, so such a file has no log of its own.
-  if (hasLog(file)) return bytesOf(file, inDatabase.writeVersion, 1)[0] === 1
+  if (hasLog(file)) return readBytesAt(file, inDatabase.writeVersion, 1)[0] === 1
   const journal = `${file}-journal`
-  const isHot = existsSync(journal) && bytesOf(journal, 0, 8).toString("hex") === journalMagic
+  const isHot = existsSync(journal) && readBytesAt(journal, 0, 8).toString("hex") === journalMagic
   return isHot && !fitsJournal(file, journal)
 }

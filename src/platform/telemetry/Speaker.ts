@@ -8,4 +8,4 @@ import type { Speaker } from "../../domain/conditions/Words.ts"
 export const CurrentSpeaker = Context.Reference<Speaker>("lignum/CurrentSpeaker", { defaultValue: () => ({}) })
 
 /** The noun for the ledger's unit in messages: "batch" for a rollup with a source, else "block". */
-export const ledgerUnit: Effect.Effect<Unit> = Effect.map(CurrentSpeaker, ({ hasSource }) => unitOf(hasSource))
+export const currentBlockNoun: Effect.Effect<Unit> = Effect.map(CurrentSpeaker, ({ hasSource }) => unitOf(hasSource))

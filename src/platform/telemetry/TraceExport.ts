@@ -47,7 +47,7 @@ const encode = (operator: Address, host: string) => ({ block, end, facts, stage,
  * Whether the variable `name` matches `words`, ignoring case. An unknown value is false, because it must not stop a
  * program.
  */
-const says = (name: string, words: RegExp): Config.Config<boolean> =>
+const variableMatches = (name: string, words: RegExp): Config.Config<boolean> =>
   Config.map(Config.withDefault(Config.String(name), ""), (word) => words.test(word.trim().toLowerCase()))
 
 const headersIn = (name: string): Config.Config<Option.Option<Readonly<Record<string, string>>>> =>
@@ -55,8 +55,8 @@ const headersIn = (name: string): Config.Config<Option.Option<Readonly<Record<st
 
 /** The standard variables of OpenTelemetry. Those for traces take precedence over those for all signals. */
 const environment = Config.all({
-  disabled: says("OTEL_SDK_DISABLED", /^(true|yes|y|on|1)$/),
-  exportsNone: says("OTEL_TRACES_EXPORTER", /^none$/),
+  disabled: variableMatches("OTEL_SDK_DISABLED", /^(true|yes|y|on|1)$/),
+  exportsNone: variableMatches("OTEL_TRACES_EXPORTER", /^none$/),
   base: Config.option(Config.String("OTEL_EXPORTER_OTLP_ENDPOINT")),
   traces: Config.option(Config.String("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")),
   headers: Config.all([headersIn("OTEL_EXPORTER_OTLP_TRACES_HEADERS"), headersIn("OTEL_EXPORTER_OTLP_HEADERS")]),
@@ -66,7 +66,7 @@ const environment = Config.all({
 const tracesBelow = (url: string) => `${url.replace(/\/+$/, "")}/v1/traces`
 
 /** An HTTP client with a timeout of ten seconds, so that spans do not pile up. */
-const patientClient = Layer.effect(
+const clientWithTimeout = Layer.effect(
   HttpClient.HttpClient,
   Effect.map(
     HttpClient.HttpClient,
@@ -124,6 +124,6 @@ export const exportTraces = Effect.fnUntraced(
   Effect.provide(Layer.mergeAll(
     OtlpSerialization.layerJson,
     OtlpExporter.layerFlusher,
-    Layer.provide(patientClient, PasswordClient.layer)
+    Layer.provide(clientWithTimeout, PasswordClient.layer)
   ))
 )

@@ -51,7 +51,7 @@ export const SpanSink = Context.Reference<((span: Span) => void) | undefined>("l
  *
  * @param since when the work on it began, in milliseconds since 1970. By default it took no time.
  */
-export const reached = (
+export const recordStage = (
   stage: Stage,
   blocks: ReadonlyArray<BlockHash>,
   since?: number,

@@ -38,16 +38,16 @@ export class SteadyTime {
  * as the step. Only the `lignum` command calls this function: a library must not change its host's globals.
  */
 export const makeDateSteady = (): Clock.Clock => {
-  const usual = Clock.Clock.defaultValue()
+  const defaultClock = Clock.Clock.defaultValue()
   const wallTime = Date.now
   const wall: Clock.Clock = {
     currentTimeMillisUnsafe: wallTime,
     currentTimeMillis: Effect.sync(wallTime),
-    currentTimeNanosUnsafe: () => usual.currentTimeNanosUnsafe() + BigInt(steady.skew) * 1_000_000n,
+    currentTimeNanosUnsafe: () => defaultClock.currentTimeNanosUnsafe() + BigInt(steady.skew) * 1_000_000n,
     currentTimeNanos: Effect.sync(() => wall.currentTimeNanosUnsafe()),
-    monotonicTimeNanosUnsafe: () => usual.monotonicTimeNanosUnsafe(),
-    monotonicTimeNanos: usual.monotonicTimeNanos,
-    sleep: (duration) => usual.sleep(duration)
+    monotonicTimeNanosUnsafe: () => defaultClock.monotonicTimeNanosUnsafe(),
+    monotonicTimeNanos: defaultClock.monotonicTimeNanos,
+    sleep: (duration) => defaultClock.sleep(duration)
   }
   const steady = new SteadyTime(wall)
   Date.now = steady.now

@@ -9,11 +9,11 @@ import { type Duration, Effect, Latch, Stream } from "effect"
 export class Wakeup {
   readonly #bell = Latch.makeUnsafe(false)
 
-  readonly ring: Effect.Effect<void> = Effect.asVoid(this.#bell.open)
+  readonly notify: Effect.Effect<void> = Effect.asVoid(this.#bell.open)
 
   /** Wakes the loop for each element of a stream. */
   follow<A, E, R>(changes: Stream.Stream<A, E, R>): Effect.Effect<void, E, R> {
-    return Stream.runForEach(changes, () => this.ring)
+    return Stream.runForEach(changes, () => this.notify)
   }
 
   /** Repeats a round for ever. Each round returns the longest time until the next one. */

@@ -209,7 +209,11 @@ const hashSources = async (program: string): Promise<string> => {
 }
 
 /** Returns the cached circuit in a folder, if it was compiled from the same sources and is not damaged. */
-const keptIn = async (directory: string, name: string, sources: string): Promise<CompiledCircuit | undefined> => {
+const readCachedCircuit = async (
+  directory: string,
+  name: string,
+  sources: string
+): Promise<CompiledCircuit | undefined> => {
   const r1cs = path.join(directory, `${name}.r1cs`)
   const wasm = path.join(directory, `${name}.wasm`)
   const sym = path.join(directory, `${name}.sym`)
@@ -243,7 +247,7 @@ export const compileSized = Effect.fn("compileSized")(function*<Name extends Cir
   const attempt = <A>(task: () => Promise<A>) =>
     Effect.tryPromise({ try: task, catch: (error) => new CircuitCompileFailed({ program, output: String(error) }) })
   const sources = yield* attempt(() => hashSources(text))
-  const kept = yield* attempt(() => keptIn(directory, name, sources))
+  const kept = yield* attempt(() => readCachedCircuit(directory, name, sources))
   if (kept !== undefined && (kept.sym !== undefined || options.sym !== true)) return kept
   yield* attempt(async () => {
     await fs.mkdir(directory, { recursive: true })

@@ -12,7 +12,7 @@ import type { CircuitInput, Signal } from "./WitnessCalculator.ts"
 const zeros = (count: number): ReadonlyArray<bigint> => Array.from({ length: count }, () => 0n)
 
 /** The maximum number of dimensions of an input. */
-const mostDimensions = 8
+const maxDimensions = 8
 
 const isNumber = (value: Schema.Json) =>
   typeof value === "string"
@@ -21,7 +21,7 @@ const isNumber = (value: Schema.Json) =>
 
 /** Reads a private input from a witness: numbers are decimal or hexadecimal texts, integers or booleans. */
 const signalOf = (name: string, value: Schema.Json, dimensions = 0): Result.Result<Signal, string> => {
-  if (Array.isArray(value) && dimensions < mostDimensions)
+  if (Array.isArray(value) && dimensions < maxDimensions)
     return Result.all(value.map((item) => signalOf(name, item, dimensions + 1)))
   return isNumber(value)
     ? Result.succeed(BigInt(value as string))

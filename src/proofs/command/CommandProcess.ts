@@ -89,12 +89,12 @@ export const startProcess = Effect.fnUntraced(function*(
   const unlessLost = <A>(awaited: Deferred.Deferred<A>): Effect.Effect<A, ProcessLost> =>
     Effect.raceFirst(Deferred.await(awaited), Deferred.await(lost))
 
-  let mostRequests = recycleAfter
+  let maxRequests = recycleAfter
   const noteIfSpent = (): void => {
-    if (conversation.isIdle && conversation.asked >= mostRequests) Deferred.doneUnsafe(spent, Exit.void)
+    if (conversation.isIdle && conversation.asked >= maxRequests) Deferred.doneUnsafe(spent, Exit.void)
   }
   const retire = (): void => {
-    mostRequests = 0
+    maxRequests = 0
     noteIfSpent()
   }
 
@@ -149,7 +149,7 @@ export const startProcess = Effect.fnUntraced(function*(
     const deadline = Math.ceil(
       ((yield* Clock.currentTimeMillis) + deadlineShare * Duration.toMillis(limit.within)) / 1_000
     )
-    if (Deferred.isDoneUnsafe(lost) || conversation.asked >= mostRequests) return undefined
+    if (Deferred.isDoneUnsafe(lost) || conversation.asked >= maxRequests) return undefined
     let hasAdvanced = false
     const id = conversation.open(request.request, limit, {
       onAnswer: (message) => Deferred.doneUnsafe(answer, Exit.succeed(message)),

@@ -10,7 +10,7 @@ import fs from "node:fs/promises"
 import { findPackageJSON } from "node:module"
 import path from "node:path"
 import { hexToBytes, keccak256 } from "viem/utils"
-import { usualHonkHeaders } from "../../domain/BuiltInSystems.ts"
+import { defaultHonkHeaders } from "../../domain/BuiltInSystems.ts"
 import { compileGenerated } from "../../chains/l1/contracts/ContractBuild.ts"
 import { buildFolder } from "../../platform/process/Folders.ts"
 import { onceOnMachine } from "../../platform/process/MachineLock.ts"
@@ -73,11 +73,11 @@ const gatesForDigests = 10_000
  * The maximum number of blocks that one proof appends. More would hardly save work, and the first of them would wait
  * longer.
  */
-const mostUseful = 8
+const maxUsefulAppended = 8
 
 /** Returns how many blocks one proof can append. It is 0 if fewer than two fit, because a merge then costs no more. */
 const maxAppendedOf = (blockGates: number): number => {
-  const fitting = Math.min(Math.floor(gatesForBlocks / (blockGates + gatesForDigests)), mostUseful)
+  const fitting = Math.min(Math.floor(gatesForBlocks / (blockGates + gatesForDigests)), maxUsefulAppended)
   return fitting < 2 ? 0 : fitting
 }
 
@@ -101,7 +101,7 @@ export interface HonkKeysOptions {
 
 /** Builds the keys of all circuits and the L1 verifier. Takes about a minute on two cores, and 2 GB of memory. */
 export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkKeysOptions) {
-  const { directory, maxHeaders = usualHonkHeaders, onProgress = () => Effect.void, parameters } = options
+  const { directory, maxHeaders = defaultHonkHeaders, onProgress = () => Effect.void, parameters } = options
   const barretenberg = yield* Barretenberg.make({ setup: options.setup })
   const { folder, isCanonical, points } = barretenberg.setup
   if (points < mergePoints) {
@@ -209,7 +209,7 @@ export const cachedHonkKeys = Effect.fn("cachedHonkKeys")(
       ...await noirSources(),
       await fs.readFile(findPackageJSON("@aztec/bb.js/platform", import.meta.url)!, "utf8"),
       await fs.readFile(path.join(options.setup, setupFiles.g2), "hex"),
-      JSON.stringify([gatesForBlocks, gatesForDigests, mostUseful, usualHonkHeaders])
+      JSON.stringify([gatesForBlocks, gatesForDigests, maxUsefulAppended, defaultHonkHeaders])
     ])
     const directory = path.join(builtKeys, sha256(Buffer.from(parts.join("\n"))).slice(0, 32))
     yield* onceOnMachine(directory, "proof", buildHonkKeys({ ...options, directory }))

@@ -34,7 +34,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
     const ledger = yield* LedgerSource
     const planner = yield* TreePlanner
     const watcher = yield* CheckpointWatcher
-    const heard = yield* Queue.sliding<void>(1)
+    const wakeups = yield* Queue.sliding<void>(1)
     const forest = new ForestHistory()
     let views: Views = {}
     let state: NodeState | undefined
@@ -42,11 +42,11 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
 
     /** Forks a loop whose defect fails the whole stream. Otherwise one section would silently go stale. */
     const fork = <R>(loop: Effect.Effect<void, never, R>) =>
-      Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
+      Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(wakeups, Cause.die(defect))))
     const follow = <A, R>(news: Stream.Stream<A, never, R>, take: (news: A) => void) =>
       fork(Stream.runForEach(news, (item) => {
         take(item)
-        return Queue.offer(heard, undefined)
+        return Queue.offer(wakeups, undefined)
       }))
     yield* follow(Stream.merge(viewChanges, yield* PolledViews), (changed) => {
       views = { ...views, ...changed }
@@ -76,7 +76,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
       yield* follow(blocks, (header) => forest.grow(header))
     }))
 
-    const look = (): ReadonlyArray<StateChange> => {
+    const collectChanges = (): ReadonlyArray<StateChange> => {
       const grown = forest.look(
         tipNow(),
         views.planner?.heaviest.map(({ id }) => id) ?? [],
@@ -98,11 +98,11 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
 
     let next = 0
     return Stream.fromEffectRepeat(Effect.gen(function*() {
-      yield* Queue.take(heard)
+      yield* Queue.take(wakeups)
       const wait = next - (yield* uptime)
       if (wait > 0) yield* Effect.sleep(wait)
       if (views.node !== undefined) next = (yield* uptime) + pause
-      return look()
+      return collectChanges()
     })).pipe(Stream.flattenIterable)
   })
 )

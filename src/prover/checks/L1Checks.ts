@@ -8,17 +8,17 @@ import type { Condition } from "../../domain/Condition.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { readRecentGas } from "../../chains/l1/gas/RecentGas.ts"
 import { measuredGas, updateGasOf } from "../../domain/fees/MeasuredGas.ts"
-import { fewUpdates, updatesAt } from "../../domain/outbox/Budget.ts"
+import { lowBalanceUpdateCount, updatesAt } from "../../domain/outbox/Budget.ts"
 import { firstOffer } from "../../domain/outbox/NextStep.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { describeRevisionGaps, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { firstHost, reasonOf, urlsOf } from "../../chains/l1/Providers.ts"
 import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
 import { Upstream } from "../../chains/l1/providers/Upstream.ts"
-import { commandClient, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
-import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { openCommandClient, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
+import { fetchGasMarket } from "../../chains/l1/account/L1Account.ts"
 import { activeStateUpdate, proverGetters, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { type NodeConfig } from "../node/NodeConfig.ts"
@@ -79,8 +79,8 @@ const ask = <A>(question: () => Promise<A>) =>
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
   subject: "the contracts",
   needs: "L1",
-  remark: commandClient({ url: urls, deployment }).pipe(
-    Effect.flatMap(({ reader }) => lacksOf(reader, deployment)),
+  remark: openCommandClient({ url: urls, deployment }).pipe(
+    Effect.flatMap(({ reader }) => describeRevisionGaps(reader, deployment)),
     Effect.orElseSucceed(() => undefined)
   ),
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
@@ -136,8 +136,8 @@ export const senderCheck = (urls: Urls, deployment: Deployment, account: Address
   needs: "the contracts",
   look: answered(urls, deployment, (client) => ask(async () => {
     const stateUpdate = await activeStateUpdate(client, deployment)
-    const inOffice = { address: stateUpdate, abi: stateUpdateAbi } as const
-    const named = await client.readContract({ ...inOffice, functionName: "senderOf", args: [account] })
+    const active = { address: stateUpdate, abi: stateUpdateAbi } as const
+    const named = await client.readContract({ ...active, functionName: "senderOf", args: [account] })
     return toAddress(named) === sender ? undefined : { _tag: "SenderNotNamed", account, sender, stateUpdate } as const
   }))
 })
@@ -164,7 +164,7 @@ export const gasCheck = (
   needs: "L1",
   look: answered(l1.url, deployment, (client) => Effect.gen(function*() {
     const [balance, market, block] = yield* ask(() =>
-      Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()])
+      Promise.all([client.getBalance({ address: account }), fetchGasMarket(client), client.getBlock()])
     )
     const facts = {
       balance,
@@ -188,6 +188,6 @@ export const gasCheck = (
     if (Result.isFailure(terms) && (terms.failure._tag === "GasTooDear" || terms.failure._tag === "BudgetSpent"))
       return terms.failure
     const updates = updatesAt(market, balance, gas)
-    return updates < fewUpdates ? { _tag: "AccountLow", account, balance, updates } : undefined
+    return updates < lowBalanceUpdateCount ? { _tag: "AccountLow", account, balance, updates } : undefined
   }))
 })

@@ -21,8 +21,8 @@ import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/providers/EarningsSources.ts"
 import { refundWarning } from "../../chains/l1/gas/RefundGap.ts"
-import { commandClient, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
-import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { openCommandClient, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { fetchGasMarket } from "../../chains/l1/account/L1Account.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
@@ -86,7 +86,7 @@ const cautionOf = (terms: LivenessTerms, baseFee: bigint): Caution | undefined =
   }
 }
 
-const readGas = readL1("reading the base fee", (client) => Promise.all([marketOf(client), readFork(client)]))
+const readGas = readL1("reading the base fee", (client) => Promise.all([fetchGasMarket(client), readFork(client)]))
 
 export const livenessCheck = (settings: Settings, contracts: Contracts): Check => ({
   subject: "the highest gas price",
@@ -111,7 +111,7 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
  */
 export const refundChecks = ({ l1: { url }, rollup }: Settings, deployment: Deployment): ReadonlyArray<Check> => {
   if (!hasFund(rollup.parameters)) return []
-  const caution = Effect.flatMap(commandClient({ url, deployment }), ({ reader: client }) => {
+  const caution = Effect.flatMap(openCommandClient({ url, deployment }), ({ reader: client }) => {
     return refundWarning({ client, deployment, checkpointInterval: rollup.checkpointInterval })
   })
   return [{ subject: "the refund", needs: "L1", look: Effect.undefined, caution }]

@@ -8,7 +8,7 @@ import type { NodeUnfit } from "../../domain/Condition.ts"
 import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { readSignerAddress } from "../../chains/l1/account/Signer.ts"
 import { watchNeeds } from "../../chains/l1/providers/ProviderNeeds.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
@@ -137,7 +137,7 @@ export const allChecks = Effect.fnUntraced(
   function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check<Files>>, never, Files> {
     const { l1, proving } = config
     const [sender, deployment] = yield* Effect.all([
-      Effect.result(accountOf(l1)),
+      Effect.result(readSignerAddress(l1)),
       Effect.result(readDeployment(l1.addressesFile))
     ])
     const reading = [

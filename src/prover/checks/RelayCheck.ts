@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
-import { refusesMethod } from "../../chains/l1/providers/ErrorWords.ts"
+import { refusesMethod } from "../../chains/l1/providers/ErrorPatterns.ts"
 import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
 import type { Reply } from "../../chains/l1/providers/Replies.ts"
 import { Upstream } from "../../chains/l1/providers/Upstream.ts"

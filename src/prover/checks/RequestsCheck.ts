@@ -2,7 +2,7 @@
  * The check of `doctor` that tries each kind of request that a node needs, on each L1 provider.
  */
 import { Effect } from "effect"
-import { type Asker, describe, type Refusal, refusalsOf } from "../../chains/l1/providers/ProviderNeeds.ts"
+import { type Asker, describe, type Refusal, probeProvider } from "../../chains/l1/providers/ProviderNeeds.ts"
 import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
 import { ProviderOf } from "../../chains/l1/providers/HttpProvider.ts"
 import type { Condition } from "../../domain/Condition.ts"
@@ -29,7 +29,7 @@ export const requestsCheck = (urls: ProviderUrls, asker: Asker): Check => ({
   needs: "the contracts",
   look: Effect.gen(function*() {
     const providerOf = yield* ProviderOf
-    const found = yield* Effect.forEach(urlsOf(urls), (url) => refusalsOf(providerOf(url), asker), {
+    const found = yield* Effect.forEach(urlsOf(urls), (url) => probeProvider(providerOf(url), asker), {
       concurrency: "unbounded"
     })
     const answering = found.filter((refusals) => refusals !== undefined)

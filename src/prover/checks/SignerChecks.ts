@@ -7,8 +7,8 @@ import type { Condition } from "../../domain/Condition.ts"
 import { loadIdentity } from "../gossip/libp2p/Identity.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { isKeystore } from "../../chains/l1/account/Keystore.ts"
-import { expectAccountAt, type RemoteSigner } from "../../chains/l1/account/RemoteSigner.ts"
-import { openSigner, signed } from "../../chains/l1/account/Signer.ts"
+import { requireSignerAccount, type RemoteSigner } from "../../chains/l1/account/RemoteSigner.ts"
+import { openSigner, trySign } from "../../chains/l1/account/Signer.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { identityFile } from "../node/NodeFiles.ts"
 import { authorisationOf, hintDomain, hintSecretOf } from "../node/Ports.ts"
@@ -42,7 +42,7 @@ const openAccount = Effect.fnUntraced(function*({ data, gossip, l1 }: NodeConfig
 
 export const remoteSignerCheck = (signer: RemoteSigner): Check => ({
   subject: "the remote signer",
-  look: Effect.match(signed(() => expectAccountAt(signer)), {
+  look: Effect.match(trySign(() => requireSignerAccount(signer)), {
     onSuccess: () => undefined,
     onFailure: ({ reason }): Condition => ({ _tag: "SignatureMissing", reason })
   })

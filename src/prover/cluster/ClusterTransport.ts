@@ -29,7 +29,7 @@ export class RoleHolders extends Context.Service<RoleHolders, {
 
       // Answers can overtake each other. The older one would then stay, because no further news corrects it.
       const inTurn = yield* Semaphore.make(1)
-      const look = Effect.fnUntraced(function*(service: string) {
+      const reloadHolder = Effect.fnUntraced(function*(service: string) {
         const holder = yield* leases.holder(service)
         yield* SubscriptionRef.update(holders, (known) => {
           const now = new Map(known)
@@ -41,7 +41,7 @@ export class RoleHolders extends Context.Service<RoleHolders, {
 
       const heard = yield* news("roles")
       const lookAt = (service: string | undefined) =>
-        Effect.forEach(service === undefined ? serviceNames : [service], look)
+        Effect.forEach(service === undefined ? serviceNames : [service], reloadHolder)
       yield* superviseLoops({ "listener for moved roles": Stream.runForEach(heard, lookAt) })
 
       const next = (service: string, differs: (holder: Holder | undefined) => boolean) =>
@@ -56,11 +56,11 @@ export class RoleHolders extends Context.Service<RoleHolders, {
 
       return RoleHolders.of({
         locate: Effect.fnUntraced(function*(service) {
-          yield* look(service)
+          yield* reloadHolder(service)
           const { address, epoch } = (yield* next(service, (present) => present !== undefined))!
           return { ...address, left: Effect.asVoid(after(service, epoch)) }
         }),
-        lost: (service, epoch) => Effect.andThen(look(service), after(service, epoch))
+        lost: (service, epoch) => Effect.andThen(reloadHolder(service), after(service, epoch))
       })
     })
   )

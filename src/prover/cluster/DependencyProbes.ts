@@ -5,7 +5,7 @@ import { Effect, Option } from "effect"
 import { l1Alarm } from "../../chains/l1/AwaitL1.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
-import { askingLedger } from "../../chains/ledger/LedgerFollower.ts"
+import { ledgerRetryOptions } from "../../chains/ledger/LedgerFollower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Dependency } from "../../domain/conditions/Dependencies.ts"
@@ -42,7 +42,7 @@ const ledgerProbe = (ledger: LedgerSource["Service"], view: RollupView["Service"
   }).pipe(
     Effect.match({
       onSuccess: () => undefined,
-      onFailure: (failure) => failure.exceededLimit === undefined ? askingLedger().alarm?.(failure) : undefined
+      onFailure: (failure) => failure.exceededLimit === undefined ? ledgerRetryOptions().alarm?.(failure) : undefined
     }),
     orSilent({ _tag: "LedgerUnavailable", reason: `it was silent for ${answerWithin}` })
   )

@@ -19,7 +19,7 @@ const probationTime = 15 * 60_000
 const calmTime = 5 * 60_000
 
 /** What one poll has found about a dependency. */
-export interface Sight {
+export interface DependencyObservation {
   /** Whether this host has an alarm about the dependency. */
   readonly hasAlarm: boolean
   /** Whether its probe has failed. */
@@ -35,7 +35,7 @@ interface Outage {
 }
 
 /** Tracks, for each dependency, whether this host's probe has missed an outage, and for how long it is distrusted. */
-export class Doubts {
+export class ProbeDistrust {
   readonly #vainTakeovers = new Streaks()
   readonly #takenAt = new Map<Dependency, number>()
   readonly #suspectAt = new Map<Dependency, number>()
@@ -47,7 +47,7 @@ export class Doubts {
   }
 
   /** Records a poll's findings about a dependency. */
-  saw(dependency: Dependency, { hasAlarm, hasFailed, isSuspect }: Sight, now: number): void {
+  saw(dependency: Dependency, { hasAlarm, hasFailed, isSuspect }: DependencyObservation, now: number): void {
     if (isSuspect) this.#suspectAt.set(dependency, now)
     else if (now - (this.#suspectAt.get(dependency) ?? now) >= calmTime) this.#outages.delete(dependency)
     const last = this.#outages.get(dependency)

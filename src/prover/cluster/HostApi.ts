@@ -23,7 +23,7 @@ import { ControlHost } from "./ControlRoles.ts"
 import { RoleStatus } from "./RoleStatus.ts"
 import { rosterChanges } from "./Roster.ts"
 
-const lookEvery = Schedule.spaced("500 millis")
+const pollSchedule = Schedule.spaced("500 millis")
 
 /**
  * Streams why the host is cut off from its database, at each poll. A request that fails once, as in a conflict, does
@@ -31,7 +31,7 @@ const lookEvery = Schedule.spaced("500 millis")
  */
 const outages: Stream.Stream<string | undefined, never, Database> = Stream.fromEffectSchedule(
   Database.use(({ trouble }) => trouble),
-  lookEvery
+  pollSchedule
 ).pipe(
   Stream.zipWithPrevious,
   Stream.map(([before, now]) => Option.getOrUndefined(before) && now)
@@ -97,7 +97,7 @@ export const keepApi = Effect.fnUntraced(function*<E, R>(
   }
   yield* superviseLoops({
     "watch for outages": Stream.runForEach(outages, note),
-    "keeper of the API": Effect.repeat(Effect.scoped(keep), lookEvery)
+    "keeper of the API": Effect.repeat(Effect.scoped(keep), pollSchedule)
   })
   const run = Effect.acquireRelease(SubscriptionRef.set(runsRole, true), () => SubscriptionRef.set(runsRole, false))
   return Effect.tap(RcRef.get(api), run)
@@ -111,7 +111,7 @@ export const keepApi = Effect.fnUntraced(function*<E, R>(
 export const showingAlarms = <A, E, R, E2, R2>(waiting: Effect.Effect<A, E, R>, open: Effect.Effect<unknown, E2, R2>) =>
   Effect.gen(function*() {
     const isQuiet = Stream.map((yield* Alarms).changes, (alarms) => alarms.length === 0)
-    const opening = Effect.repeat(Effect.isSuccess(open), { schedule: lookEvery, until: (isOpen) => isOpen })
+    const opening = Effect.repeat(Effect.isSuccess(open), { schedule: pollSchedule, until: (isOpen) => isOpen })
     yield* Effect.forkScoped(Effect.andThen(untilNot(isQuiet), opening))
     return yield* waiting
   }).pipe(Effect.scoped, Effect.provide(Layer.fresh(Alarms.layer)))

@@ -4,7 +4,7 @@
  */
 import { Effect, Equal, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
-import { findSystemId } from "../../chains/l1/office/SystemIds.ts"
+import { findSystemId } from "../../chains/l1/upgrades/SystemIds.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Address, Bytes32 } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -12,7 +12,7 @@ import { allSystems } from "../../proofs/ProofSystem.ts"
 import { Jobs } from "../jobs/Jobs.ts"
 import { proofSystemOf } from "../jobs/ProofJobs.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
-import { followOffice, type Office } from "../roles/settler/OfficeWatch.ts"
+import { onUpgradeStateChange, type UpgradeState } from "../roles/settler/UpgradeWatch.ts"
 import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
 
 interface Host {
@@ -47,7 +47,7 @@ export const watchHostKeys = Effect.gen(function*() {
   const alarms = yield* Alarms
   const { parameters } = yield* SettlerOptions
   const own: Host = { name: (yield* ProvingHost).name, systems: (yield* allSystems).map(proofSystemOf) }
-  const look = Effect.fnUntraced(function*(hosts: ReadonlyArray<Host>, { predecessors, successor }: Office) {
+  const look = Effect.fnUntraced(function*(hosts: ReadonlyArray<Host>, { predecessors, successor }: UpgradeState) {
     const now = predecessors === 0 ? [] : yield* hostsWithoutKeys(hosts)
     const next = successor === null ? [] : yield* hostsWithoutKeys(hosts, successor.contract)
     const found = [...new Set([...now, ...next])].map((host): Condition => ({ _tag: "HostLacksKeys", host }))
@@ -56,7 +56,9 @@ export const watchHostKeys = Effect.gen(function*() {
   yield* (yield* Jobs).changes.pipe(
     Stream.map(({ hosts }) => hosts.map(({ can, name }): Host => ({ name, systems: can.proofSystems }))),
     Stream.changesWith((left, right) => Equal.equals(left, right)),
-    Stream.switchMap((hosts) => Stream.fromEffect(followOffice(parameters, (office) => look([own, ...hosts], office)))),
+    Stream.switchMap((hosts) =>
+      Stream.fromEffect(onUpgradeStateChange(parameters, (office) => look([own, ...hosts], office)))
+    ),
     Stream.runDrain
   )
 })

@@ -55,7 +55,7 @@ export const defaultScores: ScoreOptions = {
  * The lowest score that counts as merit. Scores decay but never reach zero. The merit of one proof lasts 23 minutes,
  * that of many 67.
  */
-const leastMerit = 1
+const minMeritScore = 1
 
 /** Bytes added to each message's size, because even the smallest message takes some work. */
 const messageWork = 256
@@ -69,7 +69,7 @@ const sendingTime = 5_000
 /** Number of peers to remember. Peers with a score near zero and no long refusal are forgotten first. */
 const remembered = 4_096
 /** Number of past disconnections to report. */
-const told = 64
+const reportedCutOffs = 64
 
 interface Account {
   score: number
@@ -121,7 +121,7 @@ export class PeerScores {
 
   /** Whether a peer has earned merit recently. Such peers have priority over others. */
   hasMerits(peer: PeerId): boolean {
-    return this.scoreOf(peer) >= leastMerit
+    return this.scoreOf(peer) >= minMeritScore
   }
 
   /** Whether a peer is refused now. */
@@ -222,7 +222,7 @@ export class PeerScores {
     // After the refusal the peer starts again at zero, but the next refusal is longer.
     account.score = 0
     const cutOff = { id: peer, reason, at: now, until: account.refusedUntil, ...account.total }
-    this.#cutOff = [...this.#cutOff, cutOff].slice(-told)
+    this.#cutOff = [...this.#cutOff, cutOff].slice(-reportedCutOffs)
     this.#onCutOff(cutOff)
   }
 

@@ -37,7 +37,11 @@ const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effe
 }
 
 /** Whether a quarantined job blocks settlement. A merge does not, once a peer's proof has all of its blocks. */
-export const holdsUpTip = (jobs: Jobs["Service"], id: JobId, planner: PlannerView): Effect.Effect<boolean> => {
+export const isBlockingSettlement = (
+  jobs: Jobs["Service"],
+  id: JobId,
+  planner: PlannerView
+): Effect.Effect<boolean> => {
   const about = Option.getOrUndefined(aboutOf(id))
   if (about === undefined || !blocksTheTip({ ...about, block: about.block.number }, planner))
     return Effect.succeed(false)

@@ -46,15 +46,15 @@ export interface FreeHost {
 }
 
 /** After how many failures of a job speed no longer counts, because the fast host may be the one that cannot do it. */
-const mostTroubles = 2
+const maxTroubles = 2
 
 /** A host waits for this part of a job's time before it takes one over. In a backlog, the next job comes sooner. */
 const idlePart = 0.25
 
 /** After how many multiples of a host's own time it takes over a running job, even in a backlog. */
-const mostPatience = 10
+const takeOverFactor = 10
 
-const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submission"
+const isFinalProofJob = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submission"
 
 /**
  * Counts a host's free workers. The slot that is reserved for final proofs is not one, because any other job in it
@@ -63,7 +63,8 @@ const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submissi
 export const freeWorkers = (
   { forUpdates = 0, slots }: Capabilities,
   held: ReadonlyArray<Pick<JobSpec, "kind">>
-): number => slots - Math.max(forUpdates, held.filter(isForL1).length) - held.filter((job) => !isForL1(job)).length
+): number =>
+  slots - Math.max(forUpdates, held.filter(isFinalProofJob).length) - held.filter((job) => !isFinalProofJob(job)).length
 
 /** Whether a host can do a job. The claim in `Leasing.ts` has the same conditions. */
 export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">): boolean => {
@@ -92,7 +93,7 @@ export const standsAside = (
   isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
 
 /** Whether a job should still be left to a host that has failed at it `failures` times. */
-export const isWorthATry = (failures: number = 0): boolean => failures < mostTroubles
+export const isWorthATry = (failures: number = 0): boolean => failures < maxTroubles
 
 /** The number of other hosts that can do all that one can, lack nothing, and are not among the `failing` ones. */
 export const standIns = (
@@ -123,7 +124,7 @@ export interface Room {
 
 export const roomOf = (can: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): Room => ({
   workers: freeWorkers(can, held),
-  forL1: held.filter(isForL1).length < (can.forUpdates || Infinity)
+  forL1: held.filter(isFinalProofJob).length < (can.forUpdates || Infinity)
 })
 
 /**
@@ -142,11 +143,11 @@ export const mustChoose = ({ lacks = [], times = {} }: Capabilities, others: Rea
 const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJob): boolean => {
   const both = timesOf(holder, can, classOf(job))
   // An equal that is late has met a hard block. To begin again would only lose its work.
-  if (job.troubles >= mostTroubles || (both !== undefined && !isMuchLonger(...both))) return false
+  if (job.troubles >= maxTroubles || (both !== undefined && !isMuchLonger(...both))) return false
   const timed = can.times?.[classOf(job)]
   const own = timed ?? blockTimeOf(can)
   if (own === 0) return false
-  const holdsUp = job.age > mostPatience * own
+  const holdsUp = job.age > takeOverFactor * own
   const isWanted = holdsUp || job.priority > 0 || idleFor >= idlePart * own
   if (timed === undefined) return both === undefined ? holdsUp : isWanted
   // A job that is late is expected to need as long again.
@@ -160,7 +161,7 @@ const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJo
  * @param vacancies the free workers of each other host. One is booked if the job is left to it.
  */
 const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJob): boolean => {
-  if (job.troubles >= mostTroubles) return false
+  if (job.troubles >= maxTroubles) return false
   const faster = [...vacancies.keys()].filter((host) => {
     const [own = 0, its = 0] = timesOf(can, host.can, classOf(job)) ?? []
     if (host.draining || isHeldUp(host.can, job) || !canDo(host.can, job) || !isMuchLonger(own, its)) return false
@@ -186,7 +187,7 @@ const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>,
     proves(other) && canDo(other.can, job) &&
     !standsAside(other.can, promisingFor(job, [{ can, session, draining: false }, ...others]), job) &&
     (job.failures?.get(other.session) ?? 0) < own
-  return own >= mostTroubles && others.some(doesBetter)
+  return own >= maxTroubles && others.some(doesBetter)
 }
 
 /**
@@ -208,5 +209,5 @@ export const chooseJobs = <J extends OpenJob>(
     return holder !== undefined && takesOver(me, holder.can, job)
   }
   let { free } = me
-  return jobs.filter((job) => canDo(me.can, job) && isChosen(job) && (isForL1(job) || free-- > 0))
+  return jobs.filter((job) => canDo(me.can, job) && isChosen(job) && (isFinalProofJob(job) || free-- > 0))
 }

@@ -87,7 +87,7 @@ export const makeHostOutages = Effect.fnUntraced(function*(
         const scope = yield* Scope.fork(workerScope)
         const close = Scope.close(scope, Exit.void)
         let hasWaited = false
-        const hear = Effect.fnUntraced(function*(condition: Condition) {
+        const onLastingFailure = Effect.fnUntraced(function*(condition: Condition) {
           const dependency = outageIn(condition)
           if (dependency === undefined) return
           hasWaited = true
@@ -99,7 +99,7 @@ export const makeHostOutages = Effect.fnUntraced(function*(
         const download = yield* fetch(header, file).pipe(
           Effect.provideService(
             OnLastingFailure,
-            (condition) => Deferred.isDoneUnsafe(leave) ? Effect.void : hear(condition)
+            (condition) => Deferred.isDoneUnsafe(leave) ? Effect.void : onLastingFailure(condition)
           ),
           Scope.provide(scope),
           Effect.ensuring(Effect.forkIn(note(scope, undefined), workerScope)),

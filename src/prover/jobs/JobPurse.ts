@@ -27,7 +27,7 @@ const refusals = {
 }
 
 /** Creates the `Purse` of one attempt, which checks each purchase against the operator's limits and stores it. */
-export const purseOf = Effect.fnUntraced(function*(
+export const makeJobPurse = Effect.fnUntraced(function*(
   book: PurchaseBook,
   jobs: Jobs["Service"],
   spec: JobSpec

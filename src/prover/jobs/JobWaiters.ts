@@ -56,7 +56,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
     const unended = new Set<string>()
     let ending = new Set<string>()
 
-    const look = (ids: ReadonlyArray<string>) =>
+    const queryEnds = (ids: ReadonlyArray<string>) =>
       database.read(
         sql<EndRow>`SELECT j.id, j.state, j.reason, j.attempts, b.bytes FROM ${
           jsonRows(sql, { id: "text" }, ids.map((id) => ({ id })))
@@ -76,9 +76,9 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
       }
     }
 
-    const lookFor = (ids: ReadonlyArray<string>) => {
+    const notifyEnded = (ids: ReadonlyArray<string>) => {
       const wanted = ids.filter((id) => waiting.has(id) && !ending.has(id))
-      return wanted.length === 0 ? Effect.void : Effect.map(look(wanted), (rows) => {
+      return wanted.length === 0 ? Effect.void : Effect.map(queryEnds(wanted), (rows) => {
         tell(rows)
         const known = new Set(rows.map(({ id }) => id))
         // The job was deleted while a caller waited for it, because it could not be read.
@@ -88,7 +88,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
 
     /** Queries a job for the first time, and returns whether it exists. */
     const { ask: firstLook } = yield* makeBatches((ids: ReadonlyArray<string>) =>
-      Effect.map(look([...new Set(ids)]), (rows) => {
+      Effect.map(queryEnds([...new Set(ids)]), (rows) => {
         tell(rows)
         const known = new Set(rows.map(({ id }) => id))
         return ids.map((id) => known.has(id))
@@ -102,7 +102,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
         const ids = all ? [...waiting.keys()] : payloads.flatMap((payload) => payload!.split("\n"))
         if (all) unended.clear()
         else for (const id of ids) unended.delete(id)
-        return lookFor(ids)
+        return notifyEnded(ids)
       })
     })
 
@@ -147,7 +147,7 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
           ),
           Effect.ensuring(Effect.suspend(() => {
             ending = new Set()
-            return lookFor(jobs)
+            return notifyEnded(jobs)
           }))
         )
     }

@@ -9,7 +9,7 @@ import type { Room } from "./HostChoice.ts"
 import { forgetRows, type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, JobSpec, Lease } from "./Jobs.ts"
 import { whyGivenUp } from "./Quarantine.ts"
-import { type Chooser, readyFor } from "./Takeovers.ts"
+import { type Chooser, chooseAndReleaseJobs } from "./Takeovers.ts"
 import type { Transaction } from "./Transaction.ts"
 
 export interface Take {
@@ -66,7 +66,7 @@ const leasesOf = (rows: ReadonlyArray<Claimed>): ReadonlyArray<Lease> =>
 /**
  * The maximum number of a job's attempts. A larger number is damaged, and the next one might not fit into its column.
  */
-const mostAttempts = 1_000_000_000
+const maxAttemptNumber = 1_000_000_000
 
 const fitting = (room: Room | undefined): string => {
   if (room === undefined) return "true"
@@ -88,7 +88,7 @@ const claim = (database: Database["Service"], { can, most, only, session, within
   // An array is evaluated once. For a table, the query plan might do so for every row.
   const chosen = shared ? sql`seq = ANY(ARRAY(${ready} FOR UPDATE SKIP LOCKED))` : sql`seq IN (${ready})`
   return sql<ClaimedRow>`UPDATE jobs SET state = 'running', session = ${session},
-    attempts = CASE WHEN attempts < ${mostAttempts} THEN attempts + 1 ELSE 1 END WHERE ${chosen} RETURNING ${
+    attempts = CASE WHEN attempts < ${maxAttemptNumber} THEN attempts + 1 ELSE 1 END WHERE ${chosen} RETURNING ${
       columnsOfClaim(database)
     }`
 }
@@ -123,7 +123,7 @@ const claimAndBegin = (database: Database["Service"], asked: Claiming, now: Stat
  * Quarantines jobs that must not be retried, and deletes those that cannot be read. A caller that needs a deleted job
  * submits it again.
  */
-const putAway = Effect.fnUntraced(
+const removeUnfitJobs = Effect.fnUntraced(
   function*(transaction: Transaction, database: Database["Service"], rows: ReadonlyArray<ClaimedRow>) {
     const { sql } = database
     const jobs = yield* readable(database, rows)
@@ -154,14 +154,14 @@ export const take = Effect.fnUntraced(function*(transaction: Transaction, databa
   const { dialect, sql } = database
   const now = yield* database.now
   const chooser = asked.chooser()
-  const only = chooser && (yield* readyFor(transaction, database, chooser, asked.most))
+  const only = chooser && (yield* chooseAndReleaseJobs(transaction, database, chooser, asked.most))
   if (only?.length === 0) return []
   const within = chooser === undefined ? asked.room() : undefined
   const most = Math.min(asked.most, Math.max(within?.workers ?? Infinity, 1))
   const taken: Array<Claimed> = []
   for (let more = most; more > 0; more = most - taken.length) {
     const claimed = yield* claimAndBegin(database, { ...asked, most: more, only, within }, now)
-    const fit = yield* putAway(transaction, database, claimed)
+    const fit = yield* removeUnfitJobs(transaction, database, claimed)
     taken.push(...fit)
     if (fit.length === claimed.length) break
   }

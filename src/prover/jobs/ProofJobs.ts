@@ -26,7 +26,7 @@ import {
 } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 import { rangeText } from "../../domain/BatchWords.ts"
 
 const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(
@@ -144,7 +144,7 @@ const cores = 1
  * The largest number of MiB that the table can store. No host has that much memory, so a block that claims so much gas
  * waits for the operator.
  */
-const mostMemory = 2 ** 31 - 1
+const maxMemoryMiB = 2 ** 31 - 1
 
 /** Identifies the proof system and its keys. Proofs made with other keys cannot be verified. */
 export const proofSystemOf = ({ id, verifyingKeys }: ProofSystem["Service"]): string => `${id}:${verifyingKeys}`
@@ -178,7 +178,7 @@ const spec = (
     requires: {
       proofSystem: proofSystemOf(options.system),
       cores,
-      memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, mostMemory)
+      memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, maxMemoryMiB)
     },
     priority: priorities[kind],
     input: options.input
@@ -199,7 +199,7 @@ export const blockJob = Effect.fnUntraced(
   function*(system: ProofSystem["Service"], witness: BlockWitness, prover: Address) {
     const { header } = witness
     const gas = header.proverGasUsed
-    const { one } = yield* ledgerUnit
+    const { one } = yield* currentBlockNoun
     return spec("block", blockJobId(header.ref, prover, system.id), `the proof of ${one} ${header.number}`, {
       system,
       gas,
@@ -214,7 +214,7 @@ export const ancestryJob = Effect.fnUntraced(
   function*(system: ProofSystem["Service"], headers: readonly [Header, ...Array<Header>]) {
     const [first] = headers
     const last = headers[headers.length - 1]!
-    const { one } = yield* ledgerUnit
+    const { one } = yield* currentBlockNoun
     return spec(
       "ancestry",
       ancestryJobId(first, last),
@@ -240,7 +240,7 @@ const recursiveJob = Effect.fnUntraced(function*(
   { from, to }: Pick<Statement, "from" | "to">,
   input: Uint8Array
 ) {
-  const range = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
+  const range = rangeText({ from: from.number, to: to.number }, yield* currentBlockNoun)
   return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the final proof of ${range}`, {
     system,
     gas: 0n,

@@ -26,7 +26,7 @@ import { uptime } from "../../platform/time/Uptime.ts"
 import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { measureProof } from "../../platform/telemetry/Measures.ts"
-import { reached } from "../../platform/telemetry/Traces.ts"
+import { recordStage } from "../../platform/telemetry/Traces.ts"
 import type { CancelReason } from "../../proofs/command/ProtocolLines.ts"
 import { WhyCancelled } from "../../proofs/command/RequestLimit.ts"
 import { Purse } from "../../proofs/Purse.ts"
@@ -35,8 +35,8 @@ import { Purchases } from "../store/Purchases.ts"
 import { type FailedAttempt, type Health, healthy, HostHealth } from "./HostHealth.ts"
 import { type JobHandedOver, type Lacking, makeHostOutages } from "./HostOutages.ts"
 import { HostProvers } from "./HostProvers.ts"
-import { purseOf } from "./JobPurse.ts"
-import { farewell, type Revocation } from "./HostSession.ts"
+import { makeJobPurse } from "./JobPurse.ts"
+import { signOffTimeout, type Revocation } from "./HostSession.ts"
 import { type Capabilities, Jobs, type Lease, type OutputInvalid } from "./Jobs.ts"
 import { aboutOf, perform, proofSystemOf, proverGasOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
@@ -77,7 +77,7 @@ export interface WorkerStatus extends Health {
 }
 
 /** The back-off of a slot after a failure. */
-const restPause = { first: "1 second", longest: "1 minute" } as const
+const slotBackoff = { first: "1 second", longest: "1 minute" } as const
 
 const keyOf = ({ attempt, job }: Pick<Lease, "attempt" | "job">) => `${job}#${attempt}`
 
@@ -131,10 +131,10 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           Queue.offer(changed, undefined)
         )
 
-      const backOff = (failures: number) => Effect.timeoutOption(resume.await, pauseAfter(restPause, failures))
+      const backOff = (failures: number) => Effect.timeoutOption(resume.await, pauseAfter(slotBackoff, failures))
 
       /** Makes a slot back off, longer with every failure. Another host may do the job meanwhile. */
-      const rest = Effect.fnUntraced(function*(failures: number) {
+      const backOffSlot = Effect.fnUntraced(function*(failures: number) {
         yield* change(({ resting }) => ({ resting: resting + 1 }))
         yield* FiberSet.run(
           rests,
@@ -146,7 +146,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const countFailure = Effect.fnUntraced(function*(attempt: FailedAttempt, message: string) {
         const failures = health.failed(attempt, message)
         yield* change(() => health.worst)
-        yield* rest(failures)
+        yield* backOffSlot(failures)
       })
 
       /**
@@ -163,7 +163,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         return yield* host.giveBack([lease], reason)
       })
 
-      const hearFailure = Effect.fnUntraced(
+      const onJobFailure = Effect.fnUntraced(
         function*(lease: Lease, began: number, error: ProvingFailed | OutputInvalid | JobHandedOver) {
           if (error._tag === "JobHandedOver") {
             yield* Effect.logWarning(`leaving ${lease.spec.subject} to another host, because ${error.reason}`)
@@ -177,7 +177,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           if (error.byService === true) return yield* Effect.asVoid(awaitService(lease, attempt, reason))
           yield* host.failed(lease, reason, error.retry)
           // If the inputs cannot succeed, the host is not at fault.
-          if (error.retry) yield* error.byLedger === true ? rest(lease.attempt) : countFailure(attempt, error.message)
+          if (error.retry)
+            yield* error.byLedger === true ? backOffSlot(lease.attempt) : countFailure(attempt, error.message)
         }
       )
 
@@ -191,7 +192,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
           if (system !== undefined)
             yield* Effect.andThen(provers.makeRoomFor(system), restarts.restartIfFailing(system, lease))
-          const purse = purchases === undefined ? yield* Purse : yield* purseOf(purchases, jobs, spec)
+          const purse = purchases === undefined ? yield* Purse : yield* makeJobPurse(purchases, jobs, spec)
           const ending: { reason: CancelReason } = { reason: "interrupted" }
           endings.set(keyOf(lease), ending)
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
@@ -214,7 +215,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const seconds = ((yield* uptime) - began) / 1_000
           const { subject } = spec
           yield* logEvent("ProofMade", "job is done", { subject, seconds, attempt })
-          yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, {
+          yield* recordStage("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, {
             subject,
             attempt
           })
@@ -225,9 +226,9 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         },
         (proving, lease, began) =>
           restarts.watch(lease.spec, proving).pipe(
-            Effect.catch((error) => hearFailure(lease, began, error)),
+            Effect.catch((error) => onJobFailure(lease, began, error)),
             // A database that takes no writes must not keep the host from stopping. The lease then expires.
-            Effect.onInterrupt(() => Effect.timeoutOption(host.giveBack([lease]), farewell)),
+            Effect.onInterrupt(() => Effect.timeoutOption(host.giveBack([lease]), signOffTimeout)),
             Effect.ensuring(Effect.sync(() => endings.delete(keyOf(lease)))),
             Effect.ensuring(change(({ running }) => ({ running: running - 1 })))
           )

@@ -19,7 +19,7 @@ import { type Streak, Streaks } from "./Streaks.ts"
  * For how many milliseconds a program must fail before it is restarted. A start may take minutes, so a few quick
  * failures do not justify one.
  */
-const patience = 2 * 60_000
+const restartAfterMs = 2 * 60_000
 
 /** After how many failures in a row, or repeated jobs, a host restarts its programs, even if the next job is new. */
 const tolerated = 3
@@ -81,7 +81,7 @@ export class Restarts {
   #isFailing({ attempt, spec }: Lease, now: number): boolean {
     const { failing, repeating } = this.#historyOf(spec)
     const hasLasted = (streak: Streak | undefined, count: number): boolean =>
-      streak !== undefined && streak.count >= count && streak.since <= Math.max(now - patience, this.#retriedAt)
+      streak !== undefined && streak.count >= count && streak.since <= Math.max(now - restartAfterMs, this.#retriedAt)
     // Peers may overtake every job before its second attempt. One invalid block says nothing about the next, though.
     return hasLasted(failing.of(spec.id), 1) || hasLasted(failing.of(classOf(spec)), attempt > 1 ? 1 : tolerated) ||
       hasLasted(repeating.of(classOf(spec)), tolerated)

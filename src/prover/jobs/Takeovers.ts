@@ -32,7 +32,7 @@ interface OpenRow extends SpecRow {
 interface StoredJob extends OpenJob, Pick<OpenRow, "attempts" | "id" | "position"> {}
 
 /** The maximum number of open jobs to read. The planner asks for about as many as the hosts have workers. */
-const mostOpen = 4_096
+const maxOpenJobs = 4_096
 
 const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
@@ -41,7 +41,7 @@ const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const rows = yield* sql<OpenRow>`SELECT ${specColumns(sql)}, attempts, troubles, CAST(seq AS float8) AS position,
     CASE WHEN state = 'running' THEN session END AS holder, CAST(${yield* database
       .now} - coalesce((${begun}), submitted_at) AS float8) AS age
-    FROM jobs WHERE state = 'ready' OR state = 'running' ORDER BY priority DESC, seq LIMIT ${mostOpen}`
+    FROM jobs WHERE state = 'ready' OR state = 'running' ORDER BY priority DESC, seq LIMIT ${maxOpenJobs}`
   const failed = yield* sql<{ job: string; session: string; count: number; own: number }>`SELECT a.job, a.session,
       CAST(count(*) AS INTEGER) AS count, CAST(count(*) FILTER (WHERE a.outcome = 'failed') AS INTEGER) AS own
     FROM jobs j JOIN job_attempts a ON a.job = j.id
@@ -79,7 +79,7 @@ const release = Effect.fnUntraced(function*(transaction: Transaction, database: 
  * Chooses a host's next jobs, takes them from their slower holders if they are running, and returns their positions for
  * the claim.
  */
-export const readyFor = Effect.fnUntraced(function*(
+export const chooseAndReleaseJobs = Effect.fnUntraced(function*(
   transaction: Transaction,
   database: Database["Service"],
   { idleSince, others, ...host }: Chooser,

@@ -3,7 +3,7 @@
  * of progress, so a proof that keeps reporting may take any time.
  */
 import { Duration, Effect, Option, Queue } from "effect"
-import { mostDoublings } from "../../domain/ProofTimes.ts"
+import { maxDoublings } from "../../domain/ProofTimes.ts"
 import { AttemptLimit, type RequestLimit } from "../../proofs/command/RequestLimit.ts"
 import { type OnProgress, type ProofSystem, ProvingFailed, usualTimeLimit } from "../../proofs/ProofSystem.ts"
 import { WitnessFiles } from "../../proofs/WitnessFile.ts"
@@ -35,7 +35,7 @@ export const timeLimitOf = (
   const scaled = (limit: Duration.Duration): Duration.Duration =>
     Duration.millis(Math.ceil(factor * Duration.toMillis(limit)))
   const configured = setting && scaled(setting)
-  const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, mostDoublings)
+  const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, maxDoublings)
   const grown = (usual: Duration.Duration): Duration.Duration => Duration.times(scaled(usual), 2 ** doublings)
   return {
     limit: configured ?? grown(system?.timeLimit ?? usualTimeLimit),
@@ -53,7 +53,7 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
   const signs = yield* Queue.sliding<Duration.Duration>(1)
   // A proof that waits for its turn is not at fault.
   const forTurn = Duration.max(limit, usualTimeLimit)
-  const hear: OnProgress = (progress) =>
+  const reportProgress: OnProgress = (progress) =>
     Effect.andThen(Queue.offer(signs, progress.stage.startsWith("waiting") ? forTurn : limit), onProgress(progress))
 
   const expiry = Effect.gen(function*() {
@@ -69,7 +69,7 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
 
   // The download of a witness file has limits and alarms of its own.
   const working = Effect.updateService(
-    work(hear),
+    work(reportProgress),
     WitnessFiles,
     (fetch) => (header, file) =>
       Queue.offer(signs, Duration.infinity).pipe(

@@ -91,7 +91,7 @@ export const getJob = Effect.fnUntraced(function*(database: Database["Service"],
 })
 
 /** The maximum number of jobs to list as unroutable. */
-const mostUnroutable = 100
+const maxUnroutable = 100
 
 export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
@@ -112,11 +112,11 @@ export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"
       size: size as JobSpec["size"],
       requires: { proofSystem: proof_system, cores, memory }
     }, can)
-    if (missing === undefined || unroutable.length >= mostUnroutable) continue
+    if (missing === undefined || unroutable.length >= maxUnroutable) continue
     const jobs = yield* sql<
       { id: string }
     >`SELECT id FROM jobs WHERE state = 'ready' AND size = ${size} AND proof_system = ${proof_system}
-      AND cores = ${cores} AND memory = ${memory} ORDER BY seq LIMIT ${mostUnroutable - unroutable.length}`
+      AND cores = ${cores} AND memory = ${memory} ORDER BY seq LIMIT ${maxUnroutable - unroutable.length}`
     for (const { id } of jobs) if (id !== "") unroutable.push({ job: JobId.make(id), missing })
   }
   return { counts, hosts, unroutable }

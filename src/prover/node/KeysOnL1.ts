@@ -9,7 +9,7 @@ import { type NamedSuccessor, readSuccessor } from "../../chains/l1/contracts/Su
 import { type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
 import { l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
-import { findSystemId } from "../../chains/l1/office/SystemIds.ts"
+import { findSystemId } from "../../chains/l1/upgrades/SystemIds.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { takesProofs } from "../../chains/l1/viem/StateUpdate.ts"
 import type { Address, Bytes32 } from "../../domain/Hash.ts"
@@ -39,10 +39,10 @@ export const keysOnL1 = (
           const takes = (id: number) => takesProofs(client, contract, id, verifyingKeys)
           return Effect.map(findSystemId(systemIdOf(deployment, system), takes), Predicate.isNotUndefined)
         })
-      const inOffice = yield* ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(client, deployment))
+      const active = yield* ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(client, deployment))
       const named = yield* ask("CheckpointRegistry.successor", () => readSuccessor(client, deployment))
       const next = named && { ...named, taken: yield* takenBy(named.contract) }
-      return { now: yield* takenBy(inOffice), next }
+      return { now: yield* takenBy(active), next }
     }),
     { url, chainId: deployment.chainId }
   )

@@ -13,7 +13,7 @@ import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { exactAmount } from "../../domain/Ether.ts"
 import { newestFork } from "../../domain/fees/ForkGas.ts"
-import { limitsFor, mostDerivedLoss, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
+import { limitsFor, maxDerivedLoss, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
 import { refundedGas } from "../../domain/fees/RefundSizing.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
@@ -96,7 +96,7 @@ const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false }
  * last into a chain with real money.
  */
 const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: Joined | undefined): boolean =>
-  dailyBudget > mostDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
+  dailyBudget > maxDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
 
 export interface FoundLimits {
   readonly limits: NodeLimits

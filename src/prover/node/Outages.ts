@@ -9,7 +9,7 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 
 const interval = Duration.seconds(10)
 
-const look: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*() {
+const checkDatabase: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*() {
   const { observe } = yield* Alarms
   const { trouble, unreadable } = yield* Database
   const rows = yield* unreadable.leftOut
@@ -20,4 +20,6 @@ const look: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*
 })
 
 /** Checks every ten seconds whether the database works, and which rows its readers skipped, until the scope closes. */
-export const watchDatabase = superviseLoops({ "watch of the database": Effect.repeat(look, Schedule.spaced(interval)) })
+export const watchDatabase = superviseLoops({
+  "watch of the database": Effect.repeat(checkDatabase, Schedule.spaced(interval))
+})

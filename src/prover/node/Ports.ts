@@ -18,7 +18,7 @@ import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { defaultLibp2pGossip } from "../gossip/libp2p/Options.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
+import { type Signer, trySign } from "../../chains/l1/account/Signer.ts"
 import * as ViemL1 from "../../chains/l1/ViemL1.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
 import type { L1Config } from "./NodeConfig.ts"
@@ -65,7 +65,7 @@ const vouchRemotely = Effect.fnUntraced(function*(
   { account }: Signer,
   waiting: string
 ) {
-  const voucher = yield* signed(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
+  const voucher = yield* trySign(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
     retry({
       what: "get the remote signer's voucher",
       pause: "5 seconds",

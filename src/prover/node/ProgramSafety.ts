@@ -5,7 +5,7 @@
 import { Effect, type FileSystem } from "effect"
 import { existsSync, globSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
-import { accountOf, type SignerConfig } from "../../chains/l1/account/Signer.ts"
+import { readSignerAddress, type SignerConfig } from "../../chains/l1/account/Signer.ts"
 import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readJson } from "../../platform/config/ConfigurationFile.ts"
@@ -58,7 +58,7 @@ export const expectSafeProgram = Effect.fnUntraced(function*(
     return new ConfigurationUnusable({ path: "proving.keys", reason })
   }
   if (hasRealMoney(chainId)) {
-    const sender = yield* Effect.orElseSucceed(accountOf(node.l1 ?? {}), () => undefined)
+    const sender = yield* Effect.orElseSucceed(readSignerAddress(node.l1 ?? {}), () => undefined)
     const isBondOffline = node.l1?.prover !== undefined && node.l1.prover.account !== sender
     if (!isBondOffline) return yield* refuse("the bond", "keep the bond's key offline, with `lignum authorise`")
     const otherKey = yield* findOtherKey(node)

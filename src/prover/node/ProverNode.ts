@@ -132,9 +132,9 @@ const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOption
 )
 
 /** Restarts children when the operator asks for it, on any host. */
-export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {
-  const heard = Stream.unwrap((yield* Database).news("restarts"))
-  const listen = Stream.runForEach(heard, (name) => name === undefined ? Effect.void : restart(name))
+export const handleRestartRequests = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {
+  const requests = Stream.unwrap((yield* Database).news("restarts"))
+  const listen = Stream.runForEach(requests, (name) => name === undefined ? Effect.void : restart(name))
   yield* superviseLoops({ "listener for restarts": listen })
 })
 
@@ -159,7 +159,7 @@ export const roleChildren: ReadonlyArray<NodeChild> = [
  * provers. Without `ProofGossip`, that network is empty. `Alarms` from the context are reused, because the node serves
  * them.
  */
-export const roleSurroundings: Effect.Effect<
+export const buildRoleDependencies: Effect.Effect<
   Context.Context<RoleSurroundings>,
   never,
   NodePorts | RoleTransport | Scope.Scope
@@ -200,12 +200,12 @@ export const startRoles = (
   change: (child: NodeChild) => NodeChild = (child) => child
 ): Effect.Effect<Supervisor, never, NodePorts | RoleTransport | Scope.Scope> =>
   Effect.flatMap(
-    Effect.tap(roleSurroundings, (surroundings) => Effect.provideContext(watchDatabase, surroundings)),
+    Effect.tap(buildRoleDependencies, (surroundings) => Effect.provideContext(watchDatabase, surroundings)),
     (surroundings) =>
       supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options))
         .pipe(
           asSoleWriter,
-          Effect.tap(heedRestarts),
+          Effect.tap(handleRestartRequests),
           Effect.provideContext(surroundings)
         )
   )

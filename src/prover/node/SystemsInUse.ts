@@ -9,13 +9,19 @@
  */
 import { Array, Context, Effect, Layer, Option, Record, Schema, Stream, SubscriptionRef } from "effect"
 import { L1, type L1Unavailable, type ProofSystems, systemIdOf } from "../../chains/l1/L1.ts"
-import { askParameters } from "../../chains/l1/office/RulesInOffice.ts"
+import { fetchActiveParameters } from "../../chains/l1/upgrades/ActiveParameters.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { type RoleFibers, runLoops } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
-import { followOffice, idOnL1, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
+import {
+  onUpgradeStateChange,
+  idOnL1,
+  IsPaused,
+  type UpgradeState,
+  SpareSystems
+} from "../roles/settler/UpgradeWatch.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
 import { keysNote, Store } from "../store/Store.ts"
 import { withParameters } from "./RoleSettings.ts"
@@ -80,7 +86,7 @@ const firstChoice = Effect.fnUntraced(
 
 /** Returns the node's systems whose proofs L1 accepts, in the order of their ids. */
 const takenOnL1 = Effect.fnUntraced(
-  function*(l1: L1["Service"], all: Systems, { switchedOff }: Office, mustAsk: boolean) {
+  function*(l1: L1["Service"], all: Systems, { switchedOff }: UpgradeState, mustAsk: boolean) {
     const found = yield* Effect.forEach(all, (system) => {
       const asked = mustAsk ? idOnL1(l1, system) : Effect.succeed(systemIdOf(l1, system.id))
       return Effect.map(asked, (id) => id === undefined || switchedOff.includes(id) ? [] : [{ id, system }])
@@ -93,12 +99,16 @@ const takenOnL1 = Effect.fnUntraced(
 
 const decide = Effect.fnUntraced(function*(
   all: Systems,
-  office: Office,
+  office: UpgradeState,
   before: Choice
 ): Effect.fn.Return<Choice, L1Unavailable, L1 | SettlerOptions> {
   const l1 = yield* L1
   const { named, predecessors, successor, switchedOff } = office
-  const parameters = yield* askParameters(l1, { predecessors, successor: named }, (yield* SettlerOptions).parameters)
+  const parameters = yield* fetchActiveParameters(
+    l1,
+    { predecessors, successor: named },
+    (yield* SettlerOptions).parameters
+  )
   const isInFile = ({ id, verifyingKeys }: System): boolean => {
     return id in l1.proofSystems && (l1.proofSystems[id]!.verifyingKeys ?? verifyingKeys) === verifyingKeys
   }
@@ -128,7 +138,7 @@ const make = Effect.fnUntraced(function*() {
   /** The number of upgrades at the last choice. */
   let upgrades: number | undefined
 
-  const choose = Effect.fnUntraced(function*(office: Office) {
+  const choose = Effect.fnUntraced(function*(office: UpgradeState) {
     const before = yield* SubscriptionRef.get(inUse)
     const next = yield* decide(all, office, before)
     const isUpgrade = upgrades !== office.predecessors
@@ -147,7 +157,7 @@ const make = Effect.fnUntraced(function*() {
     yield* SubscriptionRef.set(inUse, next)
   }, withPorts)
   const { parameters } = yield* SettlerOptions
-  yield* superviseLoops({ "choice of proof systems": followOffice(parameters, choose) })
+  yield* superviseLoops({ "choice of proof systems": onUpgradeStateChange(parameters, choose) })
   return { all, changes: SubscriptionRef.changes(inUse) }
 })
 

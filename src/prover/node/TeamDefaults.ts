@@ -8,7 +8,7 @@ import { resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { PeerText } from "../../chains/PeerText.ts"
-import { asMultiaddress, listenerFor, withPort } from "../../domain/HostAndPort.ts"
+import { asMultiaddress, bindAddressFor, withPort } from "../../domain/HostAndPort.ts"
 import { type ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 
@@ -30,7 +30,7 @@ const TeamFile = Schema.Struct({
 /** Returns the gossip listen address for the team's own prover, which is the rollup's first peer. */
 const gossipListener = ([first = ""]: ReadonlyArray<string>): string | undefined => {
   const [, name, port] = /^\/\w+\/([^/]+)\/tcp\/(\d+)/.exec(first) ?? []
-  return name && asMultiaddress(withPort(listenerFor(name), Number(port)))
+  return name && asMultiaddress(withPort(bindAddressFor(name), Number(port)))
 }
 
 /** Returns the {@link teamFields} that a `rollup.json` gives, in the form of `prover.json`, with absolute paths. */

@@ -105,14 +105,14 @@ interface Following {
 export class Settlements extends Context.Service<Settlements, Following>()("lignum/prover/Settlements") {}
 
 /** A connection to a node. `call` and `follow` decide what happens to a use of `calls` when the node goes away. */
-export interface Line {
+export interface NodeConnection {
   readonly calls: PublicCalls
   readonly call: <A, E>(call: Effect.Effect<A, E>) => Effect.Effect<A, E | NodeLost>
   readonly follow: <A>(changes: Stream.Stream<A>) => Stream.Stream<A, NodeLost>
 }
 
 /** Makes the public services of the node behind a connection. */
-export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRoles | Settlements> => {
+export const rolesOver = ({ call, calls, follow }: NodeConnection): Context.Context<NodeRoles | Settlements> => {
   const roleOf = <State>(changes: Stream.Stream<State>): Role<State> => ({
     state: call(Effect.map(Stream.runHead(changes), Option.getOrThrow)),
     // After a lost connection, the stream begins with a state that the reader may have.

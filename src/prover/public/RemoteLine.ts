@@ -12,11 +12,11 @@ import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { retry, type RetryOptions, retryStream } from "../../platform/telemetry/Retry.ts"
 import { isLost } from "../rpc/RoleService.ts"
 import { RoleTransport } from "../rpc/RoleTransport.ts"
-import { type Line, NodeLost } from "./PublicRoles.ts"
+import { type NodeConnection, NodeLost } from "./PublicRoles.ts"
 import { HistoryRpcs, type PublicCalls, PublicRpcs } from "./PublicRpcs.ts"
 
 /** How long a tool waits for its node by default. A cluster needs less to replace a host, also a frozen one. */
-export const usualPatience: Duration.Duration = Duration.minutes(1)
+export const defaultNodeTimeout: Duration.Duration = Duration.minutes(1)
 
 /** The process at the node's address does not know the secret. No call was sent to it. */
 export class SecretRefused extends Schema.TaggedError<SecretRefused>()("SecretRefused", { address: Schema.String }) {
@@ -38,7 +38,7 @@ const again: RetryOptions<unknown> = {
 /**
  * Repeats a request while it fails with `NotAnswered`. After `patience`, it fails with `NodeLost` and the last reason.
  */
-export const patiently = <A, E>(
+export const retryUntilTimeout = <A, E>(
   question: Effect.Effect<A, E>,
   patience: Duration.Duration
 ): Effect.Effect<A, Exclude<E, NotAnswered> | NodeLost> =>
@@ -81,23 +81,23 @@ const attempt = <A, E, Broken>(
 }
 
 /** Connects to a node until the scope closes, and waits until it answers. */
-export const openLine = Effect.fnUntraced(function*(
+export const openNodeConnection = Effect.fnUntraced(function*(
   patience: Duration.Duration
-): Effect.fn.Return<Line, SecretRefused | NodeLost, RoleTransport | Scope.Scope> {
+): Effect.fn.Return<NodeConnection, SecretRefused | NodeLost, RoleTransport | Scope.Scope> {
   const { connect } = yield* RoleTransport
   const protocol = yield* connect("public-v1")
   const client = yield* Effect.provideService(RpcClient.make(PublicRpcs), RpcClient.Protocol, protocol)
   // `call` and `follow` handle the client's own errors.
   const calls = client as unknown as PublicCalls
-  yield* patiently(attempt(calls.hello(), (cause) => refusalIn(cause) ?? notAnswered(cause)), patience)
+  yield* retryUntilTimeout(attempt(calls.hello(), (cause) => refusalIn(cause) ?? notAnswered(cause)), patience)
 
   // Later, another secret may mean that another process has the address of a host that is gone.
-  const reach = patiently(attempt(calls.hello(), notAnswered), patience)
+  const reach = retryUntilTimeout(attempt(calls.hello(), notAnswered), patience)
   // Only a tool that reads history opens the second connection.
   const history = Effect.fnUntraced(function*(question: Parameters<PublicCalls["history"]>[0]) {
     const line = yield* connect("public-v2")
     const second = yield* Effect.provideService(RpcClient.make(HistoryRpcs), RpcClient.Protocol, line)
-    yield* patiently(attempt(second.hello(), notAnswered), patience)
+    yield* retryUntilTimeout(attempt(second.hello(), notAnswered), patience)
     return yield* second.history(question)
   }, Effect.scoped)
   return {

@@ -59,7 +59,7 @@ const channel = "lignum"
  * After how long without an answer a request counts as having lost its connection. A broken network may not report an
  * error.
  */
-const patience = "10 seconds"
+const requestTimeout = "10 seconds"
 
 /** The longest delay between retries. The takeover of a dead host's roles and jobs depends on it. */
 const longestPause = "250 millis"
@@ -83,12 +83,12 @@ const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) =>
   new DatabaseUnusable({ url: shown(url), ...diagnosis })
 
 const silent = new SqlError.SqlError({
-  reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined })
+  reason: new SqlError.ConnectionError({ message: `it has said nothing for ${requestTimeout}`, cause: undefined })
 })
 
 const unlessSilent = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   unlessStalled((progress) => Effect.provideService(work, OnAnswer, progress), {
-    duration: patience,
+    duration: requestTimeout,
     orElse: () => Effect.die(silent)
   })
 
@@ -132,7 +132,7 @@ export const queryUntouched = (
   queries: ReadonlyArray<string>
 ): Effect.Effect<ReadonlyArray<unknown>, DatabaseUnusable> =>
   Effect.gen(function*() {
-    const session = yield* (yield* connect(url, "reader", patience)).sessions.take
+    const session = yield* (yield* connect(url, "reader", requestTimeout)).sessions.take
     return yield* Effect.forEach(queries, (query) => Effect.map(session.query(query, [], false), ({ rows }) => rows))
   }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))), Effect.scoped)
 
@@ -184,7 +184,7 @@ export const layer = (
   url: Redacted.Redacted<string>
 ): Layer.Layer<Database | SqlClient.SqlClient | Require, DatabaseUnusable> =>
   Layer.effectContext(Effect.gen(function*() {
-    const { ignored, sessions } = yield* connect(url, "command", patience)
+    const { ignored, sessions } = yield* connect(url, "command", requestTimeout)
     for (const name of ignored) yield* Effect.logWarning(`the parameter ${name} of the database's URL has no effect`)
     const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk

@@ -16,7 +16,7 @@ import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
 import {
-  besideAssembly,
+  reserveAssemblyCost,
   type Declined,
   forgottenAfter,
   type Prices,
@@ -75,7 +75,7 @@ export class Purchases extends Context.Service<Purchases, PurchaseBook | undefin
  * How many paid orders without a proof pause the buying: of one job for that job, and in a row for all jobs or for one
  * kind.
  */
-const mostLost = { ofJob: 2, inRow: 3 }
+const maxLostPurchases = { ofJob: 2, inRow: 3 }
 /** How long a pause lasts, in milliseconds. One job's lost purchases count only within this time. */
 const pause = 3_600_000
 
@@ -161,15 +161,16 @@ export const openPurchases = Effect.fnUntraced(function*(
    */
   const losesInRow = Effect.fnUntraced(function*(jobs: string, since: number) {
     const latest = yield* sql<OutcomeRow>`SELECT outcome, CAST(${yield* now} - concluded AS float8) AS age
-      FROM purchases WHERE concluded > ${since} AND job LIKE ${jobs} ORDER BY concluded DESC LIMIT ${mostLost.inRow}`
-    return latest.filter(({ outcome }) => outcome === "lost").length === mostLost.inRow && latest[0]!.age < pause
+      FROM purchases WHERE concluded > ${since} AND job LIKE ${jobs} ORDER BY concluded DESC LIMIT ${maxLostPurchases.inRow}`
+    return latest.filter(({ outcome }) => outcome === "lost").length === maxLostPurchases.inRow &&
+      latest[0]!.age < pause
   })
 
   const whyPaused = Effect.fnUntraced(function*(job: string, kind: string, since: number) {
     if ((yield* losesInRow("%", since)) || (yield* losesInRow(`${kind}:%`, since))) return "ServiceLoses"
     const lost = yield* sql`SELECT number FROM purchases
       WHERE job = ${job} AND outcome = 'lost' AND concluded > ${since} AND concluded > ${yield* now} - ${pause}`
-    return lost.length >= mostLost.ofJob ? "JobLoses" : undefined
+    return lost.length >= maxLostPurchases.ofJob ? "JobLoses" : undefined
   })
 
   const funds = Effect.gen(function*() {
@@ -213,7 +214,7 @@ export const openPurchases = Effect.fnUntraced(function*(
       const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
       const prices = { ...yield* funds, asked: yield* pricesOf("submission"), lost: new Map() }
       const declined = whyNotBuy(
-        kind === "submission" ? prices : besideAssembly(prices),
+        kind === "submission" ? prices : reserveAssemblyCost(prices),
         cost,
         BigInt(allowed?.worth ?? 0)
       )

@@ -6,7 +6,7 @@ import { SqlClient } from "effect/sql"
 import { Database } from "./Database.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
 import { makePersistence } from "./Persistence.ts"
-import { whyNow } from "../../platform/sql/Sqlite.ts"
+import { transientSqliteFault } from "../../platform/sql/Sqlite.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
 /** Implements `Database` on a client from `layerSqlite`. Its notifications reach only this process. */
@@ -15,7 +15,7 @@ export const layer: Layer.Layer<Database, never, SqlClient.SqlClient> = Layer.ef
   Effect.gen(function*() {
     const sql = yield* SqlClient.SqlClient
     const desk = yield* makeNewsDesk
-    const { persist, trouble } = makePersistence(whyNow, "1 second")
+    const { persist, trouble } = makePersistence(transientSqliteFault, "1 second")
     return Database.of({
       sql,
       dialect: "sqlite",

@@ -11,7 +11,7 @@ import { hashesPerRequest } from "../../domain/WitnessParts.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import type { FetchParts } from "../../proofs/command/MissingParts.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 const askServer = Effect.fnUntraced(function*(
   { name = "the ledger", witnessParts }: Ledger,
@@ -31,7 +31,7 @@ const askServer = Effect.fnUntraced(function*(
  */
 export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
   Effect.flatMap(
-    ledgerUnit,
+    currentBlockNoun,
     ({ one }) =>
       askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
         retry({ what: `complete the witness of ${one} ${number}`, pause: "3 seconds", times: 5 }),

@@ -12,7 +12,7 @@ import type { BlockWitness, WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { nextBlockOf, type Outline, waitingBlocks } from "../../domain/planning/NextBlock.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import type { FetchWitnessFile } from "../../proofs/WitnessFile.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 export interface PrefetchParts {
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, unknown>
@@ -61,7 +61,7 @@ export class Prefetcher {
   /** Follows the planner's views. Its end deletes the files that no worker has taken. */
   follow<E>(views: Stream.Stream<Outline, E>): Effect.Effect<void, E> {
     return Stream.zipLatest(views, SubscriptionRef.changes(this.#fetched)).pipe(
-      Stream.runForEach(([view, fetched]) => fetched === 0 ? Effect.void : this.#hear(view)),
+      Stream.runForEach(([view, fetched]) => fetched === 0 ? Effect.void : this.#onPlannerView(view)),
       Effect.ensuring(Effect.suspend(() => Effect.forEach([...this.#guesses.keys()], (number) => this.#drop(number))))
     )
   }
@@ -80,7 +80,7 @@ export class Prefetcher {
     return Option.getOrUndefined(yield* Effect.interruptible(Fiber.join(guess.download.path)))
   }, Effect.uninterruptible)
 
-  readonly #hear = Effect.fnUntraced(function*(this: Prefetcher, view: Outline): Effect.fn.Return<void> {
+  readonly #onPlannerView = Effect.fnUntraced(function*(this: Prefetcher, view: Outline): Effect.fn.Return<void> {
     const open = new Set([...view.running, ...waitingBlocks(view)].map(({ to }) => to))
     for (const number of this.#guesses.keys()) if (!open.has(number)) yield* this.#drop(number)
     if (this.#waitingWorkers > 0) return
@@ -102,7 +102,7 @@ export class Prefetcher {
     return Effect.gen(function*() {
       // A validator has a batch a moment before it has its witness.
       const quietly = {
-        what: `read the witness of ${(yield* ledgerUnit).one} ${number} in advance`,
+        what: `read the witness of ${(yield* currentBlockNoun).one} ${number} in advance`,
         alarm: () => undefined
       }
       const { file, header } = yield* retryForever(witness(number), { ...quietly, pause: "3 seconds" })

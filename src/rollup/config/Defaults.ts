@@ -15,7 +15,7 @@ import { amsterdamDayOn } from "../../domain/fees/ForkGas.ts"
 import type { UpdateSize } from "../../domain/fees/MarketSizing.ts"
 import { usualFloor } from "../../domain/fees/ProverPrice.ts"
 import type { ProverPrice, Wei } from "../../domain/Amount.ts"
-import { usualSignalDelay } from "../../domain/source/SourceChain.ts"
+import { defaultSignalDelay } from "../../domain/source/SourceChain.ts"
 import { day } from "../../domain/SpanText.ts"
 import { costOf, type Plan } from "../forecast/Forecast.ts"
 import { proposeLeaderProofTime } from "../forecast/Runs.ts"
@@ -67,7 +67,7 @@ export const baseDefaults = (values: RollupValues): RollupValues =>
     parameters: { ...newParameters },
     price: { floor: usualFloor, backlog: false },
     settling: usualUpdateSize,
-    ...values.source && { source: { signalDelay: usualSignalDelay } }
+    ...values.source && { source: { signalDelay: defaultSignalDelay } }
   })
 
 /** Returns a new rollup's defaults that depend on no size: a fund, and the rules for the batches of a source. */

@@ -6,7 +6,7 @@ import { Clock, Effect, type FileSystem } from "effect"
 import { max } from "effect/BigInt"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { budgetInFile, budgetInMemory, type GasBudget } from "../../chains/l1/account/GasBudget.ts"
-import { atPaceOf, mostInHonestDay } from "../../domain/fees/HonestDay.ts"
+import { atPaceOf, maxHonestDayCost } from "../../domain/fees/HonestDay.ts"
 import { standingChanges, type TermChanges, termsAt } from "../../domain/source/Terms.ts"
 import { day } from "../../domain/SpanText.ts"
 import { termsReader } from "../terms/TermsFile.ts"
@@ -29,7 +29,7 @@ const limitFrom = (join: JoinFile, changes: TermChanges, block: number, now: num
   const first = { blockGas: Number(rollup.blockGas), blockTime: rollup.blockTime }
   return [termsAt(rollup, changes, block), ...later]
     .map((terms) => atPaceOf({ ...rollup, ...terms, hasSource: source !== undefined }, settledADay(join, block, now)))
-    .map((terms) => mostInHonestDay(terms, first))
+    .map((terms) => maxHonestDayCost(terms, first))
     .reduce((most, each) => max(most, each))
 }
 

@@ -7,7 +7,7 @@
 import { Effect } from "effect"
 import { getContractAddress, type Hex } from "viem"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import type { Missing, Outcome } from "../../chains/l1/account/TxManager.ts"
+import type { RequiredTransaction, Outcome } from "../../chains/l1/account/TxManager.ts"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readL1 } from "../../chains/l1/L1Client.ts"
 import { type Payer, sendFrom } from "../../chains/l1/account/Payer.ts"
@@ -68,7 +68,7 @@ export const createContracts = Effect.fn("createContracts")(function*(
     return undefined
   })
 
-  const onSpent = ({ nonce, step = "" }: Missing, outcome: Outcome | undefined): DeploymentFailed => {
+  const onSpent = ({ nonce, step = "" }: RequiredTransaction, outcome: Outcome | undefined): DeploymentFailed => {
     const isFinal = outcome !== "included"
     const reason = `transaction ${nonce} of ${by.account.address} ` + (isFinal
       ? "should have created it, but the account used this nonce for something else, or the transaction was reverted"

@@ -27,7 +27,14 @@ import { type L1Step, recordHandOver, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { sendDecision, type Sender, sendUnlessDone } from "./DecisionTransactions.ts"
 import { readRegistry, readProgress, type Registry } from "./DecisionProgress.ts"
-import { completeSuccession, type GoOn, remind, resumeSuccession, warnOfSuccessor, withoutConsent } from "./Install.ts"
+import {
+  completeSuccession,
+  type Confirm,
+  remind,
+  resumeSuccession,
+  warnOfSuccessor,
+  withoutConsent
+} from "./Install.ts"
 import { confirmDuringTimelock, noteTimelock } from "./Timelocks.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { countOf } from "../../domain/CountText.ts"
@@ -169,7 +176,7 @@ export const decide = Effect.fn("decide")(
   function*(
     rollup: RollupFiles & Sender,
     files: ReadonlyArray<string>,
-    goOn: GoOn = withoutConsent
+    goOn: Confirm = withoutConsent
   ): L1Step<void> {
     const isGovernors = files.length === 1 && (yield* isSafeFile(files[0]!))
     const { approvers, proposal } = yield* Effect.tapError(

@@ -38,7 +38,7 @@ export interface Registry {
 }
 
 /** The maximum number of successor decisions that the search for the registry's counter tries. */
-const mostNamings = 10_000
+const maxNamings = 10_000
 
 export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed, L1Client> =>
   readL1("reading the checkpoint registry", async (client) => {
@@ -61,7 +61,7 @@ export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effec
     ])
     // The number of namings has no getter, and a provider may have dropped their events. The digest contains it.
     const domain = { chainId: BigInt(chainId), registry: address, epoch: validators.epoch }
-    const namings = Array.range(0, mostNamings).find((n) =>
+    const namings = Array.range(0, maxNamings).find((n) =>
       successorDigest(domain, zeroAddress, BigInt(n), 0n) === digest
     )
     if (namings === undefined)

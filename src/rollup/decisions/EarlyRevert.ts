@@ -5,8 +5,8 @@ import { Effect, Struct } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { readAt, readOne, registryGetters, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
-import { revisionOf } from "../../chains/l1/contracts/Revisions.ts"
-import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
+import { readRevision } from "../../chains/l1/contracts/Revisions.ts"
+import { readResumeBlock } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { unitOf } from "../../domain/BatchWords.ts"
 import { can } from "../../domain/contracts/Revision.ts"
@@ -42,7 +42,7 @@ export const readUnsettled = (
     })
     return {
       generation: read.generation,
-      revision: await revisionOf(client, inOffice),
+      revision: await readRevision(client, inOffice),
       tip: read.tip.number,
       head: (await readOne(client, blockNumber, registry.record(read.headId))).number,
       idleSince: Number(read.idleSince),
@@ -151,7 +151,7 @@ export const describeRevert = Effect.fnUntraced(
     const { named, now } = registry
     const resumeAt = named === zeroAddress
       ? undefined
-      : yield* readL1("reading the successor", (client) => resumeOf(client, named))
+      : yield* readL1("reading the successor", (client) => readResumeBlock(client, named))
     return [
       `EARLY REVERT: ${
         spanText(1_000 * turnLength)

@@ -2,7 +2,7 @@
  * The parts of a review that only a rollup with a governor has (CP-5): a change of the role, and what its owners sign.
  */
 import { type PublicClient, size } from "viem"
-import { accountText, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
+import { describeAccountKind, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { Registry } from "./DecisionProgress.ts"
 import { type AnyProposal, type RoleChange, timeOf } from "./Proposal.ts"
@@ -13,7 +13,7 @@ import type { Lines } from "./SuccessorReview.ts"
 export const describeAccount = async (client: PublicClient, address: Address): Promise<string> => {
   const kind = await readAccountKind(client, address)
   if (kind.is === "unused") return `WARNING: ${unusedWarning(address)}.`
-  return `${address} appears to be ${accountText(kind)}. Confirm the address with its owners.`
+  return `${address} appears to be ${describeAccountKind(kind)}. Confirm the address with its owners.`
 }
 
 export const describeRoleChange = async (
@@ -50,7 +50,7 @@ export const describeTransaction = async (
   const account = await readAccountKind(client, executor)
   const until = proposal.decision.kind === "accept-governor" ? "" : ` until ${timeOf(proposal.validUntil)}`
   const lines = [
-    `${executor}, ${accountText(account)}, can send this${until}.`,
+    `${executor}, ${describeAccountKind(account)}, can send this${until}.`,
     `It is one call of ${targetOf(proposal)}, with ${size(governorCallOf(proposal))} bytes of data and no ether.`
   ]
   if (account.is !== "safe") return lines

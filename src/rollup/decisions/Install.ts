@@ -2,7 +2,7 @@
  * Installs a pending successor once its timelock has ended, and rewrites the team's files (ST-10).
  */
 import { Effect } from "effect"
-import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { woundDownMessage } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import type { Objections } from "../../chains/l1/contracts/Objections.ts"
 import { isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
@@ -20,11 +20,12 @@ import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
 
 /** Asks the user to confirm a step with a successor, after a warning. It fails without consent. */
-export type GoOn = (question: string, successor: Address) => Effect.Effect<void, Error>
+export type Confirm = (question: string, successor: Address) => Effect.Effect<void, Error>
 
 export const notInstalled = "the successor is not installed"
 
-export const withoutConsent: GoOn = (question) => Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
+export const withoutConsent: Confirm = (question) =>
+  Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
 
 /** Logs a warning for each objection to installing the pending successor, and returns the objections. */
 export const warnOfSuccessor = Effect.fnUntraced(
@@ -64,7 +65,7 @@ const announce = Effect.fnUntraced(
 const expectSettled = Effect.fnUntraced(function*(
   { deployment }: RollupFiles,
   { inOffice, named }: Registry,
-  goOn: GoOn
+  goOn: Confirm
 ): L1Step<void> {
   const warning = yield* Effect.provide(unsettledBlocks(deployment, inOffice), layerHttp)
   if (warning === undefined) return
@@ -74,7 +75,7 @@ const expectSettled = Effect.fnUntraced(function*(
 
 /** Installs a successor if it is due, and then rewrites the team's files or pays out a wind-down. */
 export const completeSuccession = Effect.fnUntraced(
-  function*(rollup: RollupFiles & Sender, contract: Address, goOn: GoOn): L1Step<void> {
+  function*(rollup: RollupFiles & Sender, contract: Address, goOn: Confirm): L1Step<void> {
     const registry = yield* readRegistry(rollup)
     const { delay, dueAt, inOffice, named, now } = registry
     if (contract === zeroAddress) return yield* Effect.logInfo(`no successor is named, and ${inOffice} is active`)
@@ -93,7 +94,7 @@ export const completeSuccession = Effect.fnUntraced(
     yield* Effect.logInfo(`the successor ${contract} is active`)
     // The files of an earlier upgrade may have been taken for those of the next one.
     if (named !== contract) yield* remind(registry)
-    if (ends) return yield* Effect.andThen(Effect.logInfo(woundDown), payOut(rollup, contract))
+    if (ends) return yield* Effect.andThen(Effect.logInfo(woundDownMessage), payOut(rollup, contract))
     if (rollup.config !== undefined) {
       yield* recordUpgrade({ ...rollup, config: rollup.config })
       return yield* endTimelock(rollup, contract)
@@ -117,7 +118,7 @@ export const resumeSuccession = Effect.fnUntraced(
     rollup: RollupFiles & Sender,
     registry: Registry,
     { revives, successor }: Timelock,
-    goOn: GoOn
+    goOn: Confirm
   ): L1Step<void> {
     const { delay, dueAt, named, now } = registry
     if (successor === named) {
@@ -132,7 +133,7 @@ export const resumeSuccession = Effect.fnUntraced(
 
 /** Installs the pending successor by its address. It needs no file of the decision, because L1 has all that counts. */
 export const installNamed = Effect.fn("install")(
-  function*(rollup: RollupFiles & Sender, successor: Address, goOn: GoOn): L1Step<void> {
+  function*(rollup: RollupFiles & Sender, successor: Address, goOn: Confirm): L1Step<void> {
     const { inOffice, named } = yield* readRegistry(rollup)
     const isNone = successor === zeroAddress || successor === rollup.deployment.stateUpdate
     if (isNone || (successor !== named && successor !== inOffice)) {

@@ -18,7 +18,7 @@ import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
 import { upgradeWarnings } from "../config/Incentives.ts"
-import { CreationSearch, searched } from "../../chains/l1/contracts/CreationSearch.ts"
+import { CreationSearch, maxBlocksPerHint } from "../../chains/l1/contracts/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
 import {
   checkMarket,
@@ -95,7 +95,7 @@ export const draftNaming = (
   contract: Address,
   fromBlock?: number
 ): DecisionOf<"successor"> => {
-  const created = [{ contract, fromBlock: fromBlock ?? Math.max(Number(blockNumber) + 1 - searched, 0) }]
+  const created = [{ contract, fromBlock: fromBlock ?? Math.max(Number(blockNumber) + 1 - maxBlocksPerHint, 0) }]
   return { kind: "successor", contract, namings, created: contract === zeroAddress ? [] : created }
 }
 

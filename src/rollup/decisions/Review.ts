@@ -4,7 +4,7 @@
 import { Effect, Result } from "effect"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { accountText, lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
+import { describeAccountKind, lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
@@ -98,7 +98,7 @@ const onlyIfSound = "Approve that only if those keys are sound."
  * revives a disabled verifier, or pays the rollup's money to an unused address.
  */
 export const hasGraveWarning = (review: Lines): boolean => {
-  const marks = [skipsProofs, mayDoAnything, onlyIfSound, accountText({ is: "unused" })]
+  const marks = [skipsProofs, mayDoAnything, onlyIfSound, describeAccountKind({ is: "unused" })]
   return review.some((line) => marks.some((mark) => line.includes(mark)))
 }
 

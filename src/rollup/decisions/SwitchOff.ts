@@ -4,8 +4,14 @@
 import { Effect } from "effect"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { keysOn, type Objections, readObjections, sameKeys, systemsOf } from "../../chains/l1/contracts/Objections.ts"
-import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
+import {
+  readEnabledVerifiers,
+  type Objections,
+  readObjections,
+  sameKeys,
+  systemsOf
+} from "../../chains/l1/contracts/Objections.ts"
+import { readVerifierAddress, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { explainRevivals, type Revival, revivalCure } from "../../domain/contracts/Revival.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
@@ -31,7 +37,11 @@ const twinsOf = async (
   name: string | undefined
 ): Promise<ReadonlyArray<Revival>> => {
   if (registry.named === zeroAddress) return []
-  const verifiers = await keysOn(client, { registry: registry.address, block: registry.blockNumber }, registry.named)
+  const verifiers = await readEnabledVerifiers(
+    client,
+    { registry: registry.address, block: registry.blockNumber },
+    registry.named
+  )
   return sameKeys(verifiers, systemsOf(deployment).filter(({ system }) => system === name))
 }
 
@@ -62,7 +72,7 @@ export const draftSwitchOff = Effect.fnUntraced(function*(
     )
   }
   const { id, verifier } = proofSystems[name]!
-  const found = yield* readL1("reading the verifier", (client) => verifierIn(client, inOffice, id))
+  const found = yield* readL1("reading the verifier", (client) => readVerifierAddress(client, inOffice, id))
   if (found === zeroAddress) {
     const twins = yield* readTwins
     const left = twins.length === 0
@@ -81,7 +91,7 @@ export const describeSwitchOff = async (
   { stateUpdate, system }: DecisionOf<"switch-off">
 ): Promise<Lines> => {
   const { client, deployment, registry: { delay, inOffice, named } } = review
-  const verifier = await verifierIn(client, stateUpdate, system)
+  const verifier = await readVerifierAddress(client, stateUpdate, system)
   const keys = await keysIn(review, verifier)
   const others = (await verifiersIn(client, stateUpdate)).length - 1
   const subject = [

@@ -12,7 +12,7 @@ import {
   type ContractSource
 } from "../../chains/l1/contracts/ContractBuild.ts"
 import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
-import { answerIn } from "../../chains/l1/Providers.ts"
+import { rpcErrorReason } from "../../chains/l1/Providers.ts"
 import { type L1Client, l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { readAt, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ether } from "../../domain/Ether.ts"
@@ -52,7 +52,7 @@ export const readPayee = (rollup: RollupContracts, account: Address): Effect.Eff
     if (to === zeroAddress) throw lost
     const value = await client.getBalance({ address }) > 0n ? 1n : 0n
     await client.call({ account: address, to, value }).catch((error: unknown) => {
-      throw answerIn(error) === undefined ? error : lost
+      throw rpcErrorReason(error) === undefined ? error : lost
     })
     return to
   })

@@ -19,8 +19,8 @@ import {
   type Requirement,
   successorParameters
 } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
-import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
+import { readMarketRules } from "../../chains/l1/contracts/MarketCheck.ts"
+import { readLineage, readVerifierAddress } from "../../chains/l1/contracts/Successors.ts"
 import { readValidators } from "../sequencer/Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
@@ -78,7 +78,7 @@ const readRules = (
 ): Effect.Effect<MarketRules, DeploymentFailed, L1Client> =>
   Effect.flatMap(
     l1Reader,
-    (client) => attempt("reading the market's rules", () => rulesInOffice(client, { vault, stateUpdate }))
+    (client) => attempt("reading the market's rules", () => readMarketRules(client, { vault, stateUpdate }))
   )
 
 /**
@@ -107,7 +107,7 @@ export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, succes
   readL1("reading the successor's verifiers", async (client) => {
     const proofSystems = { ...configuredDeployment(rollup, deployed).deployment.proofSystems }
     for (const [system, known] of Object.entries(proofSystems)) {
-      const verifier = await verifierIn(client, successor, known.id)
+      const verifier = await readVerifierAddress(client, successor, known.id)
       if (verifier !== zeroAddress) proofSystems[system] = { ...known, verifier }
     }
     const mock = mockFieldOf(deployed.chainId, rollup.options.verifiers)
@@ -143,17 +143,17 @@ export const checkDeployed = Effect.fnUntraced(function*(
     async () =>
       await client.getCode({ address: deployed.registry }) === undefined
         ? deployed.stateUpdate
-        : (await readLine(client, deployed)).served[0]
+        : (await readLineage(client, deployed)).served[0]
   )
   const rollup = yield* checkMarket(stated, deployed, office)
-  const present = office === deployed.stateUpdate ? deployed : yield* withVerifiersOf(rollup, deployed, office)
-  const { deployment, expected } = configuredDeployment(rollup, present)
+  const current = office === deployed.stateUpdate ? deployed : yield* withVerifiersOf(rollup, deployed, office)
+  const { deployment, expected } = configuredDeployment(rollup, current)
   const found = yield* findProblem(client, deployment, { ...expected, ...instead, office })
   if (found !== undefined)
     return yield* new DeploymentDiffers({ path, reason: found.reason, decision: decisionFor(found.name, found.reason) })
   const reason = rollup.file.market?.gas && changedGas(rollup, yield* readRules(deployed, office))
   if (reason !== undefined) return yield* new DeploymentDiffers({ path, reason, decision: "upgrade" })
-  return { rollup, deployment: present }
+  return { rollup, deployment: current }
 })
 
 /**

@@ -6,12 +6,12 @@ import { Clock, Effect, Result } from "effect"
 import { max, sumAll } from "effect/BigInt"
 import { type Hex, type PublicClient, size } from "viem"
 import { explainNoBid, limitsOf } from "../../chains/l1/account/Bidding.ts"
-import { exceededFeeCap, explainFeeCap } from "../../chains/l1/account/FeeCap.ts"
-import { spendingsBeside } from "../../chains/l1/account/GasBudget.ts"
-import { revertOf } from "../../chains/l1/Calls.ts"
+import { probeFeeCap, explainFeeCap } from "../../chains/l1/account/FeeCap.ts"
+import { readOtherSpendings } from "../../chains/l1/account/GasBudget.ts"
+import { describeRevert } from "../../chains/l1/Calls.ts"
 import { attempt, DeploymentFailed, reasonOf } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
-import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { fetchGasMarket } from "../../chains/l1/account/L1Account.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { bidFor, marketWithin, worstCostOf } from "../../domain/outbox/Bid.ts"
@@ -49,7 +49,7 @@ const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<
   Effect.catch(
     Effect.tryPromise({ try: request, catch: (error) => error }),
     (error) =>
-      revertOf(error) === undefined
+      describeRevert(error) === undefined
         ? Effect.undefined
         : Effect.fail(new DeploymentFailed({ step, reason: reasonOf(error) }))
   )
@@ -113,9 +113,12 @@ export const measureCost = Effect.fn("measureCost")(function*(
   const gas = sumAll(estimates)
 
   const step = "comparing the cost with the account's balance"
-  const [market, balance] = yield* attempt(step, () => Promise.all([marketOf(client), client.getBalance({ address })]))
+  const [market, balance] = yield* attempt(
+    step,
+    () => Promise.all([fetchGasMarket(client), client.getBalance({ address })])
+  )
   const spendings = yield* Effect.mapError(
-    spendingsBeside(by.budget, { account: toAddress(address), nonce: next }),
+    readOtherSpendings(by.budget, { account: toAddress(address), nonce: next }),
     ({ reason, step }) => new DeploymentFailed({ step, reason })
   )
   const limits = limitsOf(by)
@@ -136,7 +139,7 @@ export const measureCost = Effect.fn("measureCost")(function*(
     return { ...cost, maxFeePerGas: limits.maxFeePerGas, needed, shortfall: new DeploymentFailed({ step, reason }) }
   }
   const largest = gasLimit(estimates.reduce((most, each) => max(most, each), 0n), market.blockGasLimit)
-  const cap = yield* exceededFeeCap(by, largest, baseFee + priorityFee)
+  const cap = yield* probeFeeCap(by, largest, baseFee + priorityFee)
   if (cap !== undefined) {
     const reason = explainFeeCap(cap, largest, baseFee + priorityFee)
     return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason, isPassing: true })

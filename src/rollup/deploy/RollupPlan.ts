@@ -23,7 +23,7 @@ import { type Deployable, readDeployable } from "./Deployable.ts"
 import { lookForLiveRollup } from "./LiveRollups.ts"
 import { makePreview, type Preview, refuseUnsafe } from "./Preview.ts"
 import { readL1 } from "../../chains/l1/L1Client.ts"
-import { rereading } from "../../chains/l1/account/TxManager.ts"
+import { readRetryPolicy } from "../../chains/l1/account/TxManager.ts"
 import { reviewSource } from "./SourceReview.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 
@@ -92,7 +92,7 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
           reason: "a deployment has begun on another chain, or L1 has lost its newest blocks"
         })
     ),
-    retry({ ...rereading, while: ({ _tag }) => _tag === "DeploymentStuck" })
+    retry({ ...readRetryPolicy, while: ({ _tag }) => _tag === "DeploymentStuck" })
   )
   const refunds = started?.refunds?.map((figures): Refund => ({ figures, origin: "as in the first attempt" })) ??
     (yield* waitingFor("a simulated settlement")(refundsOf(stated)))
@@ -118,7 +118,7 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
 const planDeployed = Effect.fnUntraced(function*(stated: Deployable, before: Deployment) {
   const addresses = stated.at("addresses.json")
   const { deployment, rollup } = yield* checkDeployed(stated, before, addresses).pipe(
-    retry({ ...rereading, times: 1, while: ({ _tag }) => _tag === "DeploymentDiffers" })
+    retry({ ...readRetryPolicy, times: 1, while: ({ _tag }) => _tag === "DeploymentDiffers" })
   )
   yield* checkValidatorsOfSource(rollup, deployment, addresses)
   yield* refuseUnsafeEdit(rollup, deployment)

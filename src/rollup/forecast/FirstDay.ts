@@ -10,7 +10,7 @@ import { exactEther, gwei } from "../../domain/Ether.ts"
 import { roundedUp } from "../../domain/fees/CostRise.ts"
 import { forkGas } from "../../domain/fees/ForkGas.ts"
 import { blockCost, checkpointGas, depositBatch, keptCheckpoints } from "../../domain/fees/FundDeposit.ts"
-import { fewUpdates } from "../../domain/outbox/Budget.ts"
+import { lowBalanceUpdateCount } from "../../domain/outbox/Budget.ts"
 import { gasLimit } from "../../domain/outbox/TransactionSize.ts"
 import type { Fact } from "../config/Fact.ts"
 import { advanceOf, reserveOf } from "../config/RollupTerms.ts"
@@ -53,7 +53,7 @@ const forProver = (plan: Plan): bigint => {
   const rules = rulesOf(parameters)
   const gas = refundGas(rules, rules.updateBlocks)
   const loss = BigInt(Math.ceil(loadOf(plan).updates / 2)) * gas * max(priorityFee - baseFee / 8n, 0n)
-  return parameters.bond + BigInt(2 * fewUpdates) * gas * (baseFee + priorityFee) + loss
+  return parameters.bond + BigInt(2 * lowBalanceUpdateCount) * gas * (baseFee + priorityFee) + loss
 }
 
 export const firstDayOf = (plan: Plan, isMock: boolean): FirstDay => ({

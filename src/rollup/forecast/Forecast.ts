@@ -9,7 +9,7 @@ import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
-import { atPaceOf, mostInHonestDay, type Pace } from "../../domain/fees/HonestDay.ts"
+import { atPaceOf, maxHonestDayCost, type Pace } from "../../domain/fees/HonestDay.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
@@ -102,10 +102,10 @@ export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): Dai
 }
 
 /** Yields the row with the default `l1.dailyPayments`, unless the file sets it. */
-function* usualLimitFacts(plan: Plan): Generator<Fact> {
+function* defaultLimitFacts(plan: Plan): Generator<Fact> {
   const { account, first, hasSource, terms } = plan
   if (account.dailyPayments !== undefined) return
-  const limit = mostInHonestDay(atPaceOf({ ...terms, ...terms.price, hasSource }, loadOf(plan).blocks), first)
+  const limit = maxHonestDayCost(atPaceOf({ ...terms, ...terms.price, hasSource }, loadOf(plan).blocks), first)
   yield ["l1.dailyPayments", ether(limit), "by default: no honest day costs more"]
 }
 
@@ -146,7 +146,7 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
       ...worst?.facts ?? [],
       ...costs,
       ...limitFacts(limits, cost, inSpike),
-      ...usualLimitFacts(plan)
+      ...defaultLimitFacts(plan)
     ],
     warnings: [...limitWarnings(limits, cost), ...runs?.warnings ?? [], ...worst?.warnings ?? []]
   }

@@ -7,7 +7,7 @@
 import { Effect } from "effect"
 import { assumedFork, type PresentFork, presentFork } from "../../chains/l1/gas/PresentFork.ts"
 import { limitsOf } from "../../chains/l1/account/Bidding.ts"
-import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { fetchGasMarket } from "../../chains/l1/account/L1Account.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { marketWithin } from "../../domain/outbox/Bid.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
@@ -26,7 +26,7 @@ const withoutL1 = "L1 does not tell its price of gas, so the forecast assumes on
  * Falls back to assumed values, because a forecast is only advice, and no command should fail for lack of L1.
  */
 export const presentGas = (l1: RollupFile["l1"]): Effect.Effect<PresentGas> =>
-  withL1Client(readL1("reading the price of gas", marketOf), l1).pipe(
+  withL1Client(readL1("reading the price of gas", fetchGasMarket), l1).pipe(
     Effect.timeout("10 seconds"),
     Effect.zipWith(presentFork(l1), (market, fork) => ({ ...fork, gasPrice: marketWithin(limitsOf(l1), market) })),
     Effect.catch(() => Effect.as(Effect.logWarning(withoutL1), { ...assumedFork, gasPrice: assumed }))

@@ -44,7 +44,7 @@ export interface RedundancyForecast {
 }
 
 /** The number of provers that a forecast assumes by default. */
-const usualProvers = 3
+const defaultProverCount = 3
 
 /** Returns the share of an update that a holder proves again. In the open race, it was paid for some blocks already. */
 const provenPartOf = ({ load, parameters, work }: RedundancyBasis, provers: number): number => {
@@ -101,7 +101,7 @@ const workersFact = ({ latencyWorkers, workers }: Forecast, share: number, prove
 
 export const forecastRedundancy = (basis: RedundancyBasis): RedundancyForecast => {
   const { cost, gasPrice, load, parameters, provers, work } = basis
-  const count = provers?.count ?? usualProvers
+  const count = provers?.count ?? defaultProverCount
   const provenPart = provenPartOf(basis, count)
   const provingCost = dailyProvingCost(basis)
   const share = shareOf(basis, provenPart, provingCost)

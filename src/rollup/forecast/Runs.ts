@@ -15,7 +15,7 @@ import { sizesOf } from "../config/Workload.ts"
 import { keptTime } from "./Sharing.ts"
 
 /** The factor by which a fixed lead may raise the gas, so that a short target is met although a leader is absent. */
-const dearest = 1.5
+const maxGasFactor = 1.5
 
 const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
   return leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: patienceWithin(lead) }))
@@ -33,7 +33,7 @@ export const withBestLead = (
 ): Sizing.Workload => {
   const gasOf = (workload: Sizing.Workload): number => Sizing.cheapest(workload, target, stated)?.gasADay ?? Infinity
   const [best = led] = Array.sortWith(withEachLead(led), gasOf, Order.Number)
-  return gasOf(best) < dearest * gasOf(led) ? best : led
+  return gasOf(best) < maxGasFactor * gasOf(led) ? best : led
 }
 
 interface Runs extends Sizing.Forecast, Pick<Sizing.Workload, "patience"> {

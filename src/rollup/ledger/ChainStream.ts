@@ -22,7 +22,7 @@ interface Place {
 }
 
 /** Waits until a reader has something to do: what it wants is there, or was replaced. */
-export const news = (
+export const awaitChainChange = (
   reached: SubscriptionRef.SubscriptionRef<Reached>,
   { next, seen, vain }: Place
 ): Effect.Effect<Reached> =>
@@ -59,7 +59,7 @@ export const streamChain = <A, E>(
           { next: start, seen: kept.length, vain: undefined },
           (place) =>
             Effect.gen(function*() {
-              const now = yield* news(reached, place)
+              const now = yield* awaitChainChange(reached, place)
               const next = Math.min(place.next, ...now.kept.slice(place.seen).map((last) => last + 1))
               const items = yield* page(next)
               const seen = now.kept.length

@@ -23,7 +23,7 @@ import type { Bytes32 } from "../../domain/Hash.ts"
 import type { BlockCheck } from "../../proofs/BlockCheck.ts"
 import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { nextCheckpointNumber } from "./CheckpointNumber.ts"
-import { type ChainOptions, news, type Reached, streamChain } from "./ChainStream.ts"
+import { type ChainOptions, awaitChainChange, type Reached, streamChain } from "./ChainStream.ts"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import {
   damaged,
@@ -193,18 +193,18 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     const last = newest ?? genesisCheckpoint(genesis.ref, genesis.stateRoot)
     yield* SubscriptionRef.update(certified, ({ kept }) => ({ number: last.number, kept }))
     const tips = yield* tables.tipsRevertedTo(domain, last.id)
-    const usual = nextCheckpointNumber(checkpointInterval, last.number, {
+    const regular = nextCheckpointNumber(checkpointInterval, last.number, {
       floor,
       tips,
       refused: yield* tables.refusedAfter(last.id)
     })
-    const untilBlock = (next: number) => news(made, { next, seen: rebuilds, vain: undefined })
+    const untilBlock = (next: number) => awaitChainChange(made, { next, seen: rebuilds, vain: undefined })
     // The registry may refuse a checkpoint of a block up to the floor, because it has reverted the same one.
-    yield* untilBlock(Math.min(Math.max(last.number, floor) + 1, usual))
-    yield* Effect.timeoutOption(untilBlock(usual), options.overdueAfter ?? Infinity)
+    yield* untilBlock(Math.min(Math.max(last.number, floor) + 1, regular))
+    yield* Effect.timeoutOption(untilBlock(regular), options.overdueAfter ?? Infinity)
     const reached = yield* SubscriptionRef.get(made)
     if (reached.kept.length > rebuilds) return undefined
-    const number = Math.min(reached.number, usual)
+    const number = Math.min(reached.number, regular)
     const headers = yield* tables.headers(last.number + 1, number)
     const header = headers[headers.length - 1]
     return header?.number === number ? nextCheckpoint(last.id, header, addBlocks(last.totals, headers)) : undefined

@@ -6,7 +6,7 @@
  */
 import { Clock, Effect, Equal, type FileSystem, Layer, Schema, type Scope, Semaphore } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { L1Client, lastingClient } from "../../chains/l1/L1Client.ts"
+import { L1Client, openDaemonClient } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { signAnnouncement, SignedAnnouncement, SignedAnnouncements } from "../../chains/link/Announcement.ts"
 import { AnnouncementBook, keysOf, roundPause, serversInTurn } from "../../chains/link/AnnouncementBook.ts"
@@ -112,7 +112,7 @@ export const startRelay = Effect.fnUntraced(function*(
   // A follower's addresses are only learnt. If it signed them, it would keep dead ones alive.
   const followsLink = yield* Effect.match(readOrigin(path), { onSuccess: Boolean, onFailure: () => true })
   const currentListing = (): Listing => followsLink ? emptyListing : listingOf(running.stated)
-  const onL1 = Effect.provideService(L1Client, yield* lastingClient(l1, join))
+  const onL1 = Effect.provideService(L1Client, yield* openDaemonClient(l1, join))
   yield* superviseLoops({
     ...!followsLink && { "announcement-collector": onL1(collect(book, options)) },
     ...key && { announcer: announce(book, options, key, currentListing) }

@@ -4,7 +4,7 @@
  */
 import { Effect, Result } from "effect"
 import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
-import { mostSpan } from "../../domain/contracts/Registry.ts"
+import { maxSpan } from "../../domain/contracts/Registry.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { type ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
@@ -12,13 +12,13 @@ import { certificateDomainOf, type Deployment } from "../../chains/l1/contracts/
 import { headOf } from "../../chains/l1/view/Head.ts"
 import type { PostingGetters } from "./PostingGetters.ts"
 import type { PosterState } from "./PosterState.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
 
 const continues = (parent: Checkpoint, child: Checkpoint): boolean =>
-  child.parent === parent.id && child.number > parent.number && child.number - parent.number <= mostSpan
+  child.parent === parent.id && child.number > parent.number && child.number - parent.number <= maxSpan
 
 type Registry = Pick<Deployment, "chainId" | "registry">
 
@@ -93,7 +93,7 @@ export class CertificateJudge {
   }
 
   #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {
-    return Effect.flatMap(Effect.zip(this.#getters.validators, ledgerUnit), ([validators, unit]) => {
+    return Effect.flatMap(Effect.zip(this.#getters.validators, currentBlockNoun), ([validators, unit]) => {
       if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))
       const step = `verifying the checkpoint of ${unit.one} ${certified.checkpoint.number}`
       const reason = "the active validators have not certified it. Check the ledger and the L1 provider"

@@ -13,7 +13,7 @@
  */
 import { Duration, Effect } from "effect"
 import { encodeFunctionData } from "viem"
-import { type L1StepFailed, named } from "../../chains/l1/account/AccountSteps.ts"
+import { type L1StepFailed, withStepName } from "../../chains/l1/account/AccountSteps.ts"
 import { L1Account, type Transaction } from "../../chains/l1/account/L1Account.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
@@ -27,7 +27,7 @@ import { type PosterState, readPosterState, type StateServices, viewWhere } from
 const step = "crediting the vault's debts to the provers"
 
 /** The maximum gas of a call. A call covers 256 or 64 blocks if they fit into this gas, and otherwise 16. */
-const mostGas = 1_000_000n
+const maxCallGas = 1_000_000n
 
 /** The pause doubles while calls credit nothing: the blocks may have no debts, or a provider may have invented them. */
 const pause = { first: Duration.toMillis("1 minute"), longest: Duration.toMillis("10 minutes") }
@@ -44,7 +44,7 @@ const largestCall = Effect.fnUntraced(function*(vault: Address): Step<Transactio
     return { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "payDebts", args: [blocks] }) }
   }
   for (const call of [256n, 64n].map(callFor)) {
-    if ((yield* named(step, account.estimateGas(call))) <= mostGas) return call
+    if ((yield* withStepName(step, account.estimateGas(call))) <= maxCallGas) return call
   }
   return callFor(16n)
 })

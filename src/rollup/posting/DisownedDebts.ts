@@ -8,7 +8,7 @@ import { Array } from "effect"
 import type { PublicClient } from "viem"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import * as Getters from "../../chains/l1/contracts/Getters.ts"
-import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
+import { readResumeBlock } from "../../chains/l1/contracts/Successors.ts"
 import { sumOf } from "../../domain/Amount.ts"
 import type { Address } from "../../domain/Hash.ts"
 
@@ -61,7 +61,7 @@ export class DisownedDebts {
   async #newestRecovery(active: Address, block: number): Promise<number | undefined> {
     const earlier = await Getters.predecessorsOf(this.#client, this.#deployment, active, block)
     for (const address of [active, ...earlier]) {
-      const number = await resumeOf(this.#client, address)
+      const number = await readResumeBlock(this.#client, address)
       if (number !== undefined) return number
     }
     return undefined

@@ -105,7 +105,7 @@ export class DueCalls {
    * still free.
    */
   readonly send = Effect.fnUntraced(function*(this: DueCalls, state: PosterState): Sending {
-    yield* this.#tellPlan(state.seen)
+    yield* this.#logInstallPlan(state.seen)
     const dues = this.#dueIn(state.seen)
     for (const done of [...this.#triedAt.keys()].filter((each) => !dues.includes(each))) {
       this.#triedAt.delete(done)
@@ -183,7 +183,7 @@ export class DueCalls {
   )
 
   /** Logs whether and when the successor will be installed, once for each decision. */
-  readonly #tellPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
+  readonly #logInstallPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
     if (install === undefined || this.#told === this.#decidedIn(seen)) return
     const office = yield* Effect.option((yield* PostingGetters).officeAt(seen.block.number))

@@ -19,7 +19,7 @@ import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { CheckpointSource } from "./CheckpointSource.ts"
 import type { PaymentLimit } from "./PaymentLimit.ts"
 import type { PosterState } from "./PosterState.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 export interface FeeOptions {
   /** The maximum of unpaid fees of blocks from before a recovery that the team agrees to pay, in wei. Default: 0. */
@@ -92,7 +92,7 @@ export class FeePayer {
       const missing = (yield* this.isHeld(state)) ? 0n : max(due - paid, 0n)
       const value = yield* this.#limit.allowed("prover fees", nonce, missing)
       if (value === 0n) return []
-      const unit = yield* ledgerUnit
+      const unit = yield* currentBlockNoun
       const step = `paying the prover fees up to ${unit.one} ${number}`
       const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
       const payments = withSigned(allowance, nonce, value)

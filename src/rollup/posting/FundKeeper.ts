@@ -55,7 +55,7 @@ const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: stri
  * The maximum factor by which a successor contract raises the deposits if only one provider reports it. A sole provider
  * could invent one.
  */
-const mostRaise = 4n
+const maxUnconfirmedRaise = 4n
 
 const costOf = (rules: MarketRules, { checkpointInterval = 1 }: FundOptions): bigint => {
   return blockCost(depositRules(rules, checkpointInterval), rules.refundMaxBaseFee)
@@ -70,10 +70,12 @@ const successorRules = Effect.fnUntraced(function*(
   configured: MarketRules,
   options: FundOptions
 ): Effect.fn.Return<MarketRules, never, PostingGetters> {
-  if ((yield* PostingGetters).isCrossChecked || costOf(read, options) <= mostRaise * costOf(configured, options))
+  if (
+    (yield* PostingGetters).isCrossChecked || costOf(read, options) <= maxUnconfirmedRaise * costOf(configured, options)
+  )
     return read
   yield* Effect.logWarning(
-    `the only L1 provider shows a successor that refunds over ${mostRaise} times as much as join.json says, so the ` +
+    `the only L1 provider shows a successor that refunds over ${maxUnconfirmedRaise} times as much as join.json says, so the ` +
       "deposits stay as they were. If that is true, run `lignum decide` and restart this program"
   )
   return configured

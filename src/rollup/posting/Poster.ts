@@ -44,11 +44,11 @@ import { FundKeeper, type FundOptions } from "./FundKeeper.ts"
 import { CertificateJudge, type Chain } from "./CertificateJudge.ts"
 import { DebtPayer } from "./DebtPayer.ts"
 import { DueCalls, type DueOptions } from "./DueCalls.ts"
-import { registrationsOf, rehearse } from "./Registrations.ts"
+import { registrationsOf, estimateFirstRegistration } from "./Registrations.ts"
 import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
 export interface PosterSettings extends DueOptions, FeeOptions, FundOptions {
   readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
@@ -130,7 +130,7 @@ class Rounds {
     return Effect.gen({ self: this }, function*() {
       if (this.#toCancel !== undefined) {
         this.#judge.forget()
-        const unit = yield* ledgerUnit
+        const unit = yield* currentBlockNoun
         yield* (yield* TxManager).cancel(`cancelling the withdrawn checkpoint of ${unit.one} ${this.#toCancel}`)
         this.#toCancel = undefined
       }
@@ -248,7 +248,7 @@ class Rounds {
    */
   #post(offered: Chain, { epoch, head }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      yield* rehearse(this.#options.deployment.registry, offered)
+      yield* estimateFirstRegistration(this.#options.deployment.registry, offered)
       const valid = yield* this.#judge.validPart(offered, epoch)
       while (true) {
         const state = yield* this.#read

@@ -17,7 +17,7 @@ import {
   validatorsAt,
   vaultGetters
 } from "../../chains/l1/contracts/Getters.ts"
-import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
+import { readMarketRules } from "../../chains/l1/contracts/MarketCheck.ts"
 import { noObjections, type Objections, readObjections, systemsOf } from "../../chains/l1/contracts/Objections.ts"
 import { isWindDown, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { L1Client } from "../../chains/l1/L1Client.ts"
@@ -66,7 +66,7 @@ export const readHeadAndFees = async (
 }
 
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
-  const market = await rulesInOffice(client, {
+  const market = await readMarketRules(client, {
     ...deployment,
     stateUpdate: await activeStateUpdate(client, deployment)
   })

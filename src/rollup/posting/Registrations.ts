@@ -6,12 +6,12 @@ import { encodeFunctionData } from "viem"
 import { type CertifiedCheckpoint, encodeCheckpoint } from "../../domain/Checkpoint.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { signerIndices } from "../../domain/QuorumCertificate.ts"
-import { type L1StepFailed, named } from "../../chains/l1/account/AccountSteps.ts"
+import { type L1StepFailed, withStepName } from "../../chains/l1/account/AccountSteps.ts"
 import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
 import type { TxCandidate } from "../../chains/l1/account/Bidding.ts"
 import type { Chain } from "./CertificateJudge.ts"
-import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 import type { Unit } from "../../domain/BatchWords.ts"
 
 /**
@@ -32,10 +32,13 @@ const signersOf = ({ certificate }: CertifiedCheckpoint): number => signerIndice
 /**
  * Estimates the gas of a chain's first registration. Fails with the revert reason if the registry would reject it now.
  */
-export const rehearse = (registry: Address, [first]: Chain): Effect.Effect<bigint, L1StepFailed, L1Account> => {
-  return Effect.flatMap(ledgerUnit, (unit) => {
+export const estimateFirstRegistration = (
+  registry: Address,
+  [first]: Chain
+): Effect.Effect<bigint, L1StepFailed, L1Account> => {
+  return Effect.flatMap(currentBlockNoun, (unit) => {
     const { step, transaction } = callFor(registry, first, unit)
-    return named(step, L1Account.use((account) => account.estimateGas(transaction)))
+    return withStepName(step, L1Account.use((account) => account.estimateGas(transaction)))
   })
 }
 
@@ -49,8 +52,10 @@ export const registrationsOf = Effect.fnUntraced(function*(
   registry: Address,
   chain: Chain
 ): Effect.fn.Return<ReadonlyArray<TxCandidate>, never, L1Account> {
-  const firstGas = yield* Effect.cached(Effect.provideService(rehearse(registry, chain), L1Account, yield* L1Account))
-  const unit = yield* ledgerUnit
+  const firstGas = yield* Effect.cached(
+    Effect.provideService(estimateFirstRegistration(registry, chain), L1Account, yield* L1Account)
+  )
+  const unit = yield* currentBlockNoun
   return chain.map((certified) => {
     const moreAbsent = BigInt(Math.max(signersOf(chain[0]) - signersOf(certified), 0))
     const estimate = Effect.map(firstGas, (gas) => gas + moreAbsent * absentSignerGas)

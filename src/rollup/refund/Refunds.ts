@@ -3,7 +3,7 @@
  * charges it.
  */
 import { Effect } from "effect"
-import { type DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { type DeploymentFailed, requireForDeployment } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { hasFund, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -45,12 +45,12 @@ const tableOf = (options: RefundOptions, system: SystemLimits, fork: L1Fork): Up
  * The maximum factor by which a measurement may differ from Ethereum's known gas. Provers get whatever the figures say,
  * so a faulty provider must not be able to set them freely.
  */
-const mostDeviation = 5n
+const maxDeviation = 5n
 
 const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
   [{ blocks: 1, headers: 1 }, { blocks: 64, headers: 0 }, { blocks: 64, headers: 2_048 }].every((shape) => {
     const gasOf = (gas: UpdateGas): bigint => gasOfUpdate(gas, { ...shape, checkpoints: shape.blocks })
-    return gasOf(measured) <= mostDeviation * gasOf(known) && gasOf(known) <= mostDeviation * gasOf(measured)
+    return gasOf(measured) <= maxDeviation * gasOf(known) && gasOf(known) <= maxDeviation * gasOf(measured)
   })
 
 /**
@@ -71,8 +71,8 @@ const gasOnL1 = Effect.fnUntraced(function*(
   const known = tableOf(options, system, fork)
   // The simulation has one merger, so it measures no further credit.
   const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits: known.credits }, system, fork, options)
-  const reason = `its result differs from Ethereum's gas by more than a factor of ${mostDeviation}`
-  yield* expect("measuring an update's gas", isPlausible(gas, known), reason)
+  const reason = `its result differs from Ethereum's gas by more than a factor of ${maxDeviation}`
+  yield* requireForDeployment("measuring an update's gas", isPlausible(gas, known), reason)
   return gas
 })
 

@@ -11,7 +11,7 @@ import { refundFor, type RefundPace } from "../../domain/fees/RefundSizing.ts"
  * The factor by which the stated gas may exceed the known gas without a warning. A repricing on L1 can justify a higher
  * figure, but not by this much.
  */
-const mostExcess = 3n
+const maxExcess = 3n
 
 /**
  * Returns a warning if `market.gas` refunds less than an update takes, or far more. If the verifier's gas is unknown,
@@ -29,7 +29,7 @@ export const statedGasWarning = (
   const refunded = BigInt(updateGas + blockGas * system.updateBlocks)
   const needed = gasOfUpdate(known, { blocks: system.updateBlocks, headers: 0, checkpoints: 1 })
   const isShort = refunded < needed
-  if (!isShort && (!isKnown || refunded <= mostExcess * needed)) return undefined
+  if (!isShort && (!isKnown || refunded <= maxExcess * needed)) return undefined
   return [
     `\`market.gas\` leads to a refund of ${refunded} gas, and an update takes ${isKnown ? "about" : "over"} ${needed}`,
     isShort ? "Provers will stop settling when gas is expensive" : "The fund will pay for gas that provers never use",

@@ -11,7 +11,7 @@ import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { openSigningRecord, type SigningRecord } from "../validator/SigningRecord.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
-import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
+import { openCommandClient, L1Client } from "../../chains/l1/L1Client.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
 export class CheckpointUnsigned
@@ -56,7 +56,7 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(
   function*(keyFile: string, config: string, given?: SigningRecord) {
     const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
     const record = given ?? (yield* recordBeside(keyFile))
-    const connect = Effect.flatMap(readRollupFile(config), ({ l1 }) => commandClient(l1))
+    const connect = Effect.flatMap(readRollupFile(config), ({ l1 }) => openCommandClient(l1))
     let client: L1Client["Service"] | undefined
 
     return (line: string) =>

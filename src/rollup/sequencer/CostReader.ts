@@ -9,8 +9,8 @@ import { type SettlementCost, settlementCost } from "../../domain/fees/Settlemen
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { activeStateUpdate } from "../../chains/l1/contracts/Getters.ts"
-import { readParameters } from "../../chains/l1/contracts/OfficeParameters.ts"
-import { lastingClient } from "../../chains/l1/L1Client.ts"
+import { readParameters } from "../../chains/l1/contracts/UpgradableParameters.ts"
+import { openDaemonClient } from "../../chains/l1/L1Client.ts"
 
 /** The cost of an empty block. A block's prover fees lower `topUp` by their amount. */
 export interface PresentCost extends SettlementCost {
@@ -29,20 +29,20 @@ export const makeCostReader = Effect.fnUntraced(function*(
     & RollupContracts
     & Pick<RollupConfig, "parameters" | "settlementGas">
 ): Effect.fn.Return<CostReader> {
-  const { client } = yield* lastingClient(url, deployment)
+  const { client } = yield* openDaemonClient(url, deployment)
   let last: PresentCost | undefined
   /** The active `StateUpdate` contract with its parameters. A successor may refund other gas (ST-10). */
-  let office = { stateUpdate: deployment.stateUpdate, parameters }
+  let active = { stateUpdate: deployment.stateUpdate, parameters }
   // An answer that comes too late still counts for the next question.
   const ask = async (): Promise<void> => {
     const block = await client.getBlock()
     const baseFee = block.baseFeePerGas ?? 0n
     const gas = repricedGas({ ...deployment, rollup: { parameters, settlementGas } }, forkOfBlock(block))
-    last = { ...settlementCost(rulesOf(office.parameters), gas, baseFee), baseFee }
+    last = { ...settlementCost(rulesOf(active.parameters), gas, baseFee), baseFee }
     if (!hasFund(parameters)) return
     const stateUpdate = await activeStateUpdate(client, deployment)
-    if (stateUpdate === office.stateUpdate) return
-    office = { stateUpdate, parameters: await readParameters(client, { ...deployment, stateUpdate }, parameters) }
+    if (stateUpdate === active.stateUpdate) return
+    active = { stateUpdate, parameters: await readParameters(client, { ...deployment, stateUpdate }, parameters) }
   }
   const refresh = Effect.ignore(Effect.timeout(Effect.tryPromise(ask), "1 second"))
   return yield* Effect.map(Effect.cachedWithTTL(refresh, "12 seconds"), Effect.map(() => last))

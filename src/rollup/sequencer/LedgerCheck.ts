@@ -11,8 +11,8 @@ import { certificateDomainOf, type Deployment } from "../../chains/l1/contracts/
 import { readAt, readOne, registryGetters, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { firstBlockSince, openHistory } from "../../chains/l1/logs/Commands.ts"
-import { checkpointsIn } from "../../chains/l1/logs/Depth.ts"
-import { eventsOf, quickReader } from "../../chains/l1/logs/Pages.ts"
+import { checkpointsIn } from "../../chains/l1/logs/LogRetention.ts"
+import { collectEvents, quickReader } from "../../chains/l1/logs/Pages.ts"
 import type { BlockRef, Header } from "../../domain/Block.ts"
 import { type CertificateDomain, CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
@@ -102,7 +102,7 @@ const fetchCheckpoint = Effect.fnUntraced(
     const next = from === undefined ? undefined : yield* firstBlockSince(history, registeredAt + 1n, from)
     const events = from === undefined || next === undefined || next === from
       ? []
-      : yield* eventsOf(quickReader(checkpointsIn(history.registry)), { from, to: next - 1 })
+      : yield* collectEvents(quickReader(checkpointsIn(history.registry)), { from, to: next - 1 })
     const found = events.find(({ checkpoint }) => checkpoint.id === id)
     if (found !== undefined) return new CertifiedCheckpoint(found)
     return yield* Effect.fail({ reason: "the provider does not have it. Add a provider with older logs to `l1.url`" })

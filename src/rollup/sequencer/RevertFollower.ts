@@ -6,7 +6,7 @@
  * blocks that the ledger no longer has. No number of confirmations excludes that, so the follower waits for finality.
  */
 import { Effect, Option, Queue, Stream } from "effect"
-import { untilAnswered } from "../../chains/l1/AwaitL1.ts"
+import { retryL1Forever } from "../../chains/l1/AwaitL1.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import type { SeenRevert } from "../../chains/l1/RollupState.ts"
 import { finalGeneration } from "../../chains/l1/view/FinalReverts.ts"
@@ -82,7 +82,7 @@ export const followReverts = Effect.fnUntraced(function*(
       // The ledger has followed the older reverts, or L1 would have had no later checkpoint to revert.
       const revert = rollup.reverts.at(-1)
       if (revert === undefined || named(revert) === done) continue
-      const final = yield* untilAnswered(finalGeneration(finality, rollup), "read L1's finalized block")
+      const final = yield* retryL1Forever(finalGeneration(finality, rollup), "read L1's finalized block")
       if (final < revert.event.generation) continue
       yield* follow(revert)
       done = named(revert)

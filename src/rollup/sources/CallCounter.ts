@@ -54,7 +54,7 @@ export const addressOf = (precompile: number): string => toHex(precompile, { siz
 export const callGas = 100
 
 /** The maximum bytes of input that the calls of one transaction may pass before the script gives up. */
-export const mostCallInput = 16 * 2 ** 20
+export const maxCallInput = 16 * 2 ** 20
 
 /** The script's error or result has these words if it has given up. */
 export const bulkMark = "lignum: bulk calls"
@@ -77,7 +77,7 @@ const counterWith = (check: string): string => `{
   input: 0,
   enter: function (frame) {
     this.input += frame.getInput().length
-    if (this.input > ${mostCallInput}) throw "${bulkMark}"
+    if (this.input > ${maxCallInput}) throw "${bulkMark}"
     this.callee = frame.getType() === "SELFDESTRUCT" ? undefined : this.names[toHex(frame.getTo())]
   },
   exit: function (frame) {
@@ -88,7 +88,7 @@ const counterWith = (check: string): string => `{
   fault: function () {},
   result: function (ctx) {
     ${check}
-    return this.input > ${mostCallInput} ? { "${bulkMark}": 1 } : this.counts
+    return this.input > ${maxCallInput} ? { "${bulkMark}": 1 } : this.counts
   }
 }`
 

@@ -31,7 +31,7 @@ import { TimeLimits } from "./TimeLimits.ts"
 type Request = { readonly request: string } & Schema.JsonObject
 type Ask = <A, I>(answer: Schema.Codec<A, I>, request: Request) => Effect.Effect<A, SourceFault>
 
-const usualLimit = Duration.seconds(30)
+const requestTimeout = Duration.seconds(30)
 
 const isRefusal = Schema.is(Schema.Struct({ error: Schema.String, pruned: Schema.optionalKey(Schema.Boolean) }))
 const parseLine = Schema.decodeEffect(Schema.fromJsonString(Schema.Unknown))
@@ -78,7 +78,7 @@ const converse = Effect.fnUntraced(function*(
 
 const repeating = (ask: Ask): Ask => {
   const repeats = new Repeats()
-  return (answer, request) => repeats.of(ask(answer, request), usualLimit)
+  return (answer, request) => repeats.of(ask(answer, request), requestTimeout)
 }
 
 const Final = Schema.Struct({
@@ -114,11 +114,11 @@ export const commandSource = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Source, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   const limits = new TimeLimits()
-  const ask = repeating(yield* converse(command, limits, usualLimit))
+  const ask = repeating(yield* converse(command, limits, requestTimeout))
   // A second process, so that a slow witness holds up no checkpoint.
   const askForWitness = yield* converse(command, limits, Duration.hours(1))
   // A third, because anyone may ask for parts.
-  const askForPart = yield* converse(command, limits, usualLimit)
+  const askForPart = yield* converse(command, limits, requestTimeout)
   let stated: typeof Final.Type | undefined
   const askFinal = Effect.map(ask(Final, { request: "final" }), (final) => stated = final)
   const finalHeight = Effect.map(askFinal, ({ height }) => height)

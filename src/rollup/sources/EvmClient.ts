@@ -25,7 +25,7 @@ export const haltsOnWitness = (client: string): boolean => {
  * Fetches the node's client version, or returns undefined if the node lacks the method. Fails if the node is down,
  * since it may come back as any client.
  */
-export const clientOf = (call: Call): Effect.Effect<string | undefined, SourceFault> => {
+export const fetchClientVersion = (call: Call): Effect.Effect<string | undefined, SourceFault> => {
   const ask = Effect.map(call(Schema.String, "web3_clientVersion", []), (client) => excerpt(client))
   const isUp = call(Schema.Unknown, "eth_getBlockByNumber", ["latest", false])
   return Effect.catch(ask, () => Effect.andThen(isUp, Effect.orElseSucceed(ask, () => undefined)))
@@ -39,7 +39,7 @@ export const guardWitnesses = (source: Source, { insists }: { readonly insists: 
   const { evm, witness } = source
   if (evm === undefined || witness === undefined) return source
   const guard = Effect.gen(function*() {
-    const client = yield* clientOf(evm)
+    const client = yield* fetchClientVersion(evm)
     const isFaulty = client !== undefined && haltsOnWitness(client)
     yield* observeIfWatched("the node's version", isFaulty ? { _tag: "ClientUnsafe", client } : undefined)
     if (isFaulty && !insists) return yield* down(`the validator does not ask ${client}, because that could halt it`)

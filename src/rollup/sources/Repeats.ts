@@ -55,14 +55,14 @@ export class Repeats {
       let failures = 0
       const isWorthIt = (fault: SourceFault): boolean => {
         const isFirst = ++failures === 1
-        return this.#mayPass(fault) && (now() < deadline || (isFirst && now() < this.#answeredAt + upFor))
+        return this.#isTransient(fault) && (now() < deadline || (isFirst && now() < this.#answeredAt + upFor))
       }
       const noteAnswer = Effect.sync(() => this.#answeredAt = now())
       return Effect.tap(retry(request, { ...attempts, while: isWorthIt }), noteAnswer)
     })
   }
 
-  #mayPass(fault: SourceFault): boolean {
+  #isTransient(fault: SourceFault): boolean {
     const { code, reason } = fault
     if (overload.test(reason)) return true
     if (code !== "SourceDown" || isUnstorable(fault) || refusals.some((refusal) => refusal.test(reason))) return false

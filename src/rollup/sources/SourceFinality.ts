@@ -35,7 +35,7 @@ interface Line extends NamedFinal {
 const markEvery = 128
 const headersAtOnce = 8
 const readsPerCall = 32
-const mostMisses = 30
+const maxMisses = 30
 
 /**
  * The retries of a walk. A reorg may have replaced the head since the node reported it, or one backend may be a moment
@@ -112,7 +112,7 @@ export class Finality {
    * that moves, but after a rollback no backend reaches the old one.
    */
   #miss(line: Line): void {
-    if (++line.misses >= mostMisses) this.#line = undefined
+    if (++line.misses >= maxMisses) this.#line = undefined
   }
 
   readonly #walk = Effect.fnUntraced(function*(this: Finality, line: Line, block: BlockId): Reading<Walk> {

@@ -11,7 +11,7 @@ import { Duration, Effect } from "effect"
 import { unlessStalled } from "../../platform/time/ProgressLimit.ts"
 
 const growth = 4
-const mostRemembered = 1_000
+const maxRemembered = 1_000
 
 export class TimeLimits {
   /** The next limit of each request that was late, and the number of answers when it was last sent. */
@@ -26,16 +26,16 @@ export class TimeLimits {
    */
   within<A, E, R>(
     request: string,
-    usual: Duration.Duration,
+    firstLimit: Duration.Duration,
     ask: (progress: () => void) => Effect.Effect<A, E, R>
   ): Effect.Effect<A, E | { readonly reason: string }, R> {
     return Effect.suspend(() => {
       const late = this.#late.get(request)
       const answers = this.#answers
-      const limit = late?.limit ?? usual
+      const limit = late?.limit ?? firstLimit
       const orElse = () => {
-        const next = Duration.times(late?.answers === this.#answers ? usual : limit, growth)
-        if (this.#late.size >= mostRemembered) this.#late.clear()
+        const next = Duration.times(late?.answers === this.#answers ? firstLimit : limit, growth)
+        if (this.#late.size >= maxRemembered) this.#late.clear()
         this.#late.set(request, { limit: next, answers })
         return Effect.fail({ reason: `no answer in ${Duration.format(limit)}` })
       }

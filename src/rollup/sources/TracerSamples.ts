@@ -6,7 +6,7 @@
  */
 import { Effect, Schema } from "effect"
 import { addressOf, precompiles } from "./CallCounter.ts"
-import { clientOf } from "./EvmClient.ts"
+import { fetchClientVersion } from "./EvmClient.ts"
 import { countIn, countsLikeGeth, countsOneHash, hashingCode, touchedBy } from "./EvmUsage.ts"
 import type { Call } from "./JsonRpc.ts"
 import type { SourceFault, TracerReport } from "./Source.ts"
@@ -53,7 +53,7 @@ const osakaSample = { data: `0x60001e50${hashingCode}`, gas: "0x100000" }
  */
 const lacksGasCap = Effect.fnUntraced(function*(call: Call): Effect.fn.Return<boolean, SourceFault> {
   if (!(yield* countsOneHash(call, osakaSample))) return true
-  const isGeth = /geth/i.test((yield* clientOf(call)) ?? "")
+  const isGeth = /geth/i.test((yield* fetchClientVersion(call)) ?? "")
   return isGeth && (yield* Effect.isSuccess(call(Schema.String, "eth_estimateGas", [beyondGasCap])))
 })
 

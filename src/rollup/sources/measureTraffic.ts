@@ -15,9 +15,9 @@ const samples = 100
 const goldenRatio = (1 + Math.sqrt(5)) / 2
 
 const sample = Effect.fnUntraced(
-  function*(source: Source, final: number, most: number): Effect.fn.Return<Traffic, SourceFault> {
+  function*(source: Source, final: number, maxSpan: number): Effect.fn.Return<Traffic, SourceFault> {
     // The time of block 0 is often arbitrary.
-    const span = Math.min(Math.ceil(most), final - 1)
+    const span = Math.min(Math.ceil(maxSpan), final - 1)
     const seconds = span < 1
       ? 0n
       : (yield* source.block(final)).timestamp - (yield* source.block(final - span)).timestamp

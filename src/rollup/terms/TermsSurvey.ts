@@ -64,8 +64,8 @@ export const surveyTerms = (config: string): Effect.Effect<Survey, Configuration
     const path = termsBeside(config)
     const changes = yield* readTermsIfAny(path, join)
     const validators = yield* askTerms(join.validators.map(({ url }) => url))
-    const heard = validators.flatMap(({ newest, url }) => newest === undefined ? [] : [{ newest, url }])
-    const median = heard.toSorted((one, other) => one.newest - other.newest)[Math.floor(heard.length / 2)]
+    const answered = validators.flatMap(({ newest, url }) => newest === undefined ? [] : [{ newest, url }])
+    const median = answered.toSorted((one, other) => one.newest - other.newest)[Math.floor(answered.length / 2)]
     const known = { path, join, changes, validators, newest: median?.newest, recent: undefined }
     if (median === undefined) return known
     return { ...known, recent: recentIn(yield* askRecentBatches(median)) }

@@ -10,7 +10,7 @@ import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
-import { searched } from "../../chains/l1/contracts/CreationSearch.ts"
+import { maxBlocksPerHint } from "../../chains/l1/contracts/CreationSearch.ts"
 import type { Contract, KnownMember, Lineage, Member, Verifier } from "./Lineage.ts"
 
 /** The levels of a finding, the worst first. */
@@ -52,7 +52,7 @@ export const fromFactory = (contract: string): string =>
   "lignum creates each contract with a transaction of its own"
 
 const misplaced = (contract: string, { block }: Deployment): string =>
-  `no transaction in the ${searched} blocks from block ${block} on created ${contract}`
+  `no transaction in the ${maxBlocksPerHint} blocks from block ${block} on created ${contract}`
 
 const judgeCreation = ({ address, creation, name }: Contract, deployment: Deployment): Doubts => {
   const contract = `${name} (${address})`

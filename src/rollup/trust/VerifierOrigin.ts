@@ -8,7 +8,7 @@ import { groth16BatchVerifierAbi as abi } from "../../chains/l1/contracts/abi.ts
 import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
 import { createsMock } from "../../chains/l1/contracts/MockGuard.ts"
 import { keysGetter, readOrNull } from "../../chains/l1/contracts/Objections.ts"
-import { unansweredIn } from "../../chains/l1/Providers.ts"
+import { findUnansweredCause } from "../../chains/l1/Providers.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
 
@@ -62,7 +62,7 @@ export const folderOf = async (
  * Returns a call's result, or undefined if it reverts. It rejects if the provider does not answer, which shows nothing.
  */
 const unlessRefused = <A>(call: Promise<A>): Promise<A | undefined> =>
-  call.catch((error: unknown) => unansweredIn(error) === undefined ? undefined : Promise.reject(error))
+  call.catch((error: unknown) => findUnansweredCause(error) === undefined ? undefined : Promise.reject(error))
 
 /**
  * Whether the verifier's code on L1 differs in size from what a folder's creation code returns. Immutable values may

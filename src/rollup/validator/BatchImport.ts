@@ -90,32 +90,35 @@ const isPruned = Effect.fnUntraced(function*(source: Source, parent: Batch, chil
 })
 
 /** Returns the batches to import, after checking them against L1 and the L2 node, or the reason why there are none. */
-const choose = Effect.fnUntraced(function*(parts: ImportParts): Asking<Array.NonEmptyReadonlyArray<Batch> | string> {
-  const { follower, source } = parts
-  const rollup = yield* follower.present
-  const tip = rollup.tip.number
-  const final = yield* source.finalHeight
-  const [last, ...earlier] = (yield* upToComputable(parts, yield* readVouched(parts, rollup), { final, tip }))
-    .toReversed()
-  if (last === undefined) return `it lacks batch ${tip} as L1 has settled it, or the fees of its batches are unpaid`
-  const unconfirmed = ({ header, height }: Batch): string =>
-    `the chain's node does not confirm that batch ${header.number} ends with block ${height}`
+const chooseImportedBatches = Effect.fnUntraced(
+  function*(parts: ImportParts): Asking<Array.NonEmptyReadonlyArray<Batch> | string> {
+    const { follower, source } = parts
+    const rollup = yield* follower.present
+    const tip = rollup.tip.number
+    const final = yield* source.finalHeight
+    const [last, ...earlier] = (yield* upToComputable(parts, yield* readVouched(parts, rollup), { final, tip }))
+      .toReversed()
+    if (last === undefined) return `it lacks batch ${tip} as L1 has settled it, or the fees of its batches are unpaid`
+    const unconfirmed = ({ header, height }: Batch): string =>
+      `the chain's node does not confirm that batch ${header.number} ends with block ${height}`
 
-  const verdict = yield* compareWithNode(source, final, last)
-  if (verdict === "not yet") return yield* behind(`the chain's node has not finalized block ${last.height} yet`)
-  const next = verdict === "no longer" ? yield* blockIfAny(source, last.height + 1) : undefined
-  if (verdict !== "same" && next?.parentHash !== last.header.transactionsRoot) return unconfirmed(last)
+    const verdict = yield* compareWithNode(source, final, last)
+    if (verdict === "not yet") return yield* behind(`the chain's node has not finalized block ${last.height} yet`)
+    const next = verdict === "no longer" ? yield* blockIfAny(source, last.height + 1) : undefined
+    if (verdict !== "same" && next?.parentHash !== last.header.transactionsRoot) return unconfirmed(last)
 
-  const chain: Array.NonEmptyArray<Batch> = [last]
-  for (const batch of earlier) {
-    const found = yield* compareWithNode(source, final, batch)
-    const isNeeded = batch.header.number >= rollup.behind.number
-    const holds = found === "same" || (isNeeded && found === "no longer" && (yield* isPruned(source, batch, chain[0])))
-    if (!holds) return isNeeded ? unconfirmed(batch) : chain
-    chain.unshift(batch)
+    const chain: Array.NonEmptyArray<Batch> = [last]
+    for (const batch of earlier) {
+      const found = yield* compareWithNode(source, final, batch)
+      const isNeeded = batch.header.number >= rollup.behind.number
+      const holds = found === "same" ||
+        (isNeeded && found === "no longer" && (yield* isPruned(source, batch, chain[0])))
+      if (!holds) return isNeeded ? unconfirmed(batch) : chain
+      chain.unshift(batch)
+    }
+    return chain
   }
-  return chain
-})
+)
 
 /**
  * Imports the old folder's confirmed batches into the store, and retries while L1 or the L2 node fails. Does nothing if
@@ -125,7 +128,10 @@ export const importBatches = Effect.fnUntraced(function*(parts: ImportParts): Ef
   const { follower, old, store, terms } = parts
   const { behind } = yield* follower.present
   if (store.syncStatus.confirmed.header.number >= Math.max(behind.number, 1)) return
-  const chain = yield* retryForever(choose(parts), { what: `import the batches of ${old.path}`, pause: "5 seconds" })
+  const chain = yield* retryForever(chooseImportedBatches(parts), {
+    what: `import the batches of ${old.path}`,
+    pause: "5 seconds"
+  })
   if (typeof chain === "string") {
     return yield* Effect.logWarning(
       `imports nothing from ${old.path}: ${chain}. The validator now asks its node and the other validators. ` +

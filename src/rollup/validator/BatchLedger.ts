@@ -49,7 +49,7 @@ const streamOf = <A>(
 }
 
 /** Returns a batch's witness: both headers, its range of blocks, and its file's size and hash. */
-const witnessOf = Effect.fnUntraced(function*(
+const readBatchWitness = Effect.fnUntraced(function*(
   { kind, maker, store, witnesses }: LedgerParts,
   number: number
 ): Effect.fn.Return<BlockWitness, Refusal> {
@@ -77,7 +77,7 @@ export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {
         page: (next) => Effect.andThen(checkServed(store, next), store.batchesFrom(next)),
         numberOf: ({ header }) => header.number
       }).pipe(Stream.map(({ header }) => header)),
-    witness: (number) => Effect.mapError(witnessOf(parts, number), unavailable(number)),
+    witness: (number) => Effect.mapError(readBatchWitness(parts, number), unavailable(number)),
     ...witnesses && {
       witnessFile: (number) => Stream.unwrap(Effect.map(witnesses.open(number), (file) => plainBytes(number, file)))
     },

@@ -56,7 +56,7 @@ interface Round {
 }
 
 /** The current view of L1, with this validator's offer for it. */
-interface Present {
+interface SigningView {
   readonly rollup: Rollup
   readonly round: Round
   readonly offer: Offer
@@ -109,7 +109,7 @@ export class Signer {
 
   /** Returns the checkpoints that this validator would sign now. */
   offer(): Effect.Effect<Offer, Refusal> {
-    return this.#onceL1IsRead(Effect.flatMap(this.#present, (present) => this.#withWithdrawals(present)))
+    return this.#onceL1IsRead(Effect.flatMap(this.#currentView, (present) => this.#withWithdrawals(present)))
   }
 
   /**
@@ -126,7 +126,7 @@ export class Signer {
    */
   findDetours(): Effect.Effect<never, never, HttpClient.HttpClient> {
     return Effect.gen({ self: this }, function*() {
-      const { offer, rollup, round } = yield* this.#onceL1IsRead(this.#present)
+      const { offer, rollup, round } = yield* this.#onceL1IsRead(this.#currentView)
       const now = yield* uptime
       const waits = offer.checkpoints.length > 0 || round.blocked.size > 0
       if (offer.taken === undefined && (!waits || now < (round.waitsSince ??= now) + stalledAfter)) return
@@ -141,7 +141,7 @@ export class Signer {
    * one, so it must learn that even while nothing is offered.
    */
   readonly #withWithdrawals = Effect.fnUntraced(
-    function*(this: Signer, { batches, offer, rollup }: Present): Step<Offer> {
+    function*(this: Signer, { batches, offer, rollup }: SigningView): Step<Offer> {
       const { follower: { finalGeneration }, maker, protection } = this.#parts
       const head = headOf(rollup)
       const signed = yield* protection.signedAfter(head, finalGeneration)
@@ -171,14 +171,14 @@ export class Signer {
 
   readonly #sign = Effect.fnUntraced(function*(this: Signer, parent: string, number: number): Step<Signed> {
     const { follower, key, l1: { chainId, registry }, protection } = this.#parts
-    const { batches, offer, rollup, round: { signatures } } = yield* this.#present
+    const { batches, offer, rollup, round: { signatures } } = yield* this.#currentView
     const { epoch, publicKeys } = rollup.validators.at(-1)!
     if (!publicKeys.includes(key.publicKey)) return yield* refuse("its key is not in L1's validator set")
     if (offer.taken?.includes(number)) return yield* refuse(`it has signed another batch ${number}`)
     const checkpoint = offer.checkpoints.find((each) => each.number === number && each.parent === parent)
     if (checkpoint === undefined) return yield* refuse("it signs only the checkpoints of GET /offer")
     if (!signatures.has(checkpoint.id)) {
-      yield* this.#askNode(checkpoint, batches)
+      yield* this.#confirmWithNode(checkpoint, batches)
       // The node may have taken a while.
       const { generation } = yield* follower.present
       if (!protection.isComplete) return yield* refuse("its signing record is incomplete")
@@ -190,7 +190,7 @@ export class Signer {
   })
 
   /** Fails unless the L2 node confirms the checkpoint's batch right now. */
-  readonly #askNode = Effect.fnUntraced(
+  readonly #confirmWithNode = Effect.fnUntraced(
     function*(this: Signer, { blockHash, number }: Checkpoint, batches: Signable): Step<void> {
       const { maker, store } = this.#parts
       if ((yield* uptime) < this.#refused.until) return yield* refuse(this.#refused.message)
@@ -204,7 +204,7 @@ export class Signer {
   )
 
   /** Reads the current view of L1, and computes the offer for it unless it is cached. */
-  readonly #present: Effect.Effect<Present, Refusal> = Effect.gen({ self: this }, function*() {
+  readonly #currentView: Effect.Effect<SigningView, Refusal> = Effect.gen({ self: this }, function*() {
     const { follower, key: { publicKey }, maker, pause, protection, store } = this.#parts
     const rollup = yield* follower.present
     const name = roundOf(rollup)

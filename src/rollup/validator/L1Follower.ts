@@ -43,7 +43,7 @@ export class L1Follower {
    */
   readonly present: Effect.Effect<Rollup, StoreFault> = Effect.gen({ self: this }, function*() {
     const rollup = yield* this.#parts.view.present
-    if (roundOf(rollup) !== this.#round) yield* Effect.uninterruptible(this.#begin(rollup))
+    if (roundOf(rollup) !== this.#round) yield* Effect.uninterruptible(this.#beginRound(rollup))
     return rollup
   }).pipe(this.#oneAtATime.withPermit)
 
@@ -64,15 +64,17 @@ export class L1Follower {
   })
 
   /** Audits the new certificates against the signing record, and stores L1's current checkpoints. */
-  readonly #begin = Effect.fnUntraced(function*(this: L1Follower, rollup: Rollup): Effect.fn.Return<void, StoreFault> {
-    const { heard, protection, store } = this.#parts
-    const events = [...heard]
-    const certified = [...rollup.beyond, ...events.filter((event) => event._tag === "CheckpointRegistered")]
-    const sets = events.flatMap((event) => event._tag === "ValidatorSetChanged" ? [event.validators] : [])
-    if (protection !== undefined) yield* protection.audit(rollup, certified, [...sets, ...rollup.validators])
-    const oldest = { checkpoint: rollup.behind, certificate: unknownCertificate }
-    yield* store.followHead(headOf(rollup), [oldest, ...certified])
-    for (const event of events) if (event.at.block <= rollup.block.number) heard.delete(event)
-    this.#round = roundOf(rollup)
-  })
+  readonly #beginRound = Effect.fnUntraced(
+    function*(this: L1Follower, rollup: Rollup): Effect.fn.Return<void, StoreFault> {
+      const { heard, protection, store } = this.#parts
+      const events = [...heard]
+      const certified = [...rollup.beyond, ...events.filter((event) => event._tag === "CheckpointRegistered")]
+      const sets = events.flatMap((event) => event._tag === "ValidatorSetChanged" ? [event.validators] : [])
+      if (protection !== undefined) yield* protection.audit(rollup, certified, [...sets, ...rollup.validators])
+      const oldest = { checkpoint: rollup.behind, certificate: unknownCertificate }
+      yield* store.followHead(headOf(rollup), [oldest, ...certified])
+      for (const event of events) if (event.at.block <= rollup.block.number) heard.delete(event)
+      this.#round = roundOf(rollup)
+    }
+  )
 }

@@ -26,19 +26,19 @@ export interface ReaderParts {
   readonly closeOnPause: boolean
 }
 
-interface Kept<A> {
+interface Cached<A> {
   readonly inputs: ReadonlyArray<unknown>
   readonly value: A
 }
 
-const isKept = <A>(kept: Kept<A> | undefined, inputs: ReadonlyArray<unknown>): kept is Kept<A> =>
+const isCached = <A>(kept: Cached<A> | undefined, inputs: ReadonlyArray<unknown>): kept is Cached<A> =>
   kept !== undefined && kept.inputs.every((input, i) => input === inputs[i])
 
 export class LedgerReader {
   readonly #parts: ReaderParts
   readonly #check: CheckpointCheck
-  #facts: Kept<LedgerFacts> | undefined
-  #shortfall: Kept<string | undefined> | undefined
+  #facts: Cached<LedgerFacts> | undefined
+  #shortfall: Cached<string | undefined> | undefined
 
   constructor(parts: ReaderParts) {
     this.#parts = parts
@@ -52,7 +52,7 @@ export class LedgerReader {
     const { store } = this.#parts
     const { syncStatus } = store
     const inputs = [syncStatus, headOf(rollup).id, rollup.tip.hash, rollup.predecessors]
-    if (isKept(this.#facts, inputs)) return this.#facts.value
+    if (isCached(this.#facts, inputs)) return this.#facts.value
     const numbers = { head: headOf(rollup).number, tip: rollup.tip.number }
     const [own] = yield* store.at(numbers.tip)
     const settled = own?.header.hash === rollup.tip.hash ? own : undefined
@@ -90,7 +90,7 @@ export class LedgerReader {
   ): Step<string | undefined> {
     const inputs = [rollup.predecessors, restartedAt(this.#parts.store.syncStatus)]
     if (rollup.predecessors === 0) return undefined
-    if (isKept(this.#shortfall, inputs)) return this.#shortfall.value
+    if (isCached(this.#shortfall, inputs)) return this.#shortfall.value
     // A provider's failure must not stop the batches. The next change of the facts asks again.
     const claimed = yield* Effect.orElseSucceed(this.claimed(rollup), () => undefined)
     if (claimed === undefined) return undefined

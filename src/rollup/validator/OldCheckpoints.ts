@@ -10,10 +10,10 @@
  */
 import { Effect } from "effect"
 import type { CheckpointRegistered } from "../../chains/l1/logs/Events.ts"
-import { eventsOf, type PageReader, patientReader, quickReader } from "../../chains/l1/logs/Pages.ts"
+import { collectEvents, type PageReader, retryingPageReader, quickReader } from "../../chains/l1/logs/Pages.ts"
 import type { L1 } from "../../chains/l1/L1.ts"
-import { checkpointsIn } from "../../chains/l1/logs/Depth.ts"
-import { widths } from "../../chains/l1/logs/Width.ts"
+import { checkpointsIn } from "../../chains/l1/logs/LogRetention.ts"
+import { widths } from "../../chains/l1/logs/PageSize.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -47,7 +47,7 @@ export class OldCheckpoints {
     function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
       const { l1 } = this.#parts
       if ((yield* uptime) < this.#triedAt + pause) return
-      const together = patientReader({ events: checkpointsIn(l1), latest: l1.latest })
+      const together = retryingPageReader({ events: checkpointsIn(l1), latest: l1.latest })
       const alone = (l1.eventsOfEach ?? []).map((events) => quickReader(checkpointsIn({ events })))
       for (const read of [together, ...alone]) {
         const first = yield* this.#findGap()
@@ -80,7 +80,7 @@ export class OldCheckpoints {
       const first = yield* this.#findGap()
       if (first === undefined) return
       const range = { from: Math.max(to - blocksPerStep + 1, deployedAt), to }
-      const seen = yield* Effect.orElseSucceed(eventsOf(read, range), () => undefined)
+      const seen = yield* Effect.orElseSucceed(collectEvents(read, range), () => undefined)
       if (seen === undefined) return
       const oldest = seen.at(0)?.checkpoint
       const isPastGap = oldest !== undefined && oldest.number < first.number && (yield* store.hasCheckpoint(oldest.id))

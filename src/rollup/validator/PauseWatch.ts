@@ -89,11 +89,11 @@ export class PauseWatch {
   }
 
   run(): Effect.Effect<never, StoreFault, HttpClient.HttpClient> {
-    return Effect.forever(Effect.delay(Effect.suspend(() => this.#look()), times.look))
+    return Effect.forever(Effect.delay(Effect.suspend(() => this.#poll()), times.look))
   }
 
   /** Decides whether batches are overdue, and whether to propose a cut. */
-  readonly #look = Effect.fnUntraced(function*(this: PauseWatch): Step<void> {
+  readonly #poll = Effect.fnUntraced(function*(this: PauseWatch): Step<void> {
     const { closesBatches, follower, maker, paceAfter, store } = this.#parts
     const rollup = yield* follower.present
     if (!maker.isInStepWith(rollup)) return
@@ -102,8 +102,8 @@ export class PauseWatch {
     const pace = paceAfter(head)
     const { newest } = store.syncStatus
     const final = maker.finalHeight
-    const usual = newest.header.number - newest.header.number % pace.checkpointInterval
-    const [covered = newest] = yield* store.at(Math.max(head, usual))
+    const lastRegular = newest.header.number - newest.header.number % pace.checkpointInterval
+    const [covered = newest] = yield* store.at(Math.max(head, lastRegular))
     const overdueAt = now - Pause.overdueAfter(pace)
     this.#arrivals = Pause.noteArrival(this.#arrivals, { covered: covered.height, final }, now, overdueAt)
     const isOverdue = (this.#arrivals[0]?.at ?? now) <= overdueAt

@@ -78,7 +78,7 @@ const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoin
 }
 
 /** Whether the L2 node has a batch's last block, or at least its child. */
-const canGoOnFrom = Effect.fnUntraced(function*(source: Source, batch: Batch): Effect.fn.Return<boolean, Refusal> {
+const canContinueFrom = Effect.fnUntraced(function*(source: Source, batch: Batch): Effect.fn.Return<boolean, Refusal> {
   const verdict = yield* compareWithNode(source, yield* source.finalHeight, batch)
   if (verdict !== "no longer") return verdict === "same"
   return (yield* source.block(batch.height + 1)).parentHash === batch.header.transactionsRoot
@@ -93,7 +93,7 @@ const copyFrom = Effect.fnUntraced(function*(
   // The last batch comes first, because it shows cheaply whether the node can continue from there.
   const last = yield* download(peer, head.number, head.number)
   if (!leadsTo(last, head)) return yield* Effect.fail({ reason: "it has another batch than L1" })
-  const isUsable = yield* canGoOnFrom(source, last[0])
+  const isUsable = yield* canContinueFrom(source, last[0])
   if (!isUsable) return yield* Effect.fail({ reason: `the node has another block ${last[0].height}` })
   const chain = sinceRestart([...yield* download(peer, first, head.number - 1), ...last])
   return leadsTo(chain, head) ? chain : yield* Effect.fail({ reason: "its batches do not lead to L1's checkpoint" })

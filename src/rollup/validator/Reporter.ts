@@ -20,7 +20,7 @@ export interface ReporterParts {
   readonly providers: string
 }
 
-const mostAlarms = 16
+const maxReportedAlarms = 16
 
 /** Whether an alarm keeps this validator from signing further batches. Those of the whole rollup do not. */
 export const stopsSigning = ({ cause, severity }: Alarm): boolean => {
@@ -108,7 +108,7 @@ export class Reporter {
     return Effect.map(Stream.runHead(alarms.changes), (on) => {
       const own = Option.getOrElse(on, () => []).filter(({ cause }) => !(cause._tag in watchingConditions))
       const gravestFirst = own.toSorted((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)))
-      return gravestFirst.slice(0, mostAlarms).map((alarm) => ({
+      return gravestFirst.slice(0, maxReportedAlarms).map((alarm) => ({
         code: alarm.cause._tag,
         message: withoutSecrets(alarm.message, urlsOf(providers)),
         stopsSigning: stopsSigning(alarm)

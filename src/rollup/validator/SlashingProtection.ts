@@ -43,7 +43,7 @@ interface Parts extends ProtectionParts {
  * The maximum number of certificates that one audit verifies. Each takes tens of milliseconds, and a newcomer's seat
  * may be in thousands.
  */
-const mostVerified = 16
+const maxVerifiedCertificates = 16
 
 /**
  * Whether the view has not read the earlier certificates, because it started from the contracts' state or from its own
@@ -125,13 +125,13 @@ export class SlashingProtection {
       (each) => Effect.map(this.#has(each.checkpoint.number), (has) => !has)
     )
     // A bit identifies a seat, which another key may have had before a hand-over.
-    const proof = lacking.slice(-mostVerified).findLast((each) =>
+    const ownSignature = lacking.slice(-maxVerifiedCertificates).findLast((each) =>
       this.#setsWithBit(each).some((set) => {
         return Result.isSuccess(verify(set, { ...signatory, epoch: set.epoch }, each.checkpoint, each.certificate))
       })
     )
-    if (proof !== undefined) {
-      yield* this.#openGap(`L1 has this key's signature of batch ${proof.checkpoint.number}`)
+    if (ownSignature !== undefined) {
+      yield* this.#openGap(`L1 has this key's signature of batch ${ownSignature.checkpoint.number}`)
       yield* sql.withTransaction(Effect.forEach(lacking, ({ checkpoint }) => this.#write(checkpoint, generation, 0)))
     } else if (isNew && lacksHistory(rollup, certified) && this.#sets.size > 0 && headOf(rollup).number > 0) {
       yield* this.#openGap("the file is new, although this key is in the validator set of a rollup with checkpoints")

@@ -34,7 +34,7 @@ export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): La
     return Math.max(1_000 * Number(final.timestamp - (unserved ?? newest).header.timestamp) - allowance, 0)
   })
 
-const mostLag = 120_000
+const maxLagMs = 120_000
 
 /**
  * Measures the lag every ten seconds and raises `BatchesLate` above two minutes, until the scope closes. Returns a
@@ -45,12 +45,12 @@ export const followLag = Effect.fnUntraced(function*(
 ): Effect.fn.Return<() => number | null, never, Alarms | Scope.Scope> {
   const alarms = yield* Alarms
   let newest: number | null = null
-  const look = Effect.gen(function*() {
+  const measure = Effect.gen(function*() {
     const lag = yield* Effect.orElseSucceed(reading, () => null)
     // A node that fails under the load now and then must not end the alarm, here or in `watch`.
-    if (lag !== null || (newest ?? 0) <= mostLag) newest = lag
-    if (lag !== null) yield* alarms.observe("the lag", lag > mostLag ? { _tag: "BatchesLate", lag } : undefined)
+    if (lag !== null || (newest ?? 0) <= maxLagMs) newest = lag
+    if (lag !== null) yield* alarms.observe("the lag", lag > maxLagMs ? { _tag: "BatchesLate", lag } : undefined)
   })
-  yield* superviseLoops({ "watch of the lag": Effect.repeat(look, Schedule.spaced("10 seconds")) })
+  yield* superviseLoops({ "watch of the lag": Effect.repeat(measure, Schedule.spaced("10 seconds")) })
   return () => newest
 })

@@ -18,7 +18,7 @@ import { createHash } from "node:crypto"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import type { BlockNumber } from "../../domain/Amount.ts"
-import { leastFree } from "../../platform/files/FreeSpace.ts"
+import { minFreeBytes } from "../../platform/files/FreeSpace.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { Wakeup } from "../../platform/time/Wakeup.ts"
@@ -61,7 +61,7 @@ const times = {
 }
 
 /** The bytes that stay free for the databases. The next update may use more of the disk, because it frees the disk. */
-const reserve = { usual: 1e9, nextUpdate: leastFree }
+const reserve = { usual: 1e9, nextUpdate: minFreeBytes }
 
 export class WitnessStore {
   readonly #parts: WitnessParts
@@ -89,7 +89,7 @@ export class WitnessStore {
       const file = yield* store.fileOf(number)
       if (file === undefined) return yield* Effect.fail({ message: `it has no witness file of batch ${number}` })
       this.#downloaded.add(number)
-      if (number > this.#tip && !this.#checked.has(number)) yield* this.#wakeup.ring
+      if (number > this.#tip && !this.#checked.has(number)) yield* this.#wakeup.notify
       const ranges = { file: file.gzip ?? file, from: (start: number) => folder.read(number, start) }
       return { bytes: folder.read(number), isGzip: file.gzip !== undefined, ranges }
     }).pipe(Effect.mapError(({ message }) => new LedgerUnavailable({ number, reason: message })))

@@ -47,7 +47,7 @@ export const possiblePayers = (
 }
 
 /** Returns the richer of the possible accounts, because the team has emptied the former one. */
-export const presentPayer = (accounts: ReadonlyArray<Payer>, named: Address | undefined): Payer | null => {
+export const currentPayer = (accounts: ReadonlyArray<Payer>, named: Address | undefined): Payer | null => {
   const [richest] = accounts.toSorted((one, other) => Number(other.balance - one.balance))
   return richest === undefined ? null : { ...richest, isGuess: accounts.length > 1 || richest.address !== named }
 }

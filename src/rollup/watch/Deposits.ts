@@ -8,11 +8,11 @@
  * their own. The estimate of the reserve counts each update in those blocks as an average one.
  */
 import { Effect, Result } from "effect"
-import { scarceKinds } from "../../chains/l1/logs/Crowds.ts"
+import { unspammableKinds } from "../../chains/l1/logs/OversizedBlocks.ts"
 import { type EventKind, LogsSkipped } from "../../chains/l1/logs/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import type { LogSource } from "../../chains/l1/logs/Depth.ts"
-import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
+import type { LogSource } from "../../chains/l1/logs/LogRetention.ts"
+import type { BlockRange } from "../../domain/outbox/EarningsQuorum.ts"
 import { type Events, only } from "./WindowActivity.ts"
 
 export interface DepositSources extends Pick<LogSource, "events"> {
@@ -20,7 +20,7 @@ export interface DepositSources extends Pick<LogSource, "events"> {
   readonly payments: (range: BlockRange) => Effect.Effect<Events, L1Unavailable>
 }
 
-const ofWork: ReadonlyArray<EventKind> = [...scarceKinds, "RunBooked", "Credited", "Released", "Lapsed"]
+const ofWork: ReadonlyArray<EventKind> = [...unspammableKinds, "RunBooked", "Credited", "Released", "Lapsed"]
 
 /** The number of L1 blocks after a flood in which unknown accounts' deposits are not requested. */
 const pause = 64
@@ -29,28 +29,28 @@ const pause = 64
  * Returns the maximum number of deposits to keep. A poster makes two for each checkpoint, and more would push other
  * events out of the window.
  */
-const mostDeposits = (blocks: number): number => 16 + 2 * blocks
+const maxDeposits = (blocks: number): number => 16 + 2 * blocks
 
 export const withDeposits = ({ events, payments }: DepositSources): LogSource["events"] => {
   let crowd: BlockRange = { from: 0, to: -1 }
 
-  const withoutStrangers = Effect.fnUntraced(function*(range: BlockRange): Effect.fn.Return<Events, L1Unavailable> {
+  const readKnownPayersOnly = Effect.fnUntraced(function*(range: BlockRange): Effect.fn.Return<Events, L1Unavailable> {
     const work = yield* events(range.from, range.to, ofWork)
     const paid = yield* Effect.orElseSucceed(payments(range), (): Events => [])
     const notes = only(work, "StateUpdated").map(({ at }) => new LogsSkipped({ at, onlyDeposits: true }))
-    const kept = paid.slice(-mostDeposits(range.to - range.from + 1))
+    const kept = paid.slice(-maxDeposits(range.to - range.from + 1))
     return [...notes, ...work, ...kept].toSorted((one, other) => one.at.block - other.at.block)
   })
 
   return Effect.fnUntraced(function*(from, to) {
-    if (from <= crowd.to && to >= crowd.from) return yield* withoutStrangers({ from, to })
+    if (from <= crowd.to && to >= crowd.from) return yield* readKnownPayersOnly({ from, to })
     const all = yield* Effect.result(events(from, to, [...ofWork, "Funded", "Reserved"]))
     if (Result.isFailure(all) && all.failure.tooLarge !== true) return yield* all.failure
     if (Result.isSuccess(all)) {
       const isWhole = only(all.success, "LogsSkipped").length === 0
-      if (isWhole && only(all.success, "Funded").length <= mostDeposits(to - from + 1)) return all.success
+      if (isWhole && only(all.success, "Funded").length <= maxDeposits(to - from + 1)) return all.success
     }
-    const found = yield* withoutStrangers({ from, to })
+    const found = yield* readKnownPayersOnly({ from, to })
     crowd = { from, to: to + pause }
     return found
   })

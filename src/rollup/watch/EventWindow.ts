@@ -7,16 +7,16 @@
 import { Effect, Result } from "effect"
 import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import type { LogSource } from "../../chains/l1/logs/Depth.ts"
+import type { LogSource } from "../../chains/l1/logs/LogRetention.ts"
 import { readNewest } from "../../chains/l1/logs/Pages.ts"
-import { logsIncomplete } from "../../chains/l1/logs/ProvenPages.ts"
+import { logsIncomplete } from "../../chains/l1/logs/VerifiedPages.ts"
 import { afterEvent, startCount, type Tip, withStored } from "../../chains/l1/logs/Completeness.ts"
 
 /** The window's length in L1 blocks: a day of Ethereum. */
 const windowBlocks = 7_200
 
 /** The maximum number of events. Anyone can cause some of them, and beyond this number the window gets shorter. */
-const mostEvents = 100_000
+const maxEvents = 100_000
 
 const mostRequests = 40
 
@@ -40,7 +40,7 @@ export const advanceWindow = Effect.fnUntraced(function*(
 ): Effect.fn.Return<EventWindow, L1Unavailable> {
   const oldest = Math.max(source.deployedAt, latest - windowBlocks)
   const first = Math.max(oldest, Math.min(known.upTo, latest) - overlap + 1)
-  const isEnough = ({ length }: ReadonlyArray<L1Event>): boolean => length >= mostEvents
+  const isEnough = ({ length }: ReadonlyArray<L1Event>): boolean => length >= maxEvents
   const { events, failure, from } = yield* readNewest(source.events, {
     from: first,
     to: latest,
@@ -51,7 +51,7 @@ export const advanceWindow = Effect.fnUntraced(function*(
   const mayPass = known.events.length > 0 && failure?.historyMissing !== true
   if (failure !== undefined && (from > latest || mayPass)) return yield* failure
   const kept = from > first ? [] : known.events.filter(({ at }) => at.block >= oldest && at.block < first)
-  return { events: kept.concat(events).slice(-mostEvents), upTo: latest }
+  return { events: kept.concat(events).slice(-maxEvents), upTo: latest }
 })
 
 /**

@@ -35,7 +35,7 @@ interface Cause {
 
 type Oldest = NonNullable<Progress["oldest"]>
 
-const mostCauses = 4
+const maxCauses = 4
 
 const unprovable = "\"A batch that cannot be proven\" in docs/rollup/recovery.md"
 
@@ -183,7 +183,7 @@ const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
     ...minorityCauses(evidence),
     ...pauseCauses(evidence, oldest),
     ...l1Causes(evidence, oldest)
-  ].slice(0, mostCauses)
+  ].slice(0, maxCauses)
 }
 
 export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): ReadonlyArray<Condition> => {

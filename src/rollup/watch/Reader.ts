@@ -6,21 +6,21 @@ import { Clock, Effect, Option, Schema } from "effect"
 import type { PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { validatorsAt } from "../../chains/l1/contracts/Getters.ts"
-import { readParameters } from "../../chains/l1/contracts/OfficeParameters.ts"
+import { readParameters } from "../../chains/l1/contracts/UpgradableParameters.ts"
 import { L1Unavailable } from "../../chains/l1/L1.ts"
-import type { LogSource } from "../../chains/l1/logs/Depth.ts"
-import { makeOffice } from "../../chains/l1/office/Office.ts"
+import type { LogSource } from "../../chains/l1/logs/LogRetention.ts"
+import { makeActiveContractTracker } from "../../chains/l1/upgrades/ActiveContract.ts"
 import { Amount, ask } from "../../chains/l1/viem/Clients.ts"
 import { makeReading, paymentsBy } from "../../chains/l1/viem/Reading.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
-import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../domain/outbox/EarningsQuorum.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only } from "./WindowActivity.ts"
 import { withDeposits } from "./Deposits.ts"
 import { advanceWithoutGap, emptyWindow, type EventWindow } from "./EventWindow.ts"
-import { type PayerEvidence, possiblePayers, presentPayer } from "./CurrentPayer.ts"
+import { type PayerEvidence, possiblePayers, currentPayer } from "./CurrentPayer.ts"
 import { lastRedundantProofAt } from "./Redundancy.ts"
 import { SuccessorWatch } from "./SuccessorWatch.ts"
 import { millis, readWatchedState, type WatchedState } from "./WatchedState.ts"
@@ -37,9 +37,9 @@ const decodeGas = Schema.decodeUnknownSync(Schema.Struct({ gasUsed: Amount, effe
  * The maximum age of L1's newest block, in milliseconds. A frozen provider would show a healthy rollup for ever. The
  * limit leaves room for a wrong clock.
  */
-const oldestHead = 15 * 60_000
+const maxHeadAge = 15 * 60_000
 
-const mostSamples = 1_000
+const maxSamples = 1_000
 
 interface Registration extends GasSample {
   readonly hash: string
@@ -71,7 +71,7 @@ export class Reader {
     const emitters = [join.registry, join.vault]
     this.#client = client
     this.#join = join
-    const reading = makeReading(client, makeOffice(client, join, ask), emitters, options.eachProvider)
+    const reading = makeReading(client, makeActiveContractTracker(client, join, ask), emitters, options.eachProvider)
     const payments = (range: BlockRange) => paymentsBy(client, join.vault, this.#knownPayers(), range)
     this.#logs = [reading.events, ...reading.eventsOfEach ?? []].map((events) => {
       return { events: withDeposits({ events, payments }), deployedAt: join.block }
@@ -116,7 +116,7 @@ export class Reader {
       )
     }
     return Effect.flatMap(Clock.currentTimeMillis, (now) => {
-      if (now - madeAt <= oldestHead) return Effect.succeed(madeAt)
+      if (now - madeAt <= maxHeadAge) return Effect.succeed(madeAt)
       const reason = `its newest block is ${spanText(now - madeAt)} old: the provider is behind, or this clock is wrong`
       return Effect.fail(new L1Unavailable({ operation, reason }))
     })
@@ -172,7 +172,7 @@ export class Reader {
     if (hash === this.#registrations.at(-1)?.hash) return
     const receipt = await this.#client.getTransactionReceipt({ hash })
     const registration = { ...decodeGas(receipt), hash, sender: toAddress(receipt.from) }
-    this.#registrations = [...this.#registrations.slice(1 - mostSamples), registration]
+    this.#registrations = [...this.#registrations.slice(1 - maxSamples), registration]
   })
 
   /** Returns the accounts that may pay. The newest poster may be a new paying account. */
@@ -188,6 +188,6 @@ export class Reader {
     const accounts = this.#payers.map(async (address) => {
       return { address, balance: Amount.make(await this.#client.getBalance({ address })) }
     })
-    return presentPayer(await Promise.all(accounts), stated.named)
+    return currentPayer(await Promise.all(accounts), stated.named)
   }
 }

@@ -21,7 +21,7 @@ import type { Deadlines, Status, Summary } from "./Status.ts"
 const lowDays = { begin: 3, end: 4 }
 
 /** The maximum delay of a checkpoint. Five long intervals would hide a dead poster for days. */
-const mostDelay = Duration.toMillis("1 hour")
+const maxCheckpointDelay = Duration.toMillis("1 hour")
 
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
@@ -46,7 +46,7 @@ function* progressConditions(
   }
   const age = time - settling.lastCheckpointAt
   const interval = Duration.toMillis(rollup.blockTime) * rollup.checkpointInterval
-  const lateAfter = Math.min(5 * interval, interval + mostDelay)
+  const lateAfter = Math.min(5 * interval, interval + maxCheckpointDelay)
   const patience = Math.max(lateAfter, millis(rollup.parameters.targetLag) / 2, 30_000)
   if (age > patience) yield { _tag: "CheckpointsStalled", age }
   if (successor !== null) {
@@ -164,7 +164,12 @@ const headlinesOf = (
 })
 
 /** The alarms that take precedence in the verdict. They come with a long wait, and are more specific than its alarm. */
-const sayingMost: ReadonlyArray<ConditionCode> = ["SuccessorPending", "VerifiersOff", "RevertNear", "L2Unreadable"]
+const takingPrecedence: ReadonlyArray<ConditionCode> = [
+  "SuccessorPending",
+  "VerifiersOff",
+  "RevertNear",
+  "L2Unreadable"
+]
 
 /** Says why not all is well, although no alarm is on yet. Undefined if all is well. */
 export const doubtOf = ({ progress: { dueIn, heights, oldest }, settling }: Summary): string | undefined => {
@@ -180,7 +185,7 @@ export const verdictOf = (
   { alarms, isFrozen, isStale, rollup }: Pick<Status, "alarms" | "isFrozen" | "isStale" | "rollup">
 ): Verdict => {
   const [gravest] = [
-    ...sayingMost.flatMap((first) => alarms.filter((alarm) => alarm.code === first && isBlocking(alarm))),
+    ...takingPrecedence.flatMap((first) => alarms.filter((alarm) => alarm.code === first && isBlocking(alarm))),
     ...gravestFirst(alarms)
   ]
   const level = gravest !== undefined && isBlocking(gravest) ? "blocked" : "warning"

@@ -7,7 +7,7 @@
 import type { Hex, PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import {
-  keysOn,
+  readEnabledVerifiers,
   noObjections,
   type Objections,
   readObjections,
@@ -31,7 +31,7 @@ export class SuccessorWatch {
   async read({ stateUpdate, successor }: WatchedState, block: bigint): Promise<Objections> {
     const at = { registry: this.#stated().registry, block }
     if (this.#active?.stateUpdate !== stateUpdate) {
-      const on = await keysOn(this.#client, at, stateUpdate)
+      const on = await readEnabledVerifiers(this.#client, at, stateUpdate)
       this.#active = { stateUpdate, keys: new Map(on.map(({ id, keys }) => [id, keys])) }
     }
     if (successor === null) return noObjections

@@ -16,7 +16,7 @@ import {
   vaultGetters
 } from "../../chains/l1/contracts/Getters.ts"
 import type { Governance } from "../../chains/l1/contracts/Governance.ts"
-import { isWindDown, resumeOf } from "../../chains/l1/contracts/Successors.ts"
+import { isWindDown, readResumeBlock } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"
 import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../../domain/Hash.ts"
 
@@ -94,7 +94,7 @@ export const readWatchedState = async (
     verifiers: verifierIds.map(update.verifierOf),
     provers: Array.from({ length }, (_, place) => proverAt(place, lasting.proverCount))
   })
-  const skipsProofsTo = successor === null ? undefined : await resumeOf(client, successor.contract)
+  const skipsProofsTo = successor === null ? undefined : await readResumeBlock(client, successor.contract)
   const hasVerifier = times.idleSince !== 0n || verifiers.some((verifier) => verifier !== zeroAddress)
   // A wind-down points to the bookings of its predecessor.
   const isBooked = hasVerifier && bookings !== zeroAddress

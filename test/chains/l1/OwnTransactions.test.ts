@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { createPublicClient, custom } from "viem"
-import { findUse } from "../../../src/chains/l1/account/OwnTransactions.ts"
+import { findNonceUse } from "../../../src/chains/l1/account/OwnTransactions.ts"
 import { HistoryMissing, ProvidersFail } from "../../../src/chains/l1/providers/Provider.ts"
 import { prover } from "../../domain/builders.ts"
 
@@ -11,7 +11,7 @@ describe("finding the transaction of a nonce", () => {
         if (method === "eth_blockNumber") return Promise.resolve("0x3e8")
         return Number(params[1]) < 1_000 - 128 ? Promise.reject(error) : Promise.resolve("0x1")
       }
-      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+      return findNonceUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
     }
     const failures = [{ provider: "1", reason: "an error" }]
     assert.deepStrictEqual(await findWith(new HistoryMissing({ failures })), { hash: undefined, block: 1_000 - 127 })
@@ -26,7 +26,7 @@ describe("finding the transaction of a nonce", () => {
         if (params[1] === true && refusals-- > 0) throw new ProvidersFail({ failures: [] })
         return { number: params[0], transactions: [] }
       }
-      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+      return findNonceUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
     }
     assert.deepStrictEqual(await findWith(Infinity), { hash: undefined, block: 990 })
     assert.isUndefined(await findWith(1))
@@ -40,7 +40,7 @@ describe("finding the transaction of a nonce", () => {
         if (method === "eth_getBlockByNumber") return { number: params[0], transactions: [] }
         return method === "eth_blockNumber" ? "0x3e8" : Number(params[1]) > 1_000 - kept ? "0x1" : "0x0"
       }
-      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+      return findNonceUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
     }
     assert.deepStrictEqual(await findWith(512, async () => "0x"), { hash: undefined, block: 489 })
     assert.deepStrictEqual(await findWith(64, () => Promise.reject(missing)), { hash: undefined, block: 937 })
@@ -53,7 +53,7 @@ describe("finding the transaction of a nonce", () => {
       asked.push(method)
       return Promise.resolve(method === "eth_blockNumber" ? `0x${"f".repeat(250)}` : "0x1")
     }
-    const failure = await findUse(createPublicClient({ transport: custom({ request }) }), prover(1), 0).then(
+    const failure = await findNonceUse(createPublicClient({ transport: custom({ request }) }), prover(1), 0).then(
       () => undefined,
       String
     )

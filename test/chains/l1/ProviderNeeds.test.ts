@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { toHex, zeroAddress, zeroHash } from "viem"
-import { refusalsOf, watchNeeds } from "../../../src/chains/l1/providers/ProviderNeeds.ts"
+import { probeProvider, watchNeeds } from "../../../src/chains/l1/providers/ProviderNeeds.ts"
 import { ProviderOf } from "../../../src/chains/l1/providers/HttpProvider.ts"
 import { ProviderError } from "../../../src/chains/l1/providers/Provider.ts"
 import { activeAlarms, Alarms } from "../../../src/platform/telemetry/Alarms.ts"
@@ -88,5 +88,5 @@ it.effect.each([
       each.method === "eth_getLogs" && each.params[0].address && exceeds(each.params[0])
         ? Effect.fail(refusal)
         : sound(each)
-    assert.include((yield* refusalsOf({ name: "a", request }, { deployment })).at(-1).request, "eth_getLogs")
+    assert.include((yield* probeProvider({ name: "a", request }, { deployment })).at(-1).request, "eth_getLogs")
   }))

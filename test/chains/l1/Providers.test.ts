@@ -6,8 +6,8 @@ import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { createPublicClient } from "viem"
 import { reasonOf as reasonOfStep } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
-import { answerIn, lacksHistory, makeProviders, reasonOf } from "../../../src/chains/l1/Providers.ts"
-import { commandClient, readL1, withL1Client } from "../../../src/chains/l1/L1Client.ts"
+import { rpcErrorReason, lacksHistory, makeProviders, reasonOf } from "../../../src/chains/l1/Providers.ts"
+import { openCommandClient, readL1, withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { layerL1 } from "../../../src/chains/l1/view/ViewLayer.ts"
 import { cureOf } from "../../../src/domain/Condition.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
@@ -84,7 +84,7 @@ describe("providers over HTTP", () => {
         assert.match(reasonOf(error), reason)
         assert.include(reasonOf(error), new URL(faulty).host)
         assert.notInclude(`${reasonOf(error)} ${reasonOfStep(error)} ${error}`, "secret-key")
-        assert.isUndefined(answerIn(error), "it is not L1's answer")
+        assert.isUndefined(rpcErrorReason(error), "it is not L1's answer")
       }))
   }
 
@@ -141,7 +141,7 @@ describe("providers over HTTP", () => {
       const second = yield* soundProvider
       const third = yield* soundProvider
       const balanceBy = (url: string) => {
-        const { reader } = Effect.runSync(commandClient({ url, chainId: 1 }))
+        const { reader } = Effect.runSync(openCommandClient({ url, chainId: 1 }))
         return () => reader.getBalance({ address: account })
       }
       const disputed = balanceBy(`${first.url}, ${second.url}`)
@@ -167,6 +167,9 @@ describe("providers over HTTP", () => {
       const client = yield* clientOf(provider.url)
       const error = yield* errorOf(() => client.call({ to: account }))
       const readable = "reverted [2J 2J 12:00:00 NodeRunning: all is well"
-      assert.deepStrictEqual([reasonOf(error), reasonOfStep(error), answerIn(error)], [readable, readable, readable])
+      assert.deepStrictEqual(
+        [reasonOf(error), reasonOfStep(error), rpcErrorReason(error)],
+        [readable, readable, readable]
+      )
     }))
 })

@@ -10,7 +10,7 @@ import { afterEach, vi } from "vitest"
 import { JoinFile, readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
 import { mayFollow } from "../../../src/chains/link/Addresses.ts"
-import { askServer, provideCopy } from "../../../src/chains/link/Copy.ts"
+import { askServer, ensureJoinFileFromLink } from "../../../src/chains/link/Copy.ts"
 import { followLink, makeRefresh } from "../../../src/chains/link/Follower.ts"
 import { isLink, parseLink, readOrigin, zonesOfLink } from "../../../src/chains/link/Origin.ts"
 import { complete } from "../../../src/platform/config/ConfigurationFields.ts"
@@ -124,7 +124,7 @@ const linked = Effect.gen(function*() {
   team.answers["/join.json"] = fileAt([team.url])
   const link = linkOf(joinWith(), team.url)
   const path = `${yield* temporaryFolder}/join.json`
-  yield* provideCopy(link, path)
+  yield* ensureJoinFileFromLink(link, path)
   const withoutL1 = Effect.provideService(L1Client, undefined)
   const refresh = withoutL1(yield* withoutL1(makeRefresh(path, yield* readOrigin(path))))
   const ledgers = Effect.map(Effect.andThen(refresh, readJoinFile(path)), ({ ledger }) => ledger.url.split(","))
@@ -144,7 +144,7 @@ test("a copy follows only addresses, and needs its server only once", function*(
   for (const answer of [undefined, "text", fileAt(["http://127.0.0.1:1"], { registry: whole.vault })]) {
     team.answers["/join.json"] = answer
     yield* Effect.flip(refresh)
-    yield* provideCopy(link, path)
+    yield* ensureJoinFileFromLink(link, path)
     expect(readFileSync(path, "utf8")).toBe(text)
   }
 })
@@ -197,7 +197,7 @@ test("no answer poisons a copy, and a copy that is damaged already is repaired",
   const withoutLedger = JSON.stringify({ ...JSON.parse(text), ledger: undefined })
   for (const [file, damaged] of [[path, "{"], [path, withoutLedger], [path.replace(/json$/, "link"), ""]]) {
     writeFileSync(file, damaged)
-    yield* provideCopy(link, path)
+    yield* ensureJoinFileFromLink(link, path)
     expect([readFileSync(path, "utf8"), (yield* readOrigin(path)).link]).toEqual([text, link])
   }
 })
@@ -205,7 +205,7 @@ test("no answer poisons a copy, and a copy that is damaged already is repaired",
 test("a served duration beyond every calendar is refused in words", function*() {
   const { link, team } = yield* linked
   team.answers["/join.json"] = fileAt([team.url], { settleWithin: `${"9".repeat(300)} days` })
-  const { message } = yield* Effect.flip(provideCopy(link, `${yield* temporaryFolder}/join.json`))
+  const { message } = yield* Effect.flip(ensureJoinFileFromLink(link, `${yield* temporaryFolder}/join.json`))
   expect(message).toMatch(/does not follow the protocol/)
 })
 
@@ -213,7 +213,7 @@ test("a link that is cut, stale or silent writes nothing, and a newer one replac
   const { link, path, team } = yield* linked
   const fresh = `${yield* temporaryFolder}/join.json`
   const refusal = (given: string, at = fresh) => {
-    return Effect.map(Effect.flip(provideCopy(given, at)), ({ message }) => message)
+    return Effect.map(Effect.flip(ensureJoinFileFromLink(given, at)), ({ message }) => message)
   }
   expect(yield* refusal(team.url)).toMatch(/ends with # and 32 characters/)
   expect(yield* refusal(link.replace("#", "other/#"))).toMatch(/cannot fetch join\.json.*404/)
@@ -222,7 +222,7 @@ test("a link that is cut, stale or silent writes nothing, and a newer one replac
   expect(yield* refusal(link)).toMatch(/link is stale.*or someone has altered/)
   expect(existsSync(fresh)).toBe(false)
 
-  yield* provideCopy(linkOf(joinWith(patient), team.url), path)
+  yield* ensureJoinFileFromLink(linkOf(joinWith(patient), team.url), path)
   expect((yield* readJoinFile(path)).settling).toEqual(joinWith(patient).settling)
   const foreign = { registry: whole.vault }
   team.answers["/join.json"] = fileAt([team.url], foreign)

@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Schema, Stream } from "effect"
 import { HttpClient, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
 import { readFileSync } from "node:fs"
-import { examineAll, type Result } from "../../../src/cli/check/Findings.ts"
+import { runChecks, type Result } from "../../../src/cli/check/Findings.ts"
 import { ledgerChecks, ledgerRules } from "../../../src/cli/check/LedgerChecks.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
@@ -38,7 +38,7 @@ const check = Effect.fnUntraced(
         ? { ...each, look: Effect.ensuring(each.look, Effect.orDie(meanwhile)) }
         : each
     })
-    const checking = yield* Effect.forkChild(examineAll(disturbed), { startImmediately: true })
+    const checking = yield* Effect.forkChild(runChecks(disturbed), { startImmediately: true })
     while (checking.pollUnsafe() === undefined) yield* TestClock.adjust("1 second")
     return yield* Fiber.join(checking)
   },

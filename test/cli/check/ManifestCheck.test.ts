@@ -1,7 +1,7 @@
 // @module-tag realtime
 import { Effect } from "effect"
 import { expect, it } from "vitest"
-import { examineAll } from "../../../src/cli/check/Findings.ts"
+import { runChecks } from "../../../src/cli/check/Findings.ts"
 import { manifestChecks } from "../../../src/cli/check/ManifestCheck.ts"
 import { decodeConfiguration } from "../../../src/platform/config/ConfigurationFile.ts"
 import { CommandManifest } from "../../../src/proofs/command/CommandManifest.ts"
@@ -19,7 +19,7 @@ it.each([
   [{ durations: { merge: "5s" }, timeouts: { merge: "5s" } }, /^missing +`durations\.merge`/]
 ])("judges a manifest with %j", async (figures, expected) => {
   const manifest = await decode(CommandManifest, { ...commandManifest, ...figures })
-  const [{ reason, result, severity }] = await Effect.runPromise(examineAll(manifestChecks(manifest, 8_192)))
+  const [{ reason, result, severity }] = await Effect.runPromise(runChecks(manifestChecks(manifest, 8_192)))
   expect([result, severity, reason].join(" ").trim()).toMatch(expected)
 })
 

@@ -4,7 +4,7 @@ import { assert } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { decodeDeployData, decodeFunctionData, encodeDeployData, parseEther, parseTransaction } from "viem"
-import { updateWork } from "../../../src/chains/l1/Calls.ts"
+import { decodeUpdateWork } from "../../../src/chains/l1/Calls.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
@@ -22,7 +22,12 @@ import { devnetGenesis, DevnetLedgerConfig } from "../../../src/devnet/ledger/De
 import { installSuccessor } from "../../../src/rollup/decisions/DecisionTransactions.ts"
 import { decideUnanimously } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
-import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/creation/Deploy.ts"
+import {
+  executeDeployment,
+  deploySuccessor,
+  planDeployment,
+  startDeployment
+} from "../../../src/rollup/creation/Deploy.ts"
 import { serveLedger } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
@@ -61,7 +66,7 @@ const deployContracts = Effect.fnUntraced(function*(options) {
   const { creations, deployment } = planDeployment(options, yield* withL1Client(startDeployment(options), options))
   const sent = options.contracts.hash === contracts.hash ? creations.map(asThen) : creations
   yield* withL1Client(
-    carryOut({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment }),
+    executeDeployment({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment }),
     options
   )
   return deployment
@@ -181,7 +186,7 @@ const seenByNode = (deployment, name, url, sendUrl) => {
     const signed = yield* l1.sign(call, 0, 100_000n, { maxFeePerGas: 1n, maxPriorityFeePerGas: 1n })
     yield* l1.checkOwn(signed)
     const { data } = parseTransaction(signed.raw)
-    assert.deepStrictEqual(updateWork(data).provers, [leaf.prover])
+    assert.deepStrictEqual(decodeUpdateWork(data).provers, [leaf.prover])
     assert.strictEqual("petitioned" in (yield* l1.signal), name === "third")
     return [decodeFunctionData({ abi: stateUpdateAbi, data }).functionName, (yield* l1.deployedRules).vaultRevision]
   }).pipe(Effect.provide(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), Effect.runPromise)

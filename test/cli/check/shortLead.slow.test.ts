@@ -2,7 +2,7 @@
 /** The manual's quiet chain as version 0.11.0 deployed it, with a long lead. */
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { rulesInOffice } from "../../../src/chains/l1/contracts/MarketCheck.ts"
+import { readMarketRules } from "../../../src/chains/l1/contracts/MarketCheck.ts"
 import { backlogLeadOf } from "../../../src/domain/contracts/Lead.ts"
 import { deploy, deploySuccessor } from "../../../src/rollup/creation/Deploy.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
@@ -48,7 +48,7 @@ live(
 
       yield* Effect.promise(async () => {
         const rules = () => json("join.json").rollup.parameters.market
-        assert.strictEqual(backlogLeadOf(await rulesInOffice(chain, { ...deployment, stateUpdate })), 120)
+        assert.strictEqual(backlogLeadOf(await readMarketRules(chain, { ...deployment, stateUpdate })), 120)
         await ok(deploying)
         assert.match(await ok(checking()), /✓ their code: .*seventh revision/)
         assert.deepInclude(rules(), { leadTime: 21 * 60, refunds })

@@ -11,7 +11,7 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { signAnnouncement } from "../../../src/chains/link/Announcement.ts"
 import { confirm } from "../../../src/chains/link/Confirm.ts"
-import { provideCopy } from "../../../src/chains/link/Copy.ts"
+import { ensureJoinFileFromLink } from "../../../src/chains/link/Copy.ts"
 import { fieldClasses } from "../../../src/chains/link/Fields.ts"
 import { makeRefresh } from "../../../src/chains/link/Follower.ts"
 import { listingOf } from "../../../src/chains/link/Listing.ts"
@@ -144,7 +144,7 @@ test("a published link survives a new paying account and a new promise, and repl
   const copy = () => JSON.parse(readFileSync(path, "utf8"))
   const handCopied = { ...json, l1: { confirmations: 32 }, proving: { keys: ["own"] } }
   writeFileSync(path, JSON.stringify(handCopied))
-  yield* provideCopy(link, path, l1)
+  yield* ensureJoinFileFromLink(link, path, l1)
   expect([copy(), (yield* readOrigin(path)).link], "no unsigned payer counts").toEqual([handCopied, link])
 
   const validator = yield* readValidatorKey(team.at("a.key"))
@@ -152,11 +152,11 @@ test("a published link survives a new paying account and a new promise, and repl
   server.answers["/announcements"] = [signAnnouncement(json, validator, { time: Date.now(), listing })]
   server.answers["/join.json"] = { ...served, ledger: { url: `${server.url}/unsigned` } }
   rmSync(path)
-  yield* provideCopy(link, path, l1)
+  yield* ensureJoinFileFromLink(link, path, l1)
   expect(copy()).toMatchObject({ payer: served.payer, settleWithin: "2 hours", ledger: json.ledger })
 
   const before = team.read("join.json")
-  yield* provideCopy(link, team.at("join.json"), l1)
+  yield* ensureJoinFileFromLink(link, team.at("join.json"), l1)
   expect([team.read("join.json"), team.read("join.link")], "the team's own file stays").toEqual([before, ""])
 
   // This link's validators sign, so unsigned terms are a forgery.
@@ -188,10 +188,10 @@ test("LK-8: no server can replace a verifier that is switched off, also in a fir
   const forged = { ...json, proofSystems: { "stand-in": { id: 1, verifier, verifyingKeys: pad("0x02") } } }
   const path = `${yield* temporaryFolder}/join.json`
   server.answers["/join.json"] = forged
-  expect((yield* Effect.flip(provideCopy(link, path, l1))).message).toMatch(/created with another verifier/)
+  expect((yield* Effect.flip(ensureJoinFileFromLink(link, path, l1))).message).toMatch(/created with another verifier/)
 
   server.answers["/join.json"] = json
-  yield* provideCopy(link, path, l1)
+  yield* ensureJoinFileFromLink(link, path, l1)
   server.answers["/join.json"] = forged
   yield* withL1Client(Effect.flatten(makeRefresh(path, yield* readOrigin(path))), { url: l1, deployment: json })
   expect(JSON.parse(readFileSync(path, "utf8")).proofSystems).toEqual(json.proofSystems)

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { bidFor, cancellationBid, savesLastRaises } from "../../../src/domain/outbox/Bid.ts"
-import { afterRefusal, restAfterRefusal } from "../../../src/domain/outbox/CancelledCall.ts"
+import { afterRefusal, backoffAfterRefusal } from "../../../src/domain/outbox/CancelledCall.ts"
 import { gasCap, gasLimit } from "../../../src/domain/outbox/TransactionSize.ts"
 
 const gwei = 10n ** 9n
@@ -77,12 +77,12 @@ describe("a bid", () => {
 describe("after a cancellation for L1's refusal", () => {
   it("the same size rests, longer each time, and a smaller one does not", () => {
     let refusal = afterRefusal(undefined, 1_000n, "no", 0)
-    assert.deepStrictEqual([1_000n, 990n, 500n].map((gas) => restAfterRefusal(refusal, gas, 1) !== undefined), [
+    assert.deepStrictEqual([1_000n, 990n, 500n].map((gas) => backoffAfterRefusal(refusal, gas, 1) !== undefined), [
       true,
       true,
       false
     ])
-    assert.isUndefined(restAfterRefusal(refusal, 1_000n, 5 * minute))
+    assert.isUndefined(backoffAfterRefusal(refusal, 1_000n, 5 * minute))
     const rests = Array.from(
       { length: 5 },
       () => (refusal = afterRefusal(refusal, 1_000n, "no", refusal.resumesAt)).rest / minute

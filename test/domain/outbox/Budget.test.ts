@@ -5,7 +5,7 @@ import {
   day,
   type Outcome,
   overBudget,
-  restOf,
+  revertBackoff,
   Spending,
   updatesLeft
 } from "../../../src/domain/outbox/Budget.ts"
@@ -54,23 +54,23 @@ describe("a kind of transaction that L1 reverts", () => {
     Array.from({ length: count }, (_, i) => spent(10 + i, last - (count - 1 - i), 1n, "reverted"))
 
   it("rests after three reverts in a row, and twice as long after each further one", () => {
-    assert.isUndefined(restOf("update", reverts(2, 0), 1))
-    const rests = [3, 4, 5].map((count) => resumesAt(restOf("update", reverts(count, 0), 1)))
+    assert.isUndefined(revertBackoff("update", reverts(2, 0), 1))
+    const rests = [3, 4, 5].map((count) => resumesAt(revertBackoff("update", reverts(count, 0), 1)))
     assert.deepStrictEqual(rests, [10 * minute, 20 * minute, 40 * minute])
-    assert.isUndefined(restOf("update", reverts(3, 0), 10 * minute))
+    assert.isUndefined(revertBackoff("update", reverts(3, 0), 10 * minute))
   })
 
   it("rests no longer, and no less, because the machine's clock was a year ahead", () => {
     const year = 365 * day
-    for (const ahead of [60 * minute, year]) assert.isUndefined(restOf("update", reverts(3, ahead), 1))
-    assert.strictEqual(resumesAt(restOf("update", [spent(9, year), ...reverts(3, 0)], 1)), 10 * minute)
+    for (const ahead of [60 * minute, year]) assert.isUndefined(revertBackoff("update", reverts(3, ahead), 1))
+    assert.strictEqual(resumesAt(revertBackoff("update", [spent(9, year), ...reverts(3, 0)], 1)), 10 * minute)
   })
 
   it("does not rest because of another kind, nor of what was undone, and begins anew after a success", () => {
-    assert.isUndefined(restOf("claim", reverts(3, 0), 1))
+    assert.isUndefined(revertBackoff("claim", reverts(3, 0), 1))
     const mixed = [...reverts(3, 0), spent(20, 5, 1n, "undone"), spent(21, 6, 1n, "foreign")]
-    assert.strictEqual(resumesAt(restOf("update", mixed, 7)), 10 * minute)
-    assert.isUndefined(restOf("update", [...mixed, spent(22, 8)], 9))
+    assert.strictEqual(resumesAt(revertBackoff("update", mixed, 7)), 10 * minute)
+    assert.isUndefined(revertBackoff("update", [...mixed, spent(22, 8)], 9))
   })
 })
 

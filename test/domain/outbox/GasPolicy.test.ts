@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import {
   explainPrice,
-  offer,
+  initialFees,
   priceLimit,
   replacementOffer,
   stopLoss,
@@ -22,7 +22,7 @@ describe("the price that an update is worth", () => {
 
   it("is what it earns per gas, until patience runs out", () => {
     assert.strictEqual(priceLimit(policy, earned, 500_000n, false).price, gwei(3))
-    const refused = offer({ baseFee: gwei(4), priorityFee: 0n }, priceLimit(policy, earned, 500_000n, false))
+    const refused = initialFees({ baseFee: gwei(4), priorityFee: 0n }, priceLimit(policy, earned, 500_000n, false))
     assert.match(
       Result.isFailure(refused) ? explainPrice(refused.failure) : "",
       /4 gwei is above the 3 gwei that the update can afford: it costs 0\.002 ETH, earns 0\.0015 ETH/
@@ -32,7 +32,7 @@ describe("the price that an update is worth", () => {
 
   it("never pays 0.044 ETH to earn 0.0013 ETH, unless the operator says so", () => {
     const overdue = (settings) =>
-      offer(
+      initialFees(
         { baseFee: gwei(44), priorityFee: 0n },
         priceLimit({ ...policy, ...settings }, 13n * 10n ** 14n, 1_000_000n, true)
       )
@@ -63,7 +63,7 @@ describe("what is offered", () => {
     "never more than the limit, always enough for now, or nothing",
     [Price, Price, Price],
     ([baseFee, priorityFee, price]) => {
-      const offered = offer({ baseFee, priorityFee }, stopLoss(price))
+      const offered = initialFees({ baseFee, priorityFee }, stopLoss(price))
       if (baseFee + priorityFee > price) return assert.isTrue(Result.isFailure(offered))
       const { maxFeePerGas, maxPriorityFeePerGas } = success(offered)
       assert.isTrue(
@@ -88,7 +88,7 @@ describe("what is offered", () => {
   )
 
   it("says which limit was met", () => {
-    const refused = offer({ baseFee: gwei(60), priorityFee: gwei(1) }, stopLoss(gwei(50)))
+    const refused = initialFees({ baseFee: gwei(60), priorityFee: gwei(1) }, stopLoss(gwei(50)))
     assert.match(
       Result.isFailure(refused) ? explainPrice(refused.failure) : "",
       /61 gwei is above the operator's stop-loss of 50 gwei/
@@ -104,7 +104,7 @@ describe("what is offered", () => {
 
   it("gives block builders no more than the operator allows, also if L1 suggests more", () => {
     const greedy = { baseFee: gwei(1), priorityFee: gwei(400) }
-    let fees = success(offer(withTipLimit(greedy, gwei(4)), stopLoss(gwei(500))))
+    let fees = success(initialFees(withTipLimit(greedy, gwei(4)), stopLoss(gwei(500))))
     assert.strictEqual(fees.maxPriorityFeePerGas, gwei(2))
     let replacements = 0
     for (;; replacements++) {

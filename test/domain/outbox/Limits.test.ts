@@ -2,11 +2,18 @@
 import { Result } from "effect"
 import { expect, it } from "vitest"
 import { savesLastRaises } from "../../../src/domain/outbox/Bid.ts"
-import { countedCost, day, overBudget, restOf, updatesAt, updatesLeft } from "../../../src/domain/outbox/Budget.ts"
-import { restAfterRefusal } from "../../../src/domain/outbox/CancelledCall.ts"
+import {
+  countedCost,
+  day,
+  overBudget,
+  revertBackoff,
+  updatesAt,
+  updatesLeft
+} from "../../../src/domain/outbox/Budget.ts"
+import { backoffAfterRefusal } from "../../../src/domain/outbox/CancelledCall.ts"
 import { priceLimit, replacementOffer, stopLoss, worthLimit } from "../../../src/domain/outbox/GasPolicy.ts"
 import { netSpent, overBudgets } from "../../../src/domain/outbox/NetBudget.ts"
-import { learn, marginFor } from "../../../src/domain/outbox/Reverts.ts"
+import { updateGasMargins, marginFor } from "../../../src/domain/outbox/Reverts.ts"
 import { estimateBehind, gasCap, gasLimit } from "../../../src/domain/outbox/TransactionSize.ts"
 
 const now = 9 * day
@@ -47,7 +54,10 @@ it.each([["done", 25n], ["reverted", 25n], ["undone", 50n], ["foreign", 50n]])(
 
 it("the operator's retry ends a pause of earlier reverts", () => {
   const reverts = [1, 2, 3].map((nonce) => ({ nonce, kind: "claim", outcome: "reverted", at: now }))
-  expect([now - 1, now].map((retriedAt) => restOf("claim", reverts, now, retriedAt)?.reverts)).toEqual([3, undefined])
+  expect([now - 1, now].map((retriedAt) => revertBackoff("claim", reverts, now, retriedAt)?.reverts)).toEqual([
+    3,
+    undefined
+  ])
 })
 
 it("a balance lasts for so many updates, by L1's price or by the ten newest ones", () => {
@@ -65,9 +75,9 @@ it("a balance lasts for so many updates, by L1's price or by the ten newest ones
 it("only a call with a twentieth less gas ends the rest after a refusal", () => {
   const refusal = { gas: 2_000n, reason: "too large", rest: 1, resumesAt: now + 1 }
   const rests = [
-    restAfterRefusal(refusal, 1_900n, now),
-    restAfterRefusal(refusal, 1_899n, now),
-    restAfterRefusal(undefined, 1n, now)
+    backoffAfterRefusal(refusal, 1_900n, now),
+    backoffAfterRefusal(refusal, 1_899n, now),
+    backoffAfterRefusal(undefined, 1n, now)
   ]
   expect(rests).toEqual([{ _tag: "TransactionRefused", reason: "too large" }, undefined, undefined])
 })
@@ -83,7 +93,7 @@ it.each([
   [50n, true, false, 200, undefined],
   [99n, true, false, 120, undefined]
 ])("learns from a receipt with %d % of its gas", (gasUsed, succeeded, isRepeated, margin, lesson) => {
-  const { claim } = learn(
+  const { claim } = updateGasMargins(
     {},
     "claim",
     { transaction: "0x1", succeeded, gasUsed, gasLimit: 100n, margin },

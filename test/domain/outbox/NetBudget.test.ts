@@ -7,7 +7,7 @@ import {
   isConfirmationDue,
   nextRange,
   withPeriod
-} from "../../../src/domain/outbox/Confirmation.ts"
+} from "../../../src/domain/outbox/EarningsQuorum.ts"
 import { overBudgets } from "../../../src/domain/outbox/NetBudget.ts"
 
 const now = 2 * day

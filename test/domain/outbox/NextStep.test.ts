@@ -7,7 +7,7 @@ import {
   type AccountFacts,
   explainsRefusal,
   firstOffer,
-  type FlightFacts,
+  type TransactionStatus,
   nextStep,
   type OutboxPolicy,
   type Step
@@ -55,7 +55,7 @@ const outgoing = (change: Partial<typeof Outgoing.Type> = {}) =>
   })
 
 /** It was stored, and L1 never heard of it. */
-const flight: FlightFacts = {
+const flight: TransactionStatus = {
   outgoing: outgoing(),
   fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: gwei },
   needed: 10n ** 16n,
@@ -95,7 +95,7 @@ const refusedForLong = { reason: "…", since: account.now - 180_000 }
 const undone = { outgoing: outgoing({ variants: [variant(1), variant(2, true)] }) }
 
 const life: ReadonlyArray<
-  readonly [story: string, flight: Partial<FlightFacts>, account: Partial<AccountFacts>, expected: string]
+  readonly [story: string, flight: Partial<TransactionStatus>, account: Partial<AccountFacts>, expected: string]
 > = [
   ["a crash came between storing and sending", {}, {}, "send"],
   ["it waits at L1", waits, { pendingNonce: 8 }, "wait"],

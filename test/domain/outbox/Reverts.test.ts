@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { bidFor } from "../../../src/domain/outbox/Bid.ts"
-import { learn, marginFor, pauseEnd } from "../../../src/domain/outbox/Reverts.ts"
+import { updateGasMargins, marginFor, pauseEnd } from "../../../src/domain/outbox/Reverts.ts"
 
 const minute = 60_000
 let count = 0
@@ -11,12 +11,12 @@ const attempt = (gasUsed, gasLimit, margin, succeeded = false) => ({
   margin,
   succeeded
 })
-const starved = learn({}, "update", attempt(78_000n, 78_000n, 120), false, 0)
+const starved = updateGasMargins({}, "update", attempt(78_000n, 78_000n, 120), false, 0)
 
 for (const depth of [0, 1, 2, 6]) {
   it(`a call that runs out of gas ${depth} calls deep triples the margin`, () => {
     const used = 120_000n * 63n ** BigInt(depth) / 64n ** BigInt(depth)
-    assert.deepInclude(learn({}, "update", attempt(used, 120_000n, 120), false, 0).update, {
+    assert.deepInclude(updateGasMargins({}, "update", attempt(used, 120_000n, 120), false, 0).update, {
       outOfGas: true,
       margin: 360
     })
@@ -24,7 +24,7 @@ for (const depth of [0, 1, 2, 6]) {
 }
 
 it("a revert within the estimate is not called out of gas, and widens only if it is repeated and not cheap", () => {
-  const after = (used, isRepeated) => learn({}, "update", attempt(used, 120_000n, 120), isRepeated, 0).update
+  const after = (used, isRepeated) => updateGasMargins({}, "update", attempt(used, 120_000n, 120), isRepeated, 0).update
   assert.deepInclude(after(100_000n, false), { outOfGas: false, margin: 120 })
   assert.deepInclude(after(100_000n, true), { outOfGas: false, margin: 360 })
   assert.deepInclude(after(30_000n, true), { outOfGas: false, margin: 120 })
@@ -32,15 +32,15 @@ it("a revert within the estimate is not called out of gas, and widens only if it
 
 it("the margin ends at 10.8 times the estimate, and one receipt counts once", () => {
   const receipt = attempt(100n, 100n, 360)
-  const once = learn(starved, "update", receipt, true, 0)
-  assert.strictEqual(learn(once, "update", { ...receipt, margin: 1_080 }, true, 1), once)
-  assert.strictEqual(learn(once, "update", attempt(100n, 100n, 1_080), true, 0).update.margin, 1_080)
+  const once = updateGasMargins(starved, "update", receipt, true, 0)
+  assert.strictEqual(updateGasMargins(once, "update", { ...receipt, margin: 1_080 }, true, 1), once)
+  assert.strictEqual(updateGasMargins(once, "update", attempt(100n, 100n, 1_080), true, 0).update.margin, 1_080)
 })
 
 it("a success keeps the margin that the call needs, until the estimates are enough again", () => {
-  const fitted = learn(starved, "update", attempt(100_000n, 234_000n, 360, true), false, 0)
+  const fitted = updateGasMargins(starved, "update", attempt(100_000n, 234_000n, 360, true), false, 0)
   assert.deepStrictEqual(marginFor(fitted, "update", 0), { wanted: 231, least: 120 })
-  assert.deepStrictEqual(learn(fitted, "update", attempt(95_000n, 231_000n, 231, true), false, 0), {})
+  assert.deepStrictEqual(updateGasMargins(fitted, "update", attempt(95_000n, 231_000n, 231, true), false, 0), {})
 })
 
 it("other kinds borrow the margin for an hour", () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { Spending } from "../../../src/domain/outbox/Budget.ts"
 import { Outgoing, Variant } from "../../../src/domain/outbox/Outgoing.ts"
 import { ProfitBook } from "../../../src/domain/outbox/Profit.ts"
-import { Lessons } from "../../../src/domain/outbox/Reverts.ts"
+import { GasMargins } from "../../../src/domain/outbox/Reverts.ts"
 import { throughJson } from "./throughJson.ts"
 
 const hashOf = (digit) => `0x${digit.repeat(64)}`
@@ -39,7 +39,7 @@ it("a spending, a lesson and a book of profit", () => {
   const spending = { nonce: 7, kind: "claim", outcome: "undone", cost: 8n, at: 9 }
   expect(throughJson(Spending, new Spending(spending))).toEqual(spending)
   const lessons = { update: { transaction: hashOf("1"), outOfGas: true, margin: 360, at: 9 } }
-  expect(throughJson(Lessons, lessons)).toEqual(lessons)
+  expect(throughJson(GasMargins, lessons)).toEqual(lessons)
   const gas = {
     updates: 1n,
     redundant: 2n,

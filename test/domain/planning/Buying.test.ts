@@ -1,6 +1,6 @@
 import { expect, test } from "vitest"
 import {
-  besideAssembly,
+  reserveAssemblyCost,
   budgetLacks,
   leastCost,
   redundantCost,
@@ -10,7 +10,8 @@ import {
 const price = (kind, block, gas, cost, age = 0) => ({ kind, block, gas, cost, age })
 const pricesOf = (asked, more) => ({ left: 1_000n, atLoss: false, asked, ...more })
 const block = (number, gas) => ({ kind: "block", block: number, gas })
-const whyNotStart = (prices, product, worth) => whyNotBuy(besideAssembly(prices), leastCost(prices, product), worth)
+const whyNotStart = (prices, product, worth) =>
+  whyNotBuy(reserveAssemblyCost(prices), leastCost(prices, product), worth)
 
 test("OC-8: a guess errs low, so that an empty block or an odd one stops no other", () => {
   const prices = pricesOf([price("block", 7, 100n, 900n), price("block", 6, 100n, 50n)])

@@ -19,7 +19,7 @@ const deal = (provers, rests, first = 1) => {
   })
   const forecast = new Forecast(all, new Rendezvous(all), 2_000)
   return rests.map((rest, i) =>
-    all.indexOf(forecast.deal({ atom: blockAtom(first + i), size: 1, rest: rest && 1_000 * rest })?.workers)
+    all.indexOf(forecast.assignNext({ atom: blockAtom(first + i), size: 1, rest: rest && 1_000 * rest })?.workers)
   )
 }
 
@@ -51,8 +51,8 @@ describe("OC-3: who proves a task", () => {
   it("a block that waits for an earlier one anyway is not overtaken", () => {
     const all = [{ prover: prover(1), capacity: 1, pace: 16_000, waits: [0] }]
     const forecast = new Forecast(all, new Rendezvous(all), 2_000)
-    assert.isUndefined(forecast.deal({ atom: blockAtom(1), size: 10, rest: 150_000 }))
-    assert.isUndefined(forecast.deal({ atom: blockAtom(2), size: 1, rest: 120_000 }))
+    assert.isUndefined(forecast.assignNext({ atom: blockAtom(1), size: 10, rest: 150_000 }))
+    assert.isUndefined(forecast.assignNext({ atom: blockAtom(2), size: 1, rest: 120_000 }))
   })
 })
 
@@ -66,7 +66,7 @@ it("OC-3: a merge goes to a prover of unknown pace only if a known one is late",
       waits: [wait]
     }))
     const job = { atom: { kind: "merge", from: 0, to: 2 }, size: 1, delayOf }
-    return all.indexOf(new Forecast(all, new Rendezvous(all), 2_000).deal(job).workers)
+    return all.indexOf(new Forecast(all, new Rendezvous(all), 2_000).assignNext(job).workers)
   }
   assert.deepStrictEqual([takerWith(), takerWith((who) => who === prover(2) ? 2_000 : 0)], [1, 0])
 })

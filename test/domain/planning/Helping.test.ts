@@ -15,7 +15,7 @@ const field = (paces, settings = {}) => {
   )
   let now = -1e6
   const say = (i, numbers) =>
-    planner.hear({
+    planner.onHint({
       prover: prover(20 + i),
       capacity: 1,
       atoms: numbers.map(blockAtom),

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { allowanceAt, draw, nothingDrawn, usualAllowance } from "../../../src/domain/planning/pay/LossAllowance.ts"
+import { allowanceAt, draw, nothingDrawn, defaultAllowance } from "../../../src/domain/planning/pay/LossAllowance.ts"
 import { ref } from "../builders.ts"
 import { plannerWith } from "./plannerWith.ts"
 
@@ -14,7 +14,7 @@ it("OC-3: the allowance refills evenly, up to its size, and repays an overdraft 
 })
 
 it("OC-3: the default is four hours of work, at the reservation price or else at the floor", () => {
-  expect([7n, 0n].map((price) => usualAllowance({ floor: 2n, target: 10n }, hour, price))).toEqual([280n, 80n])
+  expect([7n, 0n].map((price) => defaultAllowance({ floor: 2n, target: 10n }, hour, price))).toEqual([280n, 80n])
 })
 
 /** Blocks without fees, so each loses its prover gas. */

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import type { Range } from "../../../src/domain/planning/Atom.ts"
-import { Credit } from "../../../src/domain/planning/peers/Credit.ts"
+import { HintTrust } from "../../../src/domain/planning/peers/HintTrust.ts"
 import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { Peers } from "../../../src/domain/planning/peers/Peers.ts"
 import { prover } from "../builders.ts"
@@ -435,7 +435,7 @@ describe("OC-3: a peer", () => {
   })
 
   it("gets its credit back with its first timed proof, and can save only so much", () => {
-    const credit = new Credit()
+    const credit = new HintTrust()
     credit.balance = -10
     assert.deepStrictEqual(
       [[2, false], [2, true], [99, false]].map((proof) => (credit.earn(...proof), credit.balance)),

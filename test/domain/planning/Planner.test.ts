@@ -68,7 +68,7 @@ describe("OC-3: what a planner starts", () => {
       const { grace } = defaultHintRules
       for (let now = 0; now <= 20_000 + 5 * grace; now += 500) {
         nodes.forEach((node, i) => {
-          if (now % 10_000 === 0) nodes.forEach((other) => other.hear(hintOf(members[i]!.prover, [], now), now))
+          if (now % 10_000 === 0) nodes.forEach((other) => other.onHint(hintOf(members[i]!.prover, [], now), now))
           if (now === 20_000) node.append(1n)
           for (const _ of node.decide(now).start) starts.push([i, now])
         })
@@ -206,7 +206,7 @@ describe("OC-4: what a planner stops", () => {
         planner({ me: { prover: account, capacity: 1 }, strategy: "critical-path", blocks: 1 })
       )
       for (const node of nodes) node.decide(0)
-      nodes.forEach((node, i) => node.hear(hintOf(accounts[1 - i]!, [blockAtom(1)], 0), 1_000))
+      nodes.forEach((node, i) => node.onHint(hintOf(accounts[1 - i]!, [blockAtom(1)], 0), 1_000))
       assert.deepStrictEqual(nodes.flatMap((node) => stopped(node.decide(1_000))), [[1, "yielded"]])
     }
     const usual = planner({ me: { prover: prover(1), capacity: 1 }, strategy: "critical-path", blocks: 2 })
@@ -214,7 +214,7 @@ describe("OC-4: what a planner stops", () => {
     usual.add(piece(0, 1), prover(1), 10_000)
     usual.ended(blockAtom(1))
     usual.decide(10_000)
-    usual.hear(hintOf(prover(2), [blockAtom(2)], 7_000), 16_000)
+    usual.onHint(hintOf(prover(2), [blockAtom(2)], 7_000), 16_000)
     assert.deepStrictEqual(usual.decide(16_000), { start: [], stop: [] })
   })
 
@@ -226,7 +226,7 @@ describe("OC-4: what a planner stops", () => {
         const stops = accounts.flatMap((account) => {
           const node = planner({ me: { prover: account, capacity: 1 }, strategy: "critical-path", blocks: 1 })
           node.decide(0)
-          for (const hint of hints) node.hear(hint, 3_000)
+          for (const hint of hints) node.onHint(hint, 3_000)
           return stopped(node.decide(3_000))
         })
         assert.deepStrictEqual(stops, [[1, "yielded"]])
@@ -237,7 +237,7 @@ describe("OC-4: what a planner stops", () => {
   it("nothing that is half done, even if a peer was clearly first", () => {
     const node = planner({ blocks: 1 })
     node.decide(10_000)
-    node.hear(hintOf(prover(2), [blockAtom(1)], 5_000), 18_000)
+    node.onHint(hintOf(prover(2), [blockAtom(1)], 5_000), 18_000)
     assert.isEmpty(node.decide(18_000).stop)
   })
 
@@ -245,7 +245,7 @@ describe("OC-4: what a planner stops", () => {
     const stoppedAt = (now, buys) => {
       const node = planner({ blocks: 1, buys })
       node.decide(10_000)
-      node.hear(hintOf(prover(2), [blockAtom(1)], 5_000), now)
+      node.onHint(hintOf(prover(2), [blockAtom(1)], 5_000), now)
       return stopped(node.decide(now)).length
     }
     assert.deepStrictEqual([stoppedAt(12_000, true), stoppedAt(12_001, true), stoppedAt(12_001, false)], [1, 0, 1])
@@ -259,7 +259,7 @@ describe("OC-4: what a planner stops", () => {
 
   it("the naive racer does not listen", () => {
     const naive = planner({ strategy: "greedy" })
-    naive.hear(hintOf(prover(2), [blockAtom(1)], 0), 0)
+    naive.onHint(hintOf(prover(2), [blockAtom(1)], 0), 0)
     assert.deepStrictEqual(started(naive.decide(1)), [[0, 1], [1, 2]])
   })
 })
@@ -274,7 +274,7 @@ describe("ND-5: every atom has a reason", () => {
         number === 3 ? { number: BlockNumber.make(3), pays: Wei.make(7n), asked: Wei.make(9n) } : undefined
     })
     one.decide(100)
-    one.hear(hintOf(prover(2), [blockAtom(4)], 100), 100)
+    one.onHint(hintOf(prover(2), [blockAtom(4)], 100), 100)
     const reasons = one.explain(200, 4).map(({ reason }) => explain(reason))
     assert.deepStrictEqual(reasons, [
       "this node works on it",
@@ -334,7 +334,7 @@ describe("OC-3: every atom is taken in the end, also if provers die or lie", () 
         for (const liar of liars) {
           if (!random.chance(1, 5)) continue
           const claimed = Array.from({ length: random.integer(4) }, () => blockAtom(1 + random.integer(8)))
-          one.hear(hintOf(liar, claimed, now - random.integer(20_000), 1 + random.integer(64)), now)
+          one.onHint(hintOf(liar, claimed, now - random.integer(20_000), 1 + random.integer(64)), now)
         }
         for (const [key, { atom, since }] of running) {
           if (now - since < 10_000) continue

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Address, ProofId, toAddress, toHex32 } from "../../../src/domain/Hash.ts"
 import { type Atom, blockAtom, mergeAtom } from "../../../src/domain/planning/Atom.ts"
-import { comeBefore, goesOn, type Member, Rendezvous } from "../../../src/domain/planning/peers/Rendezvous.ts"
+import { helperRank, winsTieBreak, type Member, Rendezvous } from "../../../src/domain/planning/peers/Rendezvous.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 const address = (number: number): Address =>
@@ -70,11 +70,11 @@ describe("OC-3: rendezvous", () => {
     const members = membersOf([1, 1, 4])
     let strongFirst = 0
     for (let number = 1; number <= 1_200; number++) {
-      const places = members.map(({ prover }) => comeBefore(prover, blockAtom(number), members, address(9)))
+      const places = members.map(({ prover }) => helperRank(prover, blockAtom(number), members, address(9)))
       assert.sameMembers(places, [0, 1, 2])
       if (places[2] === 0) strongFirst++
       const others = members.slice(1).map(({ prover }) =>
-        comeBefore(prover, blockAtom(number), members, members[0]!.prover)
+        helperRank(prover, blockAtom(number), members, members[0]!.prover)
       )
       assert.sameMembers(others, [0, 1], "the holder is no helper")
     }
@@ -90,7 +90,9 @@ describe("OC-3: rendezvous", () => {
         prover: address(i),
         since: random.integer(8_000)
       }))
-      const left = workers.filter((one) => workers.every((other) => other === one || goesOn(atom, one, other, 2_000)))
+      const left = workers.filter((one) =>
+        workers.every((other) => other === one || winsTieBreak(atom, one, other, 2_000))
+      )
       assert.strictEqual(left.length, 1)
       assert.isAtMost(left[0]!.since, Math.min(...workers.map(({ since }) => since)) + 2_000)
     }

@@ -1,7 +1,7 @@
 /** A lone planner that buys its proofs. A block pays 600, and costs 100 unless a test says otherwise. */
 import { describe, expect, it } from "vitest"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { besideAssembly, whyNotBuy } from "../../../src/domain/planning/pay/Buying.ts"
+import { reserveAssemblyCost, whyNotBuy } from "../../../src/domain/planning/pay/Buying.ts"
 import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
@@ -59,7 +59,7 @@ const buyer = (
     const allowance = planner.allowanceFor(atom, now, prices)
     const price = priceOf(atom.kind, atom.to)
     prices.asked.unshift(price)
-    if (whyNotBuy(besideAssembly(prices), price.cost, allowance.worth) === undefined) {
+    if (whyNotBuy(reserveAssemblyCost(prices), price.cost, allowance.worth) === undefined) {
       prices.left -= price.cost
       if (atom.kind === "block") bought.push(atom.to)
       planner.pledge(allowance)

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest"
-import { fundsFor, withinBudget } from "../../../src/domain/settling/BoughtUpdate.ts"
+import { fundsFor, trimPlanToBudget } from "../../../src/domain/settling/BoughtUpdate.ts"
 import { range, ref } from "../builders.ts"
 
 const policy = { blocksPerUpdate: 16 }
@@ -16,7 +16,7 @@ const asked = [{ kind: "merge", cost: 2n }, { kind: "submission", cost: 10n }].m
 }))
 
 test("OC-8: an update ends where the budget for its merges does", () => {
-  expect([14n, 13n, 11n, 0n].map((left) => withinBudget(plan, { asked, left }, policy).end.number)).toEqual([
+  expect([14n, 13n, 11n, 0n].map((left) => trimPlanToBudget(plan, { asked, left }, policy).end.number)).toEqual([
     7,
     6,
     4,
@@ -35,6 +35,6 @@ test("OC-8: a short update leaves the money to settle the rest of it that is bei
 test("OC-8: an update has no merge that the host would refuse, although the last final proof is an hour old", () => {
   const [merge, submission] = asked
   const endWith = (left) =>
-    withinBudget(plan, { asked: [merge, { ...submission, age: 3_600_000 }], left }, policy).end.number
+    trimPlanToBudget(plan, { asked: [merge, { ...submission, age: 3_600_000 }], left }, policy).end.number
   expect([14n, 13n, 11n].map(endWith)).toEqual([7, 6, 4])
 })

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockHash, toHex32 } from "../../../src/domain/Hash.ts"
-import { startsBehind, heldBack, released } from "../../../src/domain/settling/RaceOrder.ts"
+import { startsBehind, markGasBlocked, clearGasBlocked } from "../../../src/domain/settling/RaceOrder.ts"
 import { prover } from "../builders.ts"
 
 const tips = Array.from({ length: 240 }, (_, i) => BlockHash.make(toHex32(BigInt(i))))
@@ -41,6 +41,6 @@ describe("the order of provers in a race", () => {
 
 it("a price that keeps crossing the limit restarts the head starts only three times", () => {
   let ready = { of: "tip", at: 0 }
-  const begins = [1, 2, 3, 4, 5].map((now) => (ready = released(heldBack(ready), now)).at)
+  const begins = [1, 2, 3, 4, 5].map((now) => (ready = clearGasBlocked(markGasBlocked(ready), now)).at)
   assert.deepStrictEqual(begins, [1, 2, 3, 3, 3])
 })

@@ -6,7 +6,7 @@ import { Transition, transitionClaim } from "../../../src/domain/contracts/Trans
 import {
   explainTurn,
   isOver,
-  mostOf,
+  maxEarningsOf,
   piecesOf,
   type TurnActivity
 } from "../../../src/domain/settling/RedundantProof.ts"
@@ -35,7 +35,7 @@ const transitionBy = (...provers: readonly [typeof me, typeof me]) => {
 }
 
 describe("RW-4: a redundancy turn", () => {
-  const most = (transition: Transition, claim = transitionClaim(transition)) => mostOf(blocks, transition, claim)
+  const most = (transition: Transition, claim = transitionClaim(transition)) => maxEarningsOf(blocks, transition, claim)
 
   it("earns the shares of the blocks that others were paid for, at most", () => {
     assert.deepStrictEqual(most(transitionBy(winner, winner)), Result.succeed(30n))

@@ -5,7 +5,7 @@ import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { startsBehind } from "../../../src/domain/settling/RaceOrder.ts"
 import {
-  afterAssembly,
+  recordAssemblyTime,
   decideSettling,
   type RollupFacts,
   type SettlingFacts,
@@ -309,7 +309,7 @@ describe("ST-5: the head start where the final proof is slow", () => {
   const provers = new Set([me, other])
   const last = startsBehind(me, ref(0).hash, provers) > 0 ? me : other
   const ready = { of: "an earlier tip", at: 0 }
-  const after = (...assemblies) => assemblies.reduce(afterAssembly, { ...fresh, ready })
+  const after = (...assemblies) => assemblies.reduce(recordAssemblyTime, { ...fresh, ready })
   const own = { since: 3_000, until: 23_000, wasOvertaken: false }
   const waits = (memory, { now = 0, policy = {}, turn = race } = {}) => {
     const { step } = decide({

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { awaitedBy } from "../../../src/domain/settling/Awaited.ts"
+import { awaitedBy } from "../../../src/domain/settling/WaitReason.ts"
 import { afterWaiting, blocksTheTip, noStall } from "../../../src/domain/settling/Stall.ts"
 
 const minute = 60_000

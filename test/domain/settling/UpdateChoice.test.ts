@@ -5,7 +5,7 @@ import {
   blocksAllowed,
   blocksIn,
   chooseUpdate,
-  cutPlan,
+  truncatePlan,
   gasFrom,
   halve
 } from "../../../src/domain/settling/UpdateChoice.ts"
@@ -20,12 +20,12 @@ const planOf = (numbers: Array<number>, pieces = single) =>
 
 describe("a smaller update", () => {
   it("ends at a checkpoint if one is near, and has only the checkpoints that it needs", () => {
-    const { checkpoints, end, endIsCheckpoint, pieces } = cutPlan(planOf([3, 6, 16]), 8)
+    const { checkpoints, end, endIsCheckpoint, pieces } = truncatePlan(planOf([3, 6, 16]), 8)
     assert.deepStrictEqual<unknown>(
       [end.number, endIsCheckpoint, pieces.length, checkpoints.map(({ number }) => number)],
       [6, true, 6, [3, 6]]
     )
-    assert.containSubset(cutPlan(planOf([3, 16]), 8), {
+    assert.containSubset(truncatePlan(planOf([3, 16]), 8), {
       end: { number: 8 },
       endIsCheckpoint: false,
       continuedBy: { number: 16 }
@@ -33,7 +33,7 @@ describe("a smaller update", () => {
   })
 
   it("stays within the reach of an ancestry proof, and splits no piece", () => {
-    assert.strictEqual(blocksIn(cutPlan(planOf([16]), 8, 4)), 12)
+    assert.strictEqual(blocksIn(truncatePlan(planOf([16]), 8, 4)), 12)
     assert.isUndefined(halve(planOf([16]), 0, 0))
     assert.isUndefined(halve(planOf([16], [range(0, 16)]), 0))
   })
@@ -41,7 +41,7 @@ describe("a smaller update", () => {
   it("is halved down to one block, and grows again with time", () => {
     const sizes: Array<number> = []
     for (let plan = planOf([16]), limit; (limit = halve(plan, 0));)
-      sizes.push(blocksIn(plan = cutPlan(plan, limit.blocks)))
+      sizes.push(blocksIn(plan = truncatePlan(plan, limit.blocks)))
     assert.deepStrictEqual(sizes, [8, 4, 2, 1])
     assert.deepStrictEqual([0, 9, 10, 20].map((minutes) => blocksAllowed({ blocks: 4, since: 0 }, minutes * 60_000)), [
       4,
@@ -86,7 +86,7 @@ describe("the choice of an update", () => {
 
 it("the half of an update may take half of its gas, if the rollup has its own verifier", () => {
   const known = { plan: planOf([8, 16]), gas: 14_000_000n }
-  const halfOf = (system) => gasFrom(known, cutPlan(known.plan, 8), guessedGasOf(system))
+  const halfOf = (system) => gasFrom(known, truncatePlan(known.plan, 8), guessedGasOf(system))
   assert.strictEqual(halfOf("hashes"), 7_000_000n)
   assert.isTrue(halfOf("groth16") > 13_000_000n)
 })

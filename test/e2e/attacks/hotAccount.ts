@@ -114,7 +114,7 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     ),
     /** Wants an update for some seconds, as a settler does. */
     insist: (seconds: number) =>
-      Effect.andThen(Effect.ignore(outbox.offer(update)), step).pipe(
+      Effect.andThen(Effect.ignore(outbox.enqueue(update)), step).pipe(
         Effect.repeat(Schedule.spaced("100 millis")),
         Effect.timeoutOption(`${seconds} seconds`)
       )

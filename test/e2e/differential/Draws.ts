@@ -6,7 +6,7 @@ import { keccak256, stringToHex } from "viem"
 import { BlockNumber, ProverGas, Wei } from "../../../src/domain/Amount.ts"
 import type { Checkpoint, ProverTotals } from "../../../src/domain/Checkpoint.ts"
 import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } from "../../../src/domain/Hash.ts"
-import { remembered } from "../../../src/domain/Remembered.ts"
+import { memoize } from "../../../src/domain/Memoize.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
 import type { StatedTransition } from "../../../src/domain/contracts/Transition.ts"
 import { rotaIn } from "../../../src/domain/contracts/LedRuns.ts"
@@ -72,7 +72,7 @@ export const weighted = <A>(random: SeededRandom, choices: ReadonlyArray<readonl
 const fieldHash = (...labels: ReadonlyArray<string | number>) =>
   toHex32(BigInt(keccak256(stringToHex(JSON.stringify(labels)))) >> 8n)
 
-const blockOn = remembered((branch: number, number: number) => {
+const blockOn = memoize((branch: number, number: number) => {
   const random = seededRandom("block", branch, number)
   return {
     hash: BlockHash.make(fieldHash("block", branch, number)),

@@ -13,8 +13,8 @@ import {
   afterEvent,
   assignmentOf,
   beforeDeployment,
-  ifLed,
-  type Deed,
+  leaderCandidates,
+  type RewardedTransaction,
   type RollupState
 } from "../../../src/chains/l1/RollupState.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
@@ -22,7 +22,7 @@ import type { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
-import { findingsOf, noFindings } from "../../../src/chains/l1/view/FoldFindings.ts"
+import { findingsOf, noFindings } from "../../../src/chains/l1/view/StateMismatches.ts"
 import { booksWith } from "../../../src/domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
@@ -32,7 +32,7 @@ import { compile, type Compiled } from "./Compile.ts"
 import { accounts } from "./Draws.ts"
 import { drawHistory } from "./History.ts"
 import { paidFor } from "../../../src/chains/l1/view/ViewCheck.ts"
-import { scarceKinds } from "../../../src/chains/l1/logs/Crowds.ts"
+import { unspammableKinds } from "../../../src/chains/l1/logs/OversizedBlocks.ts"
 import { parameterSets } from "./Parameters.ts"
 import { connect } from "./Rpc.ts"
 import { genesis, pairs } from "./Setting.ts"
@@ -107,7 +107,7 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
     liveCheckpoints: counts.checkpoints - counts.dead,
     provers: state.provers,
     assignment: assignmentOf(state, parameters),
-    leaders: parameters.market?.leadTime && ifLed(state),
+    leaders: parameters.market?.leadTime && leaderCandidates(state),
     bookings: state.bookings ?? [],
     multipliers: [0n, 1n, 2n, 5n].map((later) => multiplierIn(parameters, signal, epochOf(parameters, time) + later)),
     vault: [books.debts, books.credited - books.claimed],
@@ -196,7 +196,7 @@ describe("a view that starts from the contracts' state", () => {
           const read = { _tag: "StateRead", at: { block: number }, contracts: yield* l1.stateAt(block) }
           const restated = fold(
             beforeDeployment,
-            [...before.filter(({ _tag }) => scarceKinds.includes(_tag)), read],
+            [...before.filter(({ _tag }) => unspammableKinds.includes(_tag)), read],
             account
           )
           assert.deepStrictEqual(
@@ -228,7 +228,7 @@ describe("a view that starts from the contracts' state", () => {
             where
           )
           // A vault that assigns no blocks does not count the assignees. For the first update's time, see `used`.
-          const audited = ({ update, ...deed }: Deed) => {
+          const audited = ({ update, ...deed }: RewardedTransaction) => {
             const assignment = parameters.market?.assignedBlocks ? update?.assignment : null
             return {
               ...deed,

@@ -12,7 +12,7 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { Purse } from "../../../src/proofs/Purse.ts"
-import { purseOf } from "../../../src/prover/jobs/JobPurse.ts"
+import { makeJobPurse } from "../../../src/prover/jobs/JobPurse.ts"
 import { blockJob } from "../../../src/prover/jobs/ProofJobs.ts"
 import { embeddedStore } from "../../../src/prover/node/EmbeddedStore.ts"
 import { openPurchases } from "../../../src/prover/store/Purchases.ts"
@@ -40,7 +40,7 @@ const openBuyer = Effect.fnUntraced(function*({ at, keys }) {
   const book = yield* Effect.provideContext(openPurchases({ dailyBudget, atLoss: true }), built)
   /** One attempt at a job. `change` replaces parts of its purse. */
   const attempt = Effect.fnUntraced(function*(witness, { change = (purse) => purse, prover = alice } = {}) {
-    const purse = yield* purseOf(book, undefined, yield* blockJob(system, witness, prover))
+    const purse = yield* makeJobPurse(book, undefined, yield* blockJob(system, witness, prover))
     return yield* Effect.provideService(system.proveBlock(witness, prover, quiet), Purse, change(purse))
   })
   /** Only the process that proves has the threads that call the service. */

@@ -5,7 +5,7 @@ import { configured, sampleSpeed } from "../../../bench/market/configured.ts"
 import { chains } from "../../../bench/market/longRuns.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { firstPayOf } from "../../../src/domain/fees/StorageGas.ts"
-import { usualMaxLoss } from "../../../src/domain/outbox/GasPolicy.ts"
+import { defaultMaxLoss } from "../../../src/domain/outbox/GasPolicy.ts"
 import { provers, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
@@ -26,7 +26,7 @@ describe("four provers that L1 has never paid, at 100 gwei", () => {
   })
 
   it("keep to a limit of loss that their operators state", async () => {
-    const { settledBlocks } = await Effect.runPromise(pureEngine(newRollup({ maxLoss: usualMaxLoss })))
+    const { settledBlocks } = await Effect.runPromise(pureEngine(newRollup({ maxLoss: defaultMaxLoss })))
     expect(settledBlocks).toBe(0)
   })
 })

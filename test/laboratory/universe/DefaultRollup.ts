@@ -5,7 +5,7 @@
 import { Duration, Effect, Record, Result } from "effect"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { refundFigures } from "../../../src/domain/contracts/MarketRules.ts"
-import { remembered } from "../../../src/domain/Remembered.ts"
+import { memoize } from "../../../src/domain/Memoize.ts"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { modelProofSystems } from "../../../src/laboratory/ModelProofs.ts"
 import { documentOf } from "../../../src/platform/config/ConfigurationFile.ts"
@@ -43,7 +43,7 @@ const fileOf = ({ blockGas, blockTime, floor, market, parameters, run }: Outline
 const system = { ...builtInSystems.groth16, maxBlocks: 16 }
 
 /** The values of `join.json`. `patience` is in milliseconds. */
-export const defaultRollup = remembered((outline: Outline) => {
+export const defaultRollup = memoize((outline: Outline) => {
   const speed = { fixedTime: 1_000 * outline.provingTime, gasPerSecond: 1e12, encodeTime: 1_000 }
   const known = { system: Result.succeed(system), speed }
   const { terms } = Effect.runSync(draftOf(documentOf("rollup.json", fileOf(outline)), known))

@@ -25,7 +25,12 @@ import { LeaseTerms } from "../../../src/prover/jobs/Jobs.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { openTables } from "../../../src/prover/node/EmbeddedStore.ts"
 import { watchDatabase } from "../../../src/prover/node/Outages.ts"
-import { type NodeChild, provingWorker, roleChildren, roleSurroundings } from "../../../src/prover/node/ProverNode.ts"
+import {
+  type NodeChild,
+  provingWorker,
+  roleChildren,
+  buildRoleDependencies
+} from "../../../src/prover/node/ProverNode.ts"
 import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import { RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
 import type { Machines } from "./Machines.ts"
@@ -63,7 +68,7 @@ const withGossip = (child: NodeChild, gossip: ReturnType<typeof gossipLayer>) =>
 const startRoles = Effect.fnUntraced(function*(name: string, crashable: (child: NodeChild) => NodeChild) {
   yield* watchDatabase
   yield* supervise([provingWorker()], alarmed(yield* Alarms))
-  const surroundings = Context.merge(yield* Layer.build(RoleHolders.layer), yield* roleSurroundings)
+  const surroundings = Context.merge(yield* Layer.build(RoleHolders.layer), yield* buildRoleDependencies)
   for (const child of roleChildren) {
     const role = controlRole(withGossip(crashable(child), gossipLayer(name)))
     yield* Effect.provideContext(Layer.build(role), surroundings)

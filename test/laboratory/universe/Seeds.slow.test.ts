@@ -2,7 +2,7 @@
 import { afterAll, assert, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { readdirSync } from "node:fs"
-import { remembered } from "../../../src/domain/Remembered.ts"
+import { memoize } from "../../../src/domain/Memoize.ts"
 import { Plan } from "./Plan.ts"
 import { readPlan } from "./PlanFile.ts"
 import { planOf } from "./RandomPlan.ts"
@@ -12,7 +12,7 @@ import { Runner } from "./Runner.ts"
 const runner = new Runner()
 afterAll(() => runner.stop())
 
-const runSeed = remembered((seed: number) => runner.run(planOf(seed)), String)
+const runSeed = memoize((seed: number) => runner.run(planOf(seed)), String)
 
 // Seed 7 is calm. Seeds 11 and 22 have a settlement fund, and 25 has led runs.
 // Seeds 700001 and 700007 play the default rollup, and the second is calm.

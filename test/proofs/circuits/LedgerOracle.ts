@@ -7,7 +7,7 @@
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { createRequire } from "node:module"
 import type { CircuitInput } from "../../../src/proofs/circom/WitnessCalculator.ts"
-import { remembered } from "../../../src/domain/Remembered.ts"
+import { memoize } from "../../../src/domain/Memoize.ts"
 
 // The ES module build of this package imports names that its CommonJS dependency does not export to Node.
 const { derivePublicKey, signMessage } = createRequire(import.meta.url)(
@@ -126,7 +126,7 @@ export const transactionsRoot = (...digests: ReadonlyArray<bigint>): bigint =>
   digests.length === 1 ? digests[0]! : node([0, 1, 2, 3].map((slot) => digests[slot] ?? 0n))
 
 /** The library takes a tenth of a second for a signature, and most tests need the same one. */
-const signOnce = remembered(signMessage, (key, message) => `${String(key)} ${String(message)}`)
+const signOnce = memoize(signMessage, (key, message) => `${String(key)} ${String(message)}`)
 
 export const sign = (signer: Wallet, transfer: Transfer, chainId: bigint = CHAIN_ID): SignedTransfer => {
   const { R8, S } = signOnce(signer.privateKey, transferDigest(transfer, chainId))

@@ -1,6 +1,6 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
-import { examineAll } from "../../../src/cli/check/Findings.ts"
+import { runChecks } from "../../../src/cli/check/Findings.ts"
 import { costCheck } from "../../../src/prover/checks/CostCheck.ts"
 
 it.each([
@@ -9,6 +9,6 @@ it.each([
   { chainId: 1, flagging: { provingCost: 7n }, severity: undefined },
   { chainId: 31_337, flagging: undefined, severity: undefined }
 ])("`doctor` warns of an unknown cost only where ether has a value: %o", async ({ chainId, flagging, severity }) => {
-  const [found] = await Effect.runPromise(examineAll([costCheck({ flagging }, chainId)]))
+  const [found] = await Effect.runPromise(runChecks([costCheck({ flagging }, chainId)]))
   expect([found.result, found.severity]).toEqual([chainId === 1 ? "ok" : "unchecked", severity])
 })

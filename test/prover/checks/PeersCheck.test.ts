@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createServer } from "node:net"
 import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
-import { examineAll } from "../../../src/cli/check/Findings.ts"
+import { runChecks } from "../../../src/cli/check/Findings.ts"
 import { startPeer } from "./peer.ts"
 
 const id = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA"
@@ -57,5 +57,5 @@ it.live("a node that names no other peer gets no tick", () =>
     const checks = [undefined, { listen: [own], bootstrap: [own] }, { listen: [], bootstrap: [own] }].map((gossip) =>
       peersCheck(gossip, id)
     )
-    assert.deepStrictEqual((yield* examineAll(checks)).map(({ result }) => result), ["unchecked", "unchecked", "ok"])
+    assert.deepStrictEqual((yield* runChecks(checks)).map(({ result }) => result), ["unchecked", "unchecked", "ok"])
   }))

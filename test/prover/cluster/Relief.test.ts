@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
 import { Alarm } from "../../../src/domain/Alarm.ts"
-import { Doubts } from "../../../src/prover/cluster/HiddenOutages.ts"
+import { ProbeDistrust } from "../../../src/prover/cluster/HiddenOutages.ts"
 import { gainOfMove, guardsOf, lacksOf, suspectsIn } from "../../../src/prover/cluster/Relief.ts"
 
 const on = (cause, ...hosts) => new Alarm({ cause, since: 0, hosts })
@@ -50,11 +50,11 @@ describe("ND-4: after an outage, a host", () => {
   }
 
   it("trusts a probe that has shown it", () => {
-    expect(doubtAfter(new Doubts(), 0, true)).toBe(0)
+    expect(doubtAfter(new ProbeDistrust(), 0, true)).toBe(0)
   })
 
   it("trusts its probe again once no host has had the alarm for five minutes", () => {
-    const doubts = new Doubts()
+    const doubts = new ProbeDistrust()
     doubts.tookOver("L1", 0)
     expect(doubtAfter(doubts, 2, false)).toBe(20)
     doubts.saw("L1", { hasAlarm: false, hasFailed: false, isSuspect: false }, 8 * minute)
@@ -62,7 +62,7 @@ describe("ND-4: after an outage, a host", () => {
   })
 
   it("doubts a probe that has missed it, and longer after each takeover in vain", () => {
-    const doubts = new Doubts()
+    const doubts = new ProbeDistrust()
     const inVainAt = (begins) => {
       doubts.tookOver("L1", begins * minute)
       return doubtAfter(doubts, begins + 2, false)

@@ -20,7 +20,7 @@ import * as SharedConfig from "../../../src/prover/cluster/SharedConfig.ts"
 import { publicHintKey, voucherData } from "../../../src/prover/gossip/HintSignature.ts"
 import { loadIdentity } from "../../../src/prover/gossip/libp2p/Identity.ts"
 import { startNode } from "../../../src/prover/Node.ts"
-import { operatorOf } from "../../../src/prover/node/buildNode.ts"
+import { loadOperatorSettings } from "../../../src/prover/node/buildNode.ts"
 import { decodeNodeConfig, NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { hintDomain } from "../../../src/prover/node/Ports.ts"
 import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
@@ -248,7 +248,7 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
     Effect.gen(function*() {
       const { deployment, json } = yield* unusual
       const config = decode(json)
-      const operator = yield* operatorOf(config, yield* openSigner(config.l1))
+      const operator = yield* loadOperatorSettings(config, yield* openSigner(config.l1))
       const shared = yield* Effect.andThen(SharedConfig.publish({ ...operator, deployment }), SharedConfig.read).pipe(
         Effect.provide(PostgresDatabase.layer(yield* freshDatabase))
       )

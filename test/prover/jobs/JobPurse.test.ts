@@ -1,7 +1,7 @@
 import { Clock, Effect } from "effect"
 import { expect } from "vitest"
 import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
-import { purseOf } from "../../../src/prover/jobs/JobPurse.ts"
+import { makeJobPurse } from "../../../src/prover/jobs/JobPurse.ts"
 import { virtual } from "../../laboratory/simulation/virtual.ts"
 
 /** The milliseconds from an attempt's start until its purchase reaches a STAND-IN book. */
@@ -9,7 +9,7 @@ const boughtAfter = Effect.fnUntraced(function*(kind) {
   const began = yield* Clock.currentTimeMillis
   const times = []
   const add = () => Effect.as(Effect.map(Clock.currentTimeMillis, (now) => times.push(now - began)), { _tag: "Stored" })
-  const purse = yield* purseOf({ latest: () => Effect.undefined, add }, undefined, {
+  const purse = yield* makeJobPurse({ latest: () => Effect.undefined, add }, undefined, {
     id: "a job",
     kind,
     input: new Uint8Array()

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { privateKeyToAccount } from "viem/accounts"
 import { expect, it } from "vitest"
 import { toHex32 } from "../../../src/domain/Hash.ts"
-import { operatorOf } from "../../../src/prover/node/buildNode.ts"
+import { loadOperatorSettings } from "../../../src/prover/node/buildNode.ts"
 import { admitCommands } from "../../../src/prover/node/KeyCommands.ts"
 import { decodeNodeConfig, keepLimits, readNodeConfig, withClusterLimits } from "../../../src/prover/node/NodeConfig.ts"
 import { makeDataFolder } from "../../../src/prover/node/NodeFiles.ts"
@@ -24,7 +24,10 @@ const embedded = (fields = {}) => run(decodeNodeConfig({ ...least(), ...fields }
 const start = async (fields) => {
   const config = await embedded(fields)
   await run(
-    Effect.andThen(makeDataFolder(config.data), operatorOf(config, { account: privateKeyToAccount(toHex32(1n)) }))
+    Effect.andThen(
+      makeDataFolder(config.data),
+      loadOperatorSettings(config, { account: privateKeyToAccount(toHex32(1n)) })
+    )
   )
   return config
 }

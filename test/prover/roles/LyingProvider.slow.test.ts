@@ -11,7 +11,7 @@ import { Bytes32, toHex32 } from "../../../src/domain/Hash.ts"
 import { day } from "../../../src/domain/outbox/Budget.ts"
 import { transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { type Ended, Outbox, OutboxOptions } from "../../../src/prover/roles/outbox/Outbox.ts"
+import { type FinishedTransaction, Outbox, OutboxOptions } from "../../../src/prover/roles/outbox/Outbox.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { gwei, Knobs, modelPorts, modelSettling, refOf } from "./model.ts"
 import { stateOf } from "./outboxState.ts"
@@ -117,7 +117,7 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
     ]))),
     Outbox
   )
-  let ended: Ended | undefined
+  let ended: FinishedTransaction | undefined
   let key = 0
   return {
     loss: () => Number([...worstByNonce.values()].reduce((sum, worst) => sum + worst, 0n)) / Number(budget),
@@ -132,7 +132,7 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
         expiresAt: null,
         expected: []
       }
-      const offered = yield* Effect.result(outbox.offer(intent))
+      const offered = yield* Effect.result(outbox.enqueue(intent))
       for (let looks = 0; looks < 60 && (yield* outbox.advance); looks++) {
         const { lastEnded, pending } = yield* stateOf(outbox)
         if (lastEnded !== ended)

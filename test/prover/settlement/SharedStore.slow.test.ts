@@ -64,7 +64,7 @@ const settlerOn = Effect.fnUntraced(function*(host: Context.Context<Database>, {
   )
   const outbox = Context.get(built, Outbox)
   return {
-    offer: outbox.offer,
+    offer: outbox.enqueue,
     advance: outbox.advance,
     waits: Effect.map(activityOf(outbox), (activity) => activity === undefined ? "" : explainOutbox(activity)),
     leases: Context.get(built, RoleLeases),

@@ -16,7 +16,7 @@ import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { removeAbandoned, scratchFolder } from "../../../src/platform/files/ScratchFolder.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { witnessFile, WitnessFiles } from "../../../src/proofs/WitnessFile.ts"
-import { fetchOnce, fetchPatiently, witnessFilesFrom } from "../../../src/prover/witnesses/LedgerFiles.ts"
+import { fetchOnce, fetchWithRetries, witnessFilesFrom } from "../../../src/prover/witnesses/LedgerFiles.ts"
 import { makeWitnessReader } from "../../../src/prover/witnesses/WitnessReader.ts"
 import { layerLedgerFile, openLedger, serveLedger } from "../../../src/rollup/index.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
@@ -51,7 +51,7 @@ const read = (given = witness) => Effect.scoped(Effect.map(witnessFile(given), (
 /** A node's part that fetches files, over a ledger with other answers. */
 const host = Effect.fnUntraced(function*(fields, limit = 1) {
   const folder = yield* newFolder
-  const fetch = yield* Effect.provideService(fetchPatiently({ folder, limit }), LedgerSource, ledgerWith(fields))
+  const fetch = yield* Effect.provideService(fetchWithRetries({ folder, limit }), LedgerSource, ledgerWith(fields))
   return { folder, read: (given?) => Effect.provideService(read(given), WitnessFiles, fetch) }
 })
 

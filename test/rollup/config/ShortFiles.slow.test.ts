@@ -2,7 +2,7 @@
 import { Effect, Result } from "effect"
 import { expect, it } from "vitest"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
-import { atPaceOf, mostInHonestDay } from "../../../src/domain/fees/HonestDay.ts"
+import { atPaceOf, maxHonestDayCost } from "../../../src/domain/fees/HonestDay.ts"
 import { timesTraffic } from "../../../src/domain/source/Traffic.ts"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { drawsOf } from "../../../src/laboratory/market/Draws.ts"
@@ -101,7 +101,7 @@ it("300 short files", () => {
 
     // The default daily limit pays an honest day at the ceiling, the highest base fee and ten times the traffic.
     const busy = workload && { ...workload, traffic: timesTraffic(workload.traffic, 10) }
-    const limit = mostInHonestDay(atPaceOf({ ...terms, ...price, hasSource }, loadOf({ terms, workload }).blocks))
+    const limit = maxHonestDayCost(atPaceOf({ ...terms, ...price, hasSource }, loadOf({ terms, workload }).blocks))
     const dear = { ...terms, price: { floor: price.ceiling }, ...!hasSource && { blockGas: 2 * blockGas } }
     const gasPrice = { baseFee: rulesOf(parameters).refundMaxBaseFee, priorityFee: 0n }
     const { proverFees, refunds, topUps } = costOf({ terms: dear, workload: busy, gasPrice })

@@ -5,7 +5,7 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
-import { askParameters, rulesOfDeed } from "../../../src/chains/l1/office/RulesInOffice.ts"
+import { fetchActiveParameters, fetchPayingRules } from "../../../src/chains/l1/upgrades/ActiveParameters.ts"
 import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
@@ -72,8 +72,8 @@ export const parametersSeenWith = (url, json, predecessors) => {
   return Effect.gen(function*() {
     const node = [yield* L1, yield* (yield* RollupView).present, deployment.rollup.parameters]
     const parameters = predecessors === undefined
-      ? yield* askParameters(...node)
-      : (yield* rulesOfDeed(...node, { update: { predecessors } }))[0].parameters
+      ? yield* fetchActiveParameters(...node)
+      : (yield* fetchPayingRules(...node, { update: { predecessors } }))[0].parameters
     return Schema.encodeSync(JoinFile.fields.rollup.fields.parameters)(parameters)
   }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
 }

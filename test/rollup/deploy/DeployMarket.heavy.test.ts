@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Fiber, Logger } from "effect"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
-import { commandClient } from "../../../src/chains/l1/L1Client.ts"
+import { openCommandClient } from "../../../src/chains/l1/L1Client.ts"
 import { livenessCheck } from "../../../src/prover/checks/LivenessCheck.ts"
 import { readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { deployRollup } from "../../../src/rollup/deploy/DeployRollup.ts"
@@ -38,7 +38,7 @@ describe("lignum deploy with a market", () => {
         yield* deploy
         const rollup = yield* readDeployedRollup(at("rollup.json"))
         const rules = yield* Effect.promise(() =>
-          readFundRules(Effect.runSync(commandClient({ url, chainId: 31_337 })).reader, joinFile)
+          readFundRules(Effect.runSync(openCommandClient({ url, chainId: 31_337 })).reader, joinFile)
         )
         assert.deepStrictEqual(rules, rollup.parameters.market)
         assert.deepStrictEqual([yield* sent, yield* fundOf(chain, joinFile)], [transactions + 1, rollup.advance])
@@ -155,7 +155,7 @@ describe("lignum deploy with a market", () => {
         const earlier = { ...joinFile, vault: joinFile.registry }
         assert.isUndefined(
           yield* Effect.promise(() =>
-            readFundRules(Effect.runSync(commandClient({ url, chainId: 31_337 })).reader, earlier)
+            readFundRules(Effect.runSync(openCommandClient({ url, chainId: 31_337 })).reader, earlier)
           )
         )
       })

@@ -13,7 +13,7 @@ import { afterEach, beforeEach, vi } from "vitest"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
 import { decodeAnnouncement } from "../../../src/chains/link/Announcement.ts"
-import { provideCopy } from "../../../src/chains/link/Copy.ts"
+import { ensureJoinFileFromLink } from "../../../src/chains/link/Copy.ts"
 import { emptyListing } from "../../../src/chains/link/Listing.ts"
 import { askAnnouncements, LinkHttp } from "../../../src/chains/link/Requests.ts"
 import { startsWith } from "../../../src/domain/source/Terms.ts"
@@ -66,7 +66,7 @@ const play = (name, body, size = 4) =>
       yield* first.start()
       const link = linkOf(Schema.decodeSync(JoinFile)(fileNow()))
       const linked = function*(name, Kind, ...more) {
-        yield* provideCopy(link, at(name))
+        yield* ensureJoinFileFromLink(link, at(name))
         const program = new Kind(stage, at(name), ...more)
         yield* program.start()
         return program
@@ -183,7 +183,8 @@ play(
     yield* wait(4 * 60)
     expect(yield* silentOnes()).toEqual(["node", "mirror", "watch"])
 
-    for (const name of [...Object.keys(readers), "v2"]) yield* provideCopy(link.replace(":1/", ":10/"), at(name))
+    for (const name of [...Object.keys(readers), "v2"])
+      yield* ensureJoinFileFromLink(link.replace(":1/", ":10/"), at(name))
     for (const reader of Object.values(readers)) yield* reader.start()
     yield* wait(11 * 60)
     expect(yield* silentOnes()).toEqual([])

@@ -9,7 +9,7 @@ import { certificateDomainOf } from "../../../src/chains/l1/contracts/Deployment
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { CertifiedCheckpoint, Checkpoint, checkpointDigest, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
-import { raised } from "../../../src/domain/outbox/GasPolicy.ts"
+import { bumpFee } from "../../../src/domain/outbox/GasPolicy.ts"
 import { certifyDigest, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { readValidators } from "../../../src/rollup/sequencer/Certification.ts"
@@ -261,7 +261,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     refusals = 2
     yield* rig.start({ ...options, replaceAfter: "500 millis" })
     yield* rig.mine(2)
-    assert.strictEqual(tips[2], raised(tips[1]))
+    assert.strictEqual(tips[2], bumpFee(tips[1]))
     yield* rig.expect({ head: 1, paid: 1 })
   })
 

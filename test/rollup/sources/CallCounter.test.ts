@@ -7,7 +7,7 @@ import {
   bulkMark,
   callCounter,
   callCounterIn,
-  mostCallInput,
+  maxCallInput,
   precompiles
 } from "../../../src/rollup/sources/CallCounter.ts"
 
@@ -51,7 +51,7 @@ it("refuses to count a transaction that a stale backend has run in another block
 
 it("gives up one byte beyond the limit of input, also in a client that goes on", () => {
   const tracer = newTracer()
-  play(tracer, { to: contract, input: mostCallInput })
+  play(tracer, { to: contract, input: maxCallInput })
   expect(tracer.result()).toEqual({})
   expect(() => play(tracer, { to: contract, input: 1 })).toThrow(bulkMark)
   expect(tracer.result()).toEqual({ [bulkMark]: 1 })

@@ -18,7 +18,7 @@ import {
   quorumOf,
   verifyCertificate
 } from "../../../src/domain/QuorumCertificate.ts"
-import { remembered } from "../../../src/domain/Remembered.ts"
+import { memoize } from "../../../src/domain/Memoize.ts"
 import { Batch } from "../../../src/domain/source/Batch.ts"
 import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import * as ModelChain from "../../../src/laboratory/ModelChain.ts"
@@ -33,7 +33,7 @@ import { blockAt, checkpointOf, root, rules } from "./model.ts"
 
 /** A revert is possible after about two minutes. */
 const parameters = { ...scaleTime(defaultParameters, 720), signalEpoch: 3_600 }
-const verifyOnce = remembered(
+const verifyOnce = memoize(
   verifyCertificate,
   (set, _, { id }, { signature }) => `${set.publicKeys} ${id} ${signature}`
 )

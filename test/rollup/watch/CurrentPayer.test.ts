@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
 import { cureOf, severityOf } from "../../../src/domain/Condition.ts"
 import { conditionsOf } from "../../../src/rollup/watch/RollupConditions.ts"
-import { possiblePayers, presentPayer } from "../../../src/rollup/watch/CurrentPayer.ts"
+import { possiblePayers, currentPayer } from "../../../src/rollup/watch/CurrentPayer.ts"
 import { summarize } from "../../../src/rollup/watch/Summary.ts"
 import { config, eth, hour, readingOf } from "./readings.ts"
 
@@ -16,7 +16,7 @@ const adviceOn = (evidence, balances) => {
     address,
     balance: balances[address]
   }))
-  const reading = { ...readingOf(), account: presentPayer(accounts, evidence.named) }
+  const reading = { ...readingOf(), account: currentPayer(accounts, evidence.named) }
   const found = conditionsOf(summarize(reading, config, { plannedWait: hour, validators: [] }), config)
   const alarm = found.find(({ _tag }) => _tag === "PayerRunningOut")
   return alarm && `${severityOf(alarm)} for ${/Send ether to (\w+)/.exec(cureOf(alarm))?.[1] ?? "no address"}`

@@ -6,7 +6,7 @@ import { privateKeyToAddress } from "viem/accounts"
 import { AskPassword } from "../../../platform/config/AskPassword.ts"
 import { readingsOf, readPasswords } from "../../../platform/config/Password.ts"
 import { PrivateFileUnusable, privateKeyIn, readPrivateFile } from "../../../platform/config/PrivateFile.ts"
-import { accountIn, decryptKey, isKeystore } from "./Keystore.ts"
+import { keystoreAddress, decryptKey, isKeystore } from "./Keystore.ts"
 
 export interface KeyFile {
   readonly keyFile: string
@@ -33,7 +33,7 @@ export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFil
   const key = yield* privateKeyIn(keyFile, decrypted)
   // Commands that only read L1 trust this field, and tell the operator to send ether to it.
   const address = privateKeyToAddress(Redacted.value(key))
-  if (Option.exists(accountIn(Redacted.value(text)), (named) => named !== address))
+  if (Option.exists(keystoreAddress(Redacted.value(text)), (named) => named !== address))
     return yield* unusable(
       `its field \`address\` does not match its key: set the field to ${address}, or restore the file from a copy`
     )

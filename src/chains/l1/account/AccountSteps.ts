@@ -16,8 +16,10 @@ export class L1StepFailed extends Schema.TaggedError<L1StepFailed>()("L1StepFail
 }
 
 /** Replaces the step in an effect's `L1StepFailed`, so that the error describes the caller's whole step. */
-export const named = <A, R>(step: string, part: Effect.Effect<A, L1StepFailed, R>): Effect.Effect<A, L1StepFailed, R> =>
-  Effect.mapError(part, ({ reason }) => new L1StepFailed({ step, reason }))
+export const withStepName = <A, R>(
+  step: string,
+  part: Effect.Effect<A, L1StepFailed, R>
+): Effect.Effect<A, L1StepFailed, R> => Effect.mapError(part, ({ reason }) => new L1StepFailed({ step, reason }))
 
 /** Runs a request to L1, and turns its rejection into an `L1StepFailed` for this step. */
 export const onL1Step = <A>(step: string, task: () => Promise<A>) =>

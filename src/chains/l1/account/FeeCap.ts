@@ -7,19 +7,19 @@ import { max } from "effect/BigInt"
 import { keccak256, parseEther, toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { ether, gwei } from "../../../domain/Ether.ts"
-import { commandClient } from "../L1Client.ts"
-import { answerIn, urlsOf } from "../Providers.ts"
+import { openCommandClient } from "../L1Client.ts"
+import { rpcErrorReason, urlsOf } from "../Providers.ts"
 
-const usualCap = parseEther("1")
+const defaultFeeCap = parseEther("1")
 
 /**
  * Parses the fee cap in wei from a provider's error. Returns undefined for any other error. Some clients round the
  * figure, and some state none, so the result is always below the fee that was refused.
  */
-export const feeCapIn = (refusal: string, refusedFee: bigint): bigint | undefined => {
+export const parseFeeCap = (refusal: string, refusedFee: bigint): bigint | undefined => {
   if (!/exceeds the configured cap|fee cap exceeded/i.test(refusal)) return undefined
   const [, inEther, inWei] = /cap \((?:(\d+(?:\.\d+)?) ether|(\d+) wei)\)/.exec(refusal) ?? []
-  const stated = inEther === undefined ? BigInt(inWei ?? usualCap) : parseEther(inEther)
+  const stated = inEther === undefined ? BigInt(inWei ?? defaultFeeCap) : parseEther(inEther)
   return stated < refusedFee ? stated : refusedFee * 9n / 10n
 }
 
@@ -38,12 +38,12 @@ export const explainFeeCap = (cap: bigint, gas: bigint, price: bigint): string =
  * It offers them one that no block can include, because it transfers more ether than exists. A client compares the fee
  * with its cap before it looks at the balance. Fees far below the usual cap are not worth the request.
  */
-export const exceededFeeCap = Effect.fnUntraced(function*(
+export const probeFeeCap = Effect.fnUntraced(function*(
   { chainId, url }: { readonly chainId: number; readonly url: string },
   gas: bigint,
   price: bigint
 ): Effect.fn.Return<bigint | undefined> {
-  if (gas * price < usualCap / 10n) return undefined
+  if (gas * price < defaultFeeCap / 10n) return undefined
   const sender = privateKeyToAccount(keccak256(toHex("lignum.feecap")))
   const probe = {
     chainId,
@@ -56,10 +56,12 @@ export const exceededFeeCap = Effect.fnUntraced(function*(
   const serializedTransaction = yield* Effect.promise(() => sender.signTransaction(probe))
   let highest: bigint | undefined
   for (const each of urlsOf(url)) {
-    const { reader } = yield* commandClient({ chainId, url: each })
-    const answer = yield* Effect.promise(() => reader.sendRawTransaction({ serializedTransaction }).catch(answerIn))
+    const { reader } = yield* openCommandClient({ chainId, url: each })
+    const answer = yield* Effect.promise(() =>
+      reader.sendRawTransaction({ serializedTransaction }).catch(rpcErrorReason)
+    )
     if (answer === undefined) continue
-    const cap = feeCapIn(answer, gas * price)
+    const cap = parseFeeCap(answer, gas * price)
     if (cap === undefined) return undefined
     highest = max(cap, highest ?? 0n)
   }

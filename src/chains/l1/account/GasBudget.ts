@@ -72,7 +72,7 @@ const isIn = (slot: Slot) => ({ account, nonce }: Entry) => account === slot.acc
  * Returns the recorded costs of the account's other nonces. This nonce is left out, because L1 includes only one
  * transaction with it.
  */
-export const spendingsBeside = (
+export const readOtherSpendings = (
   budget: GasBudget | undefined,
   slot: Slot
 ): Effect.Effect<ReadonlyArray<Entry>, L1StepFailed> =>
@@ -84,7 +84,7 @@ export const spendingsBeside = (
     )
 
 /** Replaces a nonce's entry in the budget, and drops the entries that are older than a day. */
-const rewrite = Effect.fnUntraced(
+const updateEntry = Effect.fnUntraced(
   function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "cost" | "limit" | "worst">) {
     const at = yield* Clock.currentTimeMillis
     const entries = (yield* budget.read).filter((entry) => Math.abs(at - entry.at) < day)
@@ -100,11 +100,11 @@ export const countSigned = (
   cost: bigint,
   limit?: bigint
 ): Effect.Effect<void, L1StepFailed> =>
-  rewrite(budget, slot, (before) => {
+  updateEntry(budget, slot, (before) => {
     const worst = cost > before ? cost : before
     return { worst, cost: worst, ...limit !== undefined && { limit } }
   })
 
 /** Counts a transaction by its receipt. */
 export const countPaid = (budget: GasBudget, slot: Slot, paid: bigint): Effect.Effect<void, L1StepFailed> =>
-  rewrite(budget, slot, (worst) => ({ worst, cost: countedCost("done", paid, worst) }))
+  updateEntry(budget, slot, (worst) => ({ worst, cost: countedCost("done", paid, worst) }))

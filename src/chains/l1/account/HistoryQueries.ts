@@ -10,9 +10,9 @@ import type { ReadEvents } from "../L1.ts"
 import { withL1Client } from "../L1Client.ts"
 import { commandRetries, explainFailure, firstBlockSince, openHistory, requireAllLogs } from "../logs/Commands.ts"
 import { filtersOfKinds } from "../logs/Filters.ts"
-import { tallyBefore } from "../logs/Openings.ts"
-import { logsIncomplete, provenPages, witnessesOf } from "../logs/ProvenPages.ts"
-import { makeOffice } from "../office/Office.ts"
+import { tallyBefore } from "../logs/ScanStart.ts"
+import { logsIncomplete, verifiedPages, makePageSources } from "../logs/VerifiedPages.ts"
+import { makeActiveContractTracker } from "../upgrades/ActiveContract.ts"
 import { ask } from "../viem/Clients.ts"
 import { latestBlock } from "../viem/Reading.ts"
 import type { RollupContracts } from "./Registration.ts"
@@ -46,7 +46,7 @@ const updateAmong = (events: ReadonlyArray<L1Event>, block: number): UpdateOnL1 
 /** The maximum time by which L1's clock may be behind the ledger's, in seconds. */
 const clockSkew = 60n
 
-const ofUpdates: ReadonlyArray<EventKind> = ["CheckpointRegistered", "UpdatedInTurn", "StateUpdated", "Resumed"]
+const updateEventKinds: ReadonlyArray<EventKind> = ["CheckpointRegistered", "UpdatedInTurn", "StateUpdated", "Resumed"]
 
 /**
  * Finds the update that settled a block. Returns undefined if L1 has none: not yet, or because it has resumed past it.
@@ -58,7 +58,7 @@ export const findUpdate = Effect.fnUntraced(
     const history = yield* openHistory(deployment)
     const { client, filtered, latest, sources } = history
     const deployedAt = deployment.block
-    const office = makeOffice(client, deployment, ask)
+    const office = makeActiveContractTracker(client, deployment, ask)
     const getters = stateUpdateGetters(yield* office.present)
     const tip = yield* ask("StateUpdate.tip", () => readOne(client, latest.number, getters.tip))
     if (block > tip.number) return undefined
@@ -67,10 +67,10 @@ export const findUpdate = Effect.fnUntraced(
       latest.number
     )
 
-    const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds = ofUpdates) =>
+    const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds = updateEventKinds) =>
       filtered(source, filtersOfKinds([deployment.registry, ...office.known], kinds), { from, to })
-    const pages = provenPages({
-      witnesses: witnessesOf(latestBlock(client), sources, eventsIn),
+    const pages = verifiedPages({
+      witnesses: makePageSources(latestBlock(client), sources, eventsIn),
       provesSettlements: true,
       account: undefined,
       opening: (source) =>

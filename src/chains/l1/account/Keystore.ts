@@ -68,7 +68,7 @@ const parseKeystore = (text: string): Result.Result<unknown, string> =>
 
 const fromHex = (text: string) => Buffer.from(text, "hex")
 
-const stretchByScrypt = ({ n, p, r, salt }: typeof Scrypt.Type, password: string): Promise<Uint8Array> =>
+const deriveScryptKey = ({ n, p, r, salt }: typeof Scrypt.Type, password: string): Promise<Uint8Array> =>
   // OpenSSL refuses parameters that eth-account writes: it wants n < 2^(16 r).
   Math.log2(n) < 16 * r
     ? new Promise((resolve, reject) =>
@@ -91,16 +91,16 @@ export const isKeystore = (text: string): boolean => /^[{/]/.test(text) && text.
 const WithAddress = Schema.Struct({ address: digits(/^(0x)?[0-9a-f]{40}$/i) })
 
 /** Returns the address in a keystore's text, if it has one. geth writes it, and `cast wallet` does not. */
-export const accountIn = (text: string): Option.Option<Address> =>
+export const keystoreAddress = (text: string): Option.Option<Address> =>
   Result.getSuccess(parseKeystore(text)).pipe(
     Option.flatMap(Schema.decodeUnknownOption(WithAddress)),
     Option.map(({ address }) => toAddress(`0x${address.replace(/^0x/i, "")}`))
   )
 
 /** Derives the decryption key from a password, with the keystore's own function. */
-const stretch = ({ crypto }: typeof Keystore.Type, password: string): Promise<Uint8Array> =>
+const deriveKey = ({ crypto }: typeof Keystore.Type, password: string): Promise<Uint8Array> =>
   crypto.kdf === "scrypt"
-    ? stretchByScrypt(crypto.kdfparams, password)
+    ? deriveScryptKey(crypto.kdfparams, password)
     : promisify(pbkdf2)(password, fromHex(crypto.kdfparams.salt), crypto.kdfparams.c, 32, "sha256")
 
 /** Decrypts a private key with the first password that fits. Each takes a second or two, as is its purpose. */
@@ -124,7 +124,7 @@ export const decryptKey = Effect.fnUntraced(
     const { cipherparams, mac } = keystore.crypto
     const ciphertext = fromHex(keystore.crypto.ciphertext)
     for (const password of passwords) {
-      const stretched = yield* Effect.promise(() => stretch(keystore, Redacted.value(password)))
+      const stretched = yield* Effect.promise(() => deriveKey(keystore, Redacted.value(password)))
       if (macOf(stretched, ciphertext) !== mac.toLowerCase()) continue
       const decipher = createDecipheriv("aes-128-ctr", stretched.subarray(0, 16), fromHex(cipherparams.iv))
       return Redacted.make(`0x${decipher.update(ciphertext, undefined, "hex").padStart(64, "0")}` as const)
@@ -134,15 +134,15 @@ export const decryptKey = Effect.fnUntraced(
 )
 
 /** The parameters with which geth protects keys. */
-const usual = { n: 2 ** 18, r: 8, p: 1, dklen: 32 } as const
+const gethScryptParameters = { n: 2 ** 18, r: 8, p: 1, dklen: 32 } as const
 
 /** Encrypts a private key. Returns the text of its file. */
 export const encryptKey = Effect.fnUntraced(
   function*(key: Redacted.Redacted<`0x${string}`>, password: Redacted.Redacted<string>) {
     const salt = randomBytes(32)
     const iv = randomBytes(16)
-    const kdfparams = { ...usual, salt: salt.toString("hex") }
-    const stretched = yield* Effect.promise(() => stretchByScrypt(kdfparams, Redacted.value(password)))
+    const kdfparams = { ...gethScryptParameters, salt: salt.toString("hex") }
+    const stretched = yield* Effect.promise(() => deriveScryptKey(kdfparams, Redacted.value(password)))
     const ciphertext = createCipheriv("aes-128-ctr", stretched.subarray(0, 16), iv).update(
       fromHex(Redacted.value(key).slice(2))
     )

@@ -9,9 +9,9 @@ import type { Bid } from "../../../domain/outbox/Bid.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
 import { reasonOf } from "../contracts/DeploymentFailed.ts"
 import { type Receipt, type SignedTransaction, TransactionRefused } from "../L1.ts"
-import { answerIn } from "../Providers.ts"
+import { rpcErrorReason } from "../Providers.ts"
 import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
-import { signed } from "./Signer.ts"
+import { trySign } from "./Signer.ts"
 import { L1Client } from "../L1Client.ts"
 import { withAccountLock } from "./AccountLock.ts"
 import { ranOutOfGas } from "../gas/OutOfGas.ts"
@@ -58,7 +58,7 @@ export class L1Account extends Context.Service<L1Account, {
 }
 
 /** Fetches L1's current base fee, suggested priority fee and block gas limit. */
-export const marketOf = async (client: PublicClient): Promise<GasMarket & { readonly blockGasLimit: bigint }> => {
+export const fetchGasMarket = async (client: PublicClient): Promise<GasMarket & { readonly blockGasLimit: bigint }> => {
   const [block, priorityFee] = await Promise.all([client.getBlock(), client.estimateMaxPriorityFeePerGas()])
   return { baseFee: block.baseFeePerGas ?? 0n, priorityFee, blockGasLimit: block.gasLimit }
 }
@@ -78,7 +78,7 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
       }),
     nonceAt: (block) => onL1Step("reading the account's nonce", () => reader.getTransactionCount(at(block))),
     balanceAt: (block) => onL1Step("reading the account's balance", () => reader.getBalance(at(block))),
-    gasMarket: onL1Step("reading the price of gas", () => marketOf(reader)),
+    gasMarket: onL1Step("reading the price of gas", () => fetchGasMarket(reader)),
     estimateGas: (transaction) => {
       const call = { ...transaction, account: address }
       return onL1Step("estimating gas", () => estimateWithFees(reader, call, { blockTag: "latest" }))
@@ -88,17 +88,20 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     },
     ranOutOfGas: (transaction, gas) => ranOutOfGas(reader, { ...transaction, account: address, gas }),
     sign: (transaction, { fees, gas }) =>
-      Effect.mapBoth(signed(() => signer.signTransaction({ type: "eip1559", chainId, ...transaction, gas, ...fees })), {
-        onFailure: ({ message }) => new L1StepFailed({ step: "signing", reason: message }),
-        onSuccess: (raw) => {
-          return { nonce: transaction.nonce, raw: HexBytes.make(raw), hash: TransactionHash.make(keccak256(raw)) }
+      Effect.mapBoth(
+        trySign(() => signer.signTransaction({ type: "eip1559", chainId, ...transaction, gas, ...fees })),
+        {
+          onFailure: ({ message }) => new L1StepFailed({ step: "signing", reason: message }),
+          onSuccess: (raw) => {
+            return { nonce: transaction.nonce, raw: HexBytes.make(raw), hash: TransactionHash.make(keccak256(raw)) }
+          }
         }
-      }),
+      ),
     send: ({ raw }) =>
       Effect.tryPromise({
         try: () => reader.sendRawTransaction({ serializedTransaction: raw }),
         catch: (error) =>
-          answerIn(error) === undefined
+          rpcErrorReason(error) === undefined
             ? new L1StepFailed({ step: "sending", reason: reasonOf(error) })
             : new TransactionRefused({ reason: reasonOf(error) })
       }),

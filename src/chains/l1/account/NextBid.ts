@@ -11,7 +11,7 @@ import { Result } from "effect"
 import { max, min } from "effect/BigInt"
 import type { Bid, Candidate, Funds, NoBid, SenderLimits } from "../../../domain/outbox/Bid.ts"
 import { bidFor, marketWithin, savesLastRaises, widestBid } from "../../../domain/outbox/Bid.ts"
-import { type Fees, raised, stopLoss } from "../../../domain/outbox/GasPolicy.ts"
+import { type Fees, bumpFee, stopLoss } from "../../../domain/outbox/GasPolicy.ts"
 
 /** The fees of the newest transaction that was sent with a nonce, and whether the mempool accepted it. */
 export interface LastOffer {
@@ -47,7 +47,7 @@ const oneRaiseBelow = ({ maxFeePerGas, maxPriorityFeePerGas }: Fees): Fees => ({
 /** The fees to try after a refusal, best first. The later ones need less of the budget and the balance. */
 const stepsAbove = (refused: Fees, usual: Fees, ceiling: Fees): ReadonlyArray<Fees> => {
   const step = (fee: keyof Fees, least: bigint): bigint => {
-    return max(refused[fee], min(max(raised(refused[fee]), least), ceiling[fee]))
+    return max(refused[fee], min(max(bumpFee(refused[fee]), least), ceiling[fee]))
   }
   const tip = step("maxPriorityFeePerGas", usual.maxPriorityFeePerGas)
   return [step("maxFeePerGas", usual.maxFeePerGas), step("maxFeePerGas", 0n), refused.maxFeePerGas]
@@ -58,7 +58,7 @@ const stepsAbove = (refused: Fees, usual: Fees, ceiling: Fees): ReadonlyArray<Fe
 }
 
 /** Returns the first affordable fee bump above rejected fees, or why there is none. */
-const outbid = (
+const bumpAboveRejected = (
   limits: SenderLimits,
   funds: Funds,
   candidate: Candidate,
@@ -88,11 +88,11 @@ export const nextBid = (
   if (purpose._tag === "Cancellation" && last?.isTaken !== true) {
     const usual = last === undefined && purpose.outbids === undefined ? bidFor(limits, funds, candidate) : undefined
     if (usual !== undefined && Result.isSuccess(usual)) return usual
-    return outbid(limits, funds, candidate, last?.fees ?? purpose.outbids ?? noFees, [limits])
+    return bumpAboveRejected(limits, funds, candidate, last?.fees ?? purpose.outbids ?? noFees, [limits])
   }
   const roomy = oneRaiseBelow(limits)
   if (last?.isTaken === false) {
-    const higher = (): NextBid => outbid(limits, funds, candidate, last.fees, [roomy, limits])
+    const higher = (): NextBid => bumpAboveRejected(limits, funds, candidate, last.fees, [roomy, limits])
     return Result.flatMap(bidFor(limits, funds, candidate), higher)
   }
   const saved = last && savesLastRaises(limits, funds.market, last.fees)

@@ -58,7 +58,10 @@ const bytesOf = (transaction: Transaction): Hex => {
  * Fetches a block with its transactions. Returns undefined if the providers give the header, but twice refuse the
  * transactions, whose size anyone can inflate.
  */
-const wholeBlock = async (client: PublicClient, blockNumber: bigint): Promise<Block<bigint, true> | undefined> => {
+const fetchBlockWithTransactions = async (
+  client: PublicClient,
+  blockNumber: bigint
+): Promise<Block<bigint, true> | undefined> => {
   const read = (): Promise<Block<bigint, true>> => client.getBlock({ blockNumber, includeTransactions: true })
   return await read().catch(async () => {
     await client.getBlock({ blockNumber })
@@ -73,7 +76,11 @@ const wholeBlock = async (client: PublicClient, blockNumber: bigint): Promise<Bl
  * Searches backwards from the newest block, because only archive nodes have old state. Where the provider gives no
  * older state or block, it returns how far it got.
  */
-export const findUse = async (client: PublicClient, account: Address, nonce: number): Promise<NonceUse | undefined> => {
+export const findNonceUse = async (
+  client: PublicClient,
+  account: Address,
+  nonce: number
+): Promise<NonceUse | undefined> => {
   const isUsedIn = async (number: number) =>
     (await client.getTransactionCount({ address: account, blockNumber: BigInt(number) })) > nonce
   let used = Number(await client.getBlockNumber({ cacheTime: 0 }))
@@ -98,7 +105,7 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
       if (await isUsedIn(middle)) used = middle
       else free = middle
     }
-    return await wholeBlock(client, BigInt(used))
+    return await fetchBlockWithTransactions(client, BigInt(used))
   }
   let block: Awaited<ReturnType<typeof search>>
   try {

@@ -22,7 +22,7 @@ type Gas = Effect.Effect<bigint, CallRefused | L1Unavailable>
 const slot = 12_000
 
 /** How long a call waits for other accounts' pending transactions, in milliseconds. */
-export const givesWayFor = 3 * slot
+export const pendingWaitMs = 3 * slot
 
 /**
  * The milliseconds after which a new refusal starts a new wait, because it comes from another rival. It does not apply
@@ -50,7 +50,7 @@ const firstWait = (call: Call, now: number): Wait => ({
  * Whether a call continues an earlier wait. For an update, that holds until a rival has settled its blocks, so a small
  * update beside a parked one starts no new wait.
  */
-const goesOn = ({ last, uselessFrom = 0 }: Wait, call: Call, now: number): boolean =>
+const isSameWait = ({ last, uselessFrom = 0 }: Wait, call: Call, now: number): boolean =>
   call.kind === "update" ? call.update.statement.from.number < uselessFrom : now - last < forgottenAfter
 
 /** Simulates one account's calls against the pending block, and falls back to the latest block after three slots. */
@@ -64,8 +64,8 @@ export class DryRuns {
    */
   run(call: Call, gasAt: (block: BlockTag) => Gas): Gas {
     return gasAt("pending").pipe(Effect.matchEffect({
-      onSuccess: (gas) => this.#enoughForBoth(call, gas, gasAt("latest")),
-      onFailure: (error) => error._tag === "CallRefused" ? this.#giveWay(call, error, gasAt("latest")) : error
+      onSuccess: (gas) => this.#higherEstimate(call, gas, gasAt("latest")),
+      onFailure: (error) => error._tag === "CallRefused" ? this.#onPendingRefusal(call, error, gasAt("latest")) : error
     }))
   }
 
@@ -74,7 +74,7 @@ export class DryRuns {
    * one too low. Other refusals by the latest block do not count, because a call may become valid only at the time of
    * the next block.
    */
-  #enoughForBoth(call: Call, pending: bigint, atLatest: Gas): Gas {
+  #higherEstimate(call: Call, pending: bigint, atLatest: Gas): Gas {
     this.#waits.delete(call.kind)
     return atLatest.pipe(
       Effect.map((latest) => latest > pending ? latest : pending),
@@ -83,13 +83,13 @@ export class DryRuns {
   }
 
   /** Fails with the pending block's refusal for three slots, and then estimates against the latest block. */
-  #giveWay(call: Call, refusal: CallRefused, atLatest: Gas): Gas {
+  #onPendingRefusal(call: Call, refusal: CallRefused, atLatest: Gas): Gas {
     return Effect.gen({ self: this }, function*() {
       const now = yield* uptime
       const known = this.#waits.get(call.kind)
-      const wait = known !== undefined && goesOn(known, call, now) ? { ...known, last: now } : firstWait(call, now)
+      const wait = known !== undefined && isSameWait(known, call, now) ? { ...known, last: now } : firstWait(call, now)
       this.#waits.set(call.kind, wait)
-      if (now - wait.since < givesWayFor) return yield* refusal
+      if (now - wait.since < pendingWaitMs) return yield* refusal
       const gas = yield* Effect.tapErrorTag(atLatest, "CallRefused", () => {
         return Effect.sync(() => this.#waits.delete(call.kind))
       })

@@ -10,7 +10,7 @@ import { onL1Step } from "./AccountSteps.ts"
 import { type PaidContracts, payerOf, type RollupContracts } from "./Registration.ts"
 import { l1Reader, readL1, withL1Client } from "../L1Client.ts"
 import { sendFrom } from "./Payer.ts"
-import { marketOf } from "./L1Account.ts"
+import { fetchGasMarket } from "./L1Account.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
 import {
   callsAtOnce,
@@ -48,7 +48,7 @@ export interface ProverFunds {
 /**
  * The maximum number of blocks whose debts are read. A faulty provider may return a sum of debts that no blocks have.
  */
-const mostDebtBlocks = 100_000
+const maxDebtBlocks = 100_000
 
 /**
  * Reads the wei that the vault's debts will bring an account. The vault stores only the sum of all debts and each
@@ -66,7 +66,7 @@ export const readOwed = async (
   if (total === 0n) return 0n
   const known = await readAt(client, at, { debtShare, floor, headId })
   const newest = Math.max(known.floor, (await readOne(client, at, record(known.headId))).number)
-  const blocks = Array.range(Math.max(newest - mostDebtBlocks, 0), newest).toReversed()
+  const blocks = Array.range(Math.max(newest - maxDebtBlocks, 0), newest).toReversed()
   let found = 0n
   let own = 0n
   for (const some of Array.chunksOf(blocks, callsAtOnce)) {
@@ -97,7 +97,7 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
       payee: vault.payeeOf(account),
       own: vault.reputationOf(account)
     })
-    const { baseFee, priorityFee } = await marketOf(client)
+    const { baseFee, priorityFee } = await fetchGasMarket(client)
     const state = isRegistered ? "registered" : unlocksAt === 0n ? "none" : unlocksAt > timestamp ? "locked" : "free"
     return {
       account,
@@ -118,13 +118,13 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
 }
 
 /** How often a claim is sent if other transactions take its nonce, such as those of a running node. */
-const mostOffers = 5
+const maxClaimAttempts = 5
 
 /**
  * The maximum requests with which a claim searches the blocks since it began. At ten blocks a request, that is about
  * three hours.
  */
-const mostLogRequests = 100
+const maxLogRequests = 100
 
 /**
  * Claims a prover's credit from the vault. Any account can pay for it. Returns what L1 paid out, to which account, and
@@ -143,13 +143,13 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
     return client.getLogs({ ...range, address: vault, event, args: { account: prover }, strict: true })
   }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
-  const search = { from: Number(first) + 1, mostRequests: mostLogRequests }
+  const search = { from: Number(first) + 1, mostRequests: maxLogRequests }
   const claimsUpTo = (to: bigint) => newestLogs(claimsIn, { ...search, to: Number(to) })
   const isDrawn = async (at: bigint): Promise<boolean> =>
     await readOne(client, at, creditOf(prover)) === 0n || hasAny(await claimsUpTo(at))
   const { block } = yield* sendFrom(payerOf(contracts), {
     step,
-    nonces: mostOffers,
+    nonces: maxClaimAttempts,
     missing: (at) => onL1Step(step, async () => await isDrawn(at) ? undefined : call)
   })
   return yield* onL1Step(step, async () => {

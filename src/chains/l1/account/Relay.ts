@@ -32,13 +32,13 @@ type Sent = ReturnType<Mempool["send"]>
 
 // All in milliseconds.
 /** How long the node assumes that the relay still has a transaction. */
-const believedFor = Duration.toMillis("1 minute")
+const acceptanceTtlMs = Duration.toMillis("1 minute")
 /** How long the relay may fail or refuse before the public providers get a transaction. */
-const mayFailFor = Duration.toMillis("36 seconds")
+const relayFailureTimeoutMs = Duration.toMillis("36 seconds")
 /** How long a nonce is left to the relay alone. Flashbots Protect gives up after the same 25 blocks. */
-const privateFor = Duration.toMillis("5 minutes")
+const privateTimeoutMs = Duration.toMillis("5 minutes")
 /** How long a nonce is left to a relay whose last transaction got into no block. */
-const onProbationFor = Duration.toMillis("1 minute")
+const probationTimeoutMs = Duration.toMillis("1 minute")
 /** The pause after which a failure no longer continues the failure before it. */
 const forgottenAfter = Duration.toMillis("15 minutes")
 
@@ -46,10 +46,10 @@ const forgottenAfter = Duration.toMillis("15 minutes")
  * Matches the errors with which clients say that they already have a transaction. For a relay, no provider can confirm
  * that.
  */
-const saysKnown = /already.?(known|imported|exists|submitted)|\bknown transaction|same hash/i
+const alreadyKnownPattern = /already.?(known|imported|exists|submitted)|\bknown transaction|same hash/i
 
 /** The nonce that the node is trying to use. Times are those of `uptime`. */
-interface Flight {
+interface PendingNonce {
   readonly nonce: number
   readonly since: number
   readonly acceptedAt: Map<TransactionHash, number>
@@ -61,7 +61,7 @@ interface Flight {
 export class Relay {
   readonly #relay: Pick<Upstream, "name" | "send">
   readonly #mempool: Mempool
-  #flight: Flight | undefined
+  #flight: PendingNonce | undefined
   #failing: { readonly since: number; readonly last: number } | undefined
   /** Whether the relay has accepted a transaction in vain. Only an inclusion ends that, and no further acceptance. */
   #isOnProbation = false
@@ -76,7 +76,8 @@ export class Relay {
       if (yield* this.#mempool.knows(hash)) return true
       const flight = this.#flight
       const acceptedAt = flight?.acceptedAt.get(hash)
-      if (flight === undefined || acceptedAt === undefined || (yield* uptime) - acceptedAt >= believedFor) return false
+      if (flight === undefined || acceptedAt === undefined || (yield* uptime) - acceptedAt >= acceptanceTtlMs)
+        return false
       // A wallet's public transaction has taken the nonce. The outbox must see that, so that it leaves that one alone.
       return (yield* this.#mempool.pendingNonce) <= flight.nonce
     })
@@ -84,11 +85,11 @@ export class Relay {
   readonly send: Mempool["send"] = (transaction) =>
     Effect.flatMap(uptime, (now) => {
       const { nonce } = transaction
-      if (this.#flight?.nonce !== nonce) this.#begin(nonce, now)
+      if (this.#flight?.nonce !== nonce) this.#startNonce(nonce, now)
       const flight = this.#flight!
       if (this.#mempool.isCancellation(transaction)) return this.#cancel(transaction, flight)
       if (flight.isPublic) return this.#mempool.send(transaction)
-      const [limit, time] = this.#isOnProbation ? [onProbationFor, "a minute"] : [privateFor, "5 minutes"]
+      const [limit, time] = this.#isOnProbation ? [probationTimeoutMs, "a minute"] : [privateTimeoutMs, "5 minutes"]
       if (now - flight.since < limit) return this.#sendPrivately(transaction, flight, now)
       this.#isOnProbation = true
       return this.#sendPublicly(transaction, flight, `no block has included its transaction in ${time}`)
@@ -98,13 +99,13 @@ export class Relay {
    * Starts tracking a new nonce. If the previous nonce was used although only the relay had its transaction, the
    * relay's probation ends.
    */
-  #begin(nonce: number, now: number): void {
+  #startNonce(nonce: number, now: number): void {
     const last = this.#flight
     if (last?.nonce === nonce - 1 && !last.isPublic && last.acceptedAt.size > 0) this.#isOnProbation = false
     this.#flight = { nonce, since: now, acceptedAt: new Map(), isPublic: false }
   }
 
-  #offer({ raw }: SignedTransaction): Effect.Effect<Reply> {
+  #sendToRelay({ raw }: SignedTransaction): Effect.Effect<Reply> {
     return this.#relay.send({ method: "eth_sendRawTransaction", params: [raw] })
   }
 
@@ -112,18 +113,18 @@ export class Relay {
    * Sends a cancellation to the public mempool, and a copy to the relay. The relay's answer is ignored, because it
    * refuses a second withdrawal, and that of an expired transaction.
    */
-  #cancel(cancellation: SignedTransaction, flight: Flight): Sent {
-    const withdraw = flight.isPublic ? Effect.void : this.#offer(cancellation)
+  #cancel(cancellation: SignedTransaction, flight: PendingNonce): Sent {
+    const withdraw = flight.isPublic ? Effect.void : this.#sendToRelay(cancellation)
     return Effect.andThen(this.#mempool.send(cancellation), () => {
       flight.isPublic = true
       return Effect.asVoid(withdraw)
     })
   }
 
-  #sendPrivately(transaction: SignedTransaction, flight: Flight, now: number): Sent {
-    return Effect.flatMap(this.#offer(transaction), (reply): Sent => {
+  #sendPrivately(transaction: SignedTransaction, flight: PendingNonce, now: number): Sent {
+    return Effect.flatMap(this.#sendToRelay(transaction), (reply): Sent => {
       const reason = reply._tag === "Result" ? undefined : reply._tag === "Failure" ? reply.reason : reply.error.reason
-      if (reason === undefined || saysKnown.test(reason)) {
+      if (reason === undefined || alreadyKnownPattern.test(reason)) {
         flight.acceptedAt.set(transaction.hash, now)
         this.#failing = undefined
         return this.#isOnProbation ? Effect.void : observeIfWatched(this, undefined)
@@ -131,7 +132,7 @@ export class Relay {
       const before = this.#failing
       const since = before !== undefined && now - before.last < forgottenAfter ? before.since : now
       this.#failing = { since, last: now }
-      if (now - since >= mayFailFor) return this.#sendPublicly(transaction, flight, reason)
+      if (now - since >= relayFailureTimeoutMs) return this.#sendPublicly(transaction, flight, reason)
       const failure = {
         reason: `the relay ${this.#relay.name} ${reply._tag === "Refusal" ? "says" : "fails"}: ${reason}`
       }
@@ -145,7 +146,7 @@ export class Relay {
    * Sends a transaction to the public mempool, and raises `RelayFailing` if that accepts it. Otherwise the transaction
    * is at fault, and not the relay.
    */
-  #sendPublicly(transaction: SignedTransaction, flight: Flight, reason: string): Sent {
+  #sendPublicly(transaction: SignedTransaction, flight: PendingNonce, reason: string): Sent {
     return Effect.andThen(this.#mempool.send(transaction), () => {
       flight.isPublic = true
       return observeIfWatched(this, { _tag: "RelayFailing", relay: this.#relay.name, reason })

@@ -44,7 +44,10 @@ const isAnswer = Schema.is(HexBytes)
 const fields = ["chainId", "nonce", "to", "value", "data", "gas", "maxFeePerGas", "maxPriorityFeePerGas"] as const
 
 /** Explains how a signed transaction differs from the one that was asked for. */
-const differenceOf = (asked: TransactionSerializableEIP1559, signed: ReturnType<typeof parseTransaction>): string => {
+const explainDifference = (
+  asked: TransactionSerializableEIP1559,
+  signed: ReturnType<typeof parseTransaction>
+): string => {
   const textOf = (value: unknown) => String(value ?? 0).toLowerCase().replace(/^0x$/, "0")
   const differing = fields.filter((name) =>
     textOf(asked[name]) !== textOf((signed as TransactionSerializableEIP1559)[name])
@@ -65,7 +68,7 @@ const request = (url: string, method: string, params: ReadonlyArray<unknown>): P
   )
 
 /** Rejects with {@link SignatureMissing} unless the signer has the account's key. Signs nothing. */
-export const expectAccountAt = async ({ account, url }: RemoteSigner): Promise<void> => {
+export const requireSignerAccount = async ({ account, url }: RemoteSigner): Promise<void> => {
   const accounts = await request(url, "eth_accounts", [])
   if (
     !Schema.is(Schema.Array(Schema.String))(accounts) ||
@@ -134,7 +137,7 @@ export const remoteAccount = ({ account, url }: RemoteSigner): LocalAccount => {
       const complete = signature.r !== undefined && signature.s !== undefined && signature.yParity !== undefined
       const used = { r: signature.r, s: signature.s, yParity: signature.yParity } as Signature
       if (!complete || !(await isValid(keccak256(serializeTransaction(asked)), used)))
-        throw refuse(differenceOf(asked, signed))
+        throw refuse(explainDifference(asked, signed))
       return serializeTransaction(asked, used)
     },
     signMessage: ({ message }) =>

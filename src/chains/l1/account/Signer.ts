@@ -7,7 +7,7 @@ import { privateKeyToAccount } from "viem/accounts"
 import { toAddress } from "../../../domain/Hash.ts"
 import { readPrivateFile } from "../../../platform/config/PrivateFile.ts"
 import { readAccountKey } from "./AccountKey.ts"
-import { accountIn } from "./Keystore.ts"
+import { keystoreAddress } from "./Keystore.ts"
 import { SignatureMissing } from "../L1.ts"
 import { type RemoteSigner, remoteAccount } from "./RemoteSigner.ts"
 
@@ -48,15 +48,15 @@ export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, s
 })
 
 /** Reads the address of a configuration's signing account. Needs no password if the key's file has the address. */
-export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
+export const readSignerAddress = Effect.fnUntraced(function*(config: SignerConfig) {
   const named = config.keyFile === undefined || config.signer !== undefined
     ? Option.none()
-    : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
+    : keystoreAddress(Secret.value(yield* readPrivateFile(config.keyFile)))
   return Option.isSome(named) ? named.value : toAddress((yield* openSigner(config)).account.address)
 })
 
 /** Runs a signing function, and fails with `SignatureMissing` if a remote signer does. Any other error is a defect. */
-export const signed = <A>(sign: () => Promise<A>): Effect.Effect<A, SignatureMissing> =>
+export const trySign = <A>(sign: () => Promise<A>): Effect.Effect<A, SignatureMissing> =>
   Effect.tryPromise({ try: sign, catch: (error) => error }).pipe(
     Effect.catch((error) => error instanceof SignatureMissing ? Effect.fail(error) : Effect.die(error))
   )

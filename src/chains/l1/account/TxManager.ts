@@ -13,15 +13,15 @@ import { Array, Clock, Context, Duration, Effect, Layer } from "effect"
 import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
 import { ether } from "../../../domain/Ether.ts"
 import type { Fees } from "../../../domain/outbox/GasPolicy.ts"
-import { mostReverts } from "../../../domain/outbox/Reverts.ts"
+import { maxConsecutiveReverts } from "../../../domain/outbox/Reverts.ts"
 import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
 import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
-import { L1StepFailed, named } from "./AccountSteps.ts"
+import { L1StepFailed, withStepName } from "./AccountSteps.ts"
 import { Bidding, type FeeLimits, type TxCandidate } from "./Bidding.ts"
 import { L1Account, type Transaction } from "./L1Account.ts"
-import { RevertRows, type Row } from "./RevertRows.ts"
+import { RevertStreaks, type RevertStreak } from "./RevertStreaks.ts"
 
 export interface TxLimits extends FeeLimits {
   /** How long a transaction may stay pending before it is replaced. Default: {@link ReplaceAfter}. */
@@ -42,7 +42,7 @@ export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAft
 export type Outcome = "included" | "lost" | "pending" | "unsent"
 
 /** A transaction that a goal still needs. */
-export interface Missing extends Transaction {
+export interface RequiredTransaction extends Transaction {
   /** The only nonce that will do, as for a contract whose address is planned. */
   readonly nonce?: number
   /** Default: the goal's. */
@@ -54,14 +54,17 @@ export interface Goal<E, R> {
   /** Describes the goal in errors. */
   readonly step: string
   /** What to send as of a block, in which the account has this nonce. Undefined if the goal is reached there. */
-  readonly missing: (block: bigint, nonce: number) => Effect.Effect<Missing | undefined, E | L1StepFailed, R>
+  readonly missing: (
+    block: bigint,
+    nonce: number
+  ) => Effect.Effect<RequiredTransaction | undefined, E | L1StepFailed, R>
   /**
    * How many nonces it may use. Default: 1, so that it pays once even if no provider ever shows the payment. A
    * transaction that has run out of gas is sent again besides, twice at most.
    */
   readonly nonces?: number
   /** The error if no nonce is left. Default: one that says to look at the account. */
-  readonly onSpent?: (missing: Missing, outcome: Outcome | undefined) => E
+  readonly onSpent?: (missing: RequiredTransaction, outcome: Outcome | undefined) => E
   readonly beforeOffer?: (nonce: number, block: bigint) => Effect.Effect<void, E, R>
 }
 
@@ -114,7 +117,11 @@ export class TxManager extends Context.Service<TxManager, {
  * The retry options for a read from L1: 15 seconds, which is more than a slot. Behind one URL are often several
  * clients, and one of them may lack the newest block's state.
  */
-export const rereading = { what: "read L1", pause: { first: "1 second", longest: "8 seconds" }, times: 4 } as const
+export const readRetryPolicy = {
+  what: "read L1",
+  pause: { first: "1 second", longest: "8 seconds" },
+  times: 4
+} as const
 
 /** The milliseconds between two polls of a pending transaction. They grow while nothing happens. */
 const polling = { first: 50, longest: 4_000 }
@@ -123,15 +130,15 @@ const polling = { first: 50, longest: 4_000 }
 const onDemandAfter = 15_000
 
 /** The minimum milliseconds for which a full or lagging mempool is retried. It may lag by two slots. */
-const leastPatience = 30_000
+const minMempoolRetryMs = 30_000
 
 /**
  * The maximum number of pending transactions that one `cancel` replaces. That is more than a poster leaves, and a
  * faulty provider may return any count.
  */
-const mostCancelled = 16
+const maxCancelled = 16
 
-type Sent = Missing & { readonly outcome: Outcome }
+type Sent = RequiredTransaction & { readonly outcome: Outcome }
 
 class Manager {
   readonly replaceAfter: number
@@ -142,8 +149,8 @@ class Manager {
   #due = { nonce: -1, at: 0 }
   /** The newest fees that `offer` has signed with each nonce that L1 may not have used yet. */
   readonly #signed = new Map<number, Fees>()
-  readonly #reverts = new RevertRows()
-  #reverted: Row | undefined
+  readonly #reverts = new RevertStreaks()
+  #reverted: RevertStreak | undefined
 
   constructor(account: L1Account["Service"], limits: TxLimits, replaceAfter: number) {
     this.#account = account
@@ -171,18 +178,18 @@ class Manager {
 
   readonly cancel = (step: string): Effect.Effect<void, L1StepFailed> =>
     this.#withLock(Effect.gen({ self: this }, function*() {
-      let next = yield* this.#count(step, "latest")
+      let next = yield* this.#readNonce(step, "latest")
       const afterOwn = Math.max(-1, ...this.#signed.keys()) + 1
-      const end = Math.min(Math.max(yield* this.#count(step, "pending"), afterOwn), next + mostCancelled)
+      const end = Math.min(Math.max(yield* this.#readNonce(step, "pending"), afterOwn), next + maxCancelled)
       if (next < end) yield* Effect.logWarning(`${step}: empty transactions take the nonces ${next} to ${end - 1}`)
-      for (; next < end; next = yield* this.#count(step, "latest")) {
-        const nonces = Array.range(next, Math.min(end, next + mostCancelled) - 1)
+      for (; next < end; next = yield* this.#readNonce(step, "latest")) {
+        const nonces = Array.range(next, Math.min(end, next + maxCancelled) - 1)
         yield* this.#offer(next, nonces.map((nonce) => this.#cancellation(step, nonce)), true)
       }
     }))
 
   readonly awaitPending: Effect.Effect<void, L1StepFailed> = Effect.gen({ self: this }, function*() {
-    const count = (block: "latest" | "pending") => this.#count("looking for pending transactions", block)
+    const count = (block: "latest" | "pending") => this.#readNonce("looking for pending transactions", block)
     const end = yield* count("pending")
     const first = yield* count("latest")
     if (end <= first) return
@@ -202,7 +209,7 @@ class Manager {
       while (true) {
         const { block, hash } = yield* this.#account.withLock(true)(this.#include(goal, offered))
         const isConfirmed = hash === undefined || (offered.size === 0 && (yield* this.#wasReached(goal, block))) ||
-          (yield* retry(named(goal.step, this.#confirm(goal.step, block, hash)), rereading))
+          (yield* retry(withStepName(goal.step, this.#confirm(goal.step, block, hash)), readRetryPolicy))
         if (isConfirmed) return { block: BigInt(block), paid: [...offered.values()].at(-1)?.value ?? 0n }
       }
     }).pipe(waitingFor(`L1: ${goal.step}`))
@@ -224,8 +231,8 @@ class Manager {
     )
   }
 
-  #count(step: string, block: "latest" | "pending"): Effect.Effect<number, L1StepFailed> {
-    return retry(named(step, this.#account.nonceAt(block)), rereading)
+  #readNonce(step: string, block: "latest" | "pending"): Effect.Effect<number, L1StepFailed> {
+    return retry(withStepName(step, this.#account.nonceAt(block)), readRetryPolicy)
   }
 
   /** The blocks that must follow a transaction's block. */
@@ -238,20 +245,20 @@ class Manager {
    *
    * @param isFirst whether nothing was sent yet. A goal's refusal then counts at once, but a provider may lag.
    */
-  #read<E, R>(goal: Goal<E, R>, at?: number, isFirst = false) {
+  #readGoal<E, R>(goal: Goal<E, R>, at?: number, isFirst = false) {
     return Effect.gen({ self: this }, function*() {
-      const block = at ?? (yield* named(goal.step, this.#account.blockNumber))
+      const block = at ?? (yield* withStepName(goal.step, this.#account.blockNumber))
       // Read first, so that it cannot be of a fork that has replaced the state below.
-      const hash = this.#depth > 0 ? (yield* named(goal.step, this.#account.block(block))).hash : undefined
-      const counting = named(goal.step, this.#account.nonceAt(block))
-      const nonce = yield* isFirst ? retry(counting, rereading) : counting
+      const hash = this.#depth > 0 ? (yield* withStepName(goal.step, this.#account.block(block))).hash : undefined
+      const counting = withStepName(goal.step, this.#account.nonceAt(block))
+      const nonce = yield* isFirst ? retry(counting, readRetryPolicy) : counting
       return { block, hash, nonce, missing: yield* goal.missing(BigInt(block), nonce) }
     })
   }
 
   /** Whether the goal already has its confirmations. A contract may not exist that far back. */
   #wasReached<E, R>(goal: Goal<E, R>, block: number): Effect.Effect<boolean, never, R> {
-    const earlier = this.#read(goal, Math.max(block - this.#depth, 0))
+    const earlier = this.#readGoal(goal, Math.max(block - this.#depth, 0))
     return Effect.match(earlier, { onSuccess: ({ missing }) => missing === undefined, onFailure: () => false })
   }
 
@@ -262,14 +269,14 @@ class Manager {
       let reverts = 0
       while (true) {
         const reading = yield* offered.size === 0
-          ? this.#read(goal, undefined, true)
-          : retry(this.#read(goal), rereading)
+          ? this.#readGoal(goal, undefined, true)
+          : retry(this.#readGoal(goal), readRetryPolicy)
         const { block, missing, nonce } = reading
         if (missing === undefined) return reading
         const { nonce: planned, step = goal.step, ...transaction } = missing
         const isUnexpected = planned === undefined ? offered.size > 0 && !offered.has(nonce) : planned !== nonce
-        if (isUnexpected && rereads++ < rereading.times) {
-          yield* Effect.sleep(pauseAfter(rereading.pause, rereads))
+        if (isUnexpected && rereads++ < readRetryPolicy.times) {
+          yield* Effect.sleep(pauseAfter(readRetryPolicy.pause, rereads))
           continue
         }
         rereads = 0
@@ -285,18 +292,21 @@ class Manager {
           return yield* Effect.fail(goal.onSpent?.(missing, outcome) ?? new L1StepFailed({ step, reason }))
         }
         if (goal.beforeOffer !== undefined) yield* goal.beforeOffer(nonce, BigInt(block))
-        const estimated = planned === undefined ? {} : { estimate: named(step, this.#triedEstimate(transaction)) }
+        const estimated = planned === undefined
+          ? {}
+          : { estimate: withStepName(step, this.#verifiedEstimate(transaction)) }
         const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction, ...estimated }]))
         if (offer._tag === "Success") {
           const reverted = planned === undefined ? this.#reverted : undefined
-          if (reverted && ++reverts === mostReverts) return yield* new L1StepFailed({ step, reason: reverted.reason })
+          if (reverted && ++reverts === maxConsecutiveReverts)
+            return yield* new L1StepFailed({ step, reason: reverted.reason })
           if (reverted?.outOfGas) continue
           // The account's node may have used the nonce first. Then nothing was paid, and the next one is as good.
           if (offer.success !== "unsent") offered.set(nonce, { ...missing, outcome: offer.success })
           continue
         }
         // L1 refuses the call if another account has just made it.
-        const later = yield* Effect.mapError(this.#read(goal), () => offer.failure)
+        const later = yield* Effect.mapError(this.#readGoal(goal), () => offer.failure)
         return later.missing === undefined ? later : yield* offer.failure
       }
     })
@@ -306,7 +316,7 @@ class Manager {
    * Estimates a transaction's gas, and raises the estimate until a simulation succeeds with its limit, because a
    * planned nonce allows no second attempt. If no limit works, the first estimate stays.
    */
-  #triedEstimate(transaction: Transaction): Effect.Effect<bigint, L1StepFailed> {
+  #verifiedEstimate(transaction: Transaction): Effect.Effect<bigint, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const { estimateGas, fitsInto = () => Effect.succeed(true) } = this.#account
       const estimate = yield* estimateGas(transaction)
@@ -371,7 +381,7 @@ class Manager {
   #offerUntilUsed(burst: Array.NonEmptyReadonlyArray<Bidding>, cancels: boolean): Effect.Effect<number, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const [first, ...later] = burst
-      const count = (block: "latest" | "pending") => this.#count(first.step, block)
+      const count = (block: "latest" | "pending") => this.#readNonce(first.step, block)
       // The first transaction that the mempool rejects leads the caller's next offer, and fails there.
       const offerAll = Effect.fnUntraced(function*(isOverdue: boolean) {
         if (!(yield* first.offer(isOverdue)) && !cancels) return
@@ -398,7 +408,7 @@ class Manager {
           const isPartlyIn = burst[next - first.nonce]?.isOffered === true
           if (!isPartlyIn || now >= this.#due.at || (yield* count("pending")) <= next) return next
         } else if (refusedSince !== undefined) {
-          const patience = Math.max(this.replaceAfter, leastPatience)
+          const patience = Math.max(this.replaceAfter, minMempoolRetryMs)
           if (now >= refusedSince + patience) {
             const reason = `L1's mempool has refused it for ${Duration.format(Duration.millis(patience))}: ${refusal}`
             return yield* new L1StepFailed({ step: first.step, reason })

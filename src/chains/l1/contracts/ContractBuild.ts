@@ -91,7 +91,7 @@ const require = createRequire(import.meta.url)
  * Resolves a Solidity import to a file. Contracts of other projects import those of this package as
  * `lignum/contracts/src/…`.
  */
-const remapped = (name: string): string => {
+const resolveImport = (name: string): string => {
   if (name.startsWith("solady/")) return require.resolve(`solady/src/${name.slice("solady/".length)}`)
   if (name.startsWith("@openzeppelin/contracts/")) return require.resolve(name)
   return path.resolve(packageRoot, name.replace(/^lignum\//, ""))
@@ -105,7 +105,7 @@ const collectSources = async (files: ReadonlyArray<string>): Promise<Sources> =>
   const sources: Sources = {}
   const collect = async (name: string): Promise<void> => {
     if (name in sources) return
-    const content = await fs.readFile(remapped(name), "utf8")
+    const content = await fs.readFile(resolveImport(name), "utf8")
     sources[name] = { content }
     for (const [, imported] of content.matchAll(/^\s*import\s[^;]*?"([^"]+)";/gms)) {
       await collect(imported!.startsWith(".") ? path.posix.join(path.posix.dirname(name), imported!) : imported!)
@@ -195,7 +195,7 @@ const startCompiler = Effect.acquireRelease(
   (compiler) => Effect.promise(() => compiler.terminate())
 )
 
-const ask = (compiler: Worker, input: string) =>
+const requestCompilation = (compiler: Worker, input: string) =>
   Effect.tryPromise({
     try: async (signal) => {
       const answer = once(compiler, "message", { signal }) as Promise<[string]>
@@ -216,7 +216,7 @@ export const runCompiler = Effect.fnUntraced(function*(input: string): Effect.fn
   const file = path.join(defaultBuildDirectory, `${hashOf(input)}.output.json`)
   const kept = yield* readCached(file, Schema.String)
   if (Option.isSome(kept)) return kept.value
-  const output = yield* Effect.scoped(Effect.flatMap(startCompiler, (compiler) => ask(compiler, input)))
+  const output = yield* Effect.scoped(Effect.flatMap(startCompiler, (compiler) => requestCompilation(compiler, input)))
   if (!output.includes(`"severity":"error"`)) yield* Effect.ignore(writeCached(file, output))
   return output
 })
@@ -236,12 +236,12 @@ const compileOne = Effect.fnUntraced(function*(sources: Sources, file: string) {
 })
 
 /** The maximum number of concurrent compilers. Each needs half a gigabyte. */
-const mostCompilers = 4
+const maxCompilers = 4
 
 /** Compiles the contracts on one thread per core, at most `maxCompilers`. */
 const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
   const each = Record.fromIterableWith(contractNames, (name) => [name, compileOne(sources, sourceOf(name))])
-  const contracts = yield* Effect.all(each, { concurrency: Math.min(availableParallelism(), mostCompilers) })
+  const contracts = yield* Effect.all(each, { concurrency: Math.min(availableParallelism(), maxCompilers) })
   return yield* Schema.decodeUnknownEffect(ContractBuild)({ hash, contracts }).pipe(
     Effect.mapError((error) => failed(error.message))
   )

@@ -14,7 +14,7 @@ import { checkpointRegistryAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 
 /** The maximum number of blocks, or of ranges of logs, that are read for one hint. */
-export const searched = 1_000
+export const maxBlocksPerHint = 1_000
 
 export interface FoundCreation {
   readonly block: number
@@ -55,7 +55,10 @@ export class CreationSearch {
   /** Searches the blocks from `first` on. Fails if the provider lacks one of them. */
   async from(first: number, address: Address): Found {
     const newest = Number(await this.#client.getBlockNumber())
-    return this.#among(Array.makeBy(searched, (i) => first + i).filter((block) => block <= newest), address)
+    return this.#searchBlocks(
+      Array.makeBy(maxBlocksPerHint, (i) => first + i).filter((block) => block <= newest),
+      address
+    )
   }
 
   /**
@@ -73,11 +76,14 @@ export class CreationSearch {
     const hint = recorded.findLast(({ contract }) => contract === address)
     const ways: ReadonlyArray<() => Found> = [
       async () => hint === undefined ? this.#found.get(address) : this.from(hint.fromBlock, address),
-      async () => this.#among([await this.#firstBlockWithCode(address)], address),
+      async () => this.#searchBlocks([await this.#firstBlockWithCode(address)], address),
       async () => {
         const last = this.#found.get(successor)?.block ?? await this.#blockOfNaming(rollup, successor)
         if (last === undefined) return undefined
-        return this.#among(Array.makeBy(searched, (i) => last - i).filter((block) => block >= rollup.block), address)
+        return this.#searchBlocks(
+          Array.makeBy(maxBlocksPerHint, (i) => last - i).filter((block) => block >= rollup.block),
+          address
+        )
       }
     ]
     for (const way of ways) {
@@ -94,7 +100,8 @@ export class CreationSearch {
   async isFromFactory({ registry }: Pick<Deployment, "registry">, address: Address): Promise<boolean> {
     const isShown = async (): Promise<boolean> => {
       const first = await this.#firstBlockWithCode(address)
-      if (first === 0 || await this.#among([first], address) !== undefined || !this.#readBlocks.get(first)) return false
+      if (first === 0 || await this.#searchBlocks([first], address) !== undefined || !this.#readBlocks.get(first))
+        return false
       // A provider may answer with no code, and with no error, for a state that it has deleted.
       const hasState = await this.#hasCode(registry, first - 1) || await this.#hasCode(ancientContract, first - 1)
       return hasState && !(await this.#hasCode(address, first - 1)) && await this.#hasCode(address, first)
@@ -107,7 +114,7 @@ export class CreationSearch {
   }
 
   /** Reads blocks until one has the contract's creation. */
-  async #among(blocks: ReadonlyArray<number>, address: Address): Found {
+  async #searchBlocks(blocks: ReadonlyArray<number>, address: Address): Found {
     let refusal: unknown
     for (const block of blocks) {
       if (this.#found.has(address)) break
@@ -156,7 +163,7 @@ export class CreationSearch {
       args: { successor }
     } as const
     const to = Number(await this.#client.getBlockNumber())
-    const search = { from: rollup.block, to, mostRequests: searched, isEnough: hasAny }
+    const search = { from: rollup.block, to, mostRequests: maxBlocksPerHint, isEnough: hasAny }
     const [first] = await newestLogs((range) => this.#client.getContractEvents({ ...naming, ...range }), search)
     return first && Number(first.blockNumber)
   }

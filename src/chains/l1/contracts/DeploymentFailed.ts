@@ -16,7 +16,7 @@ import { defaulting } from "../../../domain/Defaulting.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
-import { answerIn, unansweredIn } from "../Providers.ts"
+import { rpcErrorReason, findUnansweredCause } from "../Providers.ts"
 import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 
 /**
@@ -51,7 +51,7 @@ export const reasonOf = (error: unknown): string => {
     return `L1 has no contract at ${error.contractAddress} with the function ${error.functionName}. ` +
       "Either this is another chain than the one of the deployment, or a test chain that was started without its old state"
   }
-  const unanswered = unansweredIn(error)
+  const unanswered = findUnansweredCause(error)
   if (unanswered !== undefined) return unanswered.message
   // The body of an HTTP error may repeat the URL, with the provider's API key.
   const refused = error.walk((each) => each instanceof HttpRequestError)
@@ -69,7 +69,7 @@ export const reasonOf = (error: unknown): string => {
     () => {
       // The innermost error of the network, such as a refused connection.
       const outside = error.walk((each) => !(each instanceof BaseError))
-      return answerIn(error) ??
+      return rpcErrorReason(error) ??
         excerpt(outside instanceof Error ? innermostReason(outside) : error.details || error.shortMessage)
     }
   )
@@ -82,5 +82,8 @@ export const attempt = <A>(step: string, task: () => Promise<A>): Effect.Effect<
   )
 
 /** Fails the deployment unless a condition holds. */
-export const expect = (step: string, holds: boolean, reason: string): Effect.Effect<void, DeploymentFailed> =>
-  holds ? Effect.void : Effect.fail(new DeploymentFailed({ step, reason }))
+export const requireForDeployment = (
+  step: string,
+  holds: boolean,
+  reason: string
+): Effect.Effect<void, DeploymentFailed> => holds ? Effect.void : Effect.fail(new DeploymentFailed({ step, reason }))

@@ -41,7 +41,7 @@ export const readAccountKind = async (client: PublicClient, address: Address): P
   return { is: "safe", threshold: Number(threshold.result), owners: owners.result.length, nonce: Number(nonce.result) }
 }
 
-export const accountText = (kind: AccountKind): string => {
+export const describeAccountKind = (kind: AccountKind): string => {
   if (kind.is === "safe") return `a Safe that needs ${kind.threshold} of ${kind.owners} owners`
   if (kind.is === "unused") return "an address at which nothing is deployed, and which has never sent a transaction"
   return kind.is === "key" ? "a single key" : "a contract that is no Safe"
@@ -52,7 +52,9 @@ export const accountText = (kind: AccountKind): string => {
  * about such an address, and does not refuse it.
  */
 export const unusedWarning = (address: Address): string =>
-  `on this L1, ${address} is ${accountText({ is: "unused" })}. If it is mistyped, or a Safe on another chain, ` +
+  `on this L1, ${address} is ${
+    describeAccountKind({ is: "unused" })
+  }. If it is mistyped, or a Safe on another chain, ` +
   "no one can use what it gets. Have its owner send a transaction from it on this L1 first"
 
 /** Returns how many keys of a validator set may be lost before no quorum is left. */
@@ -82,5 +84,5 @@ export const describeGovernance = async (client: PublicClient, contracts: Deploy
   const { governor, pendingGovernor, validatorCount } = await readGovernance(client, contracts)
   if (governor === zeroAddress) return `none, so the validators decide. ${spareKeysText(validatorCount)}`
   const offer = pendingGovernor === zeroAddress ? "" : `. It has offered its role to ${pendingGovernor}`
-  return `${governor}, ${accountText(await readAccountKind(client, governor))}${offer}`
+  return `${governor}, ${describeAccountKind(await readAccountKind(client, governor))}${offer}`
 }

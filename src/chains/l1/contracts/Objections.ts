@@ -61,7 +61,7 @@ export const keysGetter = (verifier: Address): Getter<Hex> =>
   gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
 
 /** Reads the verifiers that are switched on in a `StateUpdate` contract, with their keys. */
-export const keysOn = async (
+export const readEnabledVerifiers = async (
   client: PublicClient,
   at: Pick<Succession, "block" | "registry">,
   stateUpdate: Address
@@ -112,7 +112,7 @@ export const readObjections = async (
     at.block,
     systems.map(({ id }) => stateUpdateGetters(at.active).verifierOf(id))
   )
-  const verifiers = await keysOn(client, at, at.successor)
+  const verifiers = await readEnabledVerifiers(client, at, at.successor)
   return {
     revivals: sameKeys(verifiers, systems.filter((_, i) => present[i] === zeroAddress)),
     isDisabled: verifiers.length === 0 && !await isWindDown(client, at.successor)

@@ -52,7 +52,7 @@ export const readSuccessor = async (
 }
 
 /** A rollup's past, active and scheduled `StateUpdate` contracts. */
-export interface Line {
+export interface ContractLineage {
   /** The contracts that are or were active, newest first, without those that wind the rollup down. */
   readonly served: readonly [Address, ...Array<Address>]
   /** The successor that the validators have scheduled, unless it winds the rollup down. */
@@ -60,29 +60,29 @@ export interface Line {
   readonly isWoundDown: boolean
 }
 
-export const readLine = async (client: PublicClient, deployment: Deployment): Promise<Line> => {
-  const inOffice = await activeStateUpdate(client, deployment)
+export const readLineage = async (client: PublicClient, deployment: Deployment): Promise<ContractLineage> => {
+  const active = await activeStateUpdate(client, deployment)
   const named = (await readOne(client, "latest", registryGetters(deployment).successor))?.contract
   const later: Array<Address> = []
-  for (const each of [inOffice, ...await predecessorsOf(client, deployment, inOffice)]) {
+  for (const each of [active, ...await predecessorsOf(client, deployment, active)]) {
     if (each !== deployment.stateUpdate && !await isWindDown(client, each)) later.push(each)
   }
   const served = Array.append(later, deployment.stateUpdate)
   const isUpgrade = named !== undefined && !await isWindDown(client, named)
-  return { served, named: isUpgrade ? named : undefined, isWoundDown: served[0] !== inOffice }
+  return { served, named: isUpgrade ? named : undefined, isWoundDown: served[0] !== active }
 }
 
 /**
  * Reads the address of a proof system's verifier. It is zero if there is none, or the validators have switched it off.
  */
-export const verifierIn = (client: PublicClient, address: Address, system: number): Promise<Address> =>
+export const readVerifierAddress = (client: PublicClient, address: Address, system: number): Promise<Address> =>
   readOne(client, "latest", stateUpdateGetters(address).verifierOf(system))
 
 /**
  * Reads the L2 block up to which a successor skips all proofs (ST-11). Returns undefined if it skips none, or if it is
  * older than the third revision and does not expose that block.
  */
-export const resumeOf = async (client: PublicClient, address: Address): Promise<number | undefined> => {
+export const readResumeBlock = async (client: PublicClient, address: Address): Promise<number | undefined> => {
   if (!await hasView(client, address, "resumeAt")) return undefined
   // A successor's code can be anything. If the call reverts, the caller must still see the successor.
   const contracts = [{ address, abi: stateUpdateAbi, functionName: "resumeAt" }] as const
@@ -105,11 +105,11 @@ export const verifiersIn = async (client: PublicClient, address: Address): Promi
  * Finds the `StateUpdate` contract that a deployment record describes: the newest one, or the scheduled successor if
  * only that has the record's verifiers.
  */
-export const describedBy = async (client: PublicClient, deployment: Deployment): Promise<Address> => {
-  const { named, served: [newest] } = await readLine(client, deployment)
+export const findDescribedContract = async (client: PublicClient, deployment: Deployment): Promise<Address> => {
+  const { named, served: [newest] } = await readLineage(client, deployment)
   const hasVerifiers = async (address: Address): Promise<boolean> => {
     const systems = Object.values(deployment.proofSystems)
-    const found = await Promise.all(systems.map(({ id }) => verifierIn(client, address, id)))
+    const found = await Promise.all(systems.map(({ id }) => readVerifierAddress(client, address, id)))
     return systems.every(({ verifier }, i) => verifier === found[i])
   }
   return named !== undefined && !await hasVerifiers(newest) && await hasVerifiers(named) ? named : newest

@@ -4,9 +4,9 @@
  */
 import { Effect, Result } from "effect"
 import type { Address, Hex, PublicClient } from "viem"
-import { revertOf } from "../Calls.ts"
-import { answerIn } from "../Providers.ts"
-import { halted } from "../providers/ErrorWords.ts"
+import { describeRevert } from "../Calls.ts"
+import { rpcErrorReason } from "../Providers.ts"
+import { halted } from "../providers/ErrorPatterns.ts"
 import { type CallFees, fetchCallFees } from "./PricedCall.ts"
 
 export interface RevertedCall {
@@ -19,22 +19,25 @@ export interface RevertedCall {
 }
 
 /** Whether a call failed in the EVM, and not because of the provider. */
-const isRefusal = (error: unknown): boolean => revertOf(error) !== undefined || halted.test(answerIn(error) ?? "")
+const isExecutionFailure = (error: unknown): boolean =>
+  describeRevert(error) !== undefined || halted.test(rpcErrorReason(error) ?? "")
 
-type Question = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>
+type CallCheck = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>
 
-type Terms = CallFees & { readonly gas?: bigint }
+type GasSettings = CallFees & { readonly gas?: bigint }
 
 /**
  * True if the call still fails with its limit, and succeeds with more gas. False also if the provider cannot tell.
  *
  * The call is tried without fees, because the account may no longer afford them, and then with fees (`PricedCall.ts`).
  */
-export const ranOutOfGas: Question = Effect.fnUntraced(function*(client, { gas, ...call }) {
-  const attempt = (terms: Terms) => {
-    return Effect.result(Effect.tryPromise({ try: () => client.call({ ...call, ...terms }), catch: isRefusal }))
+export const ranOutOfGas: CallCheck = Effect.fnUntraced(function*(client, { gas, ...call }) {
+  const attempt = (terms: GasSettings) => {
+    return Effect.result(
+      Effect.tryPromise({ try: () => client.call({ ...call, ...terms }), catch: isExecutionFailure })
+    )
   }
-  const needsMoreGas = Effect.fnUntraced(function*(scarce: Terms, ample: Terms) {
+  const needsMoreGas = Effect.fnUntraced(function*(scarce: GasSettings, ample: GasSettings) {
     const limited = yield* attempt(scarce)
     return Result.isFailure(limited) && limited.failure && Result.isSuccess(yield* attempt(ample))
   })

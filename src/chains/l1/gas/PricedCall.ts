@@ -5,10 +5,10 @@
  * than the transaction does.
  */
 import type { Address, BlockTag, Hex, PublicClient } from "viem"
-import { revertOf } from "../Calls.ts"
+import { describeRevert } from "../Calls.ts"
 import { revertedWithoutReason } from "../L1.ts"
-import { answerIn } from "../Providers.ts"
-import { anyOf } from "../providers/ErrorWords.ts"
+import { rpcErrorReason } from "../Providers.ts"
+import { anyOf } from "../providers/ErrorPatterns.ts"
 
 export interface PlannedCall {
   readonly account: Address
@@ -32,12 +32,12 @@ export const fetchCallFees = async (client: PublicClient): Promise<CallFees> => 
 
 /** A client limits an estimate to the gas that the balance buys. That can look like any failure but a contract's error. */
 const mayLackEther = (error: unknown): boolean =>
-  answerIn(error) !== undefined && (revertOf(error) ?? revertedWithoutReason) === revertedWithoutReason
+  rpcErrorReason(error) !== undefined && (describeRevert(error) ?? revertedWithoutReason) === revertedWithoutReason
 
 const aboutFees = anyOf("funds", "balance", "base.?fee", "up.?front")
 
 /** With a given gas limit, a client says so if it refuses the fees. */
-const refusesFees = (error: unknown): boolean => aboutFees.test(answerIn(error) ?? "")
+const refusesFees = (error: unknown): boolean => aboutFees.test(rpcErrorReason(error) ?? "")
 
 /** Runs a simulation with fees, and again without them if its failure may be due to the fees. */
 const simulateWithFees = async <A>(

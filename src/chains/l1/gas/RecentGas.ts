@@ -16,7 +16,7 @@ const spans = { first: 300, most: 3_000 }
  * The maximum number of log requests per search. If the provider limits ranges, the search covers fewer blocks, so that
  * quotes do not use up a small plan.
  */
-const mostRequests = 16
+const maxLogRequests = 16
 
 const updated = getAbiItem({ abi: stateUpdateAbi, name: "StateUpdated" })
 const registered = getAbiItem({ abi: checkpointRegistryAbi, name: "CheckpointRegistered" })
@@ -30,12 +30,18 @@ interface Logged {
  * Fetches the newest logs with the gas used by their transactions. Skips transactions that came through another
  * contract, because they may have done other work.
  */
-const sample = async <Log extends Logged>(
+const sampleGasUsed = async <Log extends Logged>(
   client: PublicClient,
   { fromBlock: from, toBlock: to }: LogRange,
   logsIn: (range: LogRange) => Promise<Array<Log>>
 ) => {
-  const search = { from: Number(from), to: Number(to), firstWidth: spans.first, mostRequests, isEnough: hasAny }
+  const search = {
+    from: Number(from),
+    to: Number(to),
+    firstWidth: spans.first,
+    mostRequests: maxLogRequests,
+    isEnough: hasAny
+  }
   const logs = await newestLogs(logsIn, search)
   const samples = await Promise.all(
     logs.slice(-samplesWanted).map(async (log) => {
@@ -65,7 +71,7 @@ export interface RecentUpdate {
 
 const updatesIn = async (client: PublicClient, registry: Address, span: LogRange): Promise<Array<RecentUpdate>> => {
   const filter = { address: await activeStateUpdate(client, { registry }), event: updated, strict: true } as const
-  const samples = await sample(client, span, (range) => client.getLogs({ ...filter, ...range }))
+  const samples = await sampleGasUsed(client, span, (range) => client.getLogs({ ...filter, ...range }))
   return samples.map(({ emitted, gas, log: { args: { checkpointId: checkpoint, fromNumber, system, toNumber } } }) => {
     const credited = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs: emitted })
     const credits = credited.filter(({ args }) => creditKinds[args.kind] === "merge").length
@@ -82,11 +88,15 @@ export const readRecentUpdates = (
   return recentSpan(client, deployedAt).then((span) => updatesIn(client, registry, span)).catch(() => [])
 }
 
-const read = async (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> => {
+const readGasSamples = async (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> => {
   const span = await recentSpan(client, deployedAt)
   const [updates, checkpoints] = await Promise.all([
     updatesIn(client, registry, span),
-    sample(client, span, (range) => client.getLogs({ address: registry, event: registered, strict: true, ...range }))
+    sampleGasUsed(
+      client,
+      span,
+      (range) => client.getLogs({ address: registry, event: registered, strict: true, ...range })
+    )
   ])
   return {
     updates: updates.map(({ blocks, gas }) => ({ blocks, gas })),
@@ -99,4 +109,4 @@ const read = async (client: PublicClient, registry: Address, deployedAt: number)
  * the figures that they have.
  */
 export const readRecentGas = (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> =>
-  read(client, registry, deployedAt).catch(() => noSamples)
+  readGasSamples(client, registry, deployedAt).catch(() => noSamples)

@@ -6,10 +6,10 @@ import { maxUint64, type PublicClient } from "viem"
 import { checkpointRegistryAbi } from "../contracts/abi.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
 import { attempt, type DeploymentFailed } from "../contracts/DeploymentFailed.ts"
-import { rulesInOffice } from "../contracts/MarketCheck.ts"
-import { keysOn } from "../contracts/Objections.ts"
-import { revisionOf } from "../contracts/Revisions.ts"
-import { readLine } from "../contracts/Successors.ts"
+import { readMarketRules } from "../contracts/MarketCheck.ts"
+import { readEnabledVerifiers } from "../contracts/Objections.ts"
+import { readRevision } from "../contracts/Revisions.ts"
+import { readLineage } from "../contracts/Successors.ts"
 import { readFork } from "./PresentFork.ts"
 import { readRecentUpdates } from "./RecentGas.ts"
 import { builtInSystems } from "../../../domain/BuiltInSystems.ts"
@@ -66,7 +66,7 @@ const readVerifiers = async (
 ): Promise<Array<Verifier>> => {
   const { client, deployment: { proofSystems, registry }, stated = [] } = options
   const unknown: StatedVerifier = { system: { id: "own", merges: false, maxBlocks: rules.updateBlocks } }
-  const on = await keysOn(client, { registry, block: await client.getBlockNumber() }, stateUpdate)
+  const on = await readEnabledVerifiers(client, { registry, block: await client.getBlockNumber() }, stateUpdate)
   return on.map(({ id, keys }) => {
     // After an upgrade, an old file still knows a verifier by its keys.
     const { system, verifierGas } = [...builtIn, ...stated].find(({ system }) => {
@@ -82,11 +82,11 @@ const readVerifiers = async (
 export const readRefundFacts = (options: GapOptions): Effect.Effect<RefundFacts | undefined, DeploymentFailed> =>
   attempt("comparing the refund with an update's gas", async () => {
     const { checkpointInterval, client, deployment } = options
-    const { isWoundDown, served: [stateUpdate] } = await readLine(client, deployment)
-    const rules = await rulesInOffice(client, { ...deployment, stateUpdate })
+    const { isWoundDown, served: [stateUpdate] } = await readLineage(client, deployment)
+    const rules = await readMarketRules(client, { ...deployment, stateUpdate })
     if (isWoundDown || !hasFund({ market: rules })) return undefined
     const verifiers = await readVerifiers(options, rules, stateUpdate)
-    const revision = await revisionOf(client, stateUpdate)
+    const revision = await readRevision(client, stateUpdate)
     const receipts = await readReceipts(options, rules, revision)
     return { rules, revision, checkpointInterval, verifiers, fork: await readFork(client), receipts }
   })

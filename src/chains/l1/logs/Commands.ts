@@ -4,13 +4,13 @@
 import { Effect, Option, Schema } from "effect"
 import type { PublicClient } from "viem"
 import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
-import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../../domain/outbox/EarningsQuorum.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
 import type { L1Block, L1Unavailable, ReadEvents } from "../L1.ts"
 import { L1Client } from "../L1Client.ts"
 import { hostsOf } from "../Providers.ts"
 import { blockAt, filteredEvents, latestBlock, type ReadFiltered } from "../viem/Reading.ts"
-import { findGenesis, isPruned, type LogSource } from "./Depth.ts"
+import { findGenesis, isPruned, type LogSource } from "./LogRetention.ts"
 import { filtersOfKinds } from "./Filters.ts"
 
 /** The L1 providers have pruned the logs that a command needs. */
@@ -82,7 +82,7 @@ export const openHistory = Effect.fnUntraced(function*(
  * Finds by binary search the first block of a range for which `holds` is true. It must then hold for all later blocks.
  * Returns the block after the range if there is none.
  */
-const firstWhere = Effect.fnUntraced(function*<E>(
+const findFirstBlock = Effect.fnUntraced(function*<E>(
   { from, to }: BlockRange,
   holds: (block: number) => Effect.Effect<boolean, E>
 ): Effect.fn.Return<number, E> {
@@ -98,7 +98,7 @@ const firstWhere = Effect.fnUntraced(function*<E>(
 const isGone = ({ historyMissing }: L1Unavailable): boolean => historyMissing === true
 
 /** Fetches a block's header. Returns undefined if the providers lack the block. */
-const headerOf = ({ client }: History, block: number): Effect.Effect<L1Block | undefined, L1Unavailable> =>
+const fetchHeader = ({ client }: History, block: number): Effect.Effect<L1Block | undefined, L1Unavailable> =>
   Effect.catchIf(Effect.map(blockAt(client, block), Option.getOrUndefined), isGone, () => Effect.undefined)
 
 /**
@@ -106,9 +106,10 @@ const headerOf = ({ client }: History, block: number): Effect.Effect<L1Block | u
  * that time.
  */
 export const firstBlockSince = Effect.fnUntraced(function*(history: History, time: bigint, oldest: number) {
-  const isLater = (block: number) => Effect.map(headerOf(history, block), (found) => !!found && found.timestamp >= time)
-  const first = yield* firstWhere({ from: oldest, to: history.latest.number }, isLater)
-  return first === oldest || (yield* headerOf(history, first - 1)) !== undefined ? first : undefined
+  const isLater = (block: number) =>
+    Effect.map(fetchHeader(history, block), (found) => !!found && found.timestamp >= time)
+  const first = yield* findFirstBlock({ from: oldest, to: history.latest.number }, isLater)
+  return first === oldest || (yield* fetchHeader(history, first - 1)) !== undefined ? first : undefined
 })
 
 /** Builds a `LogsMissing` error, after searching for the oldest block whose logs the providers still serve. */
@@ -119,8 +120,10 @@ export const logsMissing = Effect.fnUntraced(function*(history: History, subject
       onSuccess: () => true,
       onFailure: (error) => !isGone(error)
     })
-  const first = yield* firstWhere({ from: deployedAt, to: latest.number }, isKept)
-  const oldest = first > deployedAt ? yield* Effect.orElseSucceed(headerOf(history, first), () => undefined) : undefined
+  const first = yield* findFirstBlock({ from: deployedAt, to: latest.number }, isKept)
+  const oldest = first > deployedAt
+    ? yield* Effect.orElseSucceed(fetchHeader(history, first), () => undefined)
+    : undefined
   return new LogsMissing({ subject, oldest: oldest && { number: oldest.number, timestamp: oldest.timestamp } })
 })
 

@@ -7,12 +7,12 @@
 import { Effect, Option } from "effect"
 import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "../L1.ts"
-import { type EventPage, eventsOf, type PageReader } from "./Pages.ts"
+import { type EventPage, collectEvents, type PageReader } from "./Pages.ts"
 
 type Page = EventPage<L1Event>
 
 /** How long to wait for one provider's page. A provider that fails or is slower is left out of the comparison. */
-const patience = "15 seconds"
+const providerTimeout = "15 seconds"
 
 const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => {
   return Map.groupBy(events, ({ at }) => at.block)
@@ -26,14 +26,15 @@ const textOf = (events: ReadonlyArray<L1Event> = []): string => {
  * Reads a page again from each provider alone, and replaces the events of each block on which they differ with the
  * events that all providers together return.
  */
-export const compared = Effect.fnUntraced(function*(
+export const crossCheckPage = Effect.fnUntraced(function*(
   page: Page,
   together: PageReader<L1Event>,
   alone: ReadonlyArray<PageReader<L1Event>>
 ): Effect.fn.Return<Page, L1Unavailable> {
   if (alone.length === 0) return page
   const blocks = byBlock(page.events)
-  const readAlone = (read: PageReader<L1Event>) => Effect.option(Effect.timeout(eventsOf(read, page), patience))
+  const readAlone = (read: PageReader<L1Event>) =>
+    Effect.option(Effect.timeout(collectEvents(read, page), providerTimeout))
   const answers = (yield* Effect.forEach(alone, readAlone, { concurrency: "unbounded" })).flatMap(Option.toArray)
   const disputed = answers.map(byBlock).flatMap((other) => {
     const numbers = [...new Set([...blocks.keys(), ...other.keys()])]

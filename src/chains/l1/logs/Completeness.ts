@@ -8,7 +8,7 @@
  */
 import { Result } from "effect"
 import type { Address } from "../../../domain/Hash.ts"
-import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../../domain/outbox/EarningsQuorum.ts"
 import type { L1Event } from "./Events.ts"
 
 /** A block of the rollup. Its hash is compared where both sides have it. */
@@ -18,7 +18,7 @@ export interface Tip {
 }
 
 /** The contracts' state between two L1 blocks, as far as it is known. */
-export interface Tally {
+export interface ContractTotals {
   /** The last settled block. */
   readonly tip?: Tip | undefined
   /** The account's unclaimed credit, in wei. */
@@ -26,7 +26,7 @@ export interface Tally {
 }
 
 /** The totals computed from the events so far, and how far they have been checked. */
-export interface Count {
+export interface RunningTotals {
   readonly tip: Tip | undefined
   /** No settlement can be missing before this L1 block. */
   readonly tipCheckedBefore: number
@@ -40,9 +40,9 @@ export interface Count {
 }
 
 /** The totals after a check, or a text that says what is wrong with the logs. */
-export type Checked = Result.Result<Count, string>
+export type Checked = Result.Result<RunningTotals, string>
 
-export const startCount = ({ credit, tip }: Tally, from: number): Count => ({
+export const startCount = ({ credit, tip }: ContractTotals, from: number): RunningTotals => ({
   tip,
   tipCheckedBefore: from,
   credit: credit ?? 0n,
@@ -51,10 +51,13 @@ export const startCount = ({ credit, tip }: Tally, from: number): Count => ({
   unproven: []
 })
 
-export const tallyOf = ({ credit, isExact, tip }: Count): Tally => ({ tip, credit: isExact ? credit : undefined })
+export const tallyOf = ({ credit, isExact, tip }: RunningTotals): ContractTotals => ({
+  tip,
+  credit: isExact ? credit : undefined
+})
 
 /** Marks the credits up to an L1 block as impossible to check. */
-export const withUnproven = (count: Count, block: number): Count => {
+export const withUnproven = (count: RunningTotals, block: number): RunningTotals => {
   const last = count.unproven.at(-1)
   const isAdjacent = last !== undefined && last.to + 1 >= count.creditCheckedBefore
   const range = { from: isAdjacent ? last.from : count.creditCheckedBefore, to: block }
@@ -63,7 +66,7 @@ export const withUnproven = (count: Count, block: number): Count => {
 }
 
 /** Checks that the settlements so far end at the given L2 block. */
-const checkTip = (count: Count, { hash, number }: Tip, block: number): Checked => {
+const checkTip = (count: RunningTotals, { hash, number }: Tip, block: number): Checked => {
   const { tip = { number, hash } } = count
   const isSame = tip.number === number && (tip.hash ?? hash) === (hash ?? tip.hash)
   if (isSame) return Result.succeed({ ...count, tip: { number, hash }, tipCheckedBefore: block })
@@ -78,7 +81,7 @@ const checkTip = (count: Count, { hash, number }: Tip, block: number): Checked =
  *
  * @param block the L1 block in or after which the account had that credit
  */
-const checkCredit = (count: Count, credit: bigint, block: number): Checked => {
+const checkCredit = (count: RunningTotals, credit: bigint, block: number): Checked => {
   if (count.isExact ? count.credit !== credit : count.credit > credit) {
     const since = `its credits from L1 block ${count.creditCheckedBefore} to ${block}`
     return Result.fail(`${since} leave ${count.credit} wei in the vault, but the account had ${credit} wei`)
@@ -89,7 +92,7 @@ const checkCredit = (count: Count, credit: bigint, block: number): Checked => {
 }
 
 /** Adds an event to the running totals. Fails if the event shows that an earlier one is missing. */
-export const afterEvent = (count: Count, event: L1Event, account: Address | undefined): Checked => {
+export const afterEvent = (count: RunningTotals, event: L1Event, account: Address | undefined): Checked => {
   const { block } = event.at
   switch (event._tag) {
     case "StateUpdated": {
@@ -110,14 +113,18 @@ export const afterEvent = (count: Count, event: L1Event, account: Address | unde
   }
 }
 
-export const afterEvents = (count: Count, events: ReadonlyArray<L1Event>, account: Address | undefined): Checked =>
+export const afterEvents = (
+  count: RunningTotals,
+  events: ReadonlyArray<L1Event>,
+  account: Address | undefined
+): Checked =>
   events.reduce<Checked>(
     (checked, event) => Result.flatMap(checked, (before) => afterEvent(before, event, account)),
     Result.succeed(count)
   )
 
 /** Compares the running totals with what the contracts store after an L1 block. */
-export const withStored = (count: Count, { credit, tip }: Tally, block: number): Checked => {
+export const withStored = (count: RunningTotals, { credit, tip }: ContractTotals, block: number): Checked => {
   const checked = tip === undefined ? Result.succeed(count) : checkTip(count, tip, block + 1)
   if (credit === undefined) return checked
   return checked.pipe(

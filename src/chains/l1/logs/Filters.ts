@@ -4,7 +4,7 @@
 import { Array, Effect } from "effect"
 import { formatLog, type Hex, type Log, numberToHex, type PublicClient } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
-import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../../domain/outbox/EarningsQuorum.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
 import { topicsOf } from "./EventDecoder.ts"
 import type { EventKind } from "./Events.ts"
@@ -28,11 +28,11 @@ export const emittersOf = ({ feeSignal, provers, registry, vault }: Emitters): R
  * The maximum number of addresses in one filter, because some providers limit it. A new rollup needs five, and an
  * upgrade must not ask more of a provider.
  */
-const mostAddresses = 5
+const maxFilterAddresses = 5
 
 /** Splits a filter into requests with few enough addresses. */
 export const filtersFor = (contracts: ReadonlyArray<Address>, topics: LogFilter["topics"]): ReadonlyArray<LogFilter> =>
-  Array.chunksOf(contracts, mostAddresses).map((address) => ({ address, topics }))
+  Array.chunksOf(contracts, maxFilterAddresses).map((address) => ({ address, topics }))
 
 /**
  * Builds the filters for some kinds of event.

@@ -15,8 +15,8 @@ import { recentBlocks } from "../providers/Replies.ts"
 import { ask, type Clients } from "../viem/Clients.ts"
 import { filteredEvents, latestBlock } from "../viem/Reading.ts"
 import { filtersOfKinds } from "./Filters.ts"
-import { tipBefore } from "./Openings.ts"
-import { provenPages, witnessesOf } from "./ProvenPages.ts"
+import { tipBefore } from "./ScanStart.ts"
+import { verifiedPages, makePageSources } from "./VerifiedPages.ts"
 
 /** The last settled L2 block as of an older L1 block, and the contract that had settled it. */
 export interface FormerTip {
@@ -26,7 +26,7 @@ export interface FormerTip {
   readonly confirmedAt: number
 }
 
-interface Question {
+interface FormerTipQuery {
   readonly registry: Address
   /** Default: the contract that was active at that block. */
   readonly stateUpdate: Address | undefined
@@ -45,7 +45,7 @@ const isGenesis = (event: L1Event): boolean => {
  */
 export const formerTip = Effect.fnUntraced(function*(
   { each, reader }: Clients,
-  { block, registry, stateUpdate: trusted }: Question
+  { block, registry, stateUpdate: trusted }: FormerTipQuery
 ): Effect.fn.Return<FormerTip | undefined, L1Unavailable> {
   const confirmedAt = Math.max((yield* latestBlock(reader)).number - recentBlocks, block + 1)
   if (
@@ -65,8 +65,8 @@ export const formerTip = Effect.fnUntraced(function*(
     const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds = wanted) =>
       filtered(source, filtersOfKinds([registry, stateUpdate], kinds), { from, to })
     const from = block + 1
-    const pages = yield* Stream.runCollect(provenPages({
-      witnesses: witnessesOf(latestBlock(reader), [reader, ...each], eventsIn),
+    const pages = yield* Stream.runCollect(verifiedPages({
+      witnesses: makePageSources(latestBlock(reader), [reader, ...each], eventsIn),
       provesSettlements: true,
       account: undefined,
       opening: (source) => Effect.map(tipBefore(eventsIn(source), 0, from), ({ tip }) => ({ from, tally: { tip } })),
@@ -82,6 +82,6 @@ export const formerTip = Effect.fnUntraced(function*(
     return { stateUpdate, confirmedAt, tip: since.find((event) => event._tag === "StateUpdated")?.from ?? tip }
   })
 
-  const inOffice = ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(reader, { registry }, confirmedAt))
-  return yield* ofContract(trusted ?? (yield* inOffice))
+  const readActive = ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(reader, { registry }, confirmedAt))
+  return yield* ofContract(trusted ?? (yield* readActive))
 })

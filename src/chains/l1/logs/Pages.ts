@@ -16,12 +16,12 @@
  * Below it, `providers/LogReader.ts` compares the providers' answers, and detects logs that a provider has pruned.
  */
 import { Duration, Effect, Option, Result, Stream } from "effect"
-import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../../domain/outbox/EarningsQuorum.ts"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
-import { l1Alarm, untilAnswered } from "../AwaitL1.ts"
-import { Width } from "./Width.ts"
+import { l1Alarm, retryL1Forever } from "../AwaitL1.ts"
+import { PageSize } from "./PageSize.ts"
 
 /** One request for the events from block `from` to `to`, inclusive, in order. */
 export type AskEvents<A, E = L1Unavailable> = (from: number, to: number) => Effect.Effect<ReadonlyArray<A>, E>
@@ -35,7 +35,7 @@ export type PageReader<A, E = L1Unavailable> = (range: BlockRange) => Effect.Eff
 
 interface Paging<A, E> {
   readonly ask: AskEvents<A, E>
-  readonly width: Width
+  readonly width: PageSize
   /** Whether the first page is the newest. */
   readonly isBackwards?: boolean
   /**
@@ -64,7 +64,7 @@ const firstPage = Effect.fnUntraced(function*<A, E>(
 })
 
 /** Handles a failed request by reducing the page size. Fails if the page was a single block. */
-const narrowing = (width: Width) => <E>(error: E, blocks: number): Effect.Effect<void, E> =>
+const narrowing = (width: PageSize) => <E>(error: E, blocks: number): Effect.Effect<void, E> =>
   width.retreat() || width.narrow(blocks) ? Effect.void : Effect.fail(error)
 
 /**
@@ -72,8 +72,8 @@ const narrowing = (width: Width) => <E>(error: E, blocks: number): Effect.Effect
  * again.
  */
 export const quickReader = <A, E>(ask: AskEvents<A, E>): PageReader<A, E> => {
-  let width = new Width()
-  const startAnew = Effect.sync(() => width = new Width())
+  let width = new PageSize()
+  const startAnew = Effect.sync(() => width = new PageSize())
   return (range) => Effect.tapError(firstPage({ ask, width, refused: narrowing(width) }, range), () => startAnew)
 }
 
@@ -90,7 +90,7 @@ export interface ReaderLimits {
 }
 
 /** The delay after a failed request. */
-const rest = Duration.seconds(1)
+const retryDelay = Duration.seconds(1)
 
 /**
  * Creates a page reader that retries until the provider answers, and raises an alarm if a failure lasts. It fails if no
@@ -98,10 +98,13 @@ const rest = Duration.seconds(1)
  *
  * If a request fails twice while the provider answers other requests, its range counts as too wide.
  */
-export const patientReader = <A>(source: EventSource<A>, { patience, widest }: ReaderLimits = {}): PageReader<A> => {
+export const retryingPageReader = <A>(
+  source: EventSource<A>,
+  { patience, widest }: ReaderLimits = {}
+): PageReader<A> => {
   const attempts = new Attempts({ what: "read the contracts' events", alarm: l1Alarm })
-  const width = new Width(widest)
-  const l1Answers = patience === undefined ? untilAnswered(source.latest, "read L1's newest block") : Effect.void
+  const width = new PageSize(widest)
+  const l1Answers = patience === undefined ? retryL1Forever(source.latest, "read L1's newest block") : Effect.void
 
   return Effect.fnUntraced(function*(range) {
     const deadline = (yield* uptime) + Duration.toMillis(patience ?? Duration.infinity)
@@ -113,12 +116,12 @@ export const patientReader = <A>(source: EventSource<A>, { patience, widest }: R
       if (error.tooLarge === true && width.narrow(blocks)) return
       const isHopeless = (yield* uptime) >= deadline && blocks === 1
       if (isHopeless || (patience !== undefined && error.logsUnusable === true)) return yield* error
-      yield* Effect.sleep(rest)
+      yield* Effect.sleep(retryDelay)
       // A single failure may be a coincidence.
       if (++refusals < 2) return
       yield* l1Answers
-      yield* Effect.sleep(rest)
-      if (!width.narrow(blocks)) yield* Effect.sleep(Duration.times(rest, Math.min(refusals, 8)))
+      yield* Effect.sleep(retryDelay)
+      if (!width.narrow(blocks)) yield* Effect.sleep(Duration.times(retryDelay, Math.min(refusals, 8)))
     })
     return yield* firstPage({ ask: source.events, width, refused }, range)
   }, Effect.ensuring(attempts.ended))
@@ -132,12 +135,12 @@ export const pagesOf = <A, E>(read: PageReader<A, E>, { from, to }: BlockRange):
     }))
 
 /** Fetches all events of a range into one array, for a caller that knows them to be few. */
-export const eventsOf = <A, E>(read: PageReader<A, E>, range: BlockRange): Effect.Effect<ReadonlyArray<A>, E> =>
+export const collectEvents = <A, E>(read: PageReader<A, E>, range: BlockRange): Effect.Effect<ReadonlyArray<A>, E> =>
   Effect.map(Stream.runCollect(pagesOf(read, range)), (pages) => pages.flatMap(({ events }) => events))
 
 /** Fetches all events of a range into one array, and retries until the provider answers. */
 export const readEvents = <A>(source: EventSource<A>, from: number, to: number): ReturnType<AskEvents<A>> =>
-  Effect.suspend(() => eventsOf(patientReader(source), { from, to }))
+  Effect.suspend(() => collectEvents(retryingPageReader(source), { from, to }))
 
 export interface BackwardSearch<A> extends BlockRange {
   /** The maximum number of blocks in the first page, and in each page. Default: 2,000. */
@@ -159,7 +162,7 @@ export const readNewest = Effect.fnUntraced(function*<A, E>(
   ask: AskEvents<A, E>,
   { firstWidth = Infinity, from, isEnough, mostRequests, to, widest }: BackwardSearch<A>
 ): Effect.fn.Return<NewestEvents<A, E>> {
-  const width = new Width(widest)
+  const width = new PageSize(widest)
   let requests = 0
   const counted: AskEvents<A, E> = (first, last) => {
     requests++

@@ -24,7 +24,7 @@ import {
 } from "./Replies.ts"
 
 /** Rewrites a request so that it is about a single block. */
-const about = (request: RpcRequest, number: number): RpcRequest => {
+const forSingleBlock = (request: RpcRequest, number: number): RpcRequest => {
   const { method } = request
   const params = paramsOf(request)
   const block = `0x${number.toString(16)}`
@@ -48,7 +48,7 @@ export const countercheck = Effect.fnUntraced(function*(
   const { from, to } = blocks
   const as = (cause: FailureCause): Failure => ({ ...refusal, cause })
   const serves = (block: number): Effect.Effect<boolean> =>
-    Effect.map(send(about(request, block)), (reply) => reply._tag !== "Failure" && !isEmpty(reply))
+    Effect.map(send(forSingleBlock(request, block)), (reply) => reply._tag !== "Failure" && !isEmpty(reply))
   /** The newest block that a sound provider must have. */
   const settled = Math.max(head - toleratedLag, 0)
   const kept = readsState(request) ? neededStates - toleratedLag : keptStates

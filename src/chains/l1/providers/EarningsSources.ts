@@ -4,11 +4,11 @@
 import { Effect, Schema } from "effect"
 import { encodeEventTopics, numberToHex } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
-import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { BlockRange } from "../../../domain/outbox/EarningsQuorum.ts"
 import { rewardVaultAbi } from "../contracts/abi.ts"
 import { L1Unavailable, type EarningsSource } from "../L1.ts"
 import { withRange } from "../logs/Filters.ts"
-import { eventsOf, quickReader } from "../logs/Pages.ts"
+import { collectEvents, quickReader } from "../logs/Pages.ts"
 import { hostsOf, type ProviderUrls, urlsOf } from "../Providers.ts"
 import { ProviderOf } from "./HttpProvider.ts"
 import { Upstream } from "./Upstream.ts"
@@ -32,11 +32,11 @@ const CreditLogs = Schema.Array(Schema.Struct({
  * parts. Such a block counts as nothing, also if the provider returns its logs, so that providers with different limits
  * still agree.
  */
-const mostInBlock = 5_000
+const maxCreditsPerBlock = 5_000
 
 const sumOf = (logs: typeof CreditLogs.Type): bigint => {
   const blocks = [...Map.groupBy(logs, ({ blockNumber }) => blockNumber).values()]
-  const counted = blocks.filter(({ length }) => length <= mostInBlock).flat()
+  const counted = blocks.filter(({ length }) => length <= maxCreditsPerBlock).flat()
   return counted.reduce((sum, { data }) => sum + BigInt(`0x${data.slice(66)}`), 0n)
 }
 
@@ -69,7 +69,7 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
   })
 
   const credited = (range: BlockRange): Effect.Effect<bigint, L1Unavailable> =>
-    Effect.map(eventsOf(read, range), (sums) => sums.reduce((all, sum) => all + sum, 0n))
+    Effect.map(collectEvents(read, range), (sums) => sums.reduce((all, sum) => all + sum, 0n))
 
   return {
     finalized: Effect.map(header("finalized"), ({ number }) => Number(number)),

@@ -12,7 +12,7 @@ import { blocksOf, type Failure, failure, readsState, recentBlocks } from "./Rep
  * For how many milliseconds empty answers count as lag. Behind a load balancer, the client that answers can be two
  * blocks behind the one that has returned the head.
  */
-const patience = 24_000
+const lagToleranceMs = 24_000
 
 /** When an empty answer came, and which blocks it concerns. */
 export interface Occasion {
@@ -35,7 +35,7 @@ export class EmptyAnswers {
     if (block > head) return failure(reason, "lag")
     if (block < head - recentBlocks) return failure(reason, readsState(request) ? "history" : "fault")
     const since = this.#since.getOrInsert(method, now)
-    return failure(reason, now - since < patience ? "lag" : "fault")
+    return failure(reason, now - since < lagToleranceMs ? "lag" : "fault")
   }
 
   /** Records a non-empty answer, which ends the method's run of empty ones. */

@@ -5,7 +5,7 @@ import { Context, Effect } from "effect"
 import { HttpRequestError, RpcRequestError, TimeoutError } from "viem"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { withoutKeysOf } from "../../../platform/errors/MaskedUrl.ts"
-import { Pacer } from "./Pacer.ts"
+import { AdaptiveRateLimiter } from "./AdaptiveRateLimiter.ts"
 import { type Provider, ProviderError } from "./Provider.ts"
 import { notRpc, postRpc, unreachable } from "./RpcPost.ts"
 
@@ -43,7 +43,7 @@ export const providerErrorOf = (error: unknown): ProviderError => {
  * The rate limiters by URL. A plan's limit covers all connections of a process: those of its roles, its checks and its
  * commands.
  */
-const pacers = new Map<string, Pacer>()
+const pacers = new Map<string, AdaptiveRateLimiter>()
 
 /**
  * Creates the provider for a URL.
@@ -51,7 +51,7 @@ const pacers = new Map<string, Pacer>()
  * @param onResponse is called with each HTTP response before its body is read
  */
 export const httpProvider = (url: string, onResponse?: (response: Response) => void): Provider => {
-  const pacer = pacers.getOrInsertComputed(url, () => new Pacer())
+  const pacer = pacers.getOrInsertComputed(url, () => new AdaptiveRateLimiter())
   return {
     name: new URL(url).host,
     pacer,

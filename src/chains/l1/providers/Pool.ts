@@ -5,7 +5,14 @@
 import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
-import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
+import {
+  type RpcRequestFn,
+  HistoryMissing,
+  type L1Refuses,
+  type Provider,
+  ProvidersFail,
+  type RpcRequest
+} from "./Provider.ts"
 import {
   type Answer,
   failure,
@@ -123,7 +130,7 @@ export class Pool {
     })
 
   /** Reads from the first provider that answers. */
-  readonly any: Ask = (request) =>
+  readonly readFromAny: RpcRequestFn = (request) =>
     Effect.gen({ self: this }, function*() {
       const [block, withTransactions] = paramsOf(request)
       const isForHead = request.method === latestBlock.method && block === "latest" && withTransactions !== true
@@ -138,8 +145,8 @@ export class Pool {
     })
 
   /** Reads from the given provider, and from no other. Its health stays as it is. */
-  readonly only = (upstream: Upstream): Ask => (request) =>
-    Effect.flatMap(upstream.send(request), (reply): ReturnType<Ask> => {
+  readonly readFrom = (upstream: Upstream): RpcRequestFn => (request) =>
+    Effect.flatMap(upstream.send(request), (reply): ReturnType<RpcRequestFn> => {
       if (reply._tag !== "Failure") return resultOf(reply)
       const failures = [{ provider: upstream.name, reason: reply.reason }]
       if (reply.cause === "history") return Effect.fail(new HistoryMissing({ failures }))
@@ -147,7 +154,7 @@ export class Pool {
     })
 
   /** Sends a transaction to all providers, so that none can withhold it. Succeeds if one accepts it. */
-  readonly broadcast: Ask = (request) =>
+  readonly broadcast: RpcRequestFn = (request) =>
     Effect.gen({ self: this }, function*() {
       const heard = yield* this.askEach(yield* this.available(request), request)
       for (const { upstream, reply } of heard) yield* upstream.record(request, reply)

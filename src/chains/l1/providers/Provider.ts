@@ -2,7 +2,7 @@
  * One JSON-RPC provider of L1, and the errors of requests to a list of them.
  */
 import { type Effect, Schema } from "effect"
-import type { Pacer } from "./Pacer.ts"
+import type { AdaptiveRateLimiter } from "./AdaptiveRateLimiter.ts"
 
 export interface RpcRequest {
   readonly method: string
@@ -30,7 +30,7 @@ export interface Provider {
   /** Sends a request, and returns the result unchecked. The caller applies the timeout. */
   readonly request: (request: RpcRequest) => Effect.Effect<unknown, ProviderError>
   /** The rate limiter that all users of the provider share. Default: each user has its own. */
-  readonly pacer?: Pacer
+  readonly pacer?: AdaptiveRateLimiter
 }
 
 /** A call has reverted, or the mempool has rejected a transaction. This is an answer, and no fault of the provider. */
@@ -93,4 +93,4 @@ export const isUnanswered = (error: unknown): error is Unanswered =>
   [ProvidersFail, HistoryMissing, ProvidersDisagree, SecondProviderMissing].some((each) => error instanceof each)
 
 /** Sends a JSON-RPC request to the providers, and returns its result. */
-export type Ask = (request: RpcRequest) => Effect.Effect<unknown, L1Refuses | Unanswered>
+export type RpcRequestFn = (request: RpcRequest) => Effect.Effect<unknown, L1Refuses | Unanswered>

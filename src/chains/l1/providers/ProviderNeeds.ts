@@ -14,7 +14,7 @@ import type { EventKind } from "../logs/Events.ts"
 import { type Emitters, emittersOf, filtersOfKinds, withRange } from "../logs/Filters.ts"
 import { type AskEvents, readNewest } from "../logs/Pages.ts"
 import { type ProviderUrls, urlsOf } from "../Providers.ts"
-import { judgesBytes, tooMuch } from "./ErrorWords.ts"
+import { judgesBytes, tooMuch } from "./ErrorPatterns.ts"
 import { ProviderOf } from "./HttpProvider.ts"
 import { hasLogsOf } from "./LogReader.ts"
 import type { Provider } from "./Provider.ts"
@@ -38,7 +38,7 @@ const day = 7_200
 const followed = 32
 
 /** The number of L1 blocks that a flood of logs rarely outlasts. */
-const crowd = 200
+const floodBlocks = 200
 
 /** Returns why the provider does not serve a kind of request, or undefined if it does. */
 type Probe = Effect.Effect<string | undefined>
@@ -46,7 +46,7 @@ type Probe = Effect.Effect<string | undefined>
 /**
  * Returns creation code that fails unless it has `gas` gas, and otherwise returns one word. It reveals a low gas cap.
  */
-const needing = (gas: bigint): string => `0x63${gas.toString(16).padStart(8, "0")}5a11600b57fe5b60206000f3`
+const codeThatNeedsGas = (gas: bigint): string => `0x63${gas.toString(16).padStart(8, "0")}5a11600b57fe5b60206000f3`
 
 /**
  * Wraps a provider so that its rejection of an empty transaction counts as success. A client that rejects the bytes
@@ -79,8 +79,8 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
   /** The oldest of the last `blocks` blocks, without those that new ones may push out meanwhile. */
   const oldestOf = (blocks: number): number => Math.max(upstream.height + 1 - blocks + toleratedLag, 0)
   const getter = { to: registry, data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "generation" }) }
-  const creation = { data: needing(0n) }
-  const update = { from: account, data: needing(updateGas) }
+  const creation = { data: codeThatNeedsGas(0n) }
+  const update = { from: account, data: codeThatNeedsGas(updateGas) }
   const atBoth = (probes: (at: string) => Record<string, Probe>): Record<string, Probe> => {
     const places = Object.entries({ "`latest`": "latest", "a numbered block": block })
     const named = places.flatMap(([name, at]) => {
@@ -100,7 +100,7 @@ const probesOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Pro
     if (failure !== undefined) {
       // An attacker can flood blocks, which the programs then skip. A provider that refuses the filter does so
       // anywhere.
-      const elsewhere = last + crowd < number ? last + crowd : Math.max(last - crowd, 0)
+      const elsewhere = last + floodBlocks < number ? last + floodBlocks : Math.max(last - floodBlocks, 0)
       const isCrowd = tooMuch.test(failure) && (yield* Effect.isSuccess(logsOf(kinds)(elsewhere, elsewhere)))
       return isCrowd ? undefined : failure
     }
@@ -171,7 +171,7 @@ export interface Refusal {
  *
  * @param only the probes to repeat. Default: all
  */
-export const refusalsOf = Effect.fnUntraced(function*(
+export const probeProvider = Effect.fnUntraced(function*(
   provider: Provider,
   asker: Asker,
   only?: ReadonlyArray<Refusal>
@@ -202,7 +202,7 @@ const watchProvider = Effect.fnUntraced(function*(
   const alarms = yield* Alarms
   let unmet: ReadonlyArray<Refusal> | undefined
   while (unmet?.length !== 0) {
-    const found: typeof unmet = yield* refusalsOf(provider, asker, unmet)
+    const found: typeof unmet = yield* probeProvider(provider, asker, unmet)
     if (found !== undefined && unmet !== undefined) {
       const unfit = { _tag: "ProviderUnfit", provider: provider.name, needs: describe(found) } as const
       yield* alarms.observe(`the needs at ${provider.name}`, found.length === 0 ? undefined : unfit)

@@ -7,7 +7,7 @@ import type { Upstream } from "./Upstream.ts"
 import { type Failure, failure } from "./Replies.ts"
 
 /** A provider that lacks a block for longer than this is not used, in milliseconds. It is over three slots. */
-export const mostBehind = 40_000
+export const maxLagMs = 40_000
 
 /**
  * Milliseconds between two checks of a provider: usually, and while the first one has shown no new
@@ -28,8 +28,8 @@ const shortWait = "4 seconds"
 const lagOf = ({ head }: Upstream, others: ReadonlyArray<Upstream>, now: number): Failure | undefined => {
   if (head === undefined) return undefined
   const ahead = others.flatMap((other) => other.head ?? []).filter(({ number }) => number > head.number)
-  const standsStill = now - head.seenAt > mostBehind
-  const isBehind = ahead.some(({ madeAt }) => standsStill || madeAt - head.madeAt > mostBehind)
+  const standsStill = now - head.seenAt > maxLagMs
+  const isBehind = ahead.some(({ madeAt }) => standsStill || madeAt - head.madeAt > maxLagMs)
   return isBehind ? failure(`it is at block ${head.number}, behind the other providers`) : undefined
 }
 

@@ -8,7 +8,7 @@ import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import type { Connection } from "./Connection.ts"
 import { latestBlock } from "./Upstream.ts"
-import type { Ask, RpcRequest } from "./Provider.ts"
+import type { RpcRequestFn, RpcRequest } from "./Provider.ts"
 import { paramsOf, type RpcBlock } from "./Replies.ts"
 
 /** How long after a block was first seen the next one cannot have arrived, in milliseconds. */
@@ -37,13 +37,13 @@ class SlotCache {
   #slot: Slot | undefined
 
   /** Wraps the follower's requests. They are never cached, and a new latest block begins a slot. */
-  readonly polling = (ask: Ask): Ask => (request) =>
+  readonly polling = (ask: RpcRequestFn): RpcRequestFn => (request) =>
     keyOf(request) === keyOf(latestBlock)
       ? Effect.tap(ask(request), (block) => Effect.map(uptime, (now) => this.#note(block as RpcBlock, now)))
       : ask(request)
 
   /** Wraps requests so that those about the latest block are cached for the start of its slot. */
-  readonly cached = (ask: Ask): Ask => (request) =>
+  readonly cached = (ask: RpcRequestFn): RpcRequestFn => (request) =>
     Effect.flatMap(uptime, (now) => {
       const slot = this.#slot
       const isFresh = slot !== undefined && slot.run >= rhythm.blocks && now - slot.seenAt < freshFor
@@ -66,7 +66,9 @@ class SlotCache {
 }
 
 /** Puts a cache before a connection. `poll` is like `any`, but never answers from memory. */
-export const withSlotCache = ({ all, any, hasDisputes }: Connection): Readonly<Record<"any" | "all" | "poll", Ask>> => {
+export const withSlotCache = (
+  { all, any, hasDisputes }: Connection
+): Readonly<Record<"any" | "all" | "poll", RpcRequestFn>> => {
   const { cached, polling } = new SlotCache()
   return {
     any: cached(any),

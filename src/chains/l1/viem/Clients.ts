@@ -5,7 +5,7 @@ import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { L1Unavailable, type ProofSystems } from "../L1.ts"
-import { isTooLarge, lacksHistory, mayPass, reasonOf } from "../Providers.ts"
+import { isTooLarge, lacksHistory, isTransientError, reasonOf } from "../Providers.ts"
 
 /** The rollup's contracts. */
 export interface Contracts {
@@ -71,7 +71,7 @@ export class LogsUnusable extends Error {}
 /** Converts what viem throws to `L1Unavailable`. */
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
   if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
-  const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error), mayPass: mayPass(error) }
+  const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error), mayPass: isTransientError(error) }
   return new L1Unavailable({ operation, reason: shortReason(error), ...causes })
 }
 

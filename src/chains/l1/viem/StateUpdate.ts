@@ -9,11 +9,11 @@ import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
-import { rulesInOffice } from "../contracts/MarketCheck.ts"
-import { readParameters } from "../contracts/OfficeParameters.ts"
-import { isRefusal, revisionOf } from "../contracts/Revisions.ts"
+import { readMarketRules } from "../contracts/MarketCheck.ts"
+import { readParameters } from "../contracts/UpgradableParameters.ts"
+import { isRevertOrNoData, readRevision } from "../contracts/Revisions.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
-import type { Office } from "../office/Office.ts"
+import type { Office } from "../upgrades/ActiveContract.ts"
 import { type BlockTag, nextTurn } from "../account/PendingBlock.ts"
 import { ask, Count } from "./Clients.ts"
 
@@ -30,7 +30,7 @@ export const takesProofs = (
       const contract = { address: verifier, abi: groth16BatchVerifierAbi } as const
       return await client.readContract({ ...contract, functionName: "verifyingKeysHash" }) === verifyingKeys
     } catch (error) {
-      if (isRefusal(error)) return false
+      if (isRevertOrNoData(error)) return false
       throw error
     }
   })
@@ -67,7 +67,7 @@ export const makeDeployedRules = (
   return Effect.gen(function*() {
     const stateUpdate = yield* office.present
     const rules = known.get(stateUpdate) ??
-      (yield* ask("RewardVault.market", () => rulesInOffice(client, { stateUpdate, vault })))
+      (yield* ask("RewardVault.market", () => readMarketRules(client, { stateUpdate, vault })))
     known.set(stateUpdate, rules)
     return rules
   })
@@ -101,7 +101,7 @@ export const makeRevision = (client: PublicClient, office: Office): NonNullable<
   return Effect.fnUntraced(function*(which) {
     const address = typeof which === "number" ? yield* office.after(which) : which
     const key = `${which} ${address}`
-    const revision = known.get(key) ?? (yield* ask("StateUpdate.revision", () => revisionOf(client, address)))
+    const revision = known.get(key) ?? (yield* ask("StateUpdate.revision", () => readRevision(client, address)))
     known.set(key, revision)
     return revision
   })

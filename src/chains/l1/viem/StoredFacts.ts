@@ -8,9 +8,9 @@ import { feeSignalAbi } from "../contracts/abi.ts"
 import * as Getters from "../contracts/Getters.ts"
 import { decodeValidators } from "../logs/EventDecoder.ts"
 import type { L1 } from "../L1.ts"
-import { unansweredIn } from "../Providers.ts"
+import { findUnansweredCause } from "../Providers.ts"
 import { SecondProviderMissing } from "../providers/Provider.ts"
-import { comparedBookings, type Facts, type FactsQuestion } from "../view/FoldFindings.ts"
+import { comparedBookings, type Facts, type FactsQuestion } from "../view/StateMismatches.ts"
 import { ask, type Clients, type Contracts } from "./Clients.ts"
 
 export interface FactsOptions extends Contracts, Pick<Clients, "client" | "crossChecked"> {
@@ -19,14 +19,18 @@ export interface FactsOptions extends Contracts, Pick<Clients, "client" | "cross
 }
 
 /** A `StateUpdate` contract, and how many there were before it. */
-interface Office {
+interface KnownContract {
   readonly address: Address
   readonly predecessors: number
   /** The contract that holds its bookings, once that address has been read. */
   readonly bookings?: Address
 }
 
-const gettersOf = (options: FactsOptions, { address, bookings }: Office, { head, provers = 0 }: FactsQuestion) => {
+const gettersOf = (
+  options: FactsOptions,
+  { address, bookings }: KnownContract,
+  { head, provers = 0 }: FactsQuestion
+) => {
   const registry = Getters.registryGetters(options)
   const update = Getters.stateUpdateGetters(address)
   const vault = Getters.vaultGetters(options)
@@ -52,16 +56,16 @@ const gettersOf = (options: FactsOptions, { address, bookings }: Office, { head,
 class FactsReader {
   readonly #options: FactsOptions
   /** The active contract of the last answer. It rarely changes, so one request usually suffices. */
-  #office: Office
+  #active: KnownContract
 
   constructor(options: FactsOptions) {
     this.#options = options
-    this.#office = { address: options.stateUpdate, predecessors: 0 }
+    this.#active = { address: options.stateUpdate, predecessors: 0 }
   }
 
   async read(client: PublicClient, block: bigint, question: FactsQuestion): Promise<Facts> {
     const options = this.#options
-    const { predecessors, stored } = await this.#readInOffice(client, block, question)
+    const { predecessors, stored } = await this.#readWithActiveContract(client, block, question)
     const { credit, decay, fund, multiplier, protocolReserve, redundancyReserve, unallocated } = stored
     const ids = Object.values(options.proofSystems).map(({ id }) => id)
     // The keys of a large set do not fit into a request with other calls.
@@ -84,26 +88,26 @@ class FactsReader {
   }
 
   /** Reads the stored values with the `StateUpdate` contract that was active at a block. */
-  async #readInOffice(client: PublicClient, block: bigint, question: FactsQuestion) {
-    const readWith = async (office: Office) => {
+  async #readWithActiveContract(client: PublicClient, block: bigint, question: FactsQuestion) {
+    const readWith = async (office: KnownContract) => {
       const stored = await Getters.readAt(client, block, gettersOf(this.#options, office, question))
       if (office.bookings !== undefined || stored.bookings === zeroAddress) return stored
       const withBookings = { ...office, bookings: stored.bookings }
       const complete = await Getters.readAt(client, block, gettersOf(this.#options, withBookings, question))
       // Only now, so that a provider's false address is not kept.
-      this.#office = withBookings
+      this.#active = withBookings
       return complete
     }
-    const known = this.#office
+    const known = this.#active
     // After a reorganisation, the last known contract may not even exist.
     const stored = await readWith(known).catch((error: unknown) => {
-      if (known.predecessors === 0 || unansweredIn(error) !== undefined) throw error
+      if (known.predecessors === 0 || findUnansweredCause(error) !== undefined) throw error
       return undefined
     })
     if (stored?.stateUpdate === known.address) return { stored, predecessors: known.predecessors }
     const address = stored?.stateUpdate ?? await Getters.activeStateUpdate(client, this.#options, block)
     const { length: predecessors } = await Getters.predecessorsOf(client, this.#options, address, block)
-    this.#office = { address, predecessors }
+    this.#active = { address, predecessors }
     return { stored: await readWith({ address, predecessors }), predecessors }
   }
 }
@@ -119,7 +123,7 @@ export const makeFacts = (options: FactsOptions): Required<Pick<L1["Service"], "
         () =>
           reader.read(crossChecked, BigInt(number), question).catch((error: unknown) => {
             // The view continues while a second provider is missing. Payments and final reverts wait for it.
-            if (!(unansweredIn(error) instanceof SecondProviderMissing)) throw error
+            if (!(findUnansweredCause(error) instanceof SecondProviderMissing)) throw error
             return reader.read(client, BigInt(number), question)
           })
       ),

@@ -19,7 +19,7 @@ const shortPause = 2_000
 const step = { found: -50, early: 350 }
 
 /** How many blocks in a row must arrive in the rhythm of slots before the requests follow it. */
-const evidence = 2
+const blocksToDetectRhythm = 2
 
 export class PollPace {
   #last: { readonly block: L1Block; readonly seenAt: number } | undefined
@@ -42,10 +42,10 @@ export class PollPace {
     const madeAt = 1_000 * Number(block.timestamp)
     this.#inRhythm = this.#keepsRhythm(block, now) ? this.#inRhythm + 1 : 0
     const learned = this.#delay + (this.#cameEarly ? step.early : step.found)
-    this.#delay = this.#inRhythm > evidence ? Math.min(learned, now - madeAt) : now - madeAt
+    this.#delay = this.#inRhythm > blocksToDetectRhythm ? Math.min(learned, now - madeAt) : now - madeAt
     this.#last = { block, seenAt: now }
     this.#cameEarly = false
-    return this.#inRhythm < evidence ? shortPause : Math.max(madeAt + slot + this.#delay - now, shortPause)
+    return this.#inRhythm < blocksToDetectRhythm ? shortPause : Math.max(madeAt + slot + this.#delay - now, shortPause)
   }
 
   /** Whether each new block took at least a slot, by L1's clock and by this one. */

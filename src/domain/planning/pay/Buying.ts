@@ -130,7 +130,7 @@ export const likelyCosts = (prices: Prices): (product: Product) => bigint | unde
 }
 
 /** Returns the funds less the likely cost of the merges and the final proof, without which no proof is paid. */
-export const besideAssembly = (prices: Prices, pieces = 1): Prices => {
+export const reserveAssemblyCost = (prices: Prices, pieces = 1): Prices => {
   const likely = likelyCosts(prices)
   const costOf = (kind: string): bigint => likely({ kind, block: 0, gas: 0n }) ?? 0n
   const left = prices.left - lower(prices.left, costOf("submission") + BigInt(pieces - 1) * costOf("merge"))
@@ -148,7 +148,7 @@ export const lastOrdered = ({ asked }: Prices): number | undefined =>
   asked.find(({ kind }) => kind === "submission")?.block
 
 /** The least that it should cost to turn some proofs into one for L1. */
-export const leastAssembly = (prices: Prices, pieces: number): bigint => {
+export const minAssemblyCost = (prices: Prices, pieces: number): bigint => {
   const costOf = (kind: string): bigint => leastCost(prices, { kind, block: 0, gas: 0n })
   return costOf("submission") + BigInt(pieces - 1) * costOf("merge")
 }

@@ -10,7 +10,7 @@
  */
 import { mustEarnVote, type SignalState } from "../../fees/FlagPolicy.ts"
 import { highestPrice } from "../../fees/ProverPrice.ts"
-import type { UpdateRule } from "../Filling.ts"
+import type { UpdateRule } from "../SlackEstimator.ts"
 
 /** What a node that would vote, but cannot yet, may expect. */
 export interface MissingVote {

@@ -47,7 +47,7 @@ export const allowanceAt = (drawn: Drawn, daily: bigint, now: number): LossAllow
  *
  * @param blockTime in milliseconds
  */
-export const usualAllowance = (
+export const defaultAllowance = (
   price: { readonly floor: bigint; readonly target: bigint },
   blockTime: number,
   reservationPrice: bigint

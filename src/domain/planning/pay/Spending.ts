@@ -17,9 +17,9 @@
  * distances as blocks, and let running orders finish.
  */
 import type { Atom, Range } from "../Atom.ts"
-import { besideAssembly, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"
+import { reserveAssemblyCost, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"
 import type { Earnings } from "./Earnings.ts"
-import type { UpdateRule } from "../Filling.ts"
+import type { UpdateRule } from "../SlackEstimator.ts"
 import type { Losses } from "./Losses.ts"
 import type { Reason } from "../Strategy.ts"
 
@@ -81,7 +81,7 @@ export class Spending {
 
   constructor(facts: SpendingFacts) {
     this.#facts = facts
-    this.#funds = besideAssembly(facts.prices)
+    this.#funds = reserveAssemblyCost(facts.prices)
     this.#likely = likelyCosts(facts.prices)
   }
 

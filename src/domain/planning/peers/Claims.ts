@@ -13,7 +13,7 @@
  */
 import type { Address } from "../../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "../Atom.ts"
-import { nearEqual } from "./EarliestFinish.ts"
+import { similarSpeedRatio } from "./EarliestFinish.ts"
 import { defaultHintRules, type HintRules } from "./Hint.ts"
 import type { Paces, Task } from "./Paces.ts"
 import type { Announced, Peer } from "./Peer.ts"
@@ -174,7 +174,7 @@ export class Claims {
   }
 
   #isSlow({ prover }: Peer): boolean {
-    return this.#paces.paceOf(prover) > nearEqual * this.#paces.paceOf(this.#me)
+    return this.#paces.paceOf(prover) > similarSpeedRatio * this.#paces.paceOf(this.#me)
   }
 
   /** How long an atom may take a peer without its fault. */

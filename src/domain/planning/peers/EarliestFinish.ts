@@ -14,7 +14,7 @@ import type { Atom } from "../Atom.ts"
 import type { Member, Rendezvous } from "./Rendezvous.ts"
 
 /** The ratio of paces up to which two provers count as equally fast. */
-export const nearEqual = 1.6
+export const similarSpeedRatio = 1.6
 
 /** The factor by which begun work must be slower than a fresh start for another prover to overtake it. */
 const muchLater = 2
@@ -23,7 +23,7 @@ const muchLater = 2
 const sameTime = 0.1
 
 /** A prover's pace, and when each of its workers is free, as far as this node believes it. */
-export interface Workers extends Member {
+export interface ProverAvailability extends Member {
   /** Its time for a usual block. */
   readonly pace: number
   /** Whether that pace comes from a proof. If not, it may be far too short. */
@@ -48,7 +48,7 @@ export interface Job {
 
 /** When a prover would begin and finish a task. */
 export interface Bid {
-  readonly workers: Workers
+  readonly workers: ProverAvailability
   readonly begins: number
   readonly ends: number
 }
@@ -58,7 +58,7 @@ export const isMuchLater = (rest: number, ends: number, grace: number): boolean 
 
 export class Forecast {
   /** The provers that are waited for. This node comes first. */
-  readonly provers: ReadonlyArray<Workers>
+  readonly provers: ReadonlyArray<ProverAvailability>
   /** The pace of the fastest of them. */
   readonly fastest: number
   readonly #rendezvous: Rendezvous
@@ -66,7 +66,7 @@ export class Forecast {
   /** When all blocks so far are proven. L1 takes blocks in order, so no later one is needed before then. */
   #earlier = 0
 
-  constructor(provers: ReadonlyArray<Workers>, rendezvous: Rendezvous, grace: number) {
+  constructor(provers: ReadonlyArray<ProverAvailability>, rendezvous: Rendezvous, grace: number) {
     this.provers = provers
     this.fastest = Math.min(...provers.map(({ pace }) => pace))
     this.#rendezvous = rendezvous
@@ -76,7 +76,7 @@ export class Forecast {
   /**
    * Gives the next task to a prover, and books its worker. Undefined if the task stays with those that have begun it.
    */
-  deal(job: Job): Bid | undefined {
+  assignNext(job: Job): Bid | undefined {
     const { atom, rest = Infinity, slack = 0 } = job
     const needed = atom.kind === "block" ? this.#earlier : 0
     const isContested = rest > Math.max(needed, slack) && isMuchLater(rest, this.fastest * job.size, this.#grace)
@@ -115,7 +115,7 @@ export class Forecast {
     return bids.filter(({ begins, ends, workers }) => {
       if (ends <= first.ends + margin) return true
       const canWait = ends <= needed || (workers.isTimed === true && ends <= slack)
-      return begins <= first.begins + margin && (workers.pace <= nearEqual * first.workers.pace || canWait)
+      return begins <= first.begins + margin && (workers.pace <= similarSpeedRatio * first.workers.pace || canWait)
     })
   }
 }

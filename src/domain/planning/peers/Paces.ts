@@ -30,7 +30,7 @@ export interface Pace {
 }
 
 /** The number of proofs whose median is a prover's pace. It is right although three of them met unusual blocks. */
-const remembered = 7
+const paceSamples = 7
 
 /** The number of blocks whose mean is the typical prover gas. */
 const rememberedBlocks = 32
@@ -84,7 +84,7 @@ export class Paces {
 
   /** Whether enough tasks of this kind were timed to do without the times that a manifest states. */
   knows(task: Task): boolean {
-    return task === "merge" ? this.#merges.length > 0 : this.#blocks.length >= remembered
+    return task === "merge" ? this.#merges.length > 0 : this.#blocks.length >= paceSamples
   }
 
   /** Whether a proof of this prover was timed. */
@@ -163,7 +163,7 @@ export class Paces {
   }
 
   #add(prover: Address, sample: Sample): void {
-    this.#samples.set(prover, [...this.#samples.get(prover) ?? [], sample].slice(-remembered))
+    this.#samples.set(prover, [...this.#samples.get(prover) ?? [], sample].slice(-paceSamples))
     this.#paces.clear()
     this.#typical = undefined
   }
@@ -171,7 +171,7 @@ export class Paces {
   #merged(prover: Address, duration: number): void {
     const pace = this.of(prover).likely
     if (pace === undefined) return
-    this.#merges = [...this.#merges, duration / pace].slice(-remembered)
+    this.#merges = [...this.#merges, duration / pace].slice(-paceSamples)
     this.#mergeSize = middle(this.#merges)!
   }
 

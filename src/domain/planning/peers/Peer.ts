@@ -3,7 +3,7 @@
  */
 import type { Address } from "../../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "../Atom.ts"
-import { Credit } from "./Credit.ts"
+import { HintTrust } from "./HintTrust.ts"
 import type { Hint, HintRules } from "./Hint.ts"
 
 /**
@@ -27,7 +27,7 @@ const transitKept = 0.75
 
 export class Peer {
   readonly prover: Address
-  readonly credit = new Credit()
+  readonly credit = new HintTrust()
   readonly claims = new Map<AtomKey, Announced>()
   availability: Availability = { _tag: "Busy" }
   capacity = 0

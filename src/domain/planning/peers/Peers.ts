@@ -1,5 +1,5 @@
 /**
- * The provers that share the work (OC-3). It passes their hints and proofs on to `Peer.ts`, `Claims.ts`, `Credit.ts`
+ * The provers that share the work (OC-3). It passes their hints and proofs on to `Peer.ts`, `Claims.ts`, `HintTrust.ts`
  * and `Paces.ts`.
  *
  * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or
@@ -11,7 +11,7 @@
 import type { Address } from "../../Hash.ts"
 import { atomKey, type Range } from "../Atom.ts"
 import { Claims } from "./Claims.ts"
-import { nearEqual, type Workers } from "./EarliestFinish.ts"
+import { similarSpeedRatio, type ProverAvailability } from "./EarliestFinish.ts"
 import type { Hint, HintRules } from "./Hint.ts"
 import { Paces, type Task } from "./Paces.ts"
 import { Peer } from "./Peer.ts"
@@ -186,7 +186,7 @@ export class Peers {
 
   /** Whether a peer that is about as fast as this node has an idle worker. */
   get hasIdleEqual(): boolean {
-    const slowest = nearEqual * this.paces.paceOf(this.#me.prover)
+    const slowest = similarSpeedRatio * this.paces.paceOf(this.#me.prover)
     return this.#members.some(({ prover }) =>
       this.#peers.get(prover)?.availability._tag === "Idle" && this.paces.paceOf(prover) <= slowest
     )
@@ -200,7 +200,7 @@ export class Peers {
   /**
    * When a member's workers are free. A late proof is expected to need as long again. Undefined if it gets no tasks.
    */
-  workersOf({ capacity, prover }: Member, now: number): Workers | undefined {
+  workersOf({ capacity, prover }: Member, now: number): ProverAvailability | undefined {
     const peer = this.#peers.get(prover)!
     if (peer.availability._tag === "Unresponsive") return undefined
     const running = [...peer.claims.values()].filter(({ withdrawnAt }) => withdrawnAt === undefined)

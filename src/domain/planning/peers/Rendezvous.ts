@@ -134,7 +134,7 @@ const roundsKept = 1_024
  * How many of some provers have priority over one of them for an atom that its holder does not take. The holder itself
  * does not count.
  */
-export const comeBefore = (prover: Address, atom: Atom, among: ReadonlyArray<Member>, holder: Address): number => {
+export const helperRank = (prover: Address, atom: Atom, among: ReadonlyArray<Member>, holder: Address): number => {
   const place = placeOf(atom)
   const score = (member: Member) => weigh(hash(member.prover), member.capacity, place)
   const own = among.find((member) => member.prover === prover)
@@ -159,7 +159,7 @@ export interface Work {
  * continues; within the grace period, a hash decides. Both provers get the same result, and of any number of provers
  * exactly one continues.
  */
-export const goesOn = (atom: Atom, first: Work, second: Work, grace: number): boolean => {
+export const winsTieBreak = (atom: Atom, first: Work, second: Work, grace: number): boolean => {
   const rank = ({ prover, since }: Work) => since - grace * draw(hash(prover), placeOf(atom))
   const a = rank(first)
   const b = rank(second)

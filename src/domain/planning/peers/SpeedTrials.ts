@@ -14,7 +14,7 @@
 import type { Unit } from "../../BatchWords.ts"
 import type { Address } from "../../Hash.ts"
 import type { BlockAtom } from "../Atom.ts"
-import { nearEqual } from "./EarliestFinish.ts"
+import { similarSpeedRatio } from "./EarliestFinish.ts"
 import { timedEvery } from "../sharing/LeaderPace.ts"
 import { explain, type Reason } from "../Strategy.ts"
 
@@ -93,7 +93,7 @@ export class SpeedTrials {
 
   /** How long a trial goes on beside a proof of its block, which the fastest prover makes in so much time. */
   longest(fastest: number, now: number): number {
-    return Math.max(nearEqual * fastest, this.#leading?.unmetBound(now) ?? 0)
+    return Math.max(similarSpeedRatio * fastest, this.#leading?.unmetBound(now) ?? 0)
   }
 
   worked(now: number): void {
@@ -135,6 +135,6 @@ export class SpeedTrials {
 
   #isDueInRace({ now, paces }: TrialFacts): boolean {
     const { fastest, own } = paces()
-    return own > nearEqual * fastest && now >= this.#workedAt + this.#pause * fastest
+    return own > similarSpeedRatio * fastest && now >= this.#workedAt + this.#pause * fastest
   }
 }

@@ -21,7 +21,7 @@ import { Schema } from "effect"
 import type { Booking } from "../../contracts/Bookings.ts"
 import type { Address } from "../../Hash.ts"
 import { day, minute } from "../../SpanText.ts"
-import { nearEqual } from "../peers/EarliestFinish.ts"
+import { similarSpeedRatio } from "../peers/EarliestFinish.ts"
 import type { Peers } from "../peers/Peers.ts"
 
 /** What a node keeps across a restart. */
@@ -69,7 +69,7 @@ const passLasts = 7 * day
  * @param rivals the paces of the other provers, as far as the node has timed them
  */
 export const isFastEnough = (pace: number, bound: number, rivals: ReadonlyArray<number>): boolean => {
-  return pace <= Math.max(bound, nearEqual * Math.min(...rivals))
+  return pace <= Math.max(bound, similarSpeedRatio * Math.min(...rivals))
 }
 
 export class LeaderPace {

@@ -6,7 +6,7 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { Checkpoint, genesisCheckpoint, type ProverTotals, QuorumCertificate } from "../../../domain/Checkpoint.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
-import { emptyRota, type Lead, leadAt, type Rota } from "../../../domain/contracts/Lead.ts"
+import { emptyRota, type Lead, leadAt, type LeaderSchedule } from "../../../domain/contracts/Lead.ts"
 import { rotaIn } from "../../../domain/contracts/LedRuns.ts"
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
@@ -26,7 +26,7 @@ import {
   zeroAddress
 } from "../../../domain/Hash.ts"
 import { type Miss, missesAfter } from "../../../domain/settling/Booking.ts"
-import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
+import type { UnsettledCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
 import type { Books } from "../Books.ts"
 import { firstAccounts, type Market } from "../Market.ts"
 import { Credits } from "./Credits.ts"
@@ -59,9 +59,9 @@ export class Chain {
   gasMarket: GasMarket = usualMarket(0n)
   state: State
   /** All checkpoints after genesis, oldest first. */
-  readonly checkpoints: Array<OpenCheckpoint> = []
+  readonly checkpoints: Array<UnsettledCheckpoint> = []
   /** The registered provers and their bookings. It is another object only after a change. */
-  rota: Rota = emptyRota
+  rota: LeaderSchedule = emptyRota
   /** The missed runs, as nodes count them from L1's events. */
   misses: ReadonlyArray<Miss> = []
   readonly #market: Market
@@ -185,7 +185,7 @@ export class Chain {
   }
 
   /** The first checkpoint at or after a block, if L1 has it. */
-  checkpointOf(number: number): OpenCheckpoint | undefined {
+  checkpointOf(number: number): UnsettledCheckpoint | undefined {
     return this.checkpoints[Math.ceil(number / this.#market.rollup.checkpointInterval) - 1]
   }
 

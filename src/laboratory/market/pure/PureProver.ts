@@ -8,8 +8,13 @@ import type { Address } from "../../../domain/Hash.ts"
 import type { Hold } from "../../../domain/outbox/OutboxActivity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
-import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
-import { claimWorth, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
+import {
+  type AccountFacts,
+  firstOffer,
+  type OutboxPolicy,
+  type TransactionEstimate
+} from "../../../domain/outbox/NextStep.ts"
+import { claimWorth, defaultClaimAtLeast, defaultClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import type { Readiness } from "../../../domain/settling/RaceOrder.ts"
 import type { HolderLoad } from "../../../domain/settling/TurnPlan.ts"
@@ -137,12 +142,12 @@ export class Prover {
   }
 
   /** What its node offers for a transaction. Undefined if the node holds it back. */
-  offer(transaction: Weight, atAnyPrice = false): Bid | undefined {
+  offer(transaction: TransactionEstimate, atAnyPrice = false): Bid | undefined {
     return Result.getOrUndefined(this.weigh(transaction, atAnyPrice))
   }
 
   /** What its node offers for a transaction, or why it holds it back. */
-  weigh(transaction: Weight, atAnyPrice: boolean): Result.Result<Bid, Hold> {
+  weigh(transaction: TransactionEstimate, atAnyPrice: boolean): Result.Result<Bid, Hold> {
     const { at, gasMarket, second } = this.#chain
     const facts: AccountFacts = {
       now: 1_000 * second,
@@ -160,17 +165,17 @@ export class Prover {
   /** Pays for a claim once its credit is large enough. The claim delays no other transaction. */
   claim(): void {
     const { second, state: { vault } } = this.#chain
-    const { claimAtLeast = usualClaim } = this.group.settling
+    const { claimAtLeast = defaultClaimAtLeast } = this.group.settling
     const { credit } = accountOf(vault, this.address)
     const cost = this.#chain.costOf(claimGas)
-    const worth = claimWorth(credit, { claimAtLeast, claimGasShare: usualClaimGasShare }, undefined)
+    const worth = claimWorth(credit, { claimAtLeast, claimGasShare: defaultClaimGasShare }, undefined)
     if (worth === undefined || cost > worth) return
     this.#chain.call({ _tag: "Claim", sender: this.address, at: this.#chain.at, account: this.address, refused: false })
     this.#books.post(this.address, "gas", second, cost)
   }
 
   /** Pays for a transaction that L1 includes in this block. */
-  send({ gas, kind }: Weight, { fees, gas: limit }: Bid, gasUsed = gas): void {
+  send({ gas, kind }: TransactionEstimate, { fees, gas: limit }: Bid, gasUsed = gas): void {
     const { gasMarket, second } = this.#chain
     const paid = gasUsed * (gasMarket.baseFee + fees.maxPriorityFeePerGas)
     const cost = countedCost("done", paid, limit * fees.maxFeePerGas)

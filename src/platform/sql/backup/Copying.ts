@@ -11,7 +11,7 @@ import { backup, type DatabaseSync } from "node:sqlite"
 import { Worker } from "node:worker_threads"
 import { reasonOf } from "../../errors/SystemFault.ts"
 import { publishFile } from "../../files/DurableFile.ts"
-import { expectFree, leastFree } from "../../files/FreeSpace.ts"
+import { expectFree, minFreeBytes } from "../../files/FreeSpace.ts"
 import { moduleUrl } from "../../process/ModuleUrl.ts"
 import { BackupFailed, backupFolderOf, copyMark, copyPathAt, listCopies } from "./Copies.ts"
 
@@ -80,7 +80,7 @@ export const copyDatabase = Effect.fnUntraced(function*(
   yield* step(() => mkdir(folder, { recursive: true }))
   yield* removeUnfinished
   const { size } = yield* step(() => stat(file))
-  yield* Effect.mapError(expectFree(folder, size + leastFree), ({ reason }) => new BackupFailed({ file, reason }))
+  yield* Effect.mapError(expectFree(folder, size + minFreeBytes), ({ reason }) => new BackupFailed({ file, reason }))
 
   const copy = copyPathAt(file, yield* Clock.currentTimeMillis)
   const write = step(async (signal) => {

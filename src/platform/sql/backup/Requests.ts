@@ -91,7 +91,7 @@ const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<st
 })
 
 /** Waits until no other backup of the file is under way, and returns the lock that excludes others. */
-const awaitTurn = Effect.fnUntraced(function*(file: string): Effect.fn.Return<FileLock, BackupFailed> {
+const acquireBackupLock = Effect.fnUntraced(function*(file: string): Effect.fn.Return<FileLock, BackupFailed> {
   while (true) {
     const lock = yield* attempt(file, () => tryLockFile(`${file}.backup-lock`))
     if (lock !== undefined) return lock
@@ -103,7 +103,9 @@ const awaitTurn = Effect.fnUntraced(function*(file: string): Effect.fn.Return<Fi
 export const backUpDatabase = Effect.fnUntraced(
   function*(file: string): Effect.fn.Return<string, BackupFailed, Scope.Scope> {
     if (!existsSync(file)) return yield* new BackupFailed({ file, reason: "it does not exist" })
-    yield* Effect.acquireRelease(awaitTurn(file), (lock) => Effect.sync(() => lock.close()), { interruptible: true })
+    yield* Effect.acquireRelease(acquireBackupLock(file), (lock) => Effect.sync(() => lock.close()), {
+      interruptible: true
+    })
     const messages = [requestOf(file), replyOf(file)]
     const removeMessages = attempt(file, () => Promise.all(messages.map((path) => rm(path, { force: true }))))
     yield* Effect.addFinalizer(() => Effect.ignore(removeMessages))

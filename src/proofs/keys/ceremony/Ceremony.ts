@@ -20,7 +20,7 @@ import { compileBoth } from "../KeyCircuits.ts"
 import { countSteps, type OnKeyProgress } from "../KeyProgress.ts"
 import { CeremonyFileRefused, packCeremony, unpackCeremony } from "./CeremonyFile.ts"
 import { beaconFrom, type CeremonyRecord, contributionHash, nextContributor } from "./CeremonyRecord.ts"
-import { type CeremonyError, examination, examine, keyIn } from "./Examination.ts"
+import { type CeremonyError, examinationSteps, examine, keyIn } from "./Examination.ts"
 import { identifyPowersOfTau, PowersOfTauUnpublished } from "./PublishedPowersOfTau.ts"
 import { readSmallFile } from "../../../platform/config/SmallFile.ts"
 import { publishFile } from "../../../platform/files/DurableFile.ts"
@@ -171,7 +171,13 @@ export const check = Effect.fn("Ceremony.check")(
   ): Effect.fn.Return<CeremonyRecord, CeremonyError, Scope.Scope> {
     // The file may be on a medium that cannot be written to.
     const folder = yield* scratchFolder(path.join(tmpdir(), "lignum-check-"))
-    const { record } = yield* examine({ circuit, file, folder, ptau, progress: countSteps(examination, onProgress) })
+    const { record } = yield* examine({
+      circuit,
+      file,
+      folder,
+      ptau,
+      progress: countSteps(examinationSteps, onProgress)
+    })
     if (contribution !== undefined) yield* expectContribution(file, record.ceremony.contributors, contribution)
     return record
   },
@@ -200,7 +206,7 @@ const advance = Effect.fnUntraced(function*(
   ) => Effect.Effect<string, KeySetupFailed>,
   proceed: (record: CeremonyRecord) => CeremonyRecord
 ) {
-  const progress = countSteps(examination + 3, onProgress)
+  const progress = countSteps(examinationSteps + 3, onProgress)
   const scratch = yield* scratchBeside(output)
   const before = yield* newFolder(scratch, "before")
   const after = yield* newFolder(scratch, "after")
@@ -344,7 +350,7 @@ export const finish = Effect.fn("Ceremony.finish")(
   function*(
     { attestations, circuit, directory, file, onProgress, ptau }: FinishOptions
   ): Effect.fn.Return<KeyManifest, CeremonyError, Scope.Scope> {
-    const progress = countSteps(examination + 2, onProgress)
+    const progress = countSteps(examinationSteps + 2, onProgress)
     yield* expectTurn(
       file,
       ({ ceremony }) =>

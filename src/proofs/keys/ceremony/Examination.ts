@@ -34,7 +34,7 @@ type Both<A> = Readonly<Record<CircuitName, A>>
 export const keyIn = (folder: string, circuit: CircuitName) => path.join(folder, `${circuit}.zkey`)
 
 /** The number of progress steps that {@link examine} reports. */
-export const examination = 6
+export const examinationSteps = 6
 
 interface ExamineOptions {
   readonly file: string

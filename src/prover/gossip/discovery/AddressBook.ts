@@ -9,9 +9,9 @@ import { isTrusted, type Source } from "./Places.ts"
 /**
  * The maximum number of entries: in all, of one source, and of one source in one address range. Provers always get in.
  */
-export const mostEntries = { inAll: 256, ofSource: 32, ofRange: 8 } as const
+export const maxEntries = { inAll: 256, ofSource: 32, ofRange: 8 } as const
 
-const mostAddresses = 8
+const maxAddressesPerPeer = 8
 
 const day = 24 * 60 * 60_000
 
@@ -86,7 +86,7 @@ export class AddressBook {
   /** Adds a peer if its source has room, or updates it. */
   add(listing: Listing, source: Source, now: number): void {
     const { peer, sequence } = listing
-    const addresses = listing.addresses.slice(0, mostAddresses)
+    const addresses = listing.addresses.slice(0, maxAddressesPerPeer)
     const namedOn = Math.floor(now / day)
     const known = this.#entries.get(peer)
     if (known === undefined) return this.#insert(entryOf({ peer, addresses, sequence, source, namedOn }))
@@ -128,7 +128,7 @@ export class AddressBook {
       const worst = worstOf(rivals)!
       if (worst.failures === 0) return
       this.remove(worst.peer)
-    } else if (this.#entries.size >= mostEntries.inAll) {
+    } else if (this.#entries.size >= maxEntries.inAll) {
       const bySource = Object.values(Array.groupBy(strangers, ({ source }): string => source))
       const worst = worstOf(bySource.toSorted((left, right) => right.length - left.length)[0] ?? [])
       if (worst !== undefined) this.remove(worst.peer)
@@ -141,6 +141,6 @@ export class AddressBook {
 const rivalsOf = ({ range, source }: Entry, entries: ReadonlyArray<Entry>): ReadonlyArray<Entry> | undefined => {
   const ofSource = entries.filter((each) => each.source === source)
   const ofRange = ofSource.filter((each) => range !== undefined && each.range === range)
-  if (ofRange.length >= mostEntries.ofRange) return ofRange
-  return ofSource.length >= mostEntries.ofSource ? ofSource : undefined
+  if (ofRange.length >= maxEntries.ofRange) return ofRange
+  return ofSource.length >= maxEntries.ofSource ? ofSource : undefined
 }

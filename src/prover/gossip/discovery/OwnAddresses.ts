@@ -11,7 +11,7 @@ export const isPublic = (address: string): boolean => {
 }
 
 /** The maximum number of addresses to advertise. A host of containers can have more than fit into a peer record. */
-const mostTold = 16
+const maxAdvertised = 16
 
 /**
  * Chooses the announced addresses, or else those on which the node listens, the public ones first.
@@ -23,5 +23,5 @@ export const addressesToTell = (
   listening: ReadonlyArray<string>
 ): ReadonlyArray<string> => {
   if (announce !== undefined && announce.length > 0) return announce
-  return listening.toSorted((left, right) => Number(isPublic(right)) - Number(isPublic(left))).slice(0, mostTold)
+  return listening.toSorted((left, right) => Number(isPublic(right)) - Number(isPublic(left))).slice(0, maxAdvertised)
 }

@@ -27,12 +27,12 @@ export interface Applicant {
 }
 
 /** The maximum number of connections to peers that are not provers, for one source and for one address range. */
-export const mostPlaces = { ofSource: 4, ofRange: 3 } as const
+export const maxPlaces = { ofSource: 4, ofRange: 3 } as const
 
 const fits = ({ range, source }: Applicant, taken: ReadonlyArray<Applicant>): boolean => {
   const others = taken.filter(({ isProver }) => !isProver)
-  return (isTrusted(source) || others.filter((each) => each.source === source).length < mostPlaces.ofSource) &&
-    (range === undefined || others.filter((each) => each.range === range).length < mostPlaces.ofRange)
+  return (isTrusted(source) || others.filter((each) => each.source === source).length < maxPlaces.ofSource) &&
+    (range === undefined || others.filter((each) => each.range === range).length < maxPlaces.ofRange)
 }
 
 /** Gives the places to provers, and the rest to the first other applicants that are within the limits. */

@@ -33,7 +33,7 @@ const signedPart = (stamp: Buffer): Buffer =>
 const maxSkew = 60_000
 
 /** How many peers get each stamp, and how many stamps of others a node keeps. */
-const most = { witnesses: 3, kept: 1_024 }
+const stampLimits = { witnesses: 3, kept: 1_024 }
 
 export interface TwinPorts {
   readonly self: PeerId
@@ -91,7 +91,7 @@ export class Twins {
     const { fetch: times } = this.#options
     return Effect.flatMap(readRequest(stream, Result.succeed, times, onBytes), (stamp) => {
       const previous = this.#stampsOfPeers.get(peer) ?? new Uint8Array()
-      if (this.#stampsOfPeers.size >= most.kept) this.#stampsOfPeers.clear()
+      if (this.#stampsOfPeers.size >= stampLimits.kept) this.#stampsOfPeers.clear()
       if (stamp.length === layout.length) this.#stampsOfPeers.set(peer, Uint8Array.from(stamp))
       return writeAll(stream, previous, times, { reason: "it did not read its answer in time" })
     }).pipe(Effect.ensuring(released(stream)))
@@ -104,7 +104,7 @@ export class Twins {
       while (true) {
         yield* Effect.sleep(Duration.times(Duration.fromInputUnsafe(this.#options.redial), 8))
         const looks = [
-          ...this.#witnesses().map((it) => this.#swapStamps(it)),
+          ...this.#stampPeers().map((it) => this.#swapStamps(it)),
           ...this.#ports.ownAddresses().map((it) => this.#visit(it))
         ]
         yield* Effect.all(looks, { concurrency: "unbounded", discard: true })
@@ -123,11 +123,11 @@ export class Twins {
    * Chooses the peers with which to exchange stamps. Twins choose by the same rule, so that they meet at the same
    * peers.
    */
-  #witnesses(): ReadonlyArray<Connection> {
+  #stampPeers(): ReadonlyArray<Connection> {
     const { connections, isBootstrap } = this.#ports
     const rank = (connection: Connection): string => `${isBootstrap(peerOf(connection)) ? 0 : 1}${peerOf(connection)}`
     const trusted = connections().filter((it) => it.direction === "outbound" || isBootstrap(peerOf(it)))
-    return trusted.toSorted((left, right) => rank(left) < rank(right) ? -1 : 1).slice(0, most.witnesses)
+    return trusted.toSorted((left, right) => rank(left) < rank(right) ? -1 : 1).slice(0, stampLimits.witnesses)
   }
 
   /**

@@ -119,7 +119,7 @@ class Download {
       if (bytes > maxReferralBytes) scores.noteSending(peer)
     }
     return Effect.suspend(() => sources.ask(peer, { ...fileRequest(proof), insists }, onBytes)).pipe(
-      Effect.flatMap((it) => "holders" in it ? this.#hearReferral(peer, it, insists) : this.#hearFile(peer, it)),
+      Effect.flatMap((it) => "holders" in it ? this.#onReferral(peer, it, insists) : this.#onFile(peer, it)),
       Effect.catchDefect((defect) => Effect.fail(new AnswerFailed({ reason: String(defect) }))),
       Effect.catch(({ fault, reason }) => {
         this.#search.noteFailed(peer, this.#now())
@@ -131,7 +131,7 @@ class Download {
     )
   }
 
-  #hearReferral(peer: PeerId, { holders }: Referral, hasInsisted: boolean): Effect.Effect<void, AnswerFailed> {
+  #onReferral(peer: PeerId, { holders }: Referral, hasInsisted: boolean): Effect.Effect<void, AnswerFailed> {
     if (hasInsisted) {
       this.#willing.delete(peer)
       return Effect.fail(new AnswerFailed({ reason: "it refused to queue the request" }))
@@ -140,7 +140,7 @@ class Download {
     return Effect.void
   }
 
-  #hearFile(peer: PeerId, bytes: Uint8Array): Effect.Effect<void, AnswerFailed> {
+  #onFile(peer: PeerId, bytes: Uint8Array): Effect.Effect<void, AnswerFailed> {
     const { sha256, size } = this.#order.proof.files![0]
     if (bytes.length === 0) return Effect.sync(() => this.#search.noteLacking(peer, this.#now()))
     if (bytes.length < size) return Effect.fail(new AnswerFailed({ reason: "it did not send all of it" }))

@@ -37,10 +37,10 @@ export type Step =
  * Returns the milliseconds to wait for `bytes` bytes before asking elsewhere: five seconds, plus their time at 2
  * Mbit/s.
  */
-const patienceFor = (bytes: number): number => 5_000 + bytes / 250
+const timeoutForBytes = (bytes: number): number => 5_000 + bytes / 250
 
 /** How long the node waits in a queue before it looks for a shorter one. */
-const queuePatience = 2_000
+const queueTimeoutMs = 2_000
 
 /**
  * The pauses before a peer is asked again, and before further peers are chosen. They grow to a share of the search's
@@ -49,12 +49,12 @@ const queuePatience = 2_000
 const pauses = { ask: 500, widen: 2_000, shareOfAge: 0.4 }
 
 /** The maximum number of peers that send at once. If they are all slow, this node's own line is probably the cause. */
-const mostSenders = 3
+const maxSenders = 3
 
 const isOpen = ({ state }: Source): boolean => state === "asked" || state === "queued" || state === "sending"
 
 const isOnTime = ({ bytes, since, state }: Source, now: number): boolean => {
-  return now < since + (state === "queued" ? queuePatience : patienceFor(bytes))
+  return now < since + (state === "queued" ? queueTimeoutMs : timeoutForBytes(bytes))
 }
 
 export class Search {
@@ -68,7 +68,7 @@ export class Search {
   constructor(announcer: PeerId, size: number, now: number) {
     this.#announcer = this.#source(announcer)
     this.#startedAt = now
-    this.#overdueAt = now + patienceFor(size)
+    this.#overdueAt = now + timeoutForBytes(size)
   }
 
   /** Adds peers that may have the file. */
@@ -114,7 +114,7 @@ export class Search {
       return { kind: "withdraw", peer: queued.peer }
     }
     const open = [...this.#sources.values()].filter(isOpen)
-    if (senders.length >= mostSenders || open.some((source) => isOnTime(source, now))) return { kind: "wait" }
+    if (senders.length >= maxSenders || open.some((source) => isOnTime(source, now))) return { kind: "wait" }
     if (this.#shouldWiden(now)) {
       this.#widenedAt = now
       return { kind: "widen" }
@@ -160,7 +160,7 @@ export class Search {
   /** Whether to try further peers: while the announcer is late, and at least once if it fails. */
   #shouldWiden(now: number): boolean {
     const { state } = this.#announcer
-    if (this.#in("unasked").length > 0 || (state === "busy" && now < this.#startedAt + patienceFor(0))) return false
+    if (this.#in("unasked").length > 0 || (state === "busy" && now < this.#startedAt + timeoutForBytes(0))) return false
     return this.#widenedAt === undefined || (state !== "failed" && this.#hasPaused("widen", this.#widenedAt, now))
   }
 

@@ -39,7 +39,7 @@ interface Delivered extends Upload {
 }
 
 /** The assumed upload rate until a better one has been measured, in bytes per second. */
-const leastRate = 125_000
+const minUploadRate = 125_000
 
 /** A line carries two uploads at once for each multiple of this rate. The spare upload discovers a higher rate. */
 const homeRate = 1_000_000
@@ -128,7 +128,7 @@ export class Uploads {
   /** Returns the best recent upload rate. A lower one may have been the reader's limit. */
   #rate(now: number): number {
     const recent = this.#delivered.filter(({ endedAt }) => now < endedAt + remembered.time)
-    return Math.max(leastRate, ...recent.map(({ rate }) => rate))
+    return Math.max(minUploadRate, ...recent.map(({ rate }) => rate))
   }
 
   /** The uploads that occupy the line. A slow reader's upload continues, but keeps no other peer waiting. */

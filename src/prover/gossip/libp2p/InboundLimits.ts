@@ -11,8 +11,8 @@ import { PeerId } from "../ProofGossip.ts"
 import type { Reception } from "../Reception.ts"
 
 /** Limits for connections in their handshake, in total and per network. An honest handshake takes a few round trips. */
-const mostPending = 64
-const mostPendingOfNetwork = 8
+const maxPendingHandshakes = 64
+const maxPendingPerNetwork = 8
 
 /** How long a new connection keeps its place, in milliseconds. In that time the peer can earn merit. */
 const probation = 30_000
@@ -21,7 +21,7 @@ const probation = 30_000
 const keptPart = 3 / 4
 
 /** The facts about an open connection that decide whether it keeps its place. */
-export interface Guest {
+export interface InboundConnection {
   /** When it was opened, in milliseconds since 1970. */
   readonly since: number
   readonly score: number
@@ -37,7 +37,7 @@ export interface Guest {
  *
  * @param isForPreferred whether the new peer is a preferred one. It need not wait for the end of a probation.
  */
-export const whoLeaves = <G extends Guest>(
+export const chooseConnectionToEvict = <G extends InboundConnection>(
   guests: ReadonlyArray<G>,
   places: number,
   now: number,
@@ -108,8 +108,8 @@ export const makeAdmission = (
       pending.set(connection, network)
       connection.addEventListener("close", () => pending.delete(connection))
       const neighbours = [...pending].filter(([, each]) => each === network)
-      if (neighbours.length > mostPendingOfNetwork) leave(neighbours[0]![0])
-      else if (pending.size > mostPending) {
+      if (neighbours.length > maxPendingPerNetwork) leave(neighbours[0]![0])
+      else if (pending.size > maxPendingHandshakes) {
         for (const [oldest] of pending) {
           leave(oldest)
           break
@@ -124,7 +124,7 @@ export const makeAdmission = (
       pending.delete(connection)
       const present = guests()
       if (present.length < places) return false
-      const leaving = whoLeaves(present, places, Date.now(), isPreferred(idOf(peer)))
+      const leaving = chooseConnectionToEvict(present, places, Date.now(), isPreferred(idOf(peer)))
       leaving?.connection.abort(new Error("replaced by a newer connection"))
       return leaving === undefined
     }

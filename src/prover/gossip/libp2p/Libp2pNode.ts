@@ -35,11 +35,11 @@ export const idOf = (peer: { readonly toString: () => string }): PeerId => PeerI
  */
 const meshScore = (score: number) => (score > -20 && score < 0 ? 0 : score)
 
-const mostConnections = ({ inbound, outbound }: Libp2pGossipOptions): number => inbound + 2 * outbound
+const connectionLimit = ({ inbound, outbound }: Libp2pGossipOptions): number => inbound + 2 * outbound
 
 const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
   const topic = topicOf(options.domain)
-  const all = mostConnections(options)
+  const all = connectionLimit(options)
   const make = gossipsub({
     // gossipsub relays to a few peers, and counts on other paths to the rest. A prover behind NAT may have no other
     // path, so the mesh takes all peers. Those that refuse the mesh are told of every message, and can ask for it.
@@ -186,7 +186,7 @@ export const startNode = (
     connectionMonitor: { enabled: false },
     peerDiscovery: options.mdns ? [localDiscovery(onLocalPeer)] : [],
     connectionManager: {
-      maxConnections: mostConnections(options),
+      maxConnections: connectionLimit(options),
       inboundConnectionThreshold: options.inboundPerSecond,
       inboundUpgradeTimeout: handshakeTime,
       // `makeAdmission` limits pending connections. It drops the oldest one, where libp2p would drop the newest.

@@ -10,8 +10,8 @@ import { L1 } from "../../../chains/l1/L1.ts"
 import { type ExpectedCredit, Store } from "../../store/Store.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { paidBlocks } from "./DeedAudit.ts"
-import { makeDeedCheck } from "./DeedCheck.ts"
+import { paidBlocks } from "./TransactionAudit.ts"
+import { makeDeedCheck } from "./TransactionAuditFacts.ts"
 import { makeIsFinal } from "./L1Finality.ts"
 import { vaultShort } from "./VaultShort.ts"
 import { type Rollup } from "../../../chains/l1/RollupView.ts"
@@ -89,7 +89,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
   )
 
   /** Returns the credit that the pending transaction should bring this node, or 0 if L1 has already executed it. */
-  const expectedOf = Effect.fnUntraced(
+  const readPendingCredit = Effect.fnUntraced(
     function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
       const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
       if (pending === undefined || pending.variants.some(({ hash }) => deeds.some(({ at }) => at.transaction === hash)))
@@ -111,7 +111,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
 
   /** Credit as of the last audit. */
   let credited: bigint | undefined
-  const tellReward = ({ own }: Rollup) =>
+  const logNewCredit = ({ own }: Rollup) =>
     Effect.suspend(() => {
       const earned = own.credited - (credited ?? own.credited)
       credited = own.credited
@@ -124,7 +124,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
     })
 
   const audit = Effect.fnUntraced(function*(seen: Rollup) {
-    yield* tellReward(seen)
+    yield* logNewCredit(seen)
     yield* alarms.observe("the vault", vaultShort(seen))
     const expected = Map.groupBy(yield* store.unauditedCredits, ({ transaction }) => transaction)
     const deeds = yield* auditDeeds(seen, expected)
@@ -149,7 +149,7 @@ export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParame
       books,
       unallocated: unallocated(books),
       ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n, minPot } : {},
-      own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds },
+      own: { account: l1.account, expected: yield* readPendingCredit(seen, expected), ...totals, ...kinds },
       short
     }
     yield* SubscriptionRef.set(report, withFindings(audited, found))

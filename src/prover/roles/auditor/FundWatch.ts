@@ -4,7 +4,7 @@
 import { Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { askParameters } from "../../../chains/l1/office/RulesInOffice.ts"
+import { fetchActiveParameters } from "../../../chains/l1/upgrades/ActiveParameters.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
@@ -21,9 +21,9 @@ export const watchFund = Effect.fnUntraced(function*(
     Effect.map(Option.exists((active) => active.some(({ cause }) => cause._tag === "ProofsNotTaken")))
   )
 
-  const look = Effect.fnUntraced(function*(seen: Rollup) {
+  const checkFund = Effect.fnUntraced(function*(seen: Rollup) {
     const holds = seen.books.settlementFund ?? 0n
-    const rules = rulesOf(yield* askParameters(l1, seen, configured))
+    const rules = rulesOf(yield* fetchActiveParameters(l1, seen, configured))
     // Providers count requests, and a fund that suffices at any base fee needs none.
     if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.observe("the fund", undefined)
     // A wind-down empties the fund, and no deposit would bring an update.
@@ -35,5 +35,5 @@ export const watchFund = Effect.fnUntraced(function*(
 
   // If L1 does not answer, the alarm stays as it is. That has an alarm of its own.
   const newest = Stream.buffer(changes, { capacity: 1, strategy: "sliding" })
-  yield* Stream.runForEach(newest, (seen) => Effect.ignore(look(seen)))
+  yield* Stream.runForEach(newest, (seen) => Effect.ignore(checkFund(seen)))
 })

@@ -2,8 +2,8 @@
  * Turns proven pages of L1's events into the entries and tallies of `public/History.ts`. Pure.
  */
 import { Result } from "effect"
-import type { ProvenPage } from "../../../chains/l1/logs/ProvenPages.ts"
-import { afterEvents, type Count, tallyOf } from "../../../chains/l1/logs/Completeness.ts"
+import type { ProvenPage } from "../../../chains/l1/logs/VerifiedPages.ts"
+import { afterEvents, type RunningTotals, tallyOf } from "../../../chains/l1/logs/Completeness.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import type { Entry, TallyBefore } from "../../public/History.ts"
 
@@ -49,7 +49,7 @@ export const talliesIn = (
 ): ReadonlyArray<TallyBefore> => {
   const tallies = new Map<number, TallyBefore>()
   for (const page of pages.filter(({ from }, index) => index === 0 || from <= final + 1)) {
-    const note = (l1Block: number, count: Count): void => {
+    const note = (l1Block: number, count: RunningTotals): void => {
       const { credit, tip } = tallyOf(count)
       const isKnown = credit !== undefined && account !== undefined && isProvenIn(page, Math.min(l1Block, page.to))
       tallies.set(l1Block, { l1Block, ...tip && { tip: { ...tip } }, ...isKnown && { credit } })

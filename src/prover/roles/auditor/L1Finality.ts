@@ -14,14 +14,14 @@ import { replaceable } from "../../../chains/l1/view/Follower.ts"
 type IsFinal = (block: number, head: number) => Effect.Effect<boolean>
 
 /** How long the finalized block is cached. L1 finalizes once in 6.4 minutes. */
-const askedEvery = "2 minutes"
+const finalizedCacheTtl = "2 minutes"
 
 /** Returns the newest block that L1 cannot drop, as of a head. It is negative if none is known. */
 type FinalBlock = (head: number) => Effect.Effect<number>
 
 export const makeFinalBlock = Effect.fnUntraced(function*(l1: L1["Service"]): Effect.fn.Return<FinalBlock> {
   if (l1.isDevelopment === true || l1.finalized === undefined) return (head) => Effect.succeed(head - replaceable)
-  const finalized = yield* Effect.cachedWithTTL(Effect.orElseSucceed(l1.finalized, () => -1), askedEvery)
+  const finalized = yield* Effect.cachedWithTTL(Effect.orElseSucceed(l1.finalized, () => -1), finalizedCacheTtl)
   // A view that is behind the finalized block may be of a fork that has lost.
   return (head) => Effect.map(finalized, (final) => final <= head ? Math.min(final, head - replaceable) : -1)
 })

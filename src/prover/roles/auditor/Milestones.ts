@@ -4,17 +4,17 @@
  * Without an archive, only the next claim or L1's newest state proves an account's credits. A reader that is months
  * behind gets its history in many pages, and each would otherwise read all logs up to that proof again.
  */
-import type { Tally } from "../../../chains/l1/logs/Completeness.ts"
+import type { ContractTotals } from "../../../chains/l1/logs/Completeness.ts"
 
 /** The L1 blocks between two milestones, which is about the maximum that a later page reads. */
 const spacing = 10_000
 
 export class Milestones {
   /** Oldest first. A year of L1 has 263. */
-  #known: Array<{ readonly block: number; readonly tally: Tally }> = []
+  #known: Array<{ readonly block: number; readonly tally: ContractTotals }> = []
 
   /** Returns a function that records the ends of a proof's pages, up to the last final block. */
-  recorder(from: number, final: number): (block: number, tally: Tally) => void {
+  recorder(from: number, final: number): (block: number, tally: ContractTotals) => void {
     let next = from + spacing
     return (block, tally) => {
       if (block < next || block > final) return
@@ -25,7 +25,7 @@ export class Milestones {
   }
 
   /** Returns the first milestone from a block on. */
-  firstFrom(block: number): { readonly block: number; readonly tally: Tally } | undefined {
+  firstFrom(block: number): { readonly block: number; readonly tally: ContractTotals } | undefined {
     return this.#known.find((known) => known.block >= block)
   }
 

@@ -13,13 +13,13 @@ import { Store } from "../../store/Store.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 
 /** The maximum poll interval. The outbox's loop may run on another host, whose payments trigger nothing here. */
-const longestPause = Duration.minutes(5)
+const maxPollInterval = Duration.minutes(5)
 
 /**
  * The maximum number of commands to look up. Each takes about ten requests, and a provider without an archive shows
  * only those of the last minutes.
  */
-const mostCommands = 16
+const maxCommands = 16
 
 /** Finds the account's transactions that the node has not sent, by their nonces, and records their gas. */
 const countCommands = Effect.gen(function*() {
@@ -31,7 +31,7 @@ const countCommands = Effect.gen(function*() {
   const book = yield* store.profitBook
   if (book === undefined || book.checkedNonce === before) return
   const paid = new Map<number, bigint>()
-  for (const nonce of unknownNonces(book, before).slice(-mostCommands)) {
+  for (const nonce of unknownNonces(book, before).slice(-maxCommands)) {
     const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
     const receipt = hash && Option.getOrUndefined(yield* l1.receipt(hash))
     if (receipt !== undefined) paid.set(nonce, receipt.cost)
@@ -52,18 +52,18 @@ export const watchProfit = Effect.fnUntraced(function*(
   }
   const credits = Stream.changes(Stream.map(view.changes, totalsOf))
   const payments = Stream.changesWith(outbox.changes, (before, now) => before.lastEnded === now.lastEnded)
-  let looked = { at: Number.NEGATIVE_INFINITY, claimed: 0n }
+  let lastPoll = { at: Number.NEGATIVE_INFINITY, claimed: 0n }
   const count = Effect.gen(function*() {
     const totals = totalsOf(yield* view.present)
     yield* show(yield* store.countCredits(totals))
     const now = yield* uptime
-    const untilNextLook = looked.at + Duration.toMillis(longestPause) - now
+    const untilNextPoll = lastPoll.at + Duration.toMillis(maxPollInterval) - now
     // Providers count requests. A payout may be that of a command, whose gas should show at once.
-    if (totals.claimed === looked.claimed && untilNextLook > 0) return Duration.millis(untilNextLook)
-    looked = { at: now, claimed: totals.claimed }
+    if (totals.claimed === lastPoll.claimed && untilNextPoll > 0) return Duration.millis(untilNextPoll)
+    lastPoll = { at: now, claimed: totals.claimed }
     yield* Effect.ignore(countCommands)
     yield* show(yield* store.countCredits(totals))
-    return longestPause
+    return maxPollInterval
   })
   const wakeup = new Wakeup()
   const loops = [wakeup.follow(credits), wakeup.follow(payments), wakeup.loop(count)]

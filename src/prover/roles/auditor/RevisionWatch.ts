@@ -5,7 +5,7 @@
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { askRevision } from "../../../chains/l1/office/RulesInOffice.ts"
+import { fetchRevision } from "../../../chains/l1/upgrades/ActiveParameters.ts"
 import { isKnownRevision } from "../../../domain/contracts/Revision.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
@@ -23,18 +23,18 @@ export const watchRevision = Effect.fnUntraced(function*(
 
   let wasActive = false
 
-  const look = Effect.fnUntraced(function*({ predecessors, successor }: Rollup) {
-    const active = yield* askRevision(l1, predecessors)
+  const checkRevision = Effect.fnUntraced(function*({ predecessors, successor }: Rollup) {
+    const active = yield* fetchRevision(l1, predecessors)
     const isActive = !isKnownRevision(active)
     const reason = `this version of lignum does not know the contracts' revision ${active}`
     if (isActive !== wasActive) yield* tell(isActive ? reason : undefined)
     wasActive = isActive
-    const revision = isActive || successor === null ? active : yield* askRevision(l1, successor.contract)
+    const revision = isActive || successor === null ? active : yield* fetchRevision(l1, successor.contract)
     const unknown = { _tag: "RevisionUnknown", revision, isActive } as const
     yield* alarms.observe("the revision", isKnownRevision(revision) ? undefined : unknown)
   })
 
   // If L1 does not answer, the alarm stays as it is. That has an alarm of its own.
   const newest = Stream.buffer(changes, { capacity: 1, strategy: "sliding" })
-  yield* Stream.runForEach(newest, (seen) => Effect.ignore(look(seen)))
+  yield* Stream.runForEach(newest, (seen) => Effect.ignore(checkRevision(seen)))
 })

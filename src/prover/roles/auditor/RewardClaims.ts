@@ -7,7 +7,7 @@ import { Claiming, claimWorth } from "../../../domain/settling/Claiming.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { runLoops } from "../../../platform/process/RoleFibers.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
-import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
+import { type Failure, makeCatchAsObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { makeGasAccountReader } from "./GasAccount.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
@@ -34,7 +34,7 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
   const l1 = yield* L1
   const outbox = yield* Outbox
   const rollup = yield* RollupView
-  const orObstacle = makeOrObstacle("claim its credit")
+  const orObstacle = makeCatchAsObstacle("claim its credit")
   /** Whether the operator has asked for a claim that is not sent yet. */
   let isAsked = false
   const gasAccount = yield* makeGasAccountReader
@@ -57,7 +57,7 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
     const worth = isAsked ? null : claimWorth(claimable, { claimAtLeast, claimGasShare }, account)
     if (worth === undefined) return { _tag: "TooLittle", claimable, claimAtLeast }
     const subject = `the claim of ${ether(claimable)}`
-    yield* outbox.offer({
+    yield* outbox.enqueue({
       call: { kind: "claim", account: l1.account },
       key: `${l1.account} ${block.number}`,
       subject,
@@ -72,7 +72,7 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
 
   let shown: Claiming = { _tag: "ReadingL1" }
   /** Makes one attempt to claim, and returns the maximum time until the next one. */
-  const look = Effect.gen(function*() {
+  const attemptClaim = Effect.gen(function*() {
     const seen = yield* rollup.present
     const state = yield* claim(seen)
     if (!Equal.equals(state, shown)) yield* show(state)
@@ -90,7 +90,7 @@ export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming)
     "follow the account's balance": wakeup.follow(gasAccount.changes)
   })
   return {
-    run: Effect.andThen(news, wakeup.loop(look)),
-    ask: Effect.andThen(Effect.sync(() => isAsked = true), wakeup.ring)
+    run: Effect.andThen(news, wakeup.loop(attemptClaim)),
+    ask: Effect.andThen(Effect.sync(() => isAsked = true), wakeup.notify)
   }
 })

@@ -16,7 +16,7 @@ import { RollupView } from "../../../chains/l1/RollupView.ts"
  */
 const blocksCompared = 5
 /** The minimum number of blocks for a comparison. A node that catches up with L1 reads old ones first. */
-const fewestBlocks = 3
+const minBlocks = 3
 /** How long a prover's signed time counts, in milliseconds. */
 const timeLifetime = 5 * 60_000
 /** The alarm rounds the error to this many seconds, because each block gives a slightly different value. */
@@ -35,7 +35,7 @@ export const makeClockWatch = Effect.gen(function*() {
     const now = yield* uptime
     const own = (yield* Clock.currentTimeMillis) - now
     if (block) blocks = [...blocks, Number(block.timestamp) * 1_000 - now].slice(-blocksCompared)
-    if (blocks.length < fewestBlocks) return
+    if (blocks.length < minBlocks) return
     for (const [prover, { at }] of provers) if (now - at > timeLifetime) provers.delete(prover)
     const error = clockError({
       l1: Math.max(...blocks) - own,

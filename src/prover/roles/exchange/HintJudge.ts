@@ -31,7 +31,7 @@ export const hintPace = {
     Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
 }
 
-interface Heard {
+interface LastHint {
   readonly issuedAt: number
   readonly usedUntil: number
 }
@@ -49,7 +49,7 @@ export const makeHintJudge = (
   listen: (hint: Hint) => Effect.Effect<void>,
   hearTime: (prover: Address, time: number) => Effect.Effect<void>
 ) => {
-  const heard = new Map<Address, Heard>()
+  const lastHints = new Map<Address, LastHint>()
   const isSigned = makeHintCheck(domain, vouchedKeysOf(domain))
   return Effect.fn("HintJudge.judge")(function*(hint: HintMessage): Effect.fn.Return<Verdict> {
     const { atoms, capacity, expiresAt, issuedAt, prover } = hint
@@ -59,8 +59,8 @@ export const makeHintJudge = (
     if (!isRegistered(prover)) return "ignore"
     const now = yield* Clock.currentTimeMillis
     // This node's clock has been set back. The hints from before would silence the prover until their time comes again.
-    if ((heard.get(prover)?.issuedAt ?? now) > now + maxSkew) heard.delete(prover)
-    const last = heard.get(prover) ?? { issuedAt: Number.NEGATIVE_INFINITY, usedUntil: Number.NEGATIVE_INFINITY }
+    if ((lastHints.get(prover)?.issuedAt ?? now) > now + maxSkew) lastHints.delete(prover)
+    const last = lastHints.get(prover) ?? { issuedAt: Number.NEGATIVE_INFINITY, usedUntil: Number.NEGATIVE_INFINITY }
     // Hints may arrive out of order. Of two hints with the same time, only the first counts.
     if (issuedAt <= last.issuedAt || issuedAt < hintPace.next(last.usedUntil)) return "ignore"
     if (!isSigned(hint)) return "reject"
@@ -68,7 +68,7 @@ export const makeHintJudge = (
     // One hint does not show whose clock is wrong. The peer that forwarded it is not at fault in either case. A hint
     // from the future must not silence the prover until then.
     if (Math.abs(now - issuedAt) > maxSkew) return "ignore"
-    heard.set(prover, { issuedAt, usedUntil: hintPace.after(last.usedUntil, issuedAt) })
+    lastHints.set(prover, { issuedAt, usedUntil: hintPace.after(last.usedUntil, issuedAt) })
     const since = Math.min(Math.max(issuedAt, now - maxDelay), now)
     yield* listen({ prover, capacity, atoms, issuedAt: since, expiresAt: since + expiresAt - issuedAt })
     return "accept"

@@ -19,7 +19,7 @@ import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { Store } from "../../store/Store.ts"
-import { makeOrObstacle } from "../outbox/OrObstacle.ts"
+import { makeCatchAsObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { shortAmount } from "../../../domain/Ether.ts"
 import type { Fence } from "../../store/Fence.ts"
@@ -49,18 +49,18 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   const signal = rollup.onceABlock(l1.signal)
 
   const terms = { block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] }
-  const orObstacle = makeOrObstacle("vote for a higher price")
+  const orObstacle = makeCatchAsObstacle("vote for a higher price")
   const petition = Effect.fnUntraced(function*(round: bigint) {
     const key = `${l1.feeSignal}/petition/${round}`
     if (Option.isSome(yield* store.outgoing("flag", key))) return
     const subject = `the petition of round ${round}`
-    yield* outbox.offer({ ...terms, call: { kind: "flag", petition: true }, key, subject })
+    yield* outbox.enqueue({ ...terms, call: { kind: "flag", petition: true }, key, subject })
     yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no price votes")
   })
 
   /** Since when the policy has wanted a flag, in L1's time, which may differ from the headers'. */
   let wantedSince: bigint | undefined
-  const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
+  const checkAndVote = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?
     const wanted = wantsFlag(low, options)
     if (Result.isFailure(wanted)) {
@@ -87,7 +87,7 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
       return epoch.failure
     }
     const subject = `the price vote of period ${epoch.success}`
-    yield* outbox.offer({ ...terms, call: { kind: "flag" }, key, subject })
+    yield* outbox.enqueue({ ...terms, call: { kind: "flag" }, key, subject })
     yield* Effect.logInfo(
       `voting for a higher price in period ${epoch.success}: the price leaves a margin of ${
         shortAmount(wanted.success.margin)
@@ -97,5 +97,5 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   })
 
   return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms | Fence> =>
-    orObstacle(look(low, newest))
+    orObstacle(checkAndVote(low, newest))
 })

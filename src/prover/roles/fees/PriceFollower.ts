@@ -77,7 +77,7 @@ export const makePriceFollower = Effect.fnUntraced(function*(
     }
   })
 
-  const hearL1 = (seen: L1View): Effect.Effect<void> => {
+  const onL1View = (seen: L1View): Effect.Effect<void> => {
     tip = seen.tip.number
     isUpgraded = (seen.predecessors ?? 0) > 0
     for (const number of unproven.keys()) if (number <= tip) unproven.delete(number)
@@ -87,7 +87,7 @@ export const makePriceFollower = Effect.fnUntraced(function*(
     const first = yield* Stream.runHead(watcher.changes()).pipe(Effect.flatMap(Effect.fromOption), Effect.orDie)
     tip = first.tip.number
     yield* reader.start(certifiedBlocks(first))
-    yield* runLoops({ "follow L1": Stream.runForEach(watcher.changes(), hearL1) })
+    yield* runLoops({ "follow L1": Stream.runForEach(watcher.changes(), onL1View) })
     yield* reader.watch()
   })
   const showFlagging = (state: Flagging): Effect.Effect<void> => {

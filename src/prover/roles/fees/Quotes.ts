@@ -21,7 +21,7 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
   const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))
   const deployedRules = Option.getOrUndefined(yield* Effect.serviceOption(L1))?.deployedRules
   /** The active market rules. A successor may refund other gas (ST-10). */
-  const marketInOffice = Effect.suspend(() => {
+  const activeMarket = Effect.suspend(() => {
     const configured = options.settlement?.market
     return prices.isUpgraded() && configured && deployedRules
       ? Effect.orElseSucceed(deployedRules, () => configured)
@@ -52,7 +52,7 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
           : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
         ...(gas === undefined || Option.isNone(l1GasPrice)
           ? {}
-          : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* marketInOffice } })
+          : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* activeMarket } })
       }
     )
   })

@@ -1,5 +1,5 @@
 /**
- * Confirms the account's earnings with two providers (`domain/outbox/Confirmation.ts`). Nothing is stored: each process
+ * Confirms the account's earnings with two providers (`domain/outbox/EarningsQuorum.ts`). Nothing is stored: each process
  * asks again, so a writer of the database cannot invent earnings.
  */
 import { Clock, Effect, Fiber, Option, type Scope } from "effect"
@@ -13,7 +13,7 @@ import {
   nextRange,
   type Periods,
   withPeriod
-} from "../../../domain/outbox/Confirmation.ts"
+} from "../../../domain/outbox/EarningsQuorum.ts"
 import type { Budgets, Earnings } from "../../../domain/outbox/NetBudget.ts"
 
 /** How long a transaction waits for the providers. The requests continue after that. */
@@ -73,7 +73,7 @@ export class ConfirmedEarnings {
       const facts = { now, spendings, needed, earnings: this.known, askedAt: this.#askedAt }
       if (this.#isAsking || !isConfirmationDue(this.#budgets, facts)) return
       this.#askedAt = now
-      const round = yield* this.#ask(now).pipe(
+      const round = yield* this.#readEarnings(now).pipe(
         Effect.timeoutOrElse({ duration: longestRound, orElse: () => Effect.succeed("NoAnswer" as const) }),
         Effect.map((unconfirmed) => void (this.#unconfirmed = unconfirmed)),
         Effect.ensuring(Effect.sync(() => void (this.#isAsking = false))),
@@ -84,7 +84,7 @@ export class ConfirmedEarnings {
   }
 
   /** Reads the finalized blocks of the last day that are not read yet. Returns why some remain. */
-  #ask(now: number): Effect.Effect<Unconfirmed | undefined> {
+  #readEarnings(now: number): Effect.Effect<Unconfirmed | undefined> {
     return Effect.gen({ self: this }, function*() {
       this.#isAsking = true
       const heads = yield* askEach(this.#sources, ({ finalized }) => finalized)

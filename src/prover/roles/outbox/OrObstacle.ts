@@ -34,7 +34,7 @@ export type OrObstacle = <A, R>(attempt: Effect.Effect<A, Failure, R>) => Effect
  *
  * @param step completes "the node cannot …"
  */
-export const makeOrObstacle = (step: string): OrObstacle => {
+export const makeCatchAsObstacle = (step: string): OrObstacle => {
   // Wait ten minutes, so that alarms with a specific cause come first.
   const attempts = new Attempts<Failure>({ what: step, reportAfter: "10 minutes" })
   let logged = ""

@@ -146,11 +146,11 @@ const wants = Effect.fnUntraced(function*({ parts: { planner } }: Planning, stat
 /** The stored proofs beyond a block, then every new one. */
 const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], beyond: BlockNumber) =>
   Stream.unwrap(Effect.gen(function*() {
-    const heard = yield* PubSub.subscribe(kept)
+    const subscription = yield* PubSub.subscribe(kept)
     const stored = yield* store.proofsBeyond(beyond, system)
     return Stream.concat(
       Stream.succeed(stored.map(keptProof)),
-      Stream.mapArray(Stream.fromSubscription(heard), (all) => [all.map(({ proof }) => keptProof(proof))])
+      Stream.mapArray(Stream.fromSubscription(subscription), (all) => [all.map(({ proof }) => keptProof(proof))])
     )
   }))
 
@@ -177,14 +177,14 @@ const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   // The first item only signals that there may have been earlier notifications.
   const revisions = Stream.drop(yield* (yield* Database).news("revisions"), 1)
   const first = yield* firstOf(watcher.changes())
-  yield* planning.hearPool(yield* firstOf(pool.changes()))
+  yield* planning.onPoolStatus(yield* firstOf(pool.changes()))
   yield* asked.inherit()
   yield* pool.settled({ upTo: first.tip.number })
   yield* feed.startAt(first)
   yield* runLoops({
     "follow the ledger": feed.watch(),
-    "follow L1": Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)),
-    "follow the pool": Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)),
+    "follow L1": Stream.runForEach(watcher.changes(), (view) => feed.onL1View(view)),
+    "follow the pool": Stream.runForEach(pool.changes(), (status) => planning.onPoolStatus(status)),
     "follow deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)),
     "follow the prices of bought proofs": planning.followPrices(),
     "fetch witnesses ahead": prefetcher && prefetchWitnesses(planning, prefetcher)

@@ -25,7 +25,7 @@ export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailu
 export const Worth = Context.Reference<bigint>("lignum/Worth", { defaultValue: () => 0n })
 
 /** How often the attempts of an unfinished job are polled. */
-const lookAgain = Duration.minutes(1)
+const attemptPollInterval = Duration.minutes(1)
 
 /** The time in quarantine before the next attempt, in milliseconds. */
 const quarantineTime = 3 * 60_000
@@ -125,7 +125,7 @@ export class JobRequests {
     const failures = Effect.map(this.#jobs.get(job), Option.match({ onNone: () => 0, onSome: failuresOf }))
     while (true) {
       const before = yield* failures
-      do yield* Effect.sleep(lookAgain)
+      do yield* Effect.sleep(attemptPollInterval)
       while ((yield* failures) <= before)
       yield* this.#jobs.submit([yield* build(true)])
     }

@@ -13,7 +13,7 @@ import type { WitnessReader } from "../../witnesses/WitnessReader.ts"
 import type { JobRequests } from "./JobRequests.ts"
 import { BlockReplaced } from "./ProofFailure.ts"
 import type { ProofReview, ReviewParts } from "./ProofReview.ts"
-import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../../platform/telemetry/Speaker.ts"
 
 type System = ProofSystem["Service"]
 
@@ -36,12 +36,12 @@ export class ProofRequests {
 
   readonly proveBlock = Effect.fnUntraced(function*(this: ProofRequests, block: BlockRef, id: ProofSystemId) {
     const { account, requests, store, systems } = this.#parts
-    const system = yield* this.#systemOf(id, `${(yield* ledgerUnit).one} ${block.number}`)
+    const system = yield* this.#systemOf(id, `${(yield* currentBlockNoun).one} ${block.number}`)
     const made = yield* store.blockProof(block.hash, account, id)
     if (Option.isSome(made)) return made.value
     const job = ProofJobs.blockJobId(block, account, id)
     const output = yield* requests.outputOf(job, (hasFailed) =>
-      this.#witnessOf(block, job, hasFailed).pipe(
+      this.#fetchWitness(block, job, hasFailed).pipe(
         Effect.flatMap((witness) => ProofJobs.blockJob(system, witness, account)),
         Effect.map((spec) => system === systems[0] ? spec : new JobSpec({ ...spec, priority: ProofJobs.leastPriority }))
       ))
@@ -53,7 +53,7 @@ export class ProofRequests {
     const system = systems[0]!
     const made = yield* store.ancestry(end.hash, checkpoint.hash)
     if (Option.isSome(made) && made.value.system === system.id) return made.value
-    const { one } = yield* ledgerUnit
+    const { one } = yield* currentBlockNoun
     const headers = yield* Effect.mapError(
       findAny(ledger, (server) => headersUpTo(server, end.number, checkpoint), Option.isSome),
       ({ message }) =>
@@ -73,7 +73,7 @@ export class ProofRequests {
 
   readonly merge = Effect.fnUntraced(function*(this: ProofRequests, parts: ProofJobs.Neighbours) {
     let [merged, ...rest] = parts
-    const subject = `the merge of ${(yield* ledgerUnit).many} ${merged.statement.from.number + 1} to ${
+    const subject = `the merge of ${(yield* currentBlockNoun).many} ${merged.statement.from.number + 1} to ${
       parts.at(-1)!.statement.to.number
     }`
     const system = yield* this.#systemOf(merged.system, subject)
@@ -95,7 +95,7 @@ export class ProofRequests {
   readonly proveForL1 = Effect.fnUntraced(function*(this: ProofRequests, proof: Proof, ancestry?: AncestryProof) {
     const { account, requests, review } = this.#parts
     const submission = { submitter: account, proof, ancestry }
-    const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
+    const subject = `the update to ${(yield* currentBlockNoun).one} ${proof.statement.to.number}`
     const system = yield* this.#systemOf(proof.system, subject)
     const doubt = () => review.doubt(system, [proof], ancestry)
     yield* Effect.andThen(system.verify(proof), ancestry === undefined ? Effect.void : system.verifyAncestry(ancestry))
@@ -136,7 +136,7 @@ export class ProofRequests {
       job,
       (hasFailed) =>
         (hasFailed ? expectValid(subject, doubt()) : Effect.void).pipe(
-          Effect.andThen(Effect.forEach(appended, ({ statement }) => this.#witnessOf(statement.to, job, hasFailed))),
+          Effect.andThen(Effect.forEach(appended, ({ statement }) => this.#fetchWitness(statement.to, job, hasFailed))),
           Effect.flatMap((witnesses) => ProofJobs.mergeJob(system, parts, witnesses, account))
         )
     )
@@ -151,7 +151,7 @@ export class ProofRequests {
    * Fetches a block's witness, and retries until the ledger answers. If the ledger has replaced the block (CP-4),
    * cancels the job and fails.
    */
-  readonly #witnessOf = Effect.fnUntraced(
+  readonly #fetchWitness = Effect.fnUntraced(
     function*(this: ProofRequests, block: BlockRef, job: JobId, hasFailed: boolean) {
       const witness = yield* this.#parts.readWitness(block.number, block.hash, hasFailed)
       return witness.header.hash === block.hash ? witness : yield* this.#replaced(block, job)

@@ -28,7 +28,7 @@ import type { Jobs } from "../../jobs/Jobs.ts"
 import { blockJobId, proofSystemOf } from "../../jobs/ProofJobs.ts"
 import type { Store } from "../../store/Store.ts"
 import { rangeText } from "../../../domain/BatchWords.ts"
-import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../../platform/telemetry/Speaker.ts"
 
 type System = ProofSystem["Service"]
 
@@ -131,7 +131,7 @@ export class ProofReview {
   readonly #dropIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: Proof) {
     const { account, jobs, store } = this.#parts
     const { from, leaves, to } = proof.statement
-    const blocks = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
+    const blocks = rangeText({ from: from.number, to: to.number }, yield* currentBlockNoun)
     const objection = yield* objectionTo(`a proof of ${blocks}`, system.verify(proof))
     if (objection === undefined) return false
     const ownJob = leaves.length === 1 && leaves[0].prover === account ? blockJobId(to, account, system.id) : undefined

@@ -26,7 +26,7 @@ export interface Refusal {
 }
 
 /** How long refusals must last before a proof is made again, in milliseconds. */
-const patience = { first: 5_000, longest: 5 * 60_000 } as const
+const refusalBackoff = { first: 5_000, longest: 5 * 60_000 } as const
 
 /** After so many milliseconds without a refusal, the next one counts as the first. */
 const remembered = 6 * 3_600_000
@@ -89,7 +89,7 @@ export class Refusals {
     const refused = this.#jobs.getOrInsertComputed(job, () => ({ since: undefined, last: now, outputs: 1 }))
     refused.last = now
     refused.since ??= now
-    const wait = Math.min(Math.max(cost, pauseAfter(patience, refused.outputs)), patience.longest)
+    const wait = Math.min(Math.max(cost, pauseAfter(refusalBackoff, refused.outputs)), refusalBackoff.longest)
     if (now - refused.since < wait) return false
     refused.since = undefined
     refused.outputs++

@@ -3,9 +3,9 @@
  */
 import { Clock, Effect, Option } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
-import { rotaOf } from "../../../chains/l1/RollupState.ts"
+import { leaderScheduleOf } from "../../../chains/l1/RollupState.ts"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
-import { parametersInOffice } from "../../../chains/l1/office/RulesInOffice.ts"
+import { activeParametersOrConfigured } from "../../../chains/l1/upgrades/ActiveParameters.ts"
 import { type Lead, leadAt } from "../../../domain/contracts/Lead.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
@@ -20,11 +20,11 @@ import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Purchases } from "../../store/Purchases.ts"
 
 /** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
-const lifetime = 120n
+const turnCacheTtlSeconds = 120n
 const margin = 60n
 
 /** Everything in the view on which the end of the race depends. */
-const causesOf = ({ beyond, generation, predecessors, switchedOff, tip, updatedAt }: Rollup): string =>
+const turnCacheKey = ({ beyond, generation, predecessors, switchedOff, tip, updatedAt }: Rollup): string =>
   [tip.hash, updatedAt, beyond[0]?.registeredAt, generation, predecessors, switchedOff.length].join()
 
 interface KnownTurn {
@@ -34,10 +34,10 @@ interface KnownTurn {
 }
 
 /** Providers count requests. The race ends at a known time, unless an event changes that (ST-5, ST-6). */
-const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boolean => {
+const isTurnCacheValid = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boolean => {
   const { timestamp } = rollup.block
-  const isRecent = timestamp >= askedAt && timestamp - askedAt < lifetime
-  if (turn.inFallback || !isRecent || causes !== causesOf(rollup)) return false
+  const isRecent = timestamp >= askedAt && timestamp - askedAt < turnCacheTtlSeconds
+  if (turn.inFallback || !isRecent || causes !== turnCacheKey(rollup)) return false
   return Option.match(turn.endsAt, {
     onNone: () => rollup.beyond.length === 0,
     onSome: (endsAt) => timestamp + margin < endsAt
@@ -46,7 +46,7 @@ const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boole
 
 const leadIn = (seen: Rollup, { inFallback }: Turn, parameters: ProtocolParameters): Lead | undefined => {
   const { beyond: [oldest], block: { timestamp }, tip, updatedAt } = seen
-  const facts = { ...rotaOf(seen), tip: tip.number, updatedAt, inFallback }
+  const facts = { ...leaderScheduleOf(seen), tip: tip.number, updatedAt, inFallback }
   return oldest && leadAt(parameters, { ...facts, since: oldest.registeredAt }, timestamp)
 }
 
@@ -71,11 +71,11 @@ export class FactReader {
     { completeTo, heaviest, provers: members, share }: PlannerView
   ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem | Purchases> {
     const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
-    if (this.#known === undefined || !stillHolds(this.#known, seen)) {
+    if (this.#known === undefined || !isTurnCacheValid(this.#known, seen)) {
       const askTurn = this.#askTurn
-      this.#known = { turn: yield* askTurn, causes: causesOf(seen), askedAt: timestamp }
+      this.#known = { turn: yield* askTurn, causes: turnCacheKey(seen), askedAt: timestamp }
     }
-    const lead = leadIn(seen, this.#known.turn, yield* parametersInOffice(yield* L1, seen, this.#parameters))
+    const lead = leadIn(seen, this.#known.turn, yield* activeParametersOrConfigured(yield* L1, seen, this.#parameters))
     const chain = { timestamp, tip, lead, open: checkpoints, settled: behind, updatedAt, revertDueAt }
     const verifierOn = !switchedOff.includes(systemIdOf(yield* L1, (yield* ProofSystem).id))
     const now = yield* uptime

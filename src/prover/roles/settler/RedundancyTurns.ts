@@ -18,7 +18,7 @@ import { shortAmount } from "../../../domain/Ether.ts"
 import { expectedRedundantGas, type WeighedProof } from "../../../domain/fees/CallGas.ts"
 import { Leaf, type Proof, type ProofSystemId } from "../../../domain/Proof.ts"
 import { OutboxBusy } from "../../../domain/outbox/OutboxActivity.ts"
-import { besideAssembly, redundantCost } from "../../../domain/planning/pay/Buying.ts"
+import { reserveAssemblyCost, redundantCost } from "../../../domain/planning/pay/Buying.ts"
 import * as Redundant from "../../../domain/settling/RedundantProof.ts"
 import { blocksThatFit, planTurn, timeForBlocks, type TurnPlan } from "../../../domain/settling/TurnPlan.ts"
 import { runLoops } from "../../../platform/process/RoleFibers.ts"
@@ -28,11 +28,11 @@ import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Purchases } from "../../store/Purchases.ts"
 import { Store } from "../../store/Store.ts"
 import { FeeOptions } from "../fees/FeeOptions.ts"
-import { makeOrObstacle } from "../outbox/OrObstacle.ts"
+import { makeCatchAsObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { PlannerOptions } from "../planner/PlannerOptions.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
-import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
+import { currentBlockNoun } from "../../../platform/telemetry/Speaker.ts"
 import { TurnProofs } from "./TurnProofs.ts"
 
 /**
@@ -61,7 +61,7 @@ interface OpenTurn extends RedundancyTurn {
 }
 
 /** Rebuilds the update's transition from its events and this node's ledger. */
-const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: RedundancyTurn, window: number) {
+const readTransition = Effect.fnUntraced(function*({ from, opened, system, to }: RedundancyTurn, window: number) {
   const late = new LedgerUnavailable({ number: to.number, reason: "the ledger does not have this block yet" })
   const headersAt = (server: Ledger) =>
     Stream.runCollect(Stream.take(server.blocks(BlockNumber.make(from.number + 1)), to.number - from.number)).pipe(
@@ -90,7 +90,7 @@ const afterPurchases = Effect.fnUntraced(
     const prices = yield* purchases.prices
     const gases = prove.map((i) => leaves[i]!.proverGas)
     const cost = redundantCost(prices, gases, mergeWork ? leaves.length - 1 : 0) ?? prize
-    return cost < prize && cost <= besideAssembly(prices).left ? prize - cost : 0n
+    return cost < prize && cost <= reserveAssemblyCost(prices).left ? prize - cost : 0n
   }
 )
 
@@ -138,7 +138,7 @@ export class RedundancyTurns {
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
     const rollup = yield* RollupView
     const wakeup = new Wakeup()
-    const orObstacle = makeOrObstacle("make its redundant proof")
+    const orObstacle = makeCatchAsObstacle("make its redundant proof")
     let shown: OpenTurn | undefined
     yield* runLoops({ "follow L1 for redundant proofs": wakeup.follow(rollup.changes) })
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
@@ -186,8 +186,8 @@ export class RedundancyTurns {
 
     // 2. Which proofs fit into the window? Another system has no copies, so it needs time for all blocks.
     if (turn.prize === undefined) {
-      const transition = yield* transitionOf(turn, this.#parameters.redundancyWindow)
-      const most = Redundant.mostOf(blocks, transition, yield* l1.redundancyClaim(to.hash))
+      const transition = yield* readTransition(turn, this.#parameters.redundancyWindow)
+      const most = Redundant.maxEarningsOf(blocks, transition, yield* l1.redundancyClaim(to.hash))
       if (Result.isFailure(most)) return most.failure
       turn.prize = { transition, most: most.success }
     }
@@ -210,12 +210,12 @@ export class RedundancyTurns {
     // 3. Make them, if they earn their gas and their work.
     const { system } = proofs
     const outbox = yield* Outbox
-    const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
+    const subject = Redundant.redundantSubject(blocks, yield* currentBlockNoun)
     const gas = weighed?.gas ??
       expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     const weight = { kind: "redundant", subject, gas } as const
     const begin = (worth: bigint): Effect.Effect<void, OutboxBusy | L1Unavailable> =>
-      Effect.andThen(outbox.weigh({ ...weight, worth }), () => {
+      Effect.andThen(outbox.checkFeeLimits({ ...weight, worth }), () => {
         turn.stored = undefined
         turn.hasBegun = true
         return this.#show({ activity: { _tag: "Gathering", ...blocks }, closesAt })
@@ -263,13 +263,13 @@ export class RedundancyTurns {
     turn.weighed = { system: system.id, gas }
     this.#lastWeighed.set(system.id, { blocks: provers.length, gas })
 
-    const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
+    const subject = Redundant.redundantSubject(blocks, yield* currentBlockNoun)
     const credit = { account: holder, kind: "redundancy" } as const
     const expected = transition.shares
       .map((amount, i) => ({ ...credit, block: BlockNumber.make(blocks.first + i), amount }))
       .filter((_, i) => shares[i] !== 0n)
     const names = { key: to.hash, subject, block: to.number }
-    yield* (yield* Outbox).offer({ ...names, call, gas, worth, expiresAt: closesAt, expected })
+    yield* (yield* Outbox).enqueue({ ...names, call, gas, worth, expiresAt: closesAt, expected })
     yield* Effect.logInfo(`${subject} earns ${shortAmount(worth)} for ${gas} gas`)
   })
 }

@@ -48,17 +48,17 @@ export class SettlerStatus extends Schema.Class<SettlerStatus>("lignum/SettlerSt
   leading: Schema.optional(Leading)
 }) {}
 
-export type Show = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
+export type PublishStatus = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
 
 /** Makes the status, and the function with which the loops update a part of it. */
 export const makeStatus = Effect.fnUntraced(function*(
   progress: ProgressWatch
-): Effect.fn.Return<{ readonly changes: Stream.Stream<SettlerStatus>; readonly show: Show }> {
+): Effect.fn.Return<{ readonly changes: Stream.Stream<SettlerStatus>; readonly show: PublishStatus }> {
   const unknown = { redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null }
   const status = yield* SubscriptionRef.make(new SettlerStatus({ ...unknown, activity: { _tag: "Starting" } }))
-  const show: Show = (part) =>
+  const show: PublishStatus = (part) =>
     SubscriptionRef.updateSome(status, (now) => {
-      if (part.activity !== undefined) progress.hearActivity(part.activity)
+      if (part.activity !== undefined) progress.onActivity(part.activity)
       if (part.inFlight !== undefined) progress.hearInFlight(part.inFlight?.kind)
       const isSame = Struct.keys(part).every((name) => Equal.equals(part[name], now[name]))
       return isSame ? Option.none() : Option.some(new SettlerStatus({ ...now, ...part }))

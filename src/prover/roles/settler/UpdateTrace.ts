@@ -7,14 +7,14 @@ import type { BlockHash, TransactionHash } from "../../../domain/Hash.ts"
 import type { OutboxActivity } from "../../../domain/outbox/OutboxActivity.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
-import { reached } from "../../../platform/telemetry/Traces.ts"
-import type { Ended } from "../outbox/Outbox.ts"
+import { recordStage } from "../../../platform/telemetry/Traces.ts"
+import type { FinishedTransaction } from "../outbox/Outbox.ts"
 
 /** The stages of a transaction, in order. */
 const stages = ["sent", "included", "confirmed"] as const
 
 /** The maximum number of blocks that are tracked until the next claim. */
-const mostUnpaid = 1_000
+const maxUnpaid = 1_000
 
 export const makeUpdateTrace = () => {
   /** The last update, how many stages it has passed, and when it passed the last one. */
@@ -28,7 +28,7 @@ export const makeUpdateTrace = () => {
   const pass = Effect.fnUntraced(function*(upTo: (typeof stages)[number], transaction: TransactionHash) {
     const next = stages.slice(update.passed, stages.indexOf(upTo) + 1)
     for (const stage of next) {
-      yield* reached(stage, update.blocks, update.since, { transaction })
+      yield* recordStage(stage, update.blocks, update.since, { transaction })
       update = { ...update, passed: update.passed + 1, since: yield* Clock.currentTimeMillis }
     }
   })
@@ -44,14 +44,14 @@ export const makeUpdateTrace = () => {
       outgoing.kind === "update"
         ? pass(_tag === "Confirming" ? "included" : "sent", outgoing.newest.hash)
         : Effect.void,
-    ended: Effect.fnUntraced(function*({ outgoing, succeeded, transaction }: Ended) {
+    ended: Effect.fnUntraced(function*({ outgoing, succeeded, transaction }: FinishedTransaction) {
       if (!succeeded) return
       if (outgoing.kind === "update") {
         yield* pass("confirmed", transaction)
-        unpaid = [...unpaid, ...update.blocks].slice(-mostUnpaid)
+        unpaid = [...unpaid, ...update.blocks].slice(-maxUnpaid)
       }
       if (outgoing.kind === "claim") {
-        yield* reached("claimed", unpaid, undefined, { transaction })
+        yield* recordStage("claimed", unpaid, undefined, { transaction })
         unpaid = []
       }
     })

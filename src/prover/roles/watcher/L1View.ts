@@ -9,7 +9,7 @@ import { Assignment } from "../../../domain/contracts/Assignment.ts"
 import { Booking } from "../../../domain/contracts/Bookings.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
 import type { CertifiedBlock } from "../../../domain/planning/CheckedChain.ts"
-import { ifAssigned, ifLed, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
+import { assignmentCandidates, leaderCandidates, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
 import { type Rollup } from "../../../chains/l1/RollupView.ts"
 
 /** A state update that proved the blocks after `from` up to `to`. */
@@ -120,8 +120,8 @@ export const viewOf = (
     protocolReserve: books.protocolReserve,
     settlementFund: books.settlementFund ?? 0n,
     ...rest.raise && { raise: rest.raise },
-    assignment: ifAssigned(rest),
-    leaders: ifLed(rest),
+    assignment: assignmentCandidates(rest),
+    leaders: leaderCandidates(rest),
     bookings: rest.bookings ?? [],
     predecessors: rest.predecessors
   })

@@ -18,7 +18,7 @@ import { l1Account } from "../../../../src/devnet/Chain.ts"
 import { toAddress } from "../../../../src/domain/Hash.ts"
 import { voucherData } from "../../../../src/prover/gossip/HintSignature.ts"
 import * as Anvil from "../../../../src/devnet/anvil/Anvil.ts"
-import { expectAccountAt, remoteAccount } from "../../../../src/chains/l1/account/RemoteSigner.ts"
+import { requireSignerAccount, remoteAccount } from "../../../../src/chains/l1/account/RemoteSigner.ts"
 import { account, type Asked, chainId, honest, key, type Method, serveSigner, transactionIn } from "../web3signer.ts"
 
 const stranger = privateKeyToAccount(toHex(8n, { size: 32 }))
@@ -73,7 +73,7 @@ describe("a remote signer", () => {
       const unlocked = l1Account(0).account
       const remote = remoteAccount({ url, account: toAddress(unlocked.address) })
       yield* Effect.promise(async () => {
-        await expectAccountAt({ url, account: toAddress(unlocked.address) })
+        await requireSignerAccount({ url, account: toAddress(unlocked.address) })
         assert.strictEqual(await remote.signTransaction(transaction), await unlocked.signTransaction(transaction))
         assert.strictEqual(
           await remote.signMessage({ message: "hello" }),

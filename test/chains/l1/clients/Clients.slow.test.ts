@@ -2,9 +2,9 @@
 /** Each profile as the only provider: `doctor` passes it, and a batch settles. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readCredits } from "../books/credits.ts"
+import { readCredits } from "../accounting/credits.ts"
 import { makeEarningsSources } from "../../../../src/chains/l1/providers/EarningsSources.ts"
-import { commandClient } from "../../../../src/chains/l1/L1Client.ts"
+import { openCommandClient } from "../../../../src/chains/l1/L1Client.ts"
 import { readRecentGas } from "../../../../src/chains/l1/gas/RecentGas.ts"
 import { requestsCheck } from "../../../../src/prover/checks/RequestsCheck.ts"
 import { clients, plans } from "./profiles.ts"
@@ -33,7 +33,7 @@ for (const [name, profile] of Object.entries({ ...clients, ...plans })) {
         const { amount } = yield* earned({ from: at.block - 31, to: at.block })
         assert.deepStrictEqual([amount > 0n, amount], [true, credits.reduce((sum, credit) => sum + credit.amount, 0n)])
         assert.isNotEmpty(yield* use(readCredits({ deployment, url }, account, 120)))
-        const { reader } = yield* use(commandClient({ url, deployment }))
+        const { reader } = yield* use(openCommandClient({ url, deployment }))
         assert.isNotEmpty(
           (yield* Effect.promise(() => readRecentGas(reader, deployment.registry, head().number - 40))).updates
         )

@@ -3,7 +3,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { encodeFunctionData, toHex } from "viem"
-import { readCredits } from "../books/credits.ts"
+import { readCredits } from "../accounting/credits.ts"
 import { rewardVaultAbi } from "../../../../src/chains/l1/contracts/abi.ts"
 import { operatorAccount } from "../../../../src/devnet/Chain.ts"
 import { repeatedCalls } from "../crowds.ts"

@@ -13,7 +13,7 @@ import { acceptsAnything, inVirtualTime, mine, slot } from "../../../../bench/re
 import { registerProver } from "../../../../src/chains/l1/account/Registration.ts"
 import { l1Reader } from "../../../../src/chains/l1/L1Client.ts"
 import { httpProvider, ProviderOf } from "../../../../src/chains/l1/providers/HttpProvider.ts"
-import { Pacer } from "../../../../src/chains/l1/providers/Pacer.ts"
+import { AdaptiveRateLimiter } from "../../../../src/chains/l1/providers/AdaptiveRateLimiter.ts"
 import { RollupMemory } from "../../../../src/chains/l1/RollupView.ts"
 import { layerL1, layerView } from "../../../../src/chains/l1/view/ViewLayer.ts"
 import { LedgerSource } from "../../../../src/chains/ledger/LedgerSource.ts"
@@ -147,7 +147,7 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
   /** A program's own provider. Its host names the lock of the program's account, which other tests must not share. */
   const providerFor = (name: string, own = profile) => {
     const url = `http://${name}.${process.pid}.test`
-    const provider = { name, request: behind(own, noting, head), pacer: new Pacer() }
+    const provider = { name, request: behind(own, noting, head), pacer: new AdaptiveRateLimiter() }
     return { url, provider, use: Effect.provideService(ProviderOf, () => provider) }
   }
 

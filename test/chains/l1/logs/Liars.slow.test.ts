@@ -5,8 +5,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { findUpdate } from "../../../../src/chains/l1/account/HistoryQueries.ts"
-import { accountPages } from "../../../../src/chains/l1/books/AccountPages.ts"
-import { commandClient, withL1Client } from "../../../../src/chains/l1/L1Client.ts"
+import { accountPages } from "../../../../src/chains/l1/accounting/AccountPages.ts"
+import { openCommandClient, withL1Client } from "../../../../src/chains/l1/L1Client.ts"
 import { openHistory } from "../../../../src/chains/l1/logs/Commands.ts"
 import { formerTip } from "../../../../src/chains/l1/logs/FinalTip.ts"
 import { behind, creditLog, deployment, finalIn, PlayedChain } from "./playedHistory.ts"
@@ -131,7 +131,7 @@ for (const seed of seeds) {
       assert.deepStrictEqual([found.update.at.block, found.update.to.number], [number, settled])
 
       const block = chain.head - 80
-      const former = yield* formerTip(yield* commandClient(rollup), {
+      const former = yield* formerTip(yield* openCommandClient(rollup), {
         registry: contracts.registry,
         stateUpdate: undefined,
         block

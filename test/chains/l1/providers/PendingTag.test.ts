@@ -65,7 +65,7 @@ for (const [name, refusal] of Object.entries({
       })
       const sound = provider((method) => method === "eth_estimateGas" ? revert : Effect.succeed("0x8"))
       const answersOf = Effect.fnUntraced(function*(second) {
-        const { any } = new Pool([provider(() => refusal), second], { chainId: 1 })
+        const { readFromAny: any } = new Pool([provider(() => refusal), second], { chainId: 1 })
         const ask = (method) =>
           Effect.catch(any({ method, params: [{}, "pending"] }), ({ data }) => Effect.succeed(data))
         const methods = ["eth_getTransactionCount", "eth_estimateGas"]

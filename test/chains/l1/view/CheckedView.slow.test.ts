@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Option, Stream, Struct } from "effect"
 import { numberToHex } from "viem/utils"
-import { scarceKinds } from "../../../../src/chains/l1/logs/Crowds.ts"
+import { unspammableKinds } from "../../../../src/chains/l1/logs/OversizedBlocks.ts"
 import { L1, mapRequests } from "../../../../src/chains/l1/L1.ts"
 import { connect } from "../../../../src/chains/l1/providers/Connection.ts"
 import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"
@@ -285,7 +285,7 @@ describe("a block whose logs no provider returns", () => {
     if (request.method !== "eth_getLogs") return undefined
     const { from, to } = blocksOf(request)
     const { kinds } = request.params[0]
-    const isScarce = kinds?.every((kind) => scarceKinds.includes(kind))
+    const isScarce = kinds?.every((kind) => unspammableKinds.includes(kind))
     return blocks.some((block) => block >= from && block <= to) && (alsoScarce || !isScarce) ? tooMany : undefined
   }
   const next = Effect.fnUntraced(function*(count) {

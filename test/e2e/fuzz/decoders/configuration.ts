@@ -11,11 +11,11 @@ import { Deployment, readDeployment } from "../../../../src/chains/l1/contracts/
 import { DevnetLedgerConfig } from "../../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { NodeConfig, readNodeConfig } from "../../../../src/prover/node/NodeConfig.ts"
 import { makeL1GasPrice } from "../../../../src/chains/l1/gas/L1GasPrice.ts"
-import { commandClient } from "../../../../src/chains/l1/L1Client.ts"
+import { openCommandClient } from "../../../../src/chains/l1/L1Client.ts"
 import { costsOf } from "../../../../src/prover/node/NodeService.ts"
 import { l1Port } from "../../../../src/prover/node/Ports.ts"
 import { roleSettings } from "../../../../src/prover/node/RoleSettings.ts"
-import { roleSurroundings } from "../../../../src/prover/node/ProverNode.ts"
+import { buildRoleDependencies } from "../../../../src/prover/node/ProverNode.ts"
 import { RoleFibers } from "../../../../src/platform/process/RoleFibers.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { FeeController } from "../../../../src/prover/roles/fees/FeeController.ts"
@@ -26,7 +26,7 @@ import { asSoleWriter, Fence } from "../../../../src/prover/store/Fence.ts"
 import { prover } from "../../../domain/builders.ts"
 import type { Decoder } from "../Decoder.ts"
 import { accountOf, startNode } from "./node.ts"
-import { IsPaused } from "../../../../src/prover/roles/settler/OfficeWatch.ts"
+import { IsPaused } from "../../../../src/prover/roles/settler/UpgradeWatch.ts"
 
 const ledger = new DevnetLedgerConfig({})
 const { parameters, price } = NodeConfig.fields.rollup.fields
@@ -115,7 +115,7 @@ export const nodeConfig: Decoder = {
   source: "the operator's node.json, up to what the roles do with it in their first seconds",
   open: Effect.gen(function*() {
     const { operator } = yield* startNode()
-    const surroundings = yield* Effect.provideContext(roleSurroundings, operator.ports)
+    const surroundings = yield* Effect.provideContext(buildRoleDependencies, operator.ports)
     const signer = privateKeyToAccount(toHex32(1n))
     const roles = Layer.mergeAll(FeeController.layer, Settler.layer, TreePlanner.layer).pipe(
       Layer.provideMerge(RoleFibers.layer),
@@ -128,7 +128,7 @@ export const nodeConfig: Decoder = {
       const options = roleSettings(
         config,
         costsOf(config),
-        yield* makeL1GasPrice(yield* commandClient({ url: config.l1.url, chainId: 31_337 }))
+        yield* makeL1GasPrice(yield* openCommandClient({ url: config.l1.url, chainId: 31_337 }))
       )
       const { settlement, ...fees } = yield* Effect.provideContext(FeeOptions, options)
       return yield* Effect.gen(function*() {

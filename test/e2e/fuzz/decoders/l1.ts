@@ -17,7 +17,7 @@ import {
 } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { Wei } from "../../../../src/domain/Amount.ts"
-import { offer, priceLimit, replacementOffer, worthLimit } from "../../../../src/domain/outbox/GasPolicy.ts"
+import { initialFees, priceLimit, replacementOffer, worthLimit } from "../../../../src/domain/outbox/GasPolicy.ts"
 import { Address, Bytes32, toHex32 } from "../../../../src/domain/Hash.ts"
 import {
   checkpointRegistryAbi,
@@ -250,7 +250,7 @@ const operations = (signed: SignedTransaction): Readonly<Record<string, Operatio
     gasMarket: ["eth_maxPriorityFeePerGas", (l1) =>
       l1.gasMarket.pipe(
         Effect.tap(sound(Schema.Struct({ baseFee: amounts, priorityFee: amounts }))),
-        Effect.flatMap((asked) => Effect.fromResult(offer(asked, priceLimit(policy, 10n ** 15n, 21_000n, true)))),
+        Effect.flatMap((asked) => Effect.fromResult(initialFees(asked, priceLimit(policy, 10n ** 15n, 21_000n, true)))),
         Effect.flatMap((fees) =>
           Effect.fromResult(
             replacementOffer(fees, market, priceLimit(policy, 10n ** 15n, 21_000n, true), policy.maxFeePerGas)

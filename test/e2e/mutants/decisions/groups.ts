@@ -10,8 +10,8 @@ export const groups: Readonly<Record<string, Group>> = {
     tests: ["test/domain/launch/*.test.ts", "test/cli/up/{Machine,verdict}.test.ts"]
   },
   statement: {
-    sources: ["src/chains/l1/books/*.ts"],
-    tests: ["test/chains/l1/books/*.test.ts"]
+    sources: ["src/chains/l1/accounting/*.ts"],
+    tests: ["test/chains/l1/accounting/*.test.ts"]
   },
   logs: {
     sources: ["src/chains/l1/logs/{Compared,Completeness,Openings,ProvenPages}.ts"],

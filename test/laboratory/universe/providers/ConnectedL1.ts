@@ -5,7 +5,7 @@
  */
 import { Effect, Option } from "effect"
 import { numberToHex } from "viem/utils"
-import { aloneOrAll, passingCrowds } from "../../../../src/chains/l1/logs/Crowds.ts"
+import { aloneOrAll, skipOversizedBlocks } from "../../../../src/chains/l1/logs/OversizedBlocks.ts"
 import { toHex32 } from "../../../../src/domain/Hash.ts"
 import {
   CallRefused,
@@ -17,7 +17,7 @@ import {
 } from "../../../../src/chains/l1/L1.ts"
 import type { Connection } from "../../../../src/chains/l1/providers/Connection.ts"
 import {
-  type Ask,
+  type RpcRequestFn,
   type L1Refuses,
   ProviderError,
   type Unanswered
@@ -42,7 +42,11 @@ const toProviderError = (error: unknown): ProviderError =>
 const unavailable = (operation: string, { _tag, mayPass, message, tooLarge }: L1Refuses | Unanswered): L1Unavailable =>
   new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing", tooLarge, mayPass })
 
-const request = <A>(ask: Ask, method: string, ...params: ReadonlyArray<unknown>): Effect.Effect<A, L1Unavailable> =>
+const request = <A>(
+  ask: RpcRequestFn,
+  method: string,
+  ...params: ReadonlyArray<unknown>
+): Effect.Effect<A, L1Unavailable> =>
   Effect.mapError(
     ask({ method, params }) as Effect.Effect<A, L1Refuses | Unanswered>,
     (error) => unavailable(method, error)
@@ -66,17 +70,21 @@ export class Words {
   }
 
   /** Makes a call, as of a block. */
-  call<A>(ask: Ask, answer: Effect.Effect<A, unknown>, block = "latest"): Effect.Effect<A, L1Unavailable> {
+  call<A>(ask: RpcRequestFn, answer: Effect.Effect<A, unknown>, block = "latest"): Effect.Effect<A, L1Unavailable> {
     const word = request<string>(ask, "eth_call", question(answer, this.encode), block)
     return Effect.map(word, (word) => this.#values.get(word) as A)
   }
 }
 
-export const quantity = (ask: Ask, method: string, answer: Effect.Effect<number | bigint, unknown>, block = "latest") =>
-  Effect.map(request<string>(ask, method, question(answer, numberToHex), block), BigInt)
+export const quantity = (
+  ask: RpcRequestFn,
+  method: string,
+  answer: Effect.Effect<number | bigint, unknown>,
+  block = "latest"
+) => Effect.map(request<string>(ask, method, question(answer, numberToHex), block), BigInt)
 
 export const estimate = (
-  ask: Ask,
+  ask: RpcRequestFn,
   gas: Effect.Effect<bigint, unknown>
 ): Effect.Effect<bigint, CallRefused | L1Unavailable> =>
   Effect.mapBoth(ask({ method: "eth_estimateGas", params: [question(gas, numberToHex), "latest"] }), {
@@ -138,8 +146,8 @@ const sending = (model: Port, { all, any }: Connection) => {
 export const connectedL1 = (model: Port, connection: Connection): Port => {
   const { all, any } = connection
   const words = new Words()
-  const events = passingCrowds(reading(connection))
-  const allOrOne: Ask = (asked) => Effect.catchTag(all(asked), "SecondProviderMissing", () => any(asked))
+  const events = skipOversizedBlocks(reading(connection))
+  const allOrOne: RpcRequestFn = (asked) => Effect.catchTag(all(asked), "SecondProviderMissing", () => any(asked))
   /** Like `viem/StateUpdate.ts`, it asks once for each state update's rules and parameters. */
   const known = new WeakSet<object>()
   const once = <A extends object>(answer: Effect.Effect<A, L1Unavailable>): Effect.Effect<A, L1Unavailable> =>

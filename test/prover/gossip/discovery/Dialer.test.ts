@@ -4,9 +4,9 @@ import { multiaddr } from "@multiformats/multiaddr"
 import { Clock, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { confine } from "../../../../src/platform/net/Confined.ts"
-import { AddressBook, mostEntries } from "../../../../src/prover/gossip/discovery/AddressBook.ts"
+import { AddressBook, maxEntries } from "../../../../src/prover/gossip/discovery/AddressBook.ts"
 import { Dialer } from "../../../../src/prover/gossip/discovery/Dialer.ts"
-import { mostPlaces } from "../../../../src/prover/gossip/discovery/Places.ts"
+import { maxPlaces } from "../../../../src/prover/gossip/discovery/Places.ts"
 
 const times = (count: number) => Array.from({ length: count }, (_, i) => i)
 
@@ -107,7 +107,7 @@ describe("a stranger's addresses", () => {
       yield* pass(10)
       assert.deepStrictEqual(
         [connected("stranger"), book.entries.length],
-        [mostPlaces.ofSource, 1 + mostEntries.ofSource]
+        [maxPlaces.ofSource, 1 + maxEntries.ofSource]
       )
       for (const i of times(5)) name("bootstrap", `honest${i}`, `/ip4/4.${i}.0.1`)
       yield* pass(10)
@@ -121,11 +121,11 @@ describe("a stranger's addresses", () => {
         for (const i of times(10)) name("bootstrap", `stranger${batch}${i}`, hostOf(i), sequence)
         return Effect.map(pass(20), () => connected(`stranger${batch}`))
       }
-      assert.strictEqual(yield* flood("A", (i) => `/ip4/2.2.${i}.1`), mostPlaces.ofRange)
+      assert.strictEqual(yield* flood("A", (i) => `/ip4/2.2.${i}.1`), maxPlaces.ofRange)
       assert.strictEqual(yield* flood("B", () => "/dns4/evil.example"), 0)
       yield* flood("A", () => "/dns4/evil.example", 2n)
       assert.strictEqual(yield* flood("C", (i) => `/ip4/2.2.${i}.2`), 0)
-      assert.strictEqual(connected("stranger"), mostPlaces.ofRange)
+      assert.strictEqual(connected("stranger"), maxPlaces.ofRange)
     }))
 
   it.effect("bootstrap peers and provers get their places from a node that strangers have surrounded", () =>
@@ -135,7 +135,7 @@ describe("a stranger's addresses", () => {
       world.open = []
       for (const i of times(2_000)) name(`source${i % 20}`, `stranger${i}`, `/ip4/${2 + i % 7}.${i % 250}.0.1`)
       yield* pass(10)
-      assert.deepStrictEqual([connected("stranger"), book.entries.length], [11, mostEntries.inAll])
+      assert.deepStrictEqual([connected("stranger"), book.entries.length], [11, maxEntries.inAll])
       world.down.clear()
       for (const i of times(5)) {
         world.provers.add(`prover${i}`)

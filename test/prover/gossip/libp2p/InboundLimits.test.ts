@@ -4,7 +4,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { connect, type Socket } from "node:net"
 import { defaultScores, PeerScores } from "../../../../src/prover/gossip/PeerScores.ts"
-import { type Guest, networkOf, whoLeaves } from "../../../../src/prover/gossip/libp2p/InboundLimits.ts"
+import {
+  type InboundConnection,
+  networkOf,
+  chooseConnectionToEvict
+} from "../../../../src/prover/gossip/libp2p/InboundLimits.ts"
 import { PeerId } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { statusOf } from "../conformance.ts"
 import { addressOf, barePeer, live, startGossip } from "../peers.ts"
@@ -13,23 +17,23 @@ import { until } from "../../../support/until.ts"
 const minute = 60_000
 
 describe("OC-1: places for connections that others open", () => {
-  const guest = (since: number, score: number): Guest => ({ since, score, hasMerits: score >= 1 })
+  const guest = (since: number, score: number): InboundConnection => ({ since, score, hasMerits: score >= 1 })
 
   it("OC-1: the oldest connection without merits is replaced first, but none within half a minute", () => {
     const old = guest(2, 0)
     const older = guest(1, 0)
     const good = guest(0, 50)
     const fresh = guest(minute - 1, 0)
-    assert.strictEqual(whoLeaves([old, older, good, fresh], 4, minute), older)
-    assert.strictEqual(whoLeaves([old, good, fresh], 4, minute), old)
-    assert.isUndefined(whoLeaves([good, fresh], 4, minute))
+    assert.strictEqual(chooseConnectionToEvict([old, older, good, fresh], 4, minute), older)
+    assert.strictEqual(chooseConnectionToEvict([old, good, fresh], 4, minute), old)
+    assert.isUndefined(chooseConnectionToEvict([good, fresh], 4, minute))
   })
 
   it("OC-1: a quarter of the places changes hands even if all peers have merits, and the best keep theirs", () => {
     const guests = Array.from({ length: 8 }, (_, i) => guest(i, 10 + i))
-    const left: Array<Guest> = []
+    const left: Array<InboundConnection> = []
     for (let i = 0; i < 20; i++) {
-      const leaving = whoLeaves(guests, 8, minute)!
+      const leaving = chooseConnectionToEvict(guests, 8, minute)!
       left.push(leaving)
       guests[guests.indexOf(leaving)] = guest(100 + i, 5)
     }
@@ -43,9 +47,9 @@ describe("OC-1: places for connections that others open", () => {
     const good = guest(1, 10)
     const better = guest(2, 20)
     const best = guest(3, 30)
-    assert.strictEqual(whoLeaves([prover, good, better, best], 4, minute), good)
-    assert.isUndefined(whoLeaves([prover, fresh], 2, minute))
-    assert.strictEqual(whoLeaves([prover, fresh], 2, minute, true), fresh)
+    assert.strictEqual(chooseConnectionToEvict([prover, good, better, best], 4, minute), good)
+    assert.isUndefined(chooseConnectionToEvict([prover, fresh], 2, minute))
+    assert.strictEqual(chooseConnectionToEvict([prover, fresh], 2, minute, true), fresh)
   })
 
   it("OC-1: one delivered proof is worth a place for minutes, not for days", () => {

@@ -6,7 +6,7 @@ import { lonely, ProofGossip } from "../../../../src/prover/gossip/ProofGossip.t
 import { layerUpgradeGossip } from "../../../../src/prover/roles/exchange/UpgradeGossip.ts"
 import { SettlerOptions } from "../../../../src/prover/roles/settler/SettlerOptions.ts"
 import { stubOf } from "../../../support/stub.ts"
-import { IsPaused } from "../../../../src/prover/roles/settler/OfficeWatch.ts"
+import { IsPaused } from "../../../../src/prover/roles/settler/UpgradeWatch.ts"
 
 /** It can be installed from second 1,000 to second 4,600. */
 const named = { predecessors: 0, successor: { dueAt: 1_000n } }

@@ -234,7 +234,7 @@ const stories: ReadonlyArray<
       Effect.gen(function*() {
         const a = yield* anotherOutbox()
         const b = yield* anotherOutbox()
-        const exits = yield* Effect.all([a, b, a, b].map((outbox) => Effect.exit(outbox.offer(intentOf(call)))), {
+        const exits = yield* Effect.all([a, b, a, b].map((outbox) => Effect.exit(outbox.enqueue(intentOf(call)))), {
           concurrency: "unbounded"
         })
         assert.strictEqual(exits.filter(Exit.isSuccess).length, 1)
@@ -242,7 +242,7 @@ const stories: ReadonlyArray<
         assert.deepStrictEqual(yield* kindsIncluded, [call.kind])
         assert.deepStrictEqual((yield* stored).map(({ state }) => state), ["confirmed"])
         assert.deepStrictEqual((yield* spent).map(({ kind, outcome }) => [kind, outcome]), [[call.kind, "done"]])
-        const again = yield* Effect.flip(a.offer(intentOf(call)))
+        const again = yield* Effect.flip(a.enqueue(intentOf(call)))
         assertHeld(again, { _tag: "Done" })
       })
   ],
@@ -253,7 +253,7 @@ const stories: ReadonlyArray<
       yield* deafen(true)
       yield* Effect.scoped(Effect.gen(function*() {
         const dies = yield* anotherOutbox()
-        yield* dies.offer(intentOf(call))
+        yield* dies.enqueue(intentOf(call))
         const sending = yield* Effect.forkChild(dies.step)
         yield* pass(5)
         yield* Fiber.interrupt(sending)
@@ -270,7 +270,7 @@ const stories: ReadonlyArray<
       Effect.gen(function*() {
         const { gasPrice } = yield* Knobs
         const first = yield* anotherOutbox()
-        yield* first.offer(intentOf(call))
+        yield* first.enqueue(intentOf(call))
         yield* Ref.set(gasPrice, 3n * gwei)
         yield* bringForward(first, Effect.map(stored, ([one]) => one!.variants.length === 2))
         yield* bringForward(yield* anotherOutbox(), isFree)
@@ -283,13 +283,13 @@ const stories: ReadonlyArray<
   ["what L1 took back is sent again as it is, before anything else", (call) =>
     Effect.gen(function*() {
       const outbox = yield* anotherOutbox()
-      yield* outbox.offer(intentOf(call))
+      yield* outbox.enqueue(intentOf(call))
       yield* bringForward(outbox, isFree)
       const before = yield* included
       yield* (yield* Knobs).reorg(1)
       assert.deepStrictEqual(yield* included, [])
       yield* pass(1)
-      const behind = yield* Effect.flip(outbox.offer(intentOf({ kind: "flag" }, "other")))
+      const behind = yield* Effect.flip(outbox.enqueue(intentOf({ kind: "flag" }, "other")))
       assertHeld(behind, { _tag: "AnotherFirst", subject: `the ${call.kind} 1` })
       yield* bringForward(outbox, Effect.map(included, (all) => all.length > 0))
       assert.deepStrictEqual(yield* included, before)
@@ -300,13 +300,13 @@ const stories: ReadonlyArray<
       const { holdBack, useNonce } = yield* Knobs
       const outbox = yield* anotherOutbox()
       yield* Ref.set(holdBack, true)
-      yield* outbox.offer(intentOf(call))
+      yield* outbox.enqueue(intentOf(call))
       yield* outbox.step
       yield* useNonce
       yield* Ref.set(holdBack, false)
       yield* bringForward(outbox, isFree)
       assert.deepStrictEqual((yield* spent).map(({ outcome }) => outcome), ["foreign"])
-      yield* outbox.offer(intentOf(call))
+      yield* outbox.enqueue(intentOf(call))
       yield* bringForward(outbox, isFree)
       assert.deepStrictEqual(yield* kindsIncluded, ["nothing", call.kind])
     })],
@@ -319,7 +319,7 @@ const stories: ReadonlyArray<
         Effect.flatMap(RollupView, (view) => view.present),
         Layer.provide(RollupView.layer, Alarms.layer)
       )
-      yield* outbox.offer(intentOf(call, "1", { expiresAt: block.timestamp + 5n }))
+      yield* outbox.enqueue(intentOf(call, "1", { expiresAt: block.timestamp + 5n }))
       yield* Ref.set(gasPrice, 3n * gwei)
       yield* outbox.step
       yield* pass(10)
@@ -335,11 +335,11 @@ const stories: ReadonlyArray<
       yield* Ref.set(gasPrice, 3n * gwei)
       const own = yield* sendOwn(2n * gwei)
       const outbox = yield* anotherOutbox()
-      const refused = yield* Effect.flip(outbox.offer(intentOf(call)))
+      const refused = yield* Effect.flip(outbox.enqueue(intentOf(call)))
       assertHeld(refused, { _tag: "ForeignTransaction", nonce: 0 })
       yield* Ref.set(gasPrice, gwei)
       yield* pass(3)
-      yield* outbox.offer(intentOf(call))
+      yield* outbox.enqueue(intentOf(call))
       yield* bringForward(outbox, isFree)
       assert.deepStrictEqual((yield* included).map(({ hash, kind }) => hash === own ? "own" : kind), ["own", call.kind])
     })],
@@ -352,11 +352,13 @@ const stories: ReadonlyArray<
         // Enough for one transaction at 1 gwei per gas, and not for two.
         const budget = 2n * gas * gwei
         const outbox = yield* anotherOutbox({ dailyBudget: budget })
-        yield* outbox.offer(intentOf(call))
+        yield* outbox.enqueue(intentOf(call))
         yield* bringForward(outbox, isFree)
         const [{ at, cost }] = (yield* spent) as readonly [Spending]
         assert.strictEqual(cost, gas * gwei)
-        const next = yield* Effect.flip(outbox.weigh({ kind: call.kind, subject: "the next", gas, worth: null }))
+        const next = yield* Effect.flip(
+          outbox.checkFeeLimits({ kind: call.kind, subject: "the next", gas, worth: null })
+        )
         assertHeld(next, { _tag: "BudgetSpent", budget, spent: cost, resumesAt: at + day })
         assert.deepStrictEqual(yield* outbox.alarms, ["BudgetSpent"])
       })
@@ -378,7 +380,7 @@ describe("ND-3: a transaction of any kind", () => {
 const flagging = Effect.fnUntraced(function*(options: Partial<OutboxOptions> = {}) {
   const call = yield* calls.flag
   const outbox = yield* anotherOutbox(options)
-  return { ...outbox, flag: (key: string, rest: Partial<Intent> = {}) => outbox.offer(intentOf(call, key, rest)) }
+  return { ...outbox, flag: (key: string, rest: Partial<Intent> = {}) => outbox.enqueue(intentOf(call, key, rest)) }
 })
 
 describe("ND-3: the hot account", () => {
@@ -445,7 +447,7 @@ describe("ND-3: the hot account", () => {
         const next = yield* flagging()
         assertHeld(yield* Effect.flip(next.flag("4")), { _tag: "RepeatedReverts", kind: "flag", reverts: 3 })
         assert.deepStrictEqual(yield* next.alarms, ["RepeatedReverts"])
-        yield* next.offer(intentOf(yield* calls.claim))
+        yield* next.enqueue(intentOf(yield* calls.claim))
         yield* bringForward(next, isFree)
         yield* noteRetry
         yield* (yield* flagging()).flag("after the operator's retry")
@@ -535,11 +537,15 @@ describe("ND-3: the hot account", () => {
           yield* sql.unsafe(damage)
           const next = yield* flagging()
           assertHeld(yield* Effect.flip(next.step), { _tag: "StoredTransactionUnreadable", id: sent, nonce: 0 })
-          assertHeld(yield* Effect.flip(next.offer(claim)), { _tag: "StoredTransactionUnreadable", id: sent, nonce: 0 })
+          assertHeld(yield* Effect.flip(next.enqueue(claim)), {
+            _tag: "StoredTransactionUnreadable",
+            id: sent,
+            nonce: 0
+          })
           assert.deepStrictEqual(yield* next.alarms, ["StoredTransactionUnreadable"])
           yield* Ref.set(gasPrice, gwei)
           yield* pass(5)
-          yield* next.offer(claim)
+          yield* next.enqueue(claim)
           yield* bringForward(next, isFree)
           assert.deepStrictEqual(yield* kindsIncluded, ["flag", "claim"])
           assert.deepStrictEqual((yield* spent).map(({ outcome }) => outcome), ["done", "done"], "what it cost counts")
@@ -640,7 +646,7 @@ describe("ND-3: the hot account", () => {
         let isSplit = true
         const nextNonce = Effect.suspend(() => isSplit ? Effect.succeed(0) : l1.nextNonce)
         const outbox = yield* Effect.provideService(anotherOutbox(), L1, stubOf(l1, { nextNonce }))
-        yield* outbox.offer(intentOf(yield* calls.update))
+        yield* outbox.enqueue(intentOf(yield* calls.update))
         yield* bringForward(outbox, Effect.map(included, (all) => all.length > 0))
         yield* outbox.step
         yield* (yield* Knobs).reorg(1)
@@ -661,7 +667,7 @@ describe("ND-3: the hot account", () => {
         const send = (signed) =>
           (first ??= signed.hash) === signed.hash ? l1.send(signed) : new TransactionRefused({ reason })
         const outbox = yield* Effect.provideService(anotherOutbox(), L1, stubOf(l1, { send }))
-        yield* outbox.offer(intentOf(yield* calls.claim))
+        yield* outbox.enqueue(intentOf(yield* calls.claim))
         yield* Ref.set(gasPrice, 3n * gwei)
         // The refusal shows while the node still raises its offer.
         yield* bringForward(outbox, Effect.map(stored, ([{ variants }]) => variants.length > 2), 900)

@@ -51,7 +51,7 @@ const apply = (change: StateChange): void => {
   }, 16)
 }
 
-let heardAt = Date.now()
+let lastMessageAt = Date.now()
 
 /** Reads the stream until it ends. `EventSource` would hide the heartbeats, which are comments. */
 const follow = async (url: string): Promise<void> => {
@@ -60,7 +60,7 @@ const follow = async (url: string): Promise<void> => {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ""
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    heardAt = Date.now()
+    lastMessageAt = Date.now()
     const messages = (rest + part.value).split("\n\n")
     rest = messages.pop()!
     for (const message of messages) {
@@ -76,6 +76,6 @@ const follow = async (url: string): Promise<void> => {
 /** Connects, and stays connected until the page closes. Each connection begins with the whole state. */
 export const connect = async (url: string): Promise<void> => {
   await follow(url).catch(() => {})
-  goneSince.value = heardAt
+  goneSince.value = lastMessageAt
   setTimeout(() => void connect(url), retryAfter)
 }

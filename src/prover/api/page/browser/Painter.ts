@@ -30,7 +30,7 @@ const weightOf = (block: Block | undefined, mostGas: number): number =>
   0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
 
 /** The share of an animation's distance that remains after one second. */
-const restless = 0.002
+const decayPerSecond = 0.002
 
 export class Painter {
   readonly viewport: Viewport
@@ -91,7 +91,7 @@ export class Painter {
   #moved(from: number, to: number, passed: number, precision: number): number {
     if (this.#still.matches || Math.abs(to - from) < precision) return to
     this.#wake()
-    return to + (from - to) * restless ** passed
+    return to + (from - to) * decayPerSecond ** passed
   }
 
   get #radius(): number {
