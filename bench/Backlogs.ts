@@ -21,7 +21,7 @@ const batchTime = 60_000
 const mergeUpTo = 16
 const fleetsInRun = 20
 
-/** The seconds for an update's proof for L1 and its transaction, as in `bench busy`. L1 takes one update at a time. */
+/** The seconds for an update's final proof and its transaction, as in `bench busy`. L1 takes one update at a time. */
 const updateTime = 108
 
 interface Latencies {

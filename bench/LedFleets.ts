@@ -70,7 +70,7 @@ const latencyOf = (market: Market, settledAt: ReadonlyArray<number>): Latency =>
   return { median: quantile(waits, 0.5), delay: quantile(delays, 0.5), longest: quantile(waits, 1) }
 }
 
-/** The fastest worker makes each proof for L1, and waits for no checkpoint. */
+/** The fastest worker makes each final proof, and waits for no checkpoint. */
 const queueOver = (market: Market, workers: ReadonlyArray<number>): Latency => {
   const { demand, encodeTime = 0, madeAt, mergeTime, provingTime, rollup, terms } = market
   const size = terms.settling.blocksPerUpdate

@@ -14,7 +14,7 @@ import { fullBlocks } from "./Blocks.ts"
 /** The first of anvil's accounts. */
 export const prover = toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
 
-/** Proves two blocks, merges the proofs, and makes the proof for L1. */
+/** Proves two blocks, merges the proofs, and makes the final proof. */
 export const mergeTwo = Effect.fnUntraced(function*(seed: number) {
   const { keys, setup } = yield* prepareUltraHonk(defaultDevnet.ledger)
   const { blocks: [first, second], genesis } = fullBlocks(`bench/${seed}`, 2)

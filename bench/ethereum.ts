@@ -21,7 +21,7 @@ const example = join(packageRoot, "examples", "evm")
 const keys = join(buildFolder, "ethereum")
 const config = { l1: { pollInterval: "500 millis" }, settling: { patience: "5 seconds" } }
 
-/** Builds the example's prover, and a key folder that runs it with mainnet's rules. */
+/** Builds the example's prover, and a proving-key folder that runs it with mainnet's rules. */
 const buildKeys = async (): Promise<void> => {
   await mkdir(keys, { recursive: true })
   const { error, status } = spawnSync("go", ["build", "-o", join(keys, "prover"), "./prover"], {

@@ -432,7 +432,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys."
-          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Under `lignum up`, only restart `up`, which takes the folder from rollup.json. Runbook: docs/prover/maintenance.md#a-new-program"
+          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new proving-key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Under `lignum up`, only restart `up`, which takes the folder from rollup.json. Runbook: docs/prover/maintenance.md#a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumHostLacksKeys
         expr: "lignum_condition{code=\"HostLacksKeys\"} == 1"
@@ -440,7 +440,7 @@ groups:
           severity: warning
         annotations:
           summary: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. Once L1 has installed the upgrade, that host proves nothing. If it is the one that plans and settles, all hosts stop."
-          description: "Add the new key folder to that host's `proving.keys` or `--keys`, and restart it. Runbook: docs/prover/maintenance.md#a-new-program"
+          description: "Add the new proving-key folder to that host's `proving.keys` or `--keys`, and restart it. Runbook: docs/prover/maintenance.md#a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
         expr: "lignum_condition{code=\"ProofsNotTaken\"} == 1"
@@ -663,7 +663,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch."
+          summary: "A validator's L2 node does not answer, or its answers cannot be read. The validator makes no batch."
           description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#an-l2-node-is-down"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceBehind
@@ -671,7 +671,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node lacks blocks that the validator or L1 already has. Or the blocks that it serves do not lead to the one that it names as final."
+          summary: "A validator's L2 node lacks blocks that the validator or L1 already has. Or the blocks that it serves do not lead to the one that it names as final."
           description: "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"The chain rolls back\" in docs/rollup/recovery.md if the chain has dropped them, and otherwise \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBatchesLate
@@ -695,7 +695,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node has no new final block, and its head does not grow either."
+          summary: "A validator's L2 node has no new final block, and its head does not grow either."
           description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users. If `lignum post` waits for a further block, send a transaction on the chain."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourcePruned
@@ -703,7 +703,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
+          summary: "A validator's L2 node has deleted blocks that the validator needs, and no other validator supplies their batches."
           description: "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md. Runbook: docs/rollup/recovery.md#a-block-that-cannot-be-read"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSurchargeUnknown
@@ -711,7 +711,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. The validator makes no batch, because it would have to guess the prover gas."
+          summary: "The rollup's terms have a schedule, and a validator's L2 node does not count the costly work of a block. The validator makes no batch, because it would have to guess the prover gas."
           description: "Name a node that passes `lignum check source` in `--source`, and the validator goes on by itself. If a trace times out, raise geth's `HTTPTimeouts.WriteTimeout`. If too few validators can count that block, the team ends the gas schedule with `lignum terms change --schedule none --from-batch BATCH --replace`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForeign
@@ -719,7 +719,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing."
+          summary: "A validator's L2 node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing."
           description: "Name a node of the rollup's own chain in `--source`. If the address is right, check the proxy or the DNS record behind it, and the network that the node was started for. The validator goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
@@ -727,7 +727,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
+          summary: "A validator's L2 node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
           description: "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. Runbook: docs/rollup/recovery.md#the-chain-rolls-back"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNotFinal
@@ -791,7 +791,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
+          summary: "A validator's L2 node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
           description: "Update it to geth 1.17.2 or newer. Until then, a new validator asks it for no witness."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceUnfit
@@ -799,7 +799,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node or its chain fails a check of `lignum check source`. Batches go on, but provers may later lack data or meet a block that they cannot prove, or validators may disagree on a surcharge."
+          summary: "A validator's L2 node or its chain fails a check of `lignum check source`. Batches go on, but provers may later lack data or meet a block that they cannot prove, or validators may disagree on a surcharge."
           description: "Run `lignum check source` with the validator's `--source`, and do what it says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
@@ -896,14 +896,14 @@ groups:
           severity: blocking
         annotations:
           summary: "The chain makes blocks, but none has become final for longer than a block should take to settle, usually `settleWithin` of rollup.json. Only final blocks settle."
-          description: "If other nodes of the chain have later final blocks, repair the validator's node and its connection to L1. Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`. Runbook: docs/rollup/recovery.md#the-chains-finality-stops"
+          description: "If other L2 nodes have later final blocks, repair the validator's L2 node and its connection to L1. Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`. Runbook: docs/rollup/recovery.md#the-chains-finality-stops"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorSilent
         expr: "lignum_condition{code=\"ValidatorSilent\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A validator does not answer, or says that its node of the chain does not. So it tells nothing about the chain's newest blocks."
+          summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks."
           description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL2Unreadable

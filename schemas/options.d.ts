@@ -149,9 +149,9 @@ export type NodeFields = {
     readonly bigFrom?: string | bigint
     /** Prove with this program, which takes rapidsnark's arguments. */
     readonly command?: string
-    /** Run a key folder's new command; the refusal names the code. */
+    /** Run a proving-key folder's new command; the refusal names the code. */
     readonly acceptCommand?: string
-    /** Let a key folder's confined program read these paths, too. */
+    /** Let a proving-key folder's confined program read these paths, too. */
     readonly allowRead?: ReadonlyArray<string>
     /** Let that program write to these paths, too. */
     readonly allowWrite?: ReadonlyArray<string>
@@ -334,9 +334,9 @@ export type HostFields = {
     readonly bigFrom?: string | bigint
     /** Prove with this program, which takes rapidsnark's arguments. */
     readonly command?: string
-    /** Run a key folder's new command; the refusal names the code. */
+    /** Run a proving-key folder's new command; the refusal names the code. */
     readonly acceptCommand?: string
-    /** Let a key folder's confined program read these paths, too. */
+    /** Let a proving-key folder's confined program read these paths, too. */
     readonly allowRead?: ReadonlyArray<string>
     /** Let that program write to these paths, too. */
     readonly allowWrite?: ReadonlyArray<string>
@@ -388,7 +388,7 @@ export type RollupFields = {
     readonly redundancyWindow?: string | Duration.Duration
     /** Whether the redundant proof must use another proof system. Default: false. */
     readonly crossSystemRedundancy?: boolean
-    /** Idle time after which a revert of unproven checkpoints can be announced. Default: "1 day". */
+    /** Idle time after which a revert of unsettled checkpoints can be announced. Default: "1 day". */
     readonly proofDeadline?: string | Duration.Duration
     /** Time until an approved upgrade is active. Default: "7 days". */
     readonly successionDelay?: string | Duration.Duration

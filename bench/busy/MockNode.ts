@@ -1,5 +1,5 @@
 /**
- * A MOCK of an EVM chain's node, on loopback. Its blocks and witnesses prove nothing.
+ * A MOCK of an EVM L2 node, on loopback. Its blocks and witnesses prove nothing.
  */
 import { createHash } from "node:crypto"
 import { once } from "node:events"

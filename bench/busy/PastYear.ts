@@ -59,7 +59,7 @@ export const fillDatabase = (file: string, last: Batch): Checkpoint => {
   return checkpoint
 }
 
-/** Makes a checkpoint both the registry's head and the proven tip. */
+/** Makes a checkpoint both the registry's head and the last settled block. */
 export const settleByDecree = async (contracts: Contracts, checkpoint: Checkpoint): Promise<void> => {
   const { client, join: { genesis, registry } } = contracts
   const { address: stateUpdate } = await contracts.stateUpdate()

@@ -1,5 +1,5 @@
 /**
- * What whole nodes waste while they wait: proofs for L1 in a spike of the gas price, and time on absent provers.
+ * What whole nodes waste while they wait: final proofs in a spike of the gas price, and time on absent provers.
  */
 import { Clock, Effect } from "effect"
 import type { Address } from "../../src/domain/Hash.ts"
@@ -31,7 +31,7 @@ interface Deed {
 }
 
 interface Played {
-  /** The proofs for L1 that were begun. */
+  /** The final proofs that were begun. */
   readonly proofs: ReadonlyArray<Deed>
   readonly updates: ReadonlyArray<Deed & { readonly to: number }>
 }
@@ -50,10 +50,10 @@ const play = async (market: Market): Promise<Played> => {
   }
 }
 
-/** Redundant proofs would count as proofs for L1, too. */
+/** Redundant proofs would count as final proofs, too. */
 const prover = { workers: 2, settling: { redundancy: false } }
 
-/** Each begins while a proof for L1 is made, at a base fee of 1 gwei. The fund refunds up to 100 gwei. */
+/** Each begins while a final proof is made, at a base fee of 1 gwei. The fund refunds up to 100 gwei. */
 export const spikes = {
   "above the fee cap": {
     provers: [{ ...prover, count: 2 }],
@@ -69,7 +69,7 @@ export const spikes = {
   }
 } as const satisfies Record<string, ScenarioJson>
 
-/** The most proofs for L1 that all nodes together have begun for one update, from the spike on. */
+/** The most final proofs that all nodes together have begun for one update, from the spike on. */
 export const proofsInSpike = async (seed: number, scenario: ScenarioJson): Promise<number> => {
   const { proofs, updates } = await play(await quickMarket(seed, { duration: "40 minutes", ...scenario }))
   if ((updates.at(-1)?.to ?? 0) < 32) return NaN

@@ -1,5 +1,5 @@
 /**
- * Gives the model's proof system the queues of a real prover: one for its workers, and one for the proofs for L1. The
+ * Gives the model's proof system the queues of a real prover: one for its workers, and one for the final proofs. The
  * model alone lets any proof use the machine that is kept for L1, and so hides a job that waits on a busy host.
  */
 import { Effect, Semaphore } from "effect"

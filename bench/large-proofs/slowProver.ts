@@ -1,5 +1,5 @@
 /**
- * Real nodes with a STAND-IN prover that is slow to start, and slow to make the proof for L1.
+ * Real nodes with a STAND-IN prover that is slow to start, and slow to make the final proof.
  */
 import { Effect, References } from "effect"
 import type { Bar } from "../Report.ts"

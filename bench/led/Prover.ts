@@ -28,7 +28,7 @@ interface Job {
   readonly endsAt: number
 }
 
-/** The proof for L1 of an update from a tip. */
+/** The final proof of an update from a tip. */
 interface FinalProof {
   readonly tip: number
   readonly plan: UpdatePlan

@@ -63,7 +63,7 @@ class Play {
     for (const { from, message } of this.#mail) {
       const isNews = message instanceof Proof
         ? from !== prover && planner.add(message, now)
-        : planner.onHint(message, now)
+        : planner.hear(message, now)
       prover.hasNews ||= isNews
     }
   }

@@ -136,7 +136,7 @@ const threeDead: Part = Effect.fnUntraced(function*(usual) {
   return [wait, ...yield* rowsOf("3 dead", seat)]
 })
 
-/** The proof for L1 takes four minutes. */
+/** The final proof takes four minutes. */
 const withSlowProof = (usual: Setting): Setting => {
   const proving = { ...usual.scenario.proving, encodeTime: Duration.minutes(4) }
   return { ...usual, scenario: { ...usual.scenario, proving } }

@@ -37,7 +37,7 @@ import * as Waiting from "../../test/support/until.ts"
 import { withStatedMarket } from "./statedMarket.ts"
 
 export interface RigOptions {
-  /** The path of a key folder, or the settings of the stand-in prover, which is the default. */
+  /** The path of a proving-key folder, or the settings of the stand-in prover, which is the default. */
   readonly prover?: string | StandInOptions
   /** Fields of `rollup.json`. By default, a checkpoint and an update cover 8 blocks. */
   readonly rollup?: object

@@ -1,5 +1,5 @@
 /**
- * The key folder of the STAND-IN prover in `stand-in/`, and its log. Its proofs are hashes that anyone can
+ * The proving-key folder of the STAND-IN prover in `stand-in/`, and its log. Its proofs are hashes that anyone can
  * make, so its verifiers deploy only on development chains, Sepolia and Hoodi.
  */
 import { randomUUID } from "node:crypto"
@@ -75,7 +75,7 @@ export const shareWithProgram = (file: string): void => {
   symlinkSync(target, file)
 }
 
-/** Writes the key folder. With protocol 1 and small proofs, nodes that know no other protocol can read it. */
+/** Writes the proving-key folder. With protocol 1 and small proofs, nodes that know no other protocol can read it. */
 export const writeStandIn = (folder: string, options: StandInOptions = {}): void => {
   const { merges = false, proofBytes = 256, protocol = 2 } = options
   const seconds = { start: 0, prove: 0, merge: 0, encode: 0, verify: 0, ...options.seconds }
@@ -99,7 +99,7 @@ export const writeStandIn = (folder: string, options: StandInOptions = {}): void
   shareWithProgram(join(folder, "requests.log"))
 }
 
-/** All starts and requests of the stand-ins of a key folder, in the order of their beginning. */
+/** All starts and requests of the stand-ins of a proving-key folder, in the order of their beginning. */
 export const readRequests = (folder: string): ReadonlyArray<LoggedRequest> => {
   const requests = new Map<string, LoggedRequest>()
   for (const line of readFileSync(join(folder, "requests.log"), "utf8").split("\n").slice(0, -1)) {

@@ -93,8 +93,9 @@ abstract contract Accounts is IReputation {
         return numerator / denominator;
     }
 
-    /// @dev The decayed gas is gas / (2^halves * e^x), where `halves` is the number of whole half-lives, and x is ln(2)
-    /// times the rest of the time, in half-lives. Returned as a fraction, so that the caller chooses the rounding.
+    /// @dev Computes a reputation after `elapsed` seconds of decay: gas / (2^halves * e^x). `halves` is the number of
+    /// whole half-lives, and x is ln(2) times the rest of the time, in half-lives. The result is a fraction, so that
+    /// the caller chooses the rounding.
     function _decay(uint256 gas, uint256 elapsed) private view returns (uint256 numerator, uint256 denominator) {
         uint256 halves = elapsed / reputationHalfLife;
         // The largest total is below 2^96, so 96 halvings leave less than one.

@@ -10,7 +10,7 @@ import {IRewardVault} from "./interfaces/IRewardVault.sol";
 /// @notice Blocks go round the registered provers. Any account may prove any block, but only the assignee's proof earns
 /// the block's prover fees. So replacing a rival's proof with one's own does not pay.
 abstract contract Assignment is Balances {
-    /// @dev Zero if blocks are not assigned.
+    /// @dev The registry of the provers to which blocks are assigned. Zero if blocks are not assigned.
     IProverRegistry internal immutable _assignedAmong;
     /// @inheritdoc IRewardVault
     /// @dev The count at the last update, so that a registration does not reassign the blocks of the next one.
@@ -20,7 +20,8 @@ abstract contract Assignment is Balances {
         _assignedAmong = provers;
     }
 
-    /// @dev Returns the assignee of each block of an update, or an empty list. Counts the assignees for the next update.
+    /// @dev Returns the assignee of each block of an update, or an empty list. Counts the assignees for the next
+    /// update.
     function _assign(uint64 firstNumber, uint256 blocks) internal returns (address[] memory assigned) {
         if (address(_assignedAmong) == address(0)) return assigned;
         uint64 registered;

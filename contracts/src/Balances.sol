@@ -8,9 +8,10 @@ import {IRewardVault} from "./interfaces/IRewardVault.sol";
 
 /// @title The vault's balances (RW-4, RW-5, RW-9, RW-12)
 /// @notice They are unallocated money, two reserves, the settlement fund, debts and credits.
-/// @dev A redundancy share that is not earned within the window goes to the protocol reserve (RW-4). This needs no list of
-/// updates: `_young` has the shares of updates in the current window of time, and `_old` those of the previous one.
-/// Older shares can no longer be earned, and the next call moves them to the reserve.
+/// @dev A redundancy share that is not earned within the window goes to the protocol reserve (RW-4). This needs no list
+/// of updates: `_currentWindowShares` has the shares of updates in the current window of time, and
+/// `_previousWindowShares` those of the previous one. Older shares can no longer be earned, and the next call moves
+/// them to the reserve.
 abstract contract Balances is IRewardVault, Accounts {
     /// @dev RW-9: the missing part of a block's prover fees, and the prover of the block.
     struct Debt {
@@ -27,7 +28,7 @@ abstract contract Balances is IRewardVault, Accounts {
 
     uint256 internal constant BASIS_POINTS = 10_000;
 
-    /// @dev Blocks whose debts a call of `fund` pays at most.
+    /// @dev The maximum number of blocks whose debts one call of `fund` pays.
     uint256 private constant DEBTS_PER_FUND = 16;
 
     /// @inheritdoc IRewardVault
@@ -42,9 +43,9 @@ abstract contract Balances is IRewardVault, Accounts {
     /// @dev Index of the current window: time / redundancyWindow.
     uint40 internal _window;
     /// @dev Redundancy shares of updates in the previous window.
-    uint80 internal _old;
+    uint80 internal _previousWindowShares;
     /// @dev Redundancy shares of updates in the current window.
-    uint80 internal _young;
+    uint80 internal _currentWindowShares;
     uint80 internal _unallocated;
     uint80 internal _protocolReserve;
     // Invariant: while anything is unallocated, all debts are backed. So new pots never take money from old debts, and
@@ -70,7 +71,7 @@ abstract contract Balances is IRewardVault, Accounts {
 
     /// @inheritdoc IRewardVault
     function fund() external payable {
-        uint80 amount = _takeIn();
+        uint80 amount = _acceptDeposit();
         Debts memory debts = _debts;
         if (debts.owed != 0) {
             uint256 open = debts.owed - debts.backed;
@@ -89,7 +90,7 @@ abstract contract Balances is IRewardVault, Accounts {
 
     /// @inheritdoc IRewardVault
     function endow() external payable {
-        _protocolReserve += _takeIn();
+        _protocolReserve += _acceptDeposit();
         emit Reserved(Reserve.Protocol, 0, 0, msg.value);
     }
 
@@ -135,7 +136,7 @@ abstract contract Balances is IRewardVault, Accounts {
 
     /// @inheritdoc IRewardVault
     function redundancyReserve() external view returns (uint256) {
-        return uint256(_young) + _old + _rolled;
+        return uint256(_currentWindowShares) + _previousWindowShares + _rolled;
     }
 
     /// @inheritdoc IRewardVault
@@ -148,8 +149,9 @@ abstract contract Balances is IRewardVault, Accounts {
         if (payee == address(0)) payee = account;
     }
 
-    function _takeIn() internal returns (uint80) {
-        uint256 held = uint256(_unallocated) + _debts.backed + _protocolReserve + _young + _old;
+    function _acceptDeposit() internal returns (uint80) {
+        uint256 held =
+            uint256(_unallocated) + _debts.backed + _protocolReserve + _currentWindowShares + _previousWindowShares;
         held += uint256(_settlementFund) + _rolled;
         if (msg.value > type(uint80).max - held) revert RW5_FundTooLarge(msg.value);
         emit Funded(msg.sender, msg.value);
@@ -168,8 +170,8 @@ abstract contract Balances is IRewardVault, Accounts {
         debtOf[number] = Debt(prover, SafeCastLib.toUint96(amount));
     }
 
-    /// @dev RW-9: pays debts from the money set aside for them, looking at `blocks` blocks at most, and stores `debts`. The
-    /// prover gets its share of the pot, and the protocol reserve the rest.
+    /// @dev RW-9: pays debts from the money set aside for them, looking at `blocks` blocks at most, and stores `debts`.
+    /// The prover gets its share of the pot, and the protocol reserve the rest.
     function _payDebts(Debts memory debts, uint256 blocks) private {
         uint256 reserved;
         uint64 first = debts.oldest;
@@ -201,15 +203,15 @@ abstract contract Balances is IRewardVault, Accounts {
         uint40 window = uint40(block.timestamp) / redundancyWindow;
         uint40 last = _window;
         if (window == last) return;
-        uint80 lapsed = _old;
+        uint80 lapsed = _previousWindowShares;
         if (window == last + 1) {
-            _old = _young;
+            _previousWindowShares = _currentWindowShares;
         } else {
-            lapsed += _young;
-            _old = 0;
+            lapsed += _currentWindowShares;
+            _previousWindowShares = 0;
         }
         _window = window;
-        _young = 0;
+        _currentWindowShares = 0;
         if (lapsed == 0) return;
         if (_rollover) {
             _rolled += lapsed;

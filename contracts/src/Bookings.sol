@@ -12,7 +12,7 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// @notice In an open race, a prover that keeps its proofs to itself can take the pay for every block. So provers book
 /// runs of `updateBlocks` blocks, one each. For `leadTime` only a run's leader may settle it, then also its deputy, and
 /// then any account. A leader that ends its run books the next free one, so a dead prover drops out after one run.
-/// @dev The state update creates this contract, and only it may call the functions that write.
+/// @dev The `StateUpdate` contract creates this contract, and only it may call the functions that write.
 ///
 /// What a prover could try, and why it does not pay:
 /// - Book the run that a rival is about to settle. The run after the tip cannot be booked while a checkpoint waits,
@@ -22,12 +22,13 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 ///   a lead of its own, at the start of its run. A short lead, of at most `updateInterval`, counts whole, because
 ///   it only covers a leader's last steps. Of a longer lead, a quarter counts, so that the backlog clears.
 /// - Settle late and in parts, and take the next run as its deputy. The next leader still has that time, which is
-///   enough unless its proof for L1 takes longer.
+///   enough unless its final proof takes longer.
 /// - Make a rival miss its run. The rival may book again at once, and gets the place that it would have had.
 /// - Book, and take the bond out. A prover that has left is neither leader nor deputy.
 /// - Stall the rollup with absent leaders. The rule ends in a turn, and for a checkpoint as old as `idleFallback`.
 contract Bookings is IBookings {
-    /// @dev One word. The deputy is the leader of the run `deputyRun`. Runs count from 1, so 0 stands for none.
+    /// @dev One booking, packed into a storage slot. The deputy is the leader of the run `deputyRun`. Runs count from
+    /// 1, so 0 stands for none.
     struct Entry {
         address leader;
         uint64 deputyRun;
@@ -36,7 +37,7 @@ contract Bookings is IBookings {
 
     uint256 private constant BACKLOG_DIVISOR = 4;
     uint256 private constant DEPUTY_DIVISOR = 8;
-    /// @dev Bounds the gas of a booking.
+    /// @dev The maximum number of bookings that the choice of a deputy scans. It bounds the gas of a booking.
     uint256 private constant SCANNED = 16;
 
     /// @inheritdoc IBookings
@@ -44,7 +45,7 @@ contract Bookings is IBookings {
     IStateUpdate private immutable _state;
     IProverRegistry private immutable _provers;
     uint256 private immutable _leadTime;
-    /// @dev Seconds that a leader has at least after the update that ends the previous run.
+    /// @dev The minimum time in seconds that a leader gets after the update that ends the previous run.
     uint256 private immutable _backlogLead;
     uint256 private immutable _runBlocks;
     uint256 private immutable _idleFallback;
@@ -76,7 +77,7 @@ contract Bookings is IBookings {
     /// @notice Gives the first free run to a registered prover that holds no unsettled one.
     /// @param sender The account that asks.
     /// @param prover The prover.
-    /// @param tip Number of the proven tip.
+    /// @param tip Number of the last settled block.
     /// @return The booking.
     function book(address sender, address prover, uint256 tip) external onlyStateUpdate returns (Booking memory) {
         uint256 current = tip / _runBlocks + 1;
@@ -87,12 +88,12 @@ contract Bookings is IBookings {
         // The idle clock runs while a checkpoint waits.
         uint256 run = Math.max(_lastRun + 1, _state.idleSince() == 0 ? current : current + 1);
         uint256 first = Math.min(_firstInLine(current), run);
-        return _book(run, prover, _earnerAmong(first, run), false);
+        return _book(run, prover, _deputyRunForNewBooking(first, run), false);
     }
 
     /// @notice Refuses an update unless its sender's time has come.
     /// @param sender The account that sends the update.
-    /// @param tip Number of the proven tip.
+    /// @param tip Number of the last settled block.
     /// @param toNumber Number of the update's last block.
     /// @param since When the block after the tip got its checkpoint.
     /// @param updatedAt Time of the last update.
@@ -110,10 +111,10 @@ contract Bookings is IBookings {
             if (toNumber > lastBlock && _provers.count() != 0) revert IStateUpdate.ST12_BeyondRun(lastBlock);
             address leader = _registeredLeaderOf(run);
             bool leads = sender == leader && leader != address(0);
-            if (!leads) leads = _requireTime(sender, leader, run, _leadEnd(tip, since, updatedAt));
+            if (!leads) leads = _requireSenderAllowed(sender, leader, run, _leadEnd(tip, since, updatedAt));
             if (!leads || toNumber != lastBlock) return earned;
             uint256 next = _lastRun + 1;
-            return _book(next, leader, _standIn(_drawn(run + 1, next), leader), true);
+            return _book(next, leader, _deputyRunAfterSettling(_drawn(run + 1, next), leader), true);
         }
     }
 
@@ -135,9 +136,10 @@ contract Bookings is IBookings {
         return _bookingOf(run, prover, deputyRun);
     }
 
-    /// @dev The deputy for a prover that books by itself, and so may be one that never works. Only provers that have
-    /// just settled a run count, if there are any. Each round of the line takes the next, so that all get equal parts.
-    function _earnerAmong(uint256 first, uint256 run) private view returns (uint256) {
+    /// @dev Chooses the deputy when a prover books by itself, and returns the deputy's run. Such a prover may never
+    /// work, so only provers that have just settled a run qualify, if there are any. Each round of the line takes the
+    /// next of them, so that all get equal shares.
+    function _deputyRunForNewBooking(uint256 first, uint256 run) private view returns (uint256) {
         uint256[SCANNED] memory earned;
         uint256 count;
         for (uint256 each = Math.max(first, Math.zeroFloorSub(run, SCANNED)); each < run; ++each) {
@@ -148,17 +150,22 @@ contract Bookings is IBookings {
         return count == 0 ? _drawn(first, run) : earned[run / (run - first + 1) % count];
     }
 
-    /// @dev The deputy for a leader that has just settled. A scan would cost each update gas. So a drawn prover that
-    /// has not earned its booking passes the role on to its own deputy.
-    function _standIn(uint256 drawn, address leader) private view returns (uint256) {
+    /// @dev Chooses the deputy when a leader is booked again after settling, and returns the deputy's run. A scan would
+    /// cost each update gas. So a drawn prover that has not earned its booking passes the role to its own deputy.
+    function _deputyRunAfterSettling(uint256 drawn, address leader) private view returns (uint256) {
         Entry storage entry = _entries[drawn];
         if (entry.isEarned || entry.deputyRun == 0 || _entries[entry.deputyRun].leader == leader) return drawn;
         return entry.deputyRun;
     }
 
-    /// @dev Returns whether the sender acts for the leader. Named senders are looked up only until the run opens, so
-    /// that no predecessor of the state update can hold an update up after that.
-    function _requireTime(address sender, address leader, uint256 run, uint256 leadEnd) private view returns (bool) {
+    /// @dev Reverts unless the sender may settle the run now. Returns whether it acts for the leader. Authorized
+    /// senders are looked up only until the run opens to everyone, so that no predecessor of the `StateUpdate` contract
+    /// can block an update after that.
+    function _requireSenderAllowed(address sender, address leader, uint256 run, uint256 leadEnd)
+        private
+        view
+        returns (bool)
+    {
         (address first, address second) = (leader, _registeredLeaderOf(_entries[run].deputyRun));
         if (first == address(0)) (first, second) = (second, address(0));
         uint256 opensAt = second == address(0) ? leadEnd : leadEnd + deputyTime;

@@ -8,7 +8,8 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// @title The proven blocks that L1 remembers (ST-1, ST-9)
 /// @notice An update may start at one of them, and a bridge may open those that are checkpointed.
 abstract contract Boundaries is Verifiers {
-    /// @dev What L1 knows of a block. A checkpointed one has both a proof and a certificate, so bridges may open it (ST-9).
+    /// @dev A block's status on L1. A checkpointed block has both a proof and a certificate, so bridges may open it
+    /// (ST-9).
     enum Standing {
         Unknown,
         Accepted,
@@ -26,9 +27,10 @@ abstract contract Boundaries is Verifiers {
     }
 
     mapping(bytes32 blockHash => Boundary) internal _boundaries;
-    /// @dev The state update that answers for the time before this one (ST-10). Zero for the first one, and after a
-    /// recovery, which disowns that time (ST-11). Asking it costs updates no gas, and needs no getter that deployed
-    /// contracts lack. It opens no further block, because the vault refuses its updates.
+    /// @dev The `StateUpdate` contract that is asked about the blocks before this one's activation (ST-10). Zero for
+    /// the first contract, and after a recovery, which disowns those blocks (ST-11). Asking it costs updates no gas,
+    /// and needs no getter that deployed contracts lack. It opens no further block, because the vault rejects its
+    /// updates.
     IStateUpdate internal _predecessor;
 
     /// @inheritdoc IStateUpdate
@@ -48,15 +50,15 @@ abstract contract Boundaries is Verifiers {
     }
 
     /// @dev ST-9: records an update's last block, unless L1 knows it. Only a broken verifier can end an update at a
-    /// known
-    /// block. Overwriting that block's word would close it to bridges, and end its redundancy turn.
+    /// known block. Overwriting that block's word would close it to bridges, and end its redundancy turn.
     function _markAccepted(bytes32 blockHash, uint64 number, uint184 claim) internal {
         if (_boundaries[blockHash].standing != Standing.Unknown) return;
         _boundaries[blockHash] = Boundary({standing: Standing.Accepted, number: number, claim: claim});
     }
 
-    /// @dev ST-2, ST-9: the newest checkpoint among the new blocks must be of the block that was proven at its number.
-    /// Bridges may open that block from now on. No revert takes the checkpoint back, because it is not beyond the tip.
+    /// @dev Opens the block of the newest checkpoint among the new blocks to bridges. Reverts unless that checkpoint
+    /// has the hash that was proven at its number (ST-2, ST-9). No revert takes the checkpoint back, because it is not
+    /// beyond the tip.
     function _markCheckpointed(Checkpoint[] calldata passed, Leaf[] calldata leaves, uint64 fromNumber) internal {
         uint256 count = passed.length;
         if (passed[count - 1].number > fromNumber + leaves.length) --count;

@@ -11,7 +11,7 @@ import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
 
 /// @title Registry of L1 checkpoints (CP-1 to CP-5)
 /// @notice Keeps one chain of checkpoints, each certified by more than two thirds of the validator set. Only
-/// certificates of the current set extend the chain, and only the age of an unproven checkpoint reverts a part of it.
+/// certificates of the current set extend the chain, and only the age of an unsettled checkpoint reverts a part of it.
 /// @dev Storage is one word per checkpoint. The preimage is passed in calldata and checked against its id. The word has
 /// what later transactions cannot derive from the preimage:
 /// - `registeredAt`: when the checkpoint was registered.
@@ -22,11 +22,12 @@ import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
 ///
 /// A revert does not touch the checkpoints that it ends. It starts a new generation g and stores the depth
 /// revertedTo[g] of its head. A checkpoint is live if and only if generation == the current one, or depth <=
-/// revertedTo[generation + 1]. Later reverts need no check, because the proven tip never moves back, so revertedTo
-/// never decreases.
+/// revertedTo[generation + 1]. Later reverts need no check, because the last settled block never moves back, so
+/// revertedTo never decreases.
 contract CheckpointRegistry is Succession {
-    /// @notice Most blocks between two checkpoints, or between the proven tip and the next checkpoint after a revert.
-    /// An update that ends between two checkpoints must prove the path to the later one in one transaction (EIP-7825).
+    /// @notice The maximum number of blocks between two checkpoints, or between the last settled block and the next
+    /// checkpoint after a revert. An update that ends between two checkpoints must prove the path to the later one in
+    /// one transaction (EIP-7825).
     uint64 public constant MAX_SPAN = 2048;
 
     /// @inheritdoc ICheckpointRegistry
@@ -48,7 +49,7 @@ contract CheckpointRegistry is Succession {
     /// @param keys Keys of the first validator set, 256 bytes each.
     /// @param possessions Their proofs of possession, 128 bytes each.
     /// @param provers_ The registry of the provers that take turns (ST-6, RW-4).
-    /// @param stateUpdate_ The first state update. It may be deployed later.
+    /// @param stateUpdate_ The first `StateUpdate` contract. It may be deployed later.
     /// @param parameters The protocol's parameters.
     /// @param governor_ The account that decides in the validators' place; zero for none (CP-5).
     constructor(
@@ -75,7 +76,7 @@ contract CheckpointRegistry is Succession {
         bytes32 head = headId;
         if (checkpoint.parentId != head) revert CP1_ParentIsNotHead(checkpoint.parentId, head);
         CheckpointRecord memory parent = _records[head];
-        // After a revert, the head may be before the proven tip. Then the number must be above the tip's.
+        // After a revert, the head may be before the last settled block. Then the number must be above the tip's.
         uint64 least = parent.number > floor ? parent.number : floor;
         if (checkpoint.number <= least) revert CP1_NumberNotAboveHead(checkpoint.number, least);
         if (checkpoint.number - least > MAX_SPAN) revert CP1_TooFar(checkpoint.number, least + MAX_SPAN);
@@ -93,8 +94,8 @@ contract CheckpointRegistry is Succession {
     /// @inheritdoc ICheckpointRegistry
     function revertTo(bytes32 id, uint64 tipNumber) external {
         if (msg.sender != stateUpdate) revert CP4_OnlyStateUpdate(msg.sender);
-        // A faulty state update must not leave the next one without a chain to go on from (ST-10). The next one can lower the
-        // floor again.
+        // A faulty `StateUpdate` contract must not leave the next one without a chain to continue from (ST-10). The
+        // next one can lower the floor again.
         if (!isLive(id) || tipNumber > _records[headId].number) {
             revert CP4_NotRevertible(id, tipNumber);
         }

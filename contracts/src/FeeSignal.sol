@@ -15,7 +15,7 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// contract has no owner, and only recently active provers can change the multiplier.
 /// @dev One word holds the state as of the newest flag. The decay since then is computed when the multiplier is read.
 contract FeeSignal is IFeeSignal {
-    /// @dev The newest epoch with a flag, and its result.
+    /// @dev The newest voting period with a price vote, and its result.
     struct State {
         uint40 epoch;
         bool raised;
@@ -32,11 +32,13 @@ contract FeeSignal is IFeeSignal {
 
     uint64 private constant ONE = 1_000_000;
     uint256 private constant BASIS_POINTS = 10_000;
-    /// @dev The most epochs that the highest multiplier may need to fall to one. The limit keeps reading it cheap.
+    /// @dev The maximum number of voting periods that the highest multiplier may need to fall to one. The limit keeps
+    /// reading it cheap.
     uint256 private constant MOST_DECAYS = 256;
     /// @dev A round of the petition lasts several epochs, so that signing it in vain costs little gas.
     uint40 private constant ROUND_EPOCHS = 6;
-    /// @dev In basis points. Two of three provers must reach it, also if the third has proven a little more.
+    /// @dev The share of reputation that a petition needs, in basis points. Two of three provers must reach it, even if
+    /// the third has proven a little more.
     uint256 private constant PETITION_QUORUM = 6000;
 
     /// @inheritdoc IFeeSignal
@@ -173,8 +175,7 @@ contract FeeSignal is IFeeSignal {
     }
 
     /// @dev FM-7: reverts unless blocks have waited for `signalIdle`. Provers that flag must leave blocks unsettled,
-    /// and
-    /// any other prover can take that work.
+    /// and any other prover can take that work.
     function _requireLate() private view {
         address stateUpdate = IRewardVault(address(reputation)).registry().stateUpdate();
         uint256 since = IStateUpdate(stateUpdate).idleSince();

@@ -43,8 +43,7 @@ abstract contract Governed is ICheckpointRegistry {
     }
 
     /// @dev Whether the caller is this account. A simulated call without a sender comes from the zero address, which
-    /// must
-    /// not pass for a missing governor.
+    /// must not pass for a missing governor.
     function _isCaller(address account) internal view returns (bool) {
         return msg.sender == account && account != address(0);
     }

@@ -18,15 +18,15 @@ library KeccakHeader {
 
     /// @notice The same check with a fixed state update, for a bridge that has its own governance.
     /// @param header The block's header.
-    /// @param stateUpdate The state update that the bridge trusts.
+    /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {
         ProvenHeader.requireProvenHash(hash(header), stateUpdate);
     }
 
     /// @notice The block's hash.
     /// @param header The block's header.
-    /// @return blockHash keccak256 over the ten fields as ABI words. The top three bits are cleared, because the registry
-    /// takes only block hashes below the order of the BN254 scalar field.
+    /// @return blockHash keccak256 over the ten fields as ABI words. The top three bits are cleared, because the
+    /// registry takes only block hashes below the order of the BN254 scalar field.
     function hash(Header memory header) internal pure returns (bytes32 blockHash) {
         // In memory, the struct is its own ABI encoding, so it needs no copy.
         assembly ("memory-safe") {

@@ -14,7 +14,8 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// @dev The rule has a contract of its own, because the state update is near L1's limit of size. This part gives it the
 /// clock, which starts with the first checkpoint beyond the tip. ST-2 demands that one, so naming others moves nothing.
 abstract contract LedRuns is Boundaries {
-    /// @dev `isNamed` lets a prover revoke a sender that it has named to the predecessor.
+    /// @dev Whether a prover has authorized a sender. `isNamed` lets it revoke a sender that it had authorized at the
+    /// predecessor.
     struct Sender {
         address account;
         bool isNamed;
@@ -61,15 +62,15 @@ abstract contract LedRuns is Boundaries {
     }
 
     /// @dev Reverts unless the caller may settle the run now, and books a leader's next run. The caller has checked
-    /// that
-    /// the given checkpoints lead from the tip to block `toNumber` (ST-2). `firstAt` is when the first was registered.
+    /// that the given checkpoints lead from the tip to block `toNumber` (ST-2). `firstAt` is when the first was
+    /// registered.
     function _requireLead(Checkpoint[] calldata named, uint256 firstAt, uint256 toNumber) internal {
         Bookings rule = _bookings;
         // `Bookings` sees by the checkpoint's age that turns have begun, unless an update has come in this one.
         if (address(rule) == address(0) || block.timestamp < _turnEndsAt) return;
-        (uint256 tipNumber, uint256 updatedAt, uint256 inOfficeSince) = (_tipNumber, _updatedAt, _inOfficeSince);
+        (uint256 tipNumber, uint256 updatedAt, uint256 activatedAt) = (_tipNumber, _updatedAt, _activatedAt);
         // A successor's first leader gets the whole time (ST-10).
-        uint256 since = Math.max(_provableSince(named, firstAt, tipNumber), inOfficeSince);
+        uint256 since = Math.max(_provableSince(named, firstAt, tipNumber), activatedAt);
         _publish(rule.admit(msg.sender, tipNumber, toNumber, since, updatedAt));
     }
 

@@ -47,7 +47,7 @@ struct RefundGas {
     uint32 stepHeaders;
 }
 
-/// @notice The market's rules that belong to the state update, so that a successor can change them.
+/// @notice The market's rules that belong to the `StateUpdate` contract, so that a successor can change them.
 /// @param leadTime Seconds in which only the leader of a run may settle it; zero for an open race (ST-12).
 /// @param refunds The figures for each verifier. If empty, `refundBlockGas` and `refundUpdateGas` of the vault hold.
 struct UpdateRules {
@@ -62,8 +62,8 @@ struct UpdateRules {
 /// @param leaveDelay Time from leaving to the return of the bond; at least one turn.
 /// @param redundancyWindow Time after an update in which its turn-holder may submit a redundant proof (RW-4).
 /// @param crossSystemRedundancy Whether a redundant proof must use another proof system than the update (RW-4).
-/// @param proofDeadline Age from which an unproven checkpoint may be reverted (CP-4); beyond the first turn's end.
-/// @param successionDelay Time from the naming of a successor of the state update to its taking office (ST-10).
+/// @param proofDeadline Age from which an unsettled checkpoint may be reverted (CP-4); beyond the first turn's end.
+/// @param successionDelay Time from the naming of a successor of the `StateUpdate` contract to its activation (ST-10).
 /// @param targetLag Age up to which a checkpointed block earns no bonus (RW-6).
 /// @param bonusRamp Time beyond `targetLag` in which the bonus grows to its cap; it ends before the proof deadline.
 /// @param signalEpoch Length of an epoch of the fee signal (FM-3).

@@ -38,8 +38,8 @@ library ProvenHeader {
     /// @notice The block with this header is not the newest checkpoint that some update has reached.
     error ST9_NotProven(bytes32 blockHash);
 
-    /// @notice Reverts unless an update recorded the block with this header as proven and checkpointed. Asks the state
-    /// update in office, so the bridge trusts the governor or the validators, who can replace it (ST-10).
+    /// @notice Reverts unless an update recorded the block with this header as proven and checkpointed. Asks the active
+    /// `StateUpdate` contract, so the bridge trusts the governor or the validators, who can replace it (ST-10).
     /// @param header The block's header.
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {
@@ -48,10 +48,10 @@ library ProvenHeader {
 
     /// @notice The check of `requireProven` for a bridge that has its own governance. No successor can deceive that
     /// bridge, but it sees no new blocks after an upgrade until its owner moves it to the successor.
-    /// @dev A successor believes its predecessor. So move only to one that is in office already, and check that the
-    /// registry's `predecessorOf` it is the state update that the bridge has trusted.
+    /// @dev A successor believes its predecessor. So move only to one that is active already, and check that the
+    /// registry's `predecessorOf` it is the `StateUpdate` contract that the bridge has trusted.
     /// @param header The block's header.
-    /// @param stateUpdate The state update that the bridge trusts.
+    /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {
         requireProvenHash(hash(header), stateUpdate);
     }
@@ -65,7 +65,7 @@ library ProvenHeader {
 
     /// @notice The check of `requireProven` for any kind of header, with a fixed state update.
     /// @param blockHash The header's hash.
-    /// @param stateUpdate The state update that the bridge trusts.
+    /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProvenHash(bytes32 blockHash, IStateUpdate stateUpdate) internal view {
         (bool proven,,) = stateUpdate.boundary(blockHash);
         if (!proven) revert ST9_NotProven(blockHash);

@@ -11,13 +11,13 @@ import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
 /// @dev Every operation is O(1). When a prover leaves, the last one in the order takes its place. All others keep
 /// theirs, so a registration does not change the current turn.
 contract ProverRegistry is IProverRegistry {
-    /// @dev One word: the prover at a position of the order, and since when.
+    /// @dev One storage slot: the prover at a position of the order, and since when.
     struct Place {
         address prover;
         uint40 since;
     }
 
-    /// @dev One word: the position in the order plus one, or the end of the delay after leaving, or neither.
+    /// @dev One storage slot: the position in the order plus one, or the end of the delay after leaving, or neither.
     struct Prover {
         uint64 place;
         uint64 unlocksAt;
@@ -28,7 +28,7 @@ contract ProverRegistry is IProverRegistry {
     /// @inheritdoc IProverRegistry
     uint256 public immutable leaveDelay;
     mapping(uint256 position => Place) private _order;
-    // One word: the length of the order, and when it last changed.
+    // One storage slot: the length of the order, and when it last changed.
     uint64 private _count;
     uint40 private _countSince;
     mapping(address prover => Prover) private _provers;
@@ -95,8 +95,8 @@ contract ProverRegistry is IProverRegistry {
         uint256 index = position % among;
         Place memory place = _order[index < all ? index : index % all];
         (prover, since) = (place.prover, place.since);
-        // Provers have left: an index past the end wraps around. The result then depends on `_count`, so it is valid only
-        // since `_countSince`.
+        // Provers have left: an index past the end wraps around. The result then depends on `_count`, so it is valid
+        // only since `_countSince`.
         if (index >= all && since < _countSince) since = _countSince;
     }
 

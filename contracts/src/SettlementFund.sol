@@ -9,12 +9,13 @@ import {Checkpoint} from "./Types.sol";
 import {IRewardVault} from "./interfaces/IRewardVault.sol";
 
 /// @title The settlement fund (RW-11)
-/// @notice The rollup pays for the settlement of every block, empty or not. The fund refunds an update's gas at L1's base
-/// fee, and fills small pots. It pays what it holds, and never stops an update.
+/// @notice The rollup pays for the settlement of every block, empty or not. The fund refunds an update's gas at L1's
+/// base fee, and fills small pots. It pays what it holds, and never stops an update.
 /// @dev Only the proof says how a checkpoint's fees are spread over its blocks. A broken verifier could put them all on
 /// one block, and have the other pots filled. So the fund adds no more than the blocks of a checkpoint lack together.
 abstract contract SettlementFund is Balances {
-    /// @dev One word: block and total fees of the newest checkpoint that was counted, and what pots may still get.
+    /// @dev One storage slot: block and total fees of the newest checkpoint that was counted, and what pots may still
+    /// get.
     struct Allowance {
         uint64 number;
         uint112 fees;
@@ -44,7 +45,7 @@ abstract contract SettlementFund is Balances {
     /// @inheritdoc IRewardVault
     function fundSettlement() external payable {
         if (_refundMaxBaseFee == 0) revert RW11_NoFund();
-        _settlementFund += _takeIn();
+        _settlementFund += _acceptDeposit();
         emit Reserved(Reserve.Settlement, 0, 0, msg.value);
     }
 
@@ -76,7 +77,8 @@ abstract contract SettlementFund is Balances {
         }
     }
 
-    /// @dev Adds what the blocks of each new checkpoint lack together. No block counts twice, also after a revert.
+    /// @dev Raises the allowance for top-ups by the total shortfall of each new checkpoint's blocks. No block counts
+    /// twice, even after a revert.
     function _allowTopUps(uint64 firstNumber, Checkpoint[] calldata passed) internal {
         (uint64 number, uint256 fees, uint256 left) = (_allowance.number, _allowance.fees, _allowance.left);
         // Block numbers have 64 bits, and `_minPot` has 80.
@@ -94,13 +96,13 @@ abstract contract SettlementFund is Balances {
             Allowance(number, uint112(Math.min(fees, type(uint112).max)), uint80(Math.min(left, type(uint80).max)));
     }
 
-    /// @dev The most that the pots from block `firstNumber` on may get. A successor that reports no checkpoints
-    /// has no limit.
+    /// @dev The maximum top-up for the pots from block `firstNumber` on. A successor that reports no checkpoints has no
+    /// limit.
     function _topUpLimit(uint64 firstNumber) internal view returns (uint256) {
         return _allowance.number < firstNumber ? type(uint256).max : _allowance.left;
     }
 
-    /// @dev Books what the pots of an update got of what they lacked.
+    /// @dev Deducts what the pots of an update lacked from the allowance, and what they were paid from the fund.
     function _releaseTopUps(uint256 lacked, uint256 paid, uint64 firstNumber, uint64 lastNumber) internal {
         uint256 limit = _topUpLimit(firstNumber);
         if (lacked > limit) emit TopUpsLimited(lastNumber, limit);

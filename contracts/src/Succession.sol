@@ -5,11 +5,12 @@ import {Validators} from "./Validators.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
-/// @title The state update in office, and its successor (ST-10, ST-11)
-/// @notice The governor, or else the validators, can replace the state update after a delay. Either can switch a
-/// verifier off at once. Credits and bonds are out of their reach.
+/// @title The active `StateUpdate` contract, and its successor (ST-10, ST-11)
+/// @notice The governor, or else the validators, can replace the `StateUpdate` contract after a delay. Either can
+/// switch a verifier off at once. Credits and bonds are out of their reach.
 abstract contract Succession is Validators {
-    /// @dev One word: the named successor, from when on it may take office, and the number of decisions on one.
+    /// @dev The proposed successor, the time from which it may be activated, and the number of decisions so far. They
+    /// share one storage slot.
     struct Named {
         address successor;
         uint40 dueAt;
@@ -40,7 +41,7 @@ abstract contract Succession is Validators {
         if (successor_ == address(0) ? named.successor == address(0) : successor_.code.length == 0) {
             revert ST10_NoSuccessor();
         }
-        _requireDecision(SUCCESSOR_TAG, _naming(successor_), validUntil, signers, signature);
+        _requireDecision(SUCCESSOR_TAG, _successorDecisionHash(successor_), validUntil, signers, signature);
         ++named.decisions;
         named.successor = successor_;
         named.dueAt = successor_ == address(0) ? 0 : uint40(block.timestamp) + successionDelay;
@@ -84,7 +85,7 @@ abstract contract Succession is Validators {
 
     /// @inheritdoc ICheckpointRegistry
     function successorDigest(address successor_, uint64 validUntil) external view returns (bytes32) {
-        return _decisionDigest(SUCCESSOR_TAG, _naming(successor_), validUntil);
+        return _decisionDigest(SUCCESSOR_TAG, _successorDecisionHash(successor_), validUntil);
     }
 
     /// @inheritdoc ICheckpointRegistry
@@ -92,13 +93,14 @@ abstract contract Succession is Validators {
         return _decisionDigest(SWITCH_OFF_TAG, _switching(stateUpdate_, system), validUntil);
     }
 
-    /// @dev The number of earlier decisions makes each certificate valid once: a withdrawn successor cannot be named again
-    /// with the old one.
-    function _naming(address successor_) private view returns (bytes32) {
+    /// @dev The hash that identifies one decision on a successor. It includes the number of earlier decisions, so that
+    /// each certificate is valid once: a withdrawn successor cannot be proposed again with the old one.
+    function _successorDecisionHash(address successor_) private view returns (bytes32) {
         return keccak256(abi.encode(successor_, _named.decisions));
     }
 
-    /// @dev The successor numbers its verifiers anew, so the state update is a part of the decision.
+    /// @dev The hash that identifies a decision to switch a verifier off. It includes the `StateUpdate` contract,
+    /// because a successor numbers its verifiers anew.
     function _switching(address stateUpdate_, uint8 system) private pure returns (bytes32) {
         return keccak256(abi.encode(stateUpdate_, system));
     }

@@ -6,14 +6,15 @@ import {IProofVerifier} from "./interfaces/IProofVerifier.sol";
 import {IHonkCircuitVerifier, IUltraHonkVerifier} from "./interfaces/IUltraHonkVerifier.sol";
 
 /// @title UltraHonk proofs of merged blocks (ST-3)
-/// @notice Provers merge neighbouring proofs until one proof covers a whole update, and turn it into the proof that this
-/// contract verifies. It costs the same gas for any number of blocks.
+/// @notice Provers merge neighbouring proofs until one proof covers a whole update, and turn it into the proof that
+/// this contract verifies. It costs the same gas for any number of blocks.
 ///
 /// The proof commits to the work that went into it: a hash tree with a leaf for each block and a node for each merge.
 /// This contract computes the same tree from calldata, so provers and mergers cannot be exchanged. Collisions of its
 /// hashes, which have 31 bytes, cost 2^124 hashes.
-/// @dev `proof` has one byte for each block, then the proof of `circuits/noir/settle.nr`. The byte is the number of merges
-/// whose last block that is: 0, 1, 1 stands for (1 2) 3, and 0, 0, 2 for 1 (2 3). `mergers` are in the same order.
+/// @dev `proof` has one byte for each block, then the proof of `circuits/noir/settle.nr`. The byte is the number of
+/// merges whose last block that is: 0, 1, 1 stands for (1 2) 3, and 0, 0, 2 for 1 (2 3). `mergers` are in the same
+/// order.
 contract UltraHonkVerifier is IUltraHonkVerifier {
     IHonkCircuitVerifier private immutable _circuit;
     /// @inheritdoc IProofVerifier
@@ -50,7 +51,8 @@ contract UltraHonkVerifier is IUltraHonkVerifier {
         return _circuit.verify(proof[count:], inputs);
     }
 
-    /// @dev The root of the hash tree over blocks and merges. `roots` has those of the subtrees that are not merged yet.
+    /// @dev The root of the hash tree over blocks and merges. `roots` has those of the subtrees that are not merged
+    /// yet.
     function _workOf(Leaf[] calldata leaves, address[] calldata mergers, bytes calldata merges)
         private
         pure
@@ -74,7 +76,8 @@ contract UltraHonkVerifier is IUltraHonkVerifier {
         return roots[0];
     }
 
-    /// @dev SHA-256, because circuits can compute it, in 31 bytes, because circuits compute with numbers below 2^254.
+    /// @dev Hashes with SHA-256, which circuits can compute, and keeps 31 bytes, because circuits compute with numbers
+    /// below 2^254.
     function _hash(bytes memory message) private pure returns (bytes32) {
         return sha256(message) >> 8;
     }

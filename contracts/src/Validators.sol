@@ -12,7 +12,7 @@ import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 /// @notice More than two thirds of the current set certify every checkpoint. Without a governor, they also make every
 /// decision, including that on the next set.
 abstract contract Validators is Governed {
-    /// @dev One word, so that a registration reads all of it at once.
+    /// @dev A validator set, packed into one storage slot, so that a registration reads all of it at once.
     struct ValidatorSet {
         address keys;
         uint64 epoch;
@@ -64,8 +64,9 @@ abstract contract Validators is Governed {
         return _decisionDigest(HAND_OVER_TAG, keccak256(keys), validUntil);
     }
 
-    /// @dev Without proofs of possession, adding keys would be unsafe: a validator could choose its key as a multiple
-    /// of the generator minus the other keys, and sign for the whole set alone.
+    /// @dev Checks each key's proof of possession, and installs the keys as the validator set. Without those proofs, a
+    /// validator could choose its key as a multiple of the generator minus the other keys, and sign for the whole set
+    /// alone.
     function _install(bytes memory keys, bytes memory possessions, uint64 epoch) internal {
         uint256 validators = keys.length / BLS.KEY_LENGTH;
         if (keys.length % BLS.KEY_LENGTH != 0 || possessions.length != validators * BLS.SIGNATURE_LENGTH) {
@@ -94,7 +95,8 @@ abstract contract Validators is Governed {
         emit ValidatorSetChanged(epoch, validators, keys);
     }
 
-    /// @dev The governor decides by calling. Only a rollup without one takes a certificate over `what` (CP-5).
+    /// @dev Reverts unless a decision is authorized: by a call from the governor or, in a rollup without one, by a
+    /// certificate over `what` (CP-5).
     function _requireDecision(bytes32 tag, bytes32 what, uint64 validUntil, uint256 signers, bytes calldata signature)
         internal
         view
@@ -112,7 +114,7 @@ abstract contract Validators is Governed {
         return keccak256(abi.encode(tag, block.chainid, address(this), _set.epoch, what, validUntil));
     }
 
-    /// @dev CP-2: more than two thirds of the set signed the digest.
+    /// @dev Reverts unless more than two thirds of the set signed the digest (CP-2).
     function _requireCertificate(bytes32 digest, uint256 signers, bytes calldata signature) internal view {
         ValidatorSet memory set = _set;
         uint256 validators = set.validators;

@@ -21,8 +21,9 @@ abstract contract Verifiers is Turns {
         _;
     }
 
-    /// @dev A predecessor cannot announce anything (ST-10). Without a verifier, provers cannot prove anything, so nothing
-    /// may be held against them (ST-11).
+    /// @dev Reverts unless this contract is active and has a verifier that is on. A predecessor cannot announce
+    /// anything (ST-10). Without a verifier, provers cannot prove anything, so nothing may be held against them
+    /// (ST-11).
     modifier whileProvable() {
         if (registry.stateUpdate() != address(this)) revert ST10_NotInOffice();
         if (_verifiersOn == 0) revert ST11_NoVerifier();

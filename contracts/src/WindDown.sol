@@ -11,9 +11,10 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// bonds stay with the provers. Bridges still open the blocks that the predecessor has proven.
 /// @dev To nodes, it is a state update whose verifiers are all switched off (ST-11).
 contract WindDown {
-    /// @dev The refund for so many blocks exceeds the fund. Nodes refuse an event with a higher block number.
+    /// @dev The number of blocks for which a sweep requests a refund. That refund exceeds the fund, and nodes reject an
+    /// event with a higher block number.
     uint64 private constant REFUNDED_BLOCKS = 2 ** 48;
-    /// @dev Bounds the gas of a sweep.
+    /// @dev The maximum number of leaves in a sweep. It bounds the gas.
     uint256 private constant MAX_LEAVES = 256;
 
     /// @notice The account that gets the money.
@@ -90,7 +91,8 @@ contract WindDown {
         _vault.rewardRedundancy(woundDownTo, tip + 1, shares, uint64(block.timestamp));
     }
 
-    /// @dev The first leaf has all unallocated money, except what pays the vault's debts to provers (RW-9).
+    /// @dev Builds a sweep's leaves. The first has all unallocated money, except what pays the vault's debts to provers
+    /// (RW-9).
     function _leaves(uint256 count) private view returns (Leaf[] memory leaves) {
         leaves = new Leaf[](count);
         for (uint256 i; i < count; ++i) {

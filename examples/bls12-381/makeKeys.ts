@@ -1,4 +1,4 @@
-/** Turns this folder into a key folder. The keys are for DEVELOPMENT: whoever runs this could forge proofs. */
+/** Turns this folder into a proving-key folder. The keys are for DEVELOPMENT: whoever runs this could forge proofs. */
 import { spawnSync } from "node:child_process"
 import { randomUUID } from "node:crypto"
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,4 +1,4 @@
-/** The key folder's command, in protocol 2. Requests are short, so a cancelled one gets its ordinary answer. */
+/** The proving-key folder's command, in protocol 2. Requests are short, so a cancelled one gets its ordinary answer. */
 import { readFileSync, writeFileSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { hexToBytes } from "viem"

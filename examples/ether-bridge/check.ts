@@ -55,7 +55,9 @@ const etherIn = async (geth: Client, blockHash: Hex): Promise<bigint> => {
   return sum
 }
 
-/** Whether a key folder refuses the withdrawals of EIP-4895, which create ether. SP1's folders have `rules.bin`. */
+/**
+ * Whether a proving-key folder refuses the withdrawals of EIP-4895, which create ether. SP1's folders have `rules.bin`.
+ */
 const refusesNewEther = (folder: string): boolean => {
   const read = (name: string): string => readFileSync(resolve(inData(), folder, name), "utf8")
   if (existsSync(resolve(inData(), folder, "rules.bin"))) return !/"allowWithdrawals":\s*true/.test(read("rules.bin"))
@@ -87,8 +89,11 @@ export const checkStart = async (bridge: Bridge): Promise<void> => {
   console.log(`✓ ${amounts}`)
 
   const folders: ReadonlyArray<string> = JSON.parse(readData("join.json")).proving.keys
-  demand(folders.length > 0 && folders.every(refusesNewEther), "a key folder lets validators create ether by EIP-4895")
-  console.log("✓ the key folder lets no block create ether")
+  demand(
+    folders.length > 0 && folders.every(refusesNewEther),
+    "a proving-key folder lets validators create ether by EIP-4895"
+  )
+  console.log("✓ the proving-key folder lets no block create ether")
 }
 
 if (import.meta.main) await main(async () => checkStart(await openBridge()))

@@ -47,7 +47,8 @@ const parseOptions = (): Options => {
   const { host, l1 } = values
   const keys = values.keys === undefined ? undefined : resolve(values.keys)
   if (keys && !existsSync(join(keys, "manifest.json"))) throw new Error(`${keys} has no manifest.json`)
-  if (keys?.startsWith(join(inData(), "/"))) throw new Error("--new moves `data` away, so move the key folder out")
+  if (keys?.startsWith(join(inData(), "/")))
+    throw new Error("--new moves `data` away, so move the proving-key folder out")
   if (host !== undefined && (!/^[\w.-]+$/.test(host) || host === "0.0.0.0")) {
     throw new Error("--host is the name or IPv4 address by which others reach this machine, such as team.example")
   }
@@ -111,7 +112,9 @@ export const openData = async (options: Options): Promise<Settings> => {
   const stored = readStored()
   const keys = options.keys ?? stored?.keys
   if (keys !== stored?.keys && existsSync(inData("rollup.json"))) {
-    throw new Error("this rollup has another key folder. Install the new one by an upgrade, or begin anew with --new")
+    throw new Error(
+      "this rollup has another proving-key folder. Install the new one by an upgrade, or begin anew with --new"
+    )
   }
   return { l1: options.l1 ?? stored?.l1, keys, ports: await choosePorts(options, stored) }
 }

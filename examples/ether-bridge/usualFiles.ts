@@ -28,7 +28,7 @@ const publicTestnet = {
   proving: { developmentKeys: true }
 }
 
-/** @param keys the key folder */
+/** @param keys the proving-key folder */
 export const usualFiles = (isLocal: boolean, keys: string) => {
   const { prover, proving, rollup } = isLocal ? local : publicTestnet
   return {

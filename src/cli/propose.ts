@@ -65,7 +65,7 @@ const safeOwnerInstructions = (out: string): string =>
   "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
 const verifierCheckInstructions = (out: string): string =>
-  `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new key folder, ` +
+  `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new proving-key folder, ` +
   "and for each earlier one."
 
 /** Reads the proposal in a file. Returns undefined if the file does not exist, and fails if it holds something else. */

@@ -52,7 +52,7 @@ export const commonSettings = (config: DevnetConfig, { gossip, l1, ledger, proof
       // Fees on the devnet come from random traffic and are often zero, and gas costs nothing real. So submit updates
       // even at a loss.
       profitableOnly: false,
-      // A prover that comes second should not begin with its proof for L1, which takes half a minute if proofs are
+      // A prover that comes second should not begin with its final proof, which takes half a minute if proofs are
       // merged.
       headStart: Duration.seconds(config.proofSystems.includes("ultrahonk") ? 90 : 3)
     }

@@ -1,5 +1,5 @@
 /**
- * The key folder of MOCK proofs. They merge, and they fit any chain, because they execute nothing.
+ * The proving-key folder of MOCK proofs. They merge, and they fit any chain, because they execute nothing.
  */
 import { Duration, Effect, FileSystem, type PlatformError } from "effect"
 import { join } from "node:path"

@@ -88,7 +88,7 @@ export class DevnetReport extends Schema.Class<DevnetReport>("lignum/DevnetRepor
   updates: Schema.Array(SettledUpdate),
   /** Checkpoints on L1, without genesis and reverted ones. */
   checkpoints: Schema.Int,
-  /** Number of reverts of unproven checkpoints (CP-4). */
+  /** Number of reverts of unsettled checkpoints (CP-4). */
   reverts: Schema.Int,
   /** Blocks that the operators have proven, settled or not. A block that two operators proved counts twice. */
   blocksProven: Schema.Int,

@@ -44,7 +44,9 @@ export class L1Pulse {
     this.#isDevelopment = isDevelopment
   }
 
-  /** Records the head that a poll has found. A lower head is no new block, because providers may take turns at lagging. */
+  /**
+   * Records the head that a poll has found. A lower head is no new block, because providers may take turns at lagging.
+   */
   record(head: L1Head, now: number): void {
     const before = this.#head
     if (before === undefined || head.number > before.number || head.time > before.time) {
@@ -59,7 +61,9 @@ export class L1Pulse {
     this.#polledAt = now
   }
 
-  /** When the newest block came, by the caller's clock. Undefined if L1 has no block time, so that this means nothing. */
+  /**
+   * When the newest block came, by the caller's clock. Undefined if L1 has no block time, so that this means nothing.
+   */
   get newBlockAt(): number | undefined {
     return this.frozenAt === Infinity ? undefined : this.#newBlockAt
   }

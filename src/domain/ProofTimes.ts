@@ -7,12 +7,12 @@
 import { Duration } from "effect"
 import type { ProtocolParameters } from "./contracts/ProtocolParameters.ts"
 
-/** Milliseconds by the kind of job. `submission` is the proof for L1. */
+/** Milliseconds by the kind of job. `submission` is the final proof. */
 export type ProofTimes = Readonly<Partial<Record<"block" | "merge" | "submission", number>>>
 
 /**
- * Raises the block proof's time to that of a full block at a rate. A key folder may state a rate, because it does not
- * know the rollup's `blockGas`.
+ * Raises the block proof's time to that of a full block at a rate. A proving-key folder may state a rate, because it
+ * does not know the rollup's `blockGas`.
  */
 export const withBlockTime = (times: ProofTimes, gasPerSecond: number, blockGas: bigint): ProofTimes => {
   return { ...times, block: Math.max(times.block ?? 0, Math.ceil(1_000 * Number(blockGas) / gasPerSecond)) }
@@ -57,6 +57,6 @@ export const turnWarning = (
     problem: `the final proof takes ${proof}, and a turn lasts ${turn}. ` +
       "A prover that starts with its turn finishes too late for the bounty",
     cure:
-      "Raise `parameters.turnLength` in rollup.json. If provers are faster, lower `durations.encode` in the key folder's manifest"
+      "Raise `parameters.turnLength` in rollup.json. If provers are faster, lower `durations.encode` in the proving-key folder's manifest"
   }
 }

@@ -29,8 +29,8 @@ export const reorganise = Effect.fnUntraced(function*(
 ): Effect.fn.Return<boolean, never, ModelChain> {
   const chain = yield* ModelChain
   const events = (yield* chain.blocks).slice(-depth).flatMap(({ events }) => events)
-  // A ledger follows a revert only once it is final, and the model follows it at once.
-  // A successor takes office here without a transaction, so no new block could repeat that.
+  // A ledger follows a revert only once it is final, and the model follows it at once. A successor becomes active here
+  // without a transaction, so no new block could repeat that.
   if (events.some(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "SuccessorInstalled")) return false
   yield* chain.reorg(depth, keep)
   return true

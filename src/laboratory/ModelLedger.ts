@@ -100,7 +100,9 @@ export class ModelLedger extends Context.Service<ModelLedger, {
   readonly rollup: Effect.Effect<ModelRollup>
   /** The present chain and every later one. */
   readonly changes: Stream.Stream<ModelRollup>
-  /** Follows a revert that left the proven tip at a number. Once for each generation, however often it is told. */
+  /**
+   * Follows a revert that left the last settled block at a number. Once for each generation, however often it is told.
+   */
   readonly rebuild: (tip: number, generation: number) => Effect.Effect<void>
   /** Serves a checkpoint of `ModelConsensus`. It replaces all checkpoints after its parent. */
   readonly addCheckpoint: (certified: CertifiedCheckpoint) => Effect.Effect<void>

@@ -155,9 +155,9 @@ export interface ModelProofsOptions {
   readonly capacity: number
   /** How long a block takes by itself. */
   readonly blockTime: (witness: BlockWitness) => Duration.Duration
-  /** How long a merge takes, and the proof for L1. Undefined: proofs are put together at no cost. */
+  /** How long a merge takes, and the final proof. Undefined: proofs are put together at no cost. */
   readonly mergeTime?: Duration.Duration
-  /** How long the proof for L1 takes, if not as long as a merge. */
+  /** How long the final proof takes, if not as long as a merge. */
   readonly submissionTime?: Duration.Duration
   /** The most blocks that one merge adds to a proof. Undefined: it only merges two proofs. */
   readonly maxAppended?: number
@@ -208,7 +208,7 @@ export class ModelProver extends Context.Service<ModelProver, {
 
 const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
   const { keysOf, mergeTime, submissionTime = mergeTime, system: id } = options
-  // The planner leaves one machine to proofs for L1, if these take time.
+  // The planner leaves one machine to final proofs, if these take time.
   const capacity = options.capacity + (submissionTime === undefined ? 0 : 1)
   const machines = yield* Semaphore.make(capacity)
   const prover = ModelProver.of({

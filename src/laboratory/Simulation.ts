@@ -66,7 +66,9 @@ export const simulatedAccount = (number: number): Address => toAddress(`0x${numb
 
 export interface SimulationOptions {
   readonly seed: string
-  /** Default: those of a new rollup, with a fund, led runs and its price rule. `defaultParameters` has the open race. */
+  /**
+   * Default: those of a new rollup, with a fund, led runs and its price rule. `defaultParameters` has the open race.
+   */
   readonly parameters?: ProtocolParameters
   readonly ledger?: Partial<Omit<ModelLedgerOptions, "seed" | "signalMultiplier" | "overdue">>
   readonly chain?: Partial<Omit<ModelChainOptions, "seed" | "parameters" | "genesis" | "validators" | "first">>

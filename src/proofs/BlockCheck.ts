@@ -15,8 +15,8 @@ import { calculateWitness, WitnessError } from "./circom/WitnessCalculator.ts"
 export type BlockCheck = (witness: BlockWitness) => Effect.Effect<boolean>
 
 /**
- * Loads the block circuit of a key folder, and returns the check. Undefined for a proof system that is a command, which
- * has no circuit.
+ * Loads the block circuit of a proving-key folder, and returns the check. Undefined for a proof system that is a
+ * command, which has no circuit.
  */
 export const makeBlockCheck = Effect.fn("makeBlockCheck")(
   function*(directory: string): Effect.fn.Return<BlockCheck | undefined, KeyFileError> {

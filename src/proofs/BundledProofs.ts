@@ -1,5 +1,5 @@
 /**
- * A proof system that proves single blocks, and makes one proof for L1 from them, such as most zkVMs do.
+ * A proof system that proves single blocks, and makes one final proof from them, such as most zkVMs do.
  *
  * Proofs of neighbouring blocks are put together without work, so L1 pays for no merges.
  */
@@ -183,7 +183,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(
     return {
       id,
       verifyingKeys,
-      // The planner leaves one to the proof for L1.
+      // The planner leaves one to the final proof.
       capacity: workers + 1,
       mergeWork: false,
       updateWork: true,

@@ -1,5 +1,5 @@
 /**
- * Ancestry for proof systems whose proof for L1 covers it (ST-2). It is the chain of headers itself, which every node
+ * Ancestry for proof systems whose final proof covers it (ST-2). It is the chain of headers itself, which every node
  * can check at no cost.
  */
 import { Effect, Result, Schema } from "effect"

@@ -180,7 +180,7 @@ export const mergedProofs = Effect.fnUntraced(
     return {
       id,
       verifyingKeys,
-      // The planner leaves one to the proof for L1.
+      // The planner leaves one to the final proof.
       capacity: workers + 1,
       mergeWork: true,
       updateWork: true,

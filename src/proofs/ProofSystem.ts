@@ -108,7 +108,7 @@ export class ProofSystem extends Context.Service<ProofSystem, {
    * together at no cost.
    */
   readonly mergeWork: boolean
-  /** Whether the proof for L1 is work. Then one of the operator's proving hosts makes it. */
+  /** Whether the final proof is work. Then one of the operator's proving hosts makes it. */
   readonly updateWork: boolean
   /** The maximum number of blocks in one update, limited by what L1 verifies in one transaction. */
   readonly maxLeaves: number

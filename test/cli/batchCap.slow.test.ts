@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * `configure`, `deploy` and `check source` on an L2 whose blocks can exceed the key folder's cap. Two anvils are L1 and
- * L2.
+ * `configure`, `deploy` and `check source` on an L2 whose blocks can exceed the proving-key folder's cap. Two anvils
+ * are L1 and L2.
  */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -102,8 +102,8 @@ it("takes the ledger's address, if join.json has none", async () => {
 
 it.each([
   ["a peer's address is wrong", { bootstrap: ["nowhere"] }, trusting, /bootstrap/],
-  ["a second key folder is missing", { proving: { keys: ["keys", "later"] } }, [], /later\/manifest\.json/],
-  ["the named key folder is missing", {}, ["--proving-keys", "kyes"], /kyes\/manifest\.json/],
+  ["a second proving-key folder is missing", { proving: { keys: ["keys", "later"] } }, [], /later\/manifest\.json/],
+  ["the named proving-key folder is missing", {}, ["--proving-keys", "kyes"], /kyes\/manifest\.json/],
   ["the password's file is missing", {}, [...trusting, "--l1-password-file", "none"], /file with the password/],
   ["the key's folder is missing", {}, [...trusting, "--l1-key-file", "none/l1.key"], /none\/l1\.key/],
   ["the configuration's folder is a file", {}, [...trusting, "--config", "join.json/a.json"], /join\.json/],

@@ -89,7 +89,7 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
       expect(await run(`watch ${joined} --once`)).toMatchObject(ending(0, warning))
       expect(await run(`watch ${joined} --once --json`)).toMatchObject(ending(0, `"mockProofs":true`))
       expect(await run(`init ${joined} --keys ${keys} --config ${config}`)).toMatchObject(ending(0, warning))
-      // The check needs neither the file's word nor a key folder.
+      // The check needs neither the file's word nor a proving-key folder.
       writeFileSync(
         "silent.json",
         JSON.stringify({ ...read("join.json"), developmentKeys: false, mockProofs: undefined })

@@ -35,7 +35,7 @@ export interface JourneyOptions {
   readonly joinFile: string
   /** JSON-RPC address of L1. Default: that of `join.json`. */
   readonly l1?: string | undefined
-  /** A key folder whose command the operator trusts. */
+  /** A proving-key folder whose command the operator trusts. */
   readonly keys?: string
   /** An empty folder for the operator's files. */
   readonly folder: string

@@ -1,4 +1,4 @@
-/** What the verifier of a key folder says on a real chain. */
+/** What the verifier of a proving-key folder says on a real chain. */
 import { Effect } from "effect"
 import { createPublicClient, http } from "viem"
 import { createVerifier } from "../../bench/L1World.ts"

@@ -1,6 +1,6 @@
 /**
- * A STAND-IN prover, for both command protocols. It proves nothing: a proof is a hash of its statement,
- * stretched to a set size, and "proving" is waiting for a set time. `StandIn.ts` writes its key folder.
+ * A STAND-IN prover, for both command protocols. It proves nothing: a proof is a hash of its statement, stretched to a
+ * set size, and "proving" is waiting for a set time. `StandIn.ts` writes its proving-key folder.
  */
 import { createCipheriv, createHash } from "node:crypto"
 import { appendFileSync, createReadStream, readFileSync, writeFileSync } from "node:fs"

@@ -76,14 +76,16 @@ contract Bridge {
         _send(account, msg.value);
     }
 
-    /// @notice Asks the rollup to withdraw everything from the caller's account. It is paid by `withdraw` once the request is proven.
+    /// @notice Asks the rollup to withdraw everything from the caller's account. It is paid by `withdraw` once the
+    /// request is proven.
     function requestWithdrawal() external {
         uint256 account = accountOf[msg.sender];
         if (account == 0) revert NoAccount();
         _send(account, 0);
     }
 
-    /// @notice Pays an account's owner what the rollup has withdrawn and this contract has not paid yet. Any account may call it.
+    /// @notice Pays an account's owner what the rollup has withdrawn and this contract has not paid yet. Any account
+    /// may call it.
     /// @param header Header of a proven block with a checkpoint (ST-9).
     /// @param owner The account's owner.
     /// @param balance What the account has after the block.

@@ -4,9 +4,9 @@ pragma solidity ^0.8.37;
 import {Checkpoint, CheckpointRecord} from "../Types.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";
 
-/// @notice The single chain of L1 checkpoints, and the validator set that certifies them (CP-1 to CP-4) and appoints the
-/// state update (ST-10, ST-11). If there is a governor, it calls `handOver` and `nameSuccessor` in the validators' place,
-/// and may call `switchOff`. It passes no signers and an empty signature (CP-5).
+/// @notice The single chain of L1 checkpoints, and the validator set that certifies them (CP-1 to CP-4) and appoints
+/// the `StateUpdate` contract (ST-10, ST-11). If there is a governor, it calls `handOver` and `nameSuccessor` in the
+/// validators' place, and may call `switchOff`. It passes no signers and an empty signature (CP-5).
 interface ICheckpointRegistry {
     /// @notice A checkpoint was registered. The event has its preimage and certificate, so a watcher can verify both
     /// from events alone.
@@ -37,19 +37,19 @@ interface ICheckpointRegistry {
     /// @param keys Their public keys in order, 256 bytes each (G2 points in EIP-2537 encoding).
     event ValidatorSetChanged(uint64 indexed epoch, uint256 validators, bytes keys);
 
-    /// @notice The chain was reverted because its oldest unproven checkpoint exceeded its deadline (CP-4). No
+    /// @notice The chain was reverted because its oldest unsettled checkpoint exceeded its deadline (CP-4). No
     /// checkpoint after the new head can be proven or continued any more.
     /// @param generation Number of reverts so far, including this one.
-    /// @param headId Key of the new head: the newest checkpoint that is not beyond the proven tip.
+    /// @param headId Key of the new head: the newest checkpoint that is not beyond the last settled block.
     /// @param headNumber Number of its block.
-    /// @param tipNumber Number of the proven tip, from which consensus continues.
+    /// @param tipNumber Number of the last settled block, from which consensus continues.
     event CheckpointsReverted(uint32 indexed generation, bytes32 indexed headId, uint64 headNumber, uint64 tipNumber);
 
-    /// @notice A successor of the state update was named or withdrawn (ST-10).
-    /// @param successor The next state update; zero if it was withdrawn.
-    /// @param dueAt L1 time from which on it may take office; zero if it was withdrawn.
+    /// @notice A successor of the `StateUpdate` contract was named or withdrawn (ST-10).
+    /// @param successor The next `StateUpdate` contract; zero if it was withdrawn.
+    /// @param dueAt L1 time from which it may become active; zero if it was withdrawn.
     event SuccessorNamed(address indexed successor, uint64 dueAt);
-    /// @notice Another state update is in office (ST-10). The old one moves no tip and pays no block any more.
+    /// @notice Another `StateUpdate` contract is active (ST-10). The old one moves no tip and pays no block any more.
     /// @param predecessor The old state update.
     /// @param successor The new one.
     event SuccessorInstalled(address indexed predecessor, address indexed successor);
@@ -64,8 +64,8 @@ interface ICheckpointRegistry {
 
     /// @notice The checkpoint does not continue the chain's head. Build it on `head`.
     error CP1_ParentIsNotHead(bytes32 given, bytes32 head);
-    /// @notice Numbers must strictly increase. Checkpoint a later block than `head`, which is the head's number or, after a
-    /// revert, the proven tip's.
+    /// @notice Numbers must strictly increase. Checkpoint a later block than `head`, which is the head's number or,
+    /// after a revert, the last settled block's.
     error CP1_NumberNotAboveHead(uint64 given, uint64 head);
     /// @notice The checkpoint is too far after the previous one. Checkpoint a block up to `most` first.
     error CP1_TooFar(uint64 given, uint64 most);
@@ -90,9 +90,9 @@ interface ICheckpointRegistry {
     /// @notice Validator `index` has no valid proof of possession, or its key is not in the right subgroup.
     error CP3_PossessionInvalid(uint256 index);
 
-    /// @notice The checkpoint was registered before and reverted (CP-4). Build other blocks on the proven tip.
+    /// @notice The checkpoint was registered before and reverted (CP-4). Build other blocks on the last settled block.
     error CP4_Reverted(bytes32 id);
-    /// @notice Only the active state update may revert.
+    /// @notice Only the active `StateUpdate` contract may revert.
     error CP4_OnlyStateUpdate(address caller);
     /// @notice The checkpoint is not live, or the number is not between the last revert's and the head's.
     error CP4_NotRevertible(bytes32 id, uint64 tipNumber);
@@ -112,7 +112,8 @@ interface ICheckpointRegistry {
     /// @notice Appends a certified checkpoint to the chain (CP-1, CP-2). Anyone may relay it.
     /// @param checkpoint The next checkpoint: its parent is the head, its number above the head's.
     /// @param signers Bit i is set if validator i of the current set signed.
-    /// @param signature Aggregate of their signatures over `checkpointDigest`, a G1 point in EIP-2537 encoding (128 bytes).
+    /// @param signature Aggregate of their signatures over `checkpointDigest`, a G1 point in EIP-2537 encoding (128
+    /// bytes).
     /// @return id Key of the checkpoint, the new head.
     function register(Checkpoint calldata checkpoint, uint256 signers, bytes calldata signature)
         external
@@ -132,19 +133,21 @@ interface ICheckpointRegistry {
         bytes calldata signature
     ) external;
 
-    /// @notice Names the contract that replaces the state update after `successionDelay`, or withdraws it (ST-10).
-    /// @param successor_ The next state update; zero to withdraw the one that is named.
+    /// @notice Names the contract that replaces the `StateUpdate` contract after `successionDelay`, or withdraws it
+    /// (ST-10).
+    /// @param successor_ The next `StateUpdate` contract; zero to withdraw the one that is named.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @param signers Bit i is set if validator i of the current set signed.
     /// @param signature Aggregate of their signatures over `successorDigest`.
     function nameSuccessor(address successor_, uint64 validUntil, uint256 signers, bytes calldata signature) external;
 
-    /// @notice Puts the named successor in office once its delay is over, and within the same time again (ST-10). Anyone may call
-    /// it.
+    /// @notice Activates the named successor once its delay is over, and within the same time again (ST-10). Anyone may
+    /// call it.
     function installSuccessor() external;
 
-    /// @notice Switches off a verifier of the state update in office or of its named successor, for good (ST-11).
-    /// @param stateUpdate_ The state update.
+    /// @notice Switches off a verifier of the active `StateUpdate` contract or of its named successor, for good
+    /// (ST-11).
+    /// @param stateUpdate_ The `StateUpdate` contract.
     /// @param system Id of the proof system.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @param signers Bit i is set if validator i of the current set signed.
@@ -160,10 +163,10 @@ interface ICheckpointRegistry {
     /// @notice Makes the caller the governor at once (CP-5). Only for the account that the governor has named.
     function acceptGovernor() external;
 
-    /// @notice Reverts the chain to a live checkpoint (CP-4). Only for the state update, which knows the tip and checks
-    /// the age.
-    /// @param id Key of the newest checkpoint that is not beyond the proven tip.
-    /// @param tipNumber Number of the proven tip. New checkpoints must be beyond it.
+    /// @notice Reverts the chain to a live checkpoint (CP-4). Only for the `StateUpdate` contract, which knows the tip
+    /// and checks the age.
+    /// @param id Key of the newest checkpoint that is not beyond the last settled block.
+    /// @param tipNumber Number of the last settled block. New checkpoints must be beyond it.
     function revertTo(bytes32 id, uint64 tipNumber) external;
 
     /// @notice The account that decides in the validators' place (CP-5).
@@ -192,7 +195,7 @@ interface ICheckpointRegistry {
     /// @return The generation of new checkpoints.
     function generation() external view returns (uint32);
 
-    /// @notice Number that all new checkpoints must exceed: that of the proven tip at the last revert.
+    /// @notice Number that all new checkpoints must exceed: that of the last settled block at the last revert.
     /// @return The block number; that of genesis before any revert.
     function floor() external view returns (uint64);
 
@@ -200,21 +203,22 @@ interface ICheckpointRegistry {
     /// @return Their registry.
     function provers() external view returns (IProverRegistry);
 
-    /// @notice The state update in office: the only contract that may revert checkpoints and spend from the vault.
+    /// @notice The active `StateUpdate` contract: the only contract that may revert checkpoints and spend from the
+    /// vault.
     /// @return Its address.
     function stateUpdate() external view returns (address);
 
-    /// @notice The named successor of the state update (ST-10).
+    /// @notice The named successor of the `StateUpdate` contract (ST-10).
     /// @return contract_ Its address; zero if none is named.
-    /// @return dueAt L1 time from which on it may take office.
+    /// @return dueAt L1 time from which it may become active.
     function successor() external view returns (address contract_, uint64 dueAt);
 
-    /// @notice The state update that was in office before another one.
+    /// @notice The `StateUpdate` contract that was active before another one.
     /// @param stateUpdate_ The later one.
     /// @return Its predecessor; zero for the first.
     function predecessorOf(address stateUpdate_) external view returns (address);
 
-    /// @notice Time from the naming of a successor to its taking office (ST-10).
+    /// @notice Time from the naming of a successor to its activation (ST-10).
     /// @return Seconds.
     function successionDelay() external view returns (uint32);
 
@@ -242,14 +246,15 @@ interface ICheckpointRegistry {
     /// @return 32 bytes, the message to hash to the curve.
     function handOverDigest(bytes calldata keys, uint64 validUntil) external view returns (bytes32);
 
-    /// @notice The digest that the current validators sign to name a successor (ST-10). It changes with each such decision.
-    /// @param successor_ The next state update; zero to withdraw the one that is named.
+    /// @notice The digest that the current validators sign to name a successor (ST-10). It changes with each such
+    /// decision.
+    /// @param successor_ The next `StateUpdate` contract; zero to withdraw the one that is named.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @return 32 bytes, the message to hash to the curve.
     function successorDigest(address successor_, uint64 validUntil) external view returns (bytes32);
 
     /// @notice The digest that the current validators sign to switch off a verifier (ST-11).
-    /// @param stateUpdate_ The state update in office or its named successor.
+    /// @param stateUpdate_ The active `StateUpdate` contract or its named successor.
     /// @param system Id of the proof system.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @return 32 bytes, the message to hash to the curve.

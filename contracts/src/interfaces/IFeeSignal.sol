@@ -28,7 +28,7 @@ interface IFeeSignal {
     /// @param round The round.
     event PetitionCarried(uint40 indexed round);
 
-    /// @notice At deployment: an epoch must last at least a second.
+    /// @notice At deployment: a voting period must last at least a second.
     error FM3_NoEpoch();
     /// @notice At deployment: `signalQuorum` must be from 1 to 10,000 basis points.
     error FM3_QuorumOutOfRange();
@@ -40,19 +40,20 @@ interface IFeeSignal {
     error FM3_MaxOutOfRange();
     /// @notice At deployment: `signalDecay` must be from 1 to 999,999 millionths.
     error FM3_DecayOutOfRange();
-    /// @notice At deployment: a multiplier of `signalMax` must be back at 1 after 256 epochs. Choose a smaller `signalDecay`.
+    /// @notice At deployment: a multiplier of `signalMax` must be back at 1 after 256 voting periods. Choose a smaller
+    /// `signalDecay`.
     error FM3_DecayTooSlow();
-    /// @notice Only provers with a bond may flag. Register in the prover registry first.
+    /// @notice Only provers with a bond may vote. Register in the prover registry first.
     error FM3_NotRegistered(address prover);
     /// @notice The prover has its own work in too few updates. Prove blocks first.
     error FM3_NotActive(uint256 updates, uint256 minUpdates);
-    /// @notice The prover flagged in this epoch. It may do so again in the next one.
+    /// @notice The prover has voted in this voting period. It may do so again in the next one.
     error FM3_AlreadyFlagged(uint256 epoch);
-    /// @notice The prover has no reputation left, so its flag would have no weight. Prove blocks first.
+    /// @notice The prover has no reputation left, so its price vote would have no weight. Prove blocks first.
     error FM3_NoReputation();
-    /// @notice A flag counts only after the rollup has waited `signalIdle` for an update. Flag again if it does.
+    /// @notice A price vote counts only after the rollup has waited `signalIdle` for an update. Vote again if it does.
     error FM7_BlocksOnTime();
-    /// @notice The prover signed the petition of this round. It may sign the next one, within six epochs.
+    /// @notice The prover signed the petition of this round. It may sign the next one, within six voting periods.
     error FM8_AlreadyPetitioned(uint256 round);
 
     /// @notice Flags that the price of proving is too low. The caller is a registered prover.

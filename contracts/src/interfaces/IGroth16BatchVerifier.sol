@@ -21,6 +21,7 @@ interface IGroth16BatchVerifier is IProofVerifier {
     error ST3_PointInvalid();
 
     /// @notice The verifying keys.
-    /// @return words The block key's 26 words, then the ancestry key's last 10 (delta and bases); the first 10 are shared.
+    /// @return words The block key's 26 words, then the ancestry key's last 10 (delta and bases); the first 10 are
+    /// shared.
     function verifyingKeys() external view returns (uint256[] memory words);
 }

@@ -106,14 +106,14 @@ interface IRewardVault {
     error RW2_SharesDoNotSum(uint256 sum);
     /// @notice The redundancy window must not be zero.
     error RW4_NoWindow();
-    /// @notice Only the registry's state update may credit.
+    /// @notice Only the registry's `StateUpdate` contract may credit.
     error RW5_OnlyStateUpdate(address caller);
     /// @notice Only the address that an account's credits are paid out to can name another one (RW-5).
     error RW5_OnlyPayee(address payee);
     /// @notice The account has no credit. Read `creditOf` first.
     error RW5_NothingToClaim(address account);
-    /// @notice The receiver refused the payment, and the account keeps its credit. Name a receiver that takes ether, then
-    /// claim again.
+    /// @notice The receiver refused the payment, and the account keeps its credit. Name a receiver that takes ether,
+    /// then claim again.
     error RW5_PaymentRefused(address receiver);
     /// @notice Pots and reserves can hold at most 2^80 wei (1.2 million ether) together. Pay in less.
     error RW5_FundTooLarge(uint256 amount);
@@ -122,11 +122,12 @@ interface IRewardVault {
     /// @notice At deployment: a refund and a rollover need `updateBlocks`, and `minPot` needs a refund.
     error RW11_RulesIncomplete();
 
-    /// @notice Pays in money for future pots. Anyone may pay. The rollup deposits the prover fees that it collected. If the
-    /// vault owes provers money, the deposit pays the oldest debts first (RW-9).
+    /// @notice Pays in money for future pots. Anyone may pay. The rollup deposits the prover fees that it collected. If
+    /// the vault owes provers money, the deposit pays the oldest debts first (RW-9).
     function fund() external payable;
 
-    /// @notice Pays more of the debts for which there is money (RW-9). Anyone may call it. `fund` pays those of 16 blocks.
+    /// @notice Pays more of the debts for which there is money (RW-9). Anyone may call it. `fund` pays those of 16
+    /// blocks.
     /// @param blocks The number of blocks to look at, from the oldest debt on.
     function payDebts(uint256 blocks) external;
 
@@ -147,8 +148,8 @@ interface IRewardVault {
     /// @notice Pays into the settlement fund (RW-11). Anyone may pay. The money leaves it only for settled blocks.
     function fundSettlement() external payable;
 
-    /// @notice Credits the gas of an update from the settlement fund, as far as it suffices (RW-11). Only by the state
-    /// update.
+    /// @notice Credits the gas of an update from the settlement fund, as far as it suffices (RW-11). Only by the
+    /// `StateUpdate` contract.
     /// @param submitter The account that the update was proven for.
     /// @param firstNumber Number of the first new block.
     /// @param blocks The number of new blocks.
@@ -162,7 +163,8 @@ interface IRewardVault {
         Checkpoint[] calldata passed
     ) external;
 
-    /// @notice Credits a refund by the vault's own figures, for a successor that has none. Only by the state update.
+    /// @notice Credits a refund by the vault's own figures, for a successor that has none. Only by the `StateUpdate`
+    /// contract.
     /// @param submitter The account that the update was proven for.
     /// @param firstNumber Number of the first new block.
     /// @param blocks The number of new blocks.
@@ -170,15 +172,17 @@ interface IRewardVault {
     function refund(address submitter, uint64 firstNumber, uint64 blocks, uint64 elapsed) external;
 
     /// @notice Splits the pots of freshly proven blocks into credits and reserves (RW-1, RW-2, RW-3, RW-6). Only by the
-    /// state update.
-    /// @param leaves The blocks, oldest first. Each is paid only once, because the proven tip then moves past it.
+    /// `StateUpdate` contract.
+    /// @param leaves The blocks, oldest first. Each is paid only once, because the last settled block then moves past
+    /// it.
     /// @param mergers The provers that merged, one for each merge; empty if the merge share goes to the leaves (RW-2).
     /// @param bonuses Most that the protocol reserve adds to each block's pot, in wei; empty for none (RW-6).
     /// @param firstNumber Number of the first block.
     /// @param submitter The account that gets the submission share and the bounty; zero if the share goes to the
     /// protocol reserve (ST-6).
     /// @param bounty Most that the protocol reserve pays on top, in wei; zero for none (ST-6).
-    /// @param submissionCost What each pot pays the submitter before it is split, in wei, up to half of the pot (RW-10).
+    /// @param submissionCost What each pot pays the submitter before it is split, in wei, up to half of the pot
+    /// (RW-10).
     /// @return redundancyShares The reward for a redundant proof of each block, in wei (RW-4).
     function reward(
         Leaf[] calldata leaves,
@@ -190,7 +194,7 @@ interface IRewardVault {
         uint256 submissionCost
     ) external returns (uint256[] memory redundancyShares);
 
-    /// @notice Credits the shares that a redundant proof earned (RW-4). Only by the state update.
+    /// @notice Credits the shares that a redundant proof earned (RW-4). Only by the `StateUpdate` contract.
     /// @param holder The turn-holder.
     /// @param firstNumber Number of the first block of the transition.
     /// @param earned Share of each block in wei; zero where the holder earns nothing.
@@ -200,7 +204,8 @@ interface IRewardVault {
         external
         returns (uint256 sum);
 
-    /// @notice Halves the reputation of provers whose turns passed without an update (ST-6). Only by the state update.
+    /// @notice Halves the reputation of provers whose turns passed without an update (ST-6). Only by the `StateUpdate`
+    /// contract.
     /// @param firstTurn Index of the first of these turns.
     /// @param holders The holders of the turns, in order; zero for a turn without a holder.
     function forfeit(uint64 firstTurn, address[] calldata holders) external;
@@ -209,15 +214,15 @@ interface IRewardVault {
     /// call it. Rewards do the same.
     function lapse() external;
 
-    /// @notice Pays an account its whole credit (RW-5). Anyone may call it, but the money goes to the account itself, or to
-    /// the address that it named. So a prover's key can stay offline while another account pays the gas.
+    /// @notice Pays an account its whole credit (RW-5). Anyone may call it, but the money goes to the account itself,
+    /// or to the address that it named. So a prover's key can stay offline while another account pays the gas.
     /// @param account The account to pay.
     /// @return amount The payment in wei.
     function claim(address account) external returns (uint256 amount);
 
-    /// @notice Names the address that an account's credits are paid out to from now on (RW-5). Only the address that they
-    /// are paid out to at present may call it: at first the account itself, and then the address that it named. So a thief
-    /// of the account's key cannot take the credits.
+    /// @notice Names the address that an account's credits are paid out to from now on (RW-5). Only the address that
+    /// they are paid out to at present may call it: at first the account itself, and then the address that it named. So
+    /// a thief of the account's key cannot take the credits.
     /// @param account The account.
     /// @param receiver The address; zero for the account itself.
     function payOutTo(address account, address receiver) external;
@@ -265,7 +270,7 @@ interface IRewardVault {
     /// @return In basis points.
     function shares() external view returns (Shares memory);
 
-    /// @notice The checkpoint registry. Only its state update may credit (ST-10).
+    /// @notice The checkpoint registry. Only its `StateUpdate` contract may credit (ST-10).
     /// @return Its contract.
     function registry() external view returns (ICheckpointRegistry);
 

@@ -9,19 +9,19 @@ import {IProofVerifier} from "./IProofVerifier.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";
 import {IRewardVault} from "./IRewardVault.sol";
 
-/// @notice Moves the proven tip of the L2 chain (ST-1 to ST-7), reverts unproven checkpoints (CP-4) and accepts
-/// redundant proofs (RW-4).
+/// @notice Moves the last settled block of the L2 chain (ST-1 to ST-7), reverts unsettled checkpoints (CP-4) and
+/// accepts redundant proofs (RW-4).
 interface IStateUpdate {
     /// @notice A transition with its proof, and the checkpoints that certify it.
     /// @param system Id of the proof system; Groth16 is 1.
-    /// @param submitter The account that is paid for the submission, and whose turn it may be (ST-8). Any account may send
-    /// the transaction.
-    /// @param tooFew The most new blocks that are not worth the gas of a verification to the submitter. If an earlier update
-    /// left no more than these to prove, the call changes nothing (ST-1).
+    /// @param submitter The account that is paid for the submission, and whose turn it may be (ST-8). Any account may
+    /// send the transaction.
+    /// @param tooFew The most new blocks that are not worth the gas of a verification to the submitter. If an earlier
+    /// update left no more than these to prove, the call changes nothing (ST-1).
     /// @param from Hash of a proven boundary: the tip, or an earlier update's end (ST-1).
     /// @param leaves The proven blocks after `from`, oldest first. The last is END.
-    /// @param mergers The provers that merged, one for each merge (RW-3), ordered by the merges' last blocks; empty if the
-    /// proof system has no merges.
+    /// @param mergers The provers that merged, one for each merge (RW-3), ordered by the merges' last blocks; empty if
+    /// the proof system has no merges.
     /// @param checkpoints The registered checkpoints that the update passes, oldest first. The first one's parent is
     /// not beyond the tip, each is the parent of the next, and the last continues END (ST-2).
     /// @param ancestry Hashes between END and the last checkpoint's block if several ancestry proofs are chained. Empty
@@ -108,8 +108,8 @@ interface IStateUpdate {
         uint64 indexed toNumber, uint64 turn, address indexed holder, address indexed submitter, uint80 bounty
     );
 
-    /// @notice An update opened a redundancy turn (RW-4). This event, `StateUpdated` and the blocks' hashes, fees and gas
-    /// give the whole transition.
+    /// @notice An update opened a redundancy turn (RW-4). This event, `StateUpdated` and the blocks' hashes, fees and
+    /// gas give the whole transition.
     /// @param toHash Hash of the update's last block.
     /// @param holder The holder of the turn.
     /// @param closesAt The last L1 time in seconds at which the holder's proof is accepted.
@@ -125,15 +125,15 @@ interface IStateUpdate {
     /// @param earned The total reward in wei.
     event RedundancyProven(bytes32 indexed toHash, address indexed holder, uint8 system, uint256 earned);
 
-    /// @notice The unproven checkpoints will be reverted unless an update comes (CP-4).
-    /// @param tipNumber Number of the proven tip.
+    /// @notice The unsettled checkpoints will be reverted unless an update comes (CP-4).
+    /// @param tipNumber Number of the last settled block.
     /// @param dueAt L1 time in seconds after which any account can revert.
     event RevertAnnounced(uint64 indexed tipNumber, uint64 dueAt);
 
     /// @notice A verifier was switched off, for good (ST-11).
     /// @param system Id of its proof system.
     event VerifierSwitchedOff(uint8 indexed system);
-    /// @notice At deployment: this successor will skip all proofs up to a checkpoint if it takes office (ST-11).
+    /// @notice At deployment: this successor will skip all proofs up to a checkpoint if it becomes active (ST-11).
     /// @param checkpointId The checkpoint.
     /// @param toNumber Number of its block.
     event ResumePlanned(bytes32 indexed checkpointId, uint64 toNumber);
@@ -158,12 +158,12 @@ interface IStateUpdate {
     /// @notice `oldest` is not the child of `fallbackTo`. Name the newest checkpoint that is not beyond the tip, and
     /// its child.
     error CP4_NotLinked();
-    /// @notice The oldest unproven checkpoint is not registered, or was already reverted.
+    /// @notice The oldest unsettled checkpoint is not registered, or was already reverted.
     error CP4_NotLive(bytes32 id);
     /// @notice The tip, block `tipNumber`, is not between the two checkpoints. Name the ones before and after it.
     error CP4_NotOldest(uint64 tipNumber);
-    /// @notice The rollup has not been idle for `proofDeadline`, or the announcement is not one turn old. Wait until after
-    /// `due`.
+    /// @notice The rollup has not been idle for `proofDeadline`, or the announcement is not one turn old. Wait until
+    /// after `due`.
     error CP4_NotDue(uint256 due);
     /// @notice A revert is announced already. It can be carried out after `due`.
     error CP4_AlreadyAnnounced(uint256 due);
@@ -192,8 +192,8 @@ interface IStateUpdate {
     error RW6_RampInvalid(uint256 bonusRamp);
     /// @notice The update names no account as its submitter. Name the one to be paid.
     error ST8_NoSubmitter();
-    /// @notice The proofs of all blocks up to END state more prover fees than the validators certified. The proof system
-    /// or the certificate is wrong. Do not submit the update again.
+    /// @notice The proofs of all blocks up to END state more prover fees than the validators certified. The proof
+    /// system or the certificate is wrong. Do not submit the update again.
     error RW8_FeesNotCertified(uint256 claimed, uint256 certified);
     /// @notice The same for prover gas.
     error RW8_GasNotCertified(uint256 claimed, uint256 certified);
@@ -231,9 +231,9 @@ interface IStateUpdate {
     error ST3_ProofInvalid();
     /// @notice Only the checkpoint registry may call this, after a decision.
     error ST10_OnlyRegistry(address caller);
-    /// @notice This state update has been active before. Deploy another one, and name it.
+    /// @notice This `StateUpdate` contract has been active before. Deploy another one, and name it.
     error ST10_OnlyOnce();
-    /// @notice The checkpoint registry names another state update. Call that one.
+    /// @notice The checkpoint registry names another `StateUpdate` contract. Call that one.
     error ST10_NotInOffice();
     /// @notice Every verifier was switched off. Wait until a successor is active (ST-10).
     error ST11_NoVerifier();
@@ -252,7 +252,7 @@ interface IStateUpdate {
     error ST12_NotRegistered(address prover);
     /// @notice The prover holds the run that ends at block `lastBlock`. Book again when that run is settled.
     error ST12_AlreadyBooked(uint256 lastBlock);
-    /// @notice Only the state update may change its bookings. Call its function `book`.
+    /// @notice Only the `StateUpdate` contract may change its bookings. Call its function `book`.
     error ST12_OnlyStateUpdate();
     /// @notice At deployment: led runs need a vault with `updateBlocks` and without assigned blocks.
     error ST12_RulesConflict();
@@ -289,32 +289,33 @@ interface IStateUpdate {
     /// @param redundancy The transition and its redundant proof.
     function submitRedundant(Redundancy calldata redundancy) external;
 
-    /// @notice Announces the revert of all unproven checkpoints if the rollup has been idle for longer than
+    /// @notice Announces the revert of all unsettled checkpoints if the rollup has been idle for longer than
     /// `proofDeadline` (CP-4, ST-4). Anyone may call it. The next update cancels the announcement.
     function announceRevert() external;
 
     /// @notice Like `announceRevert`, but without waiting for `proofDeadline` (CP-7). Only the registry's governor may
     /// call it.
-    /// @param tipNumber Number of the proven tip.
+    /// @param tipNumber Number of the last settled block.
     /// @param generation The registry's number of reverts so far.
     /// @param validUntil L1 time in seconds after which the decision is void.
     function announceEarlyRevert(uint64 tipNumber, uint32 generation, uint64 validUntil) external;
 
-    /// @notice Reverts all unproven checkpoints if this was announced more than one turn ago, and no update came since
+    /// @notice Reverts all unsettled checkpoints if this was announced more than one turn ago, and no update came since
     /// (CP-4). Anyone may call it. Like an update, it punishes the holders of missed turns (ST-6).
     /// @param fallbackTo The newest checkpoint that is not beyond the tip. It becomes the head.
-    /// @param oldest Its child, the oldest unproven checkpoint.
+    /// @param oldest Its child, the oldest unsettled checkpoint.
     function revertUnproven(Checkpoint calldata fallbackTo, Checkpoint calldata oldest) external;
 
-    /// @notice Goes on from the predecessor's tip (ST-10), or resumes at a checkpoint (ST-11). Only by the checkpoint registry.
-    /// @param predecessor The state update that was in office.
+    /// @notice Continues from the predecessor's tip (ST-10), or resumes at a checkpoint (ST-11). Only by the checkpoint
+    /// registry.
+    /// @param predecessor The `StateUpdate` contract that was active.
     function takeOffice(IStateUpdate predecessor) external;
 
     /// @notice Switches off a verifier, for good (ST-11). Only by the checkpoint registry.
     /// @param system Id of its proof system.
     function switchOff(uint8 system) external;
 
-    /// @notice The last proven block.
+    /// @notice The last settled block.
     /// @return blockHash Its hash.
     /// @return number Its number.
     function tip() external view returns (bytes32 blockHash, uint64 number);
@@ -351,8 +352,8 @@ interface IStateUpdate {
     /// @return The rule.
     function designation() external view returns (Designation);
 
-    /// @notice What the protocol reserve pays the holder of a turn for an update at its begin. It falls to zero until the end
-    /// of the turn (ST-6).
+    /// @notice What the protocol reserve pays the holder of a turn for an update at its start. It falls to zero until
+    /// the end of the turn (ST-6).
     /// @return Wei.
     function fallbackBounty() external view returns (uint80);
 
@@ -389,7 +390,7 @@ interface IStateUpdate {
     /// @return The account; zero for none.
     function senderOf(address prover) external view returns (address);
 
-    /// @notice The checkpoint up to which this successor skips all proofs when it takes office (ST-11).
+    /// @notice The checkpoint up to which this successor skips all proofs when it becomes active (ST-11).
     /// @return id The checkpoint's id; zero if no proof is skipped.
     /// @return number Number of its block.
     function resumeAt() external view returns (bytes32 id, uint64 number);
@@ -424,7 +425,7 @@ interface IStateUpdate {
     /// @return Whether it must.
     function crossSystemRedundancy() external view returns (bool);
 
-    /// @notice Idle time after which a revert of the unproven checkpoints may be announced (CP-4).
+    /// @notice Idle time after which a revert of the unsettled checkpoints may be announced (CP-4).
     /// @return Seconds.
     function proofDeadline() external view returns (uint64);
 

@@ -30,13 +30,13 @@ function* sourceRisks(join: JoinFile, terms: TermChange, maxBlockGas: number | u
 
 const systemRisks = ({ chainId, proofSystems }: JoinFile): ReadonlyArray<Unsafe> =>
   Object.keys(proofSystems).flatMap((system) => whyNotUltraHonk(system, chainId) ?? []).map((problem) => {
-    const cure = "The team names another key folder in `proofSystems`, and runs `lignum propose upgrade`."
+    const cure = "The team names another proving-key folder in `proofSystems`, and runs `lignum propose upgrade`."
     return { subject: "the proof system", problem, cure }
   })
 
 export interface RiskOptions {
   readonly asProver: boolean
-  /** The key folder's cap on a batch's gas. */
+  /** The proving-key folder's cap on a batch's gas. */
   readonly maxBlockGas: number | undefined
 }
 

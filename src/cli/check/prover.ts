@@ -124,7 +124,9 @@ const readConfinement = Effect.fnUntraced(function*(keys: string, allowed: Allow
 export const checkProver = Command.make(
   "prover",
   {
-    keys: Argument.String("folder").pipe(Argument.withDescription("The key folder, whose manifest names the command")),
+    keys: Argument.String("folder").pipe(
+      Argument.withDescription("The proving-key folder, whose manifest names the command")
+    ),
     ledger: Shared.ledger.pipe(
       Flag.withSchema(UrlsText),
       Flag.withDescription("URL of a ledger, whose first blocks are proven"),

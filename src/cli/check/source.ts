@@ -118,7 +118,7 @@ export const checkSource = Command.make(
     { command: "lignum check source --source http://127.0.0.1:9545", description: "Check a chain before you deploy" },
     {
       command: "lignum check source --source http://127.0.0.1:9545 --join join.json",
-      description: "Check a validator's node"
+      description: "Check a validator's L2 node"
     }
   ])
 )

@@ -1,5 +1,5 @@
 /**
- * The warnings of `configure` about a key folder that is for development only.
+ * The warnings of `configure` about a proving-key folder that is for development only.
  */
 import { Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
@@ -10,13 +10,14 @@ import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { Step } from "../init/questions.ts"
 
 /**
- * Whether a key folder holds the mock. An unreadable verifier counts as no mock, because its code may be added later.
+ * Whether a proving-key folder holds the mock. An unreadable verifier counts as no mock, because its code may be added
+ * later.
  */
 export const hasMock = (keys: string): Effect.Effect<boolean> => Effect.orElseSucceed(holdsMock(keys), () => false)
 
 /**
- * Returns the warnings about a key folder. They do not stop `configure`, because a team may use a mock only to see a
- * forecast.
+ * Returns the warnings about a proving-key folder. They do not stop `configure`, because a team may use a mock only to
+ * see a forecast.
  */
 export const keyWarnings = Effect.fnUntraced(function*(
   folder: string,

@@ -1,6 +1,6 @@
 /**
- * Decides whether `lignum configure` writes the key folder's gas schedule. Validators must agree on every count, so it
- * does only if the team's node counts as geth does.
+ * Decides whether `lignum configure` writes the proving-key folder's gas schedule. Validators must agree on every
+ * count, so it does only if the team's node counts as geth does.
  */
 import { Effect, Struct } from "effect"
 import { readCommandManifest } from "../../proofs/command/CommandManifest.ts"
@@ -12,7 +12,7 @@ import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import type { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { InitStopped, type Step } from "../init/questions.ts"
 
-/** Reads the fields of `source` that follow from the key folder. */
+/** Reads the fields of `source` that follow from the proving-key folder. */
 export const sourceOfKeys = Effect.fnUntraced(
   function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
     const readsNone = yield* Effect.match(readCommandManifest(folder), {

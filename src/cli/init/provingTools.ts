@@ -23,7 +23,7 @@ const missingFor = Effect.fnUntraced(function*(
   return points >= mergePoints ? [] : [`merges need ${mergePoints} points, and ${setup} has ${points}: ${cure}`]
 }, Effect.catch(({ message }) => Effect.succeed([message])))
 
-/** Returns a sentence for each key folder that the node could not prove with. */
+/** Returns a sentence for each proving-key folder that the node could not prove with. */
 export const missingTools = (proving: Proving): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(
     Effect.forEach(keyFolders(proving), (folder) => missingFor(folder, proving)),

@@ -72,7 +72,7 @@ export const askForLedger = askForUrls(
   "join.json names no server with the rollup's blocks: name its address with --ledger"
 )
 
-/** Fails unless the operator trusts the commands of these key folders. */
+/** Fails unless the operator trusts the commands of these proving-key folders. */
 export const askForTrust = Effect.fnUntraced(function*(
   folders: ReadonlyArray<string>,
   commands: ReadonlyArray<string>

@@ -29,7 +29,7 @@ type Lines = ReadonlyArray<string>
 const wholeCheck = "`lignum check deployment LINK --l1 URL --as-prover`"
 
 const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<ReadonlyArray<Result>> {
-  // A prover's key folder need not have the verifier's code. A warning then says what remains unverified.
+  // A prover's proving-key folder need not have the verifier's code. A warning then says what remains unverified.
   const read = yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readVerifierCode(folder)))
   const url = urlsOf(l1.url).join()
   const rollup = { file: l1.addressesFile, l1: url, config: Option.none(), verifiers: Array.getSomes(read) }
@@ -64,7 +64,7 @@ const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): Sc
   return work.pipe(Effect.timeout("30 seconds"), Effect.catch(unknown), waitingFor("the rollup's recent blocks"))
 })
 
-const keysCure = "A link brings no program. Get the key folder from the rollup's team, and name it with --keys"
+const keysCure = "A link brings no program. Get the proving-key folder from the rollup's team, and name it with --keys"
 
 /** Fails unless the operator has accepted keys whose proofs can be forged. */
 export const expectKeyConsent = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {

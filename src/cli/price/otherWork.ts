@@ -1,5 +1,5 @@
 /**
- * The work of a merge and of the proof for L1, as multiples of a block's proof.
+ * The work of a merge and of the final proof, as multiples of a block's proof.
  */
 import { assumedSpeed, type ProofSpeed, provingTime } from "../../domain/source/Sizing.ts"
 
@@ -9,7 +9,7 @@ export interface Work {
 }
 
 export interface WorkFacts {
-  /** What the key folder's manifest says. */
+  /** What the proving-key folder's manifest says. */
   readonly stated: Partial<ProofSpeed>
   /**
    * A typical block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed.

@@ -37,7 +37,7 @@ export const joining = {
     Flag.atLeast(0)
   ),
   acceptCommand: Flag.String("accept-command").pipe(
-    Flag.withDescription("Run a key folder's new command; the refusal names the code"),
+    Flag.withDescription("Run a proving-key folder's new command; the refusal names the code"),
     Flag.optional
   ),
   ...allowFlags,

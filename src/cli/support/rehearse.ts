@@ -43,7 +43,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
   return [
     "",
     ...table([
-      ["proofs", keys ?? "MOCKS, which execute nothing. Name your key folder with --keys"],
+      ["proofs", keys ?? "MOCKS, which execute nothing. Name your proving-key folder with --keys"],
       ["chain", `from block ${source.start.height + 1} on, ${finalityText(source)}`],
       ["L1", l1],
       ...governor === undefined ? [] : [["governor", `${governor}, whose key is ${join(folder, governorKey)}`]],
@@ -129,7 +129,7 @@ const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   const file = join(given.folder, "rollup.json")
   const choices = yield* readChoices(given)
   const chosen = choices.rollup["source"] as Partial<SourceSection>
-  // As in `configure`, a new file gets the key folder's gas schedule if the node can count by it.
+  // As in `configure`, a new file gets the proving-key folder's gas schedule if the node can count by it.
   const ofKeys = given.keys === undefined || existsSync(file) ? undefined : yield* sourceOfKeys(given.keys, chosen)
   const wanted = ofKeys === undefined ? chosen : { ...chosen, ...ofKeys }
   const { source: stated } = yield* decodeConfiguration(Schema.Struct({ source: SourceSection }), file)({

@@ -45,7 +45,7 @@ const flags = {
     schedule: optional(
       "schedule",
       Schema.Literals(["capped", "none"]),
-      `Gas schedule: "capped" (the key folder's rates, at most ${rateCap}) or "none"`
+      `Gas schedule: "capped" (the proving-key folder's rates, at most ${rateCap}) or "none"`
     )
   },
   notice: optional("in", FiniteDuration, `Take effect after about this time (default "1 hour")`),

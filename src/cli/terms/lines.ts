@@ -67,7 +67,7 @@ export const termsTable = (
 ]
 
 export const forecastLines = (forecast: RollupForecast | undefined): ReadonlyArray<string> => {
-  if (forecast === undefined) return ["There is no forecast without recent batches and the key folder.", ""]
+  if (forecast === undefined) return ["There is no forecast without recent batches and the proving-key folder.", ""]
   return ["With the last of these terms, at the recent traffic:", ...table(forecast.facts), ""]
 }
 

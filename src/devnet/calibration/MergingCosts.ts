@@ -23,7 +23,7 @@ export interface MergingCostsOptions {
 /** Proofs are bound to an address. Any one takes the same time. */
 const prover = toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
 
-/** Proves full blocks, merges as many as one proof can, and makes the proof for L1. Returns CPU seconds. */
+/** Proves full blocks, merges as many as one proof can, and makes the final proof. Returns CPU seconds. */
 export const measureMerging = Effect.fn("measureMerging")(function*({ onStep, ...options }: MergingCostsOptions) {
   const { blockGates, maxAppended, parameters } = yield* readHonkManifest(options.keys)
   if ("program" in parameters) return yield* new KeysNotForPayments(parameters)

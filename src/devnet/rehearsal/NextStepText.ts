@@ -21,7 +21,7 @@ export const waitOf = (progress: Progress, finality: SourceRules["finality"] = "
   const { chain, checkpointedBatch, settledBatch, settledHeight } = progress
   const block = `block ${settledHeight + 1}`
   if (checkpointedBatch > settledBatch) return { step: `the provers to settle batch ${settledBatch + 1}` }
-  if (chain === undefined) return { step: "the chain's node to answer" }
+  if (chain === undefined) return { step: "the L2 node to answer" }
   if (chain.final > settledHeight) return { step: `the validators to sign a batch with ${block}` }
   if (chain.newest <= settledHeight) return { step: `the chain to make ${block}`, detail: "Send a transaction" }
   const final = typeof finality === "number" ? "final" : `"${finality}"`

@@ -32,7 +32,7 @@ const configure = (config: DevnetConfig): DevnetConfig => {
     parameters,
     ledger: paced(config, Duration.seconds(6)),
     blocksPerUpdate: 2,
-    // How long a prover waits before it reverts an unproven checkpoint that can be reverted.
+    // How long a prover waits before it reverts an unsettled checkpoint that can be reverted.
     patience: Duration.seconds(5),
     operators: [defaultPolicy, defaultPolicy],
     // Only once: the block that replaces it is valid.

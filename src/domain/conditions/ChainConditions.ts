@@ -12,7 +12,7 @@ import { accessCure } from "./Access.ts"
 import { kind } from "./Kind.ts"
 
 export const prepareUpgrade =
-  "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
+  "Get the new proving-key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
   "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. " +
   "Under `lignum up`, only restart `up`, which takes the folder from rollup.json."
 
@@ -142,7 +142,7 @@ export const chainConditions = {
     facts: { host: Schema.String },
     about: "host",
     message: ({ host }) => `the host ${host} lacks the proving keys of the rollup's upgrade`,
-    cure: () => "Add the new key folder to that host's `proving.keys` or `--keys`, and restart it."
+    cure: () => "Add the new proving-key folder to that host's `proving.keys` or `--keys`, and restart it."
   }),
   ProofsNotTaken: kind({
     severity: "blocking",

@@ -80,10 +80,9 @@ export const validatingConditions = {
   SourceDown: kind({
     severity: "blocking",
     after: "5 seconds",
-    meaning:
-      "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
+    meaning: "A validator's L2 node does not answer, or its answers cannot be read. The validator makes no batch.",
     facts,
-    message: ({ reason }) => `the chain's node is down: ${reason}`,
+    message: ({ reason }) => `the L2 node is down: ${reason}`,
     cure: ({ reason }) => {
       const first = accessCure(reason, "`--source`") ?? "Start the node, and check that `--source` names it"
       return `${first}. The validator goes on by itself. ${unreadable}`
@@ -92,10 +91,10 @@ export const validatingConditions = {
   SourceBehind: kind({
     severity: "blocking",
     after: "15 seconds",
-    meaning: "A validator's node lacks blocks that the validator or L1 already has. " +
+    meaning: "A validator's L2 node lacks blocks that the validator or L1 already has. " +
       "Or the blocks that it serves do not lead to the one that it names as final.",
     facts,
-    message: ({ reason }) => `the chain's node is behind: ${reason}`,
+    message: ({ reason }) => `the L2 node is behind: ${reason}`,
     cure: () =>
       "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node " +
       "behind it. The validator goes on by itself. If L1 has a checkpoint of " +
@@ -133,10 +132,10 @@ export const validatingConditions = {
   SourceIdle: kind({
     severity: "warning",
     after: "15 minutes",
-    meaning: "A validator's node has no new final block, and its head does not grow either.",
+    meaning: "A validator's L2 node has no new final block, and its head does not grow either.",
     facts: { height: Schema.Int, head: Schema.optionalKey(Schema.Int) },
     message: ({ head, height }) =>
-      `the chain's node has had no final block after ${height} for 15 minutes${
+      `the L2 node has had no final block after ${height} for 15 minutes${
         head === undefined ? "" : `, and its head stays at ${head}`
       }`,
     cure: () =>
@@ -147,9 +146,9 @@ export const validatingConditions = {
     severity: "blocking",
     after: "5 seconds",
     meaning:
-      "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
+      "A validator's L2 node has deleted blocks that the validator needs, and no other validator supplies their batches.",
     facts,
-    message: ({ reason }) => `the chain's node is pruned: ${reason}`,
+    message: ({ reason }) => `the L2 node is pruned: ${reason}`,
     cure: () =>
       "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let " +
       "op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, " +
@@ -159,7 +158,8 @@ export const validatingConditions = {
     severity: "blocking",
     after: "5 seconds",
     expires: "2 minutes",
-    meaning: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. " +
+    meaning:
+      "The rollup's terms have a schedule, and a validator's L2 node does not count the costly work of a block. " +
       "The validator makes no batch, because it would have to guess the prover gas.",
     facts: { ...facts, batch: Schema.Int },
     message: ({ reason }) => reason,
@@ -169,7 +169,7 @@ export const validatingConditions = {
   SourceForeign: kind({
     severity: "blocking",
     meaning:
-      "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing.",
+      "A validator's L2 node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing.",
     facts: { ...facts, next },
     message: ({ next, reason }) => withNext(`--source leads to another chain: ${reason}`, next),
     cure: () =>
@@ -178,9 +178,9 @@ export const validatingConditions = {
   }),
   SourceForked: kind({
     severity: "blocking",
-    meaning: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing.",
+    meaning: "A validator's L2 node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing.",
     facts: { ...facts, next },
-    message: ({ next, reason }) => withNext(`the chain's node is forked: ${reason}`, next),
+    message: ({ next, reason }) => withNext(`the L2 node is forked: ${reason}`, next),
     cure: ({ next }) => forkCure(next),
     usualCure: forkCure()
   }),
@@ -258,18 +258,20 @@ export const validatingConditions = {
   }),
   ClientUnsafe: kind({
     severity: "warning",
-    meaning: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness.",
+    meaning:
+      "A validator's L2 node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness.",
     facts: { client: Schema.String },
-    message: ({ client }) => `a request for a witness can halt the chain's node, ${client}`,
+    message: ({ client }) => `a request for a witness can halt the L2 node, ${client}`,
     cure: () => "Update it to geth 1.17.2 or newer. Until then, a new validator asks it for no witness."
   }),
   SourceUnfit: kind({
     severity: "warning",
-    meaning: "A validator's node or its chain fails a check of `lignum check source`. Batches go on, but provers may " +
+    meaning:
+      "A validator's L2 node or its chain fails a check of `lignum check source`. Batches go on, but provers may " +
       "later lack data or meet a block that they cannot prove, or validators may disagree on a surcharge.",
     facts: { subject: Schema.String, ...facts, remedy: Schema.String },
     about: "subject",
-    message: ({ reason, subject }) => `the chain's node fails the check of ${subject}: ${reason}`,
+    message: ({ reason, subject }) => `the L2 node fails the check of ${subject}: ${reason}`,
     cure: ({ remedy }) => `${remedy} The validator checks again every five minutes.`,
     usualCure: "Run `lignum check source` with the validator's `--source`, and do what it says."
   }),

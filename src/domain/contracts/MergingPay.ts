@@ -36,10 +36,8 @@ export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: numb
 
 /**
  * The smallest block circuit, in gates, for which merged proofs take no more CPU time than a Groth16 proof of each
- * block.
- * That is 4 transfers, computed from measurements with 2 and 16 transfers. With fewer, merging costs provers more than
- * it
- * saves, and no choice of shares changes that.
+ * block. That is 4 transfers, computed from measurements with 2 and 16 transfers. With fewer, merging costs provers
+ * more than it saves, and no choice of shares changes that.
  */
 const minGatesToMerge = 28_000
 

@@ -39,7 +39,7 @@ export class ProtocolParameters extends Schema.Class<ProtocolParameters>("lignum
     redundancyWindow: Duration,
     /** Whether that proof must use another proof system than the update (RW-4). */
     crossSystemRedundancy: Schema.Boolean,
-    /** Idle time after which a revert of the unproven checkpoints can be announced (CP-4). */
+    /** Idle time after which a revert of the unsettled checkpoints can be announced (CP-4). */
     proofDeadline: Duration,
     /** Time from the naming of a successor of the state update to its taking office (ST-10). */
     successionDelay: Duration,

@@ -22,7 +22,7 @@ import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { noPlace, type Place, proverAt, type Provers } from "./Provers.ts"
 import type { Registry } from "./Registry.ts"
 
-/** The proven tip, and what an update leaves behind beside it. */
+/** The last settled block, and what an update leaves behind beside it. */
 export interface Tip {
   readonly hash: BlockHash
   readonly number: BlockNumber

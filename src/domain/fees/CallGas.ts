@@ -23,7 +23,7 @@ export interface CallGas {
 export const isMeasured = (system: ProofSystemId): boolean => system === "groth16" || system === "ultrahonk"
 
 export const callGasOf = (system: ProofSystemId): CallGas => {
-  // UltraHonk proves the ancestry inside the proof for L1.
+  // UltraHonk proves the ancestry inside the final proof.
   return system === "ultrahonk"
     ? { update: 967_000n, block: 13_700n, redundant: 860_000n, ancestry: 0n }
     : { update: 340_000n, block: 57_000n, redundant: 211_000n, ancestry: 100_000n }

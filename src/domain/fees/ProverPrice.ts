@@ -9,8 +9,9 @@
  *
  * `overdue` is the prover gas of unsettled blocks whose checkpoint is older than `targetLag`. Only an older rollup with
  * `price.backlog` has a `backlogStep` above 0. It then equals the target, and `backlogCeiling` is 8 · fraction, so a
- * backlog lifts the price to at most e^8 times the floor. With `demand: false`, `used` counts as the target while blocks
- * are overdue, and as 0 otherwise. Only the backlog then raises the excess, which drains once no block is overdue.
+ * backlog lifts the price to at most e^8 times the floor. With `demand: false`, `used` counts as the target while
+ * blocks are overdue, and as 0 otherwise. Only the backlog then raises the excess, which drains once no block is
+ * overdue.
  */
 import { Schema } from "effect"
 import { ProverGas, ProverPrice, Wei } from "../Amount.ts"

@@ -142,9 +142,9 @@ export class Forest<P extends Piece> {
   }
 
   /**
-   * Moves the proven tip: forwards when an update settles, backwards when L1 took one back. Pieces behind it are kept
-   * until they are forgotten. A tip beyond the head stands for blocks that the ledger has not shown yet: the next one
-   * to append is the one after it.
+   * Moves the last settled block: forwards when an update settles, backwards when L1 took one back. Pieces behind it
+   * are kept until they are forgotten. A tip beyond the head stands for blocks that the ledger has not shown yet: the
+   * next one to append is the one after it.
    *
    * @throws RangeError behind what was forgotten: build a new forest from there
    */

@@ -42,10 +42,8 @@ export type Cost = Pick<Spending, "cost" | "at">
 
 /**
  * Returns the cost that counts against the budget: what a receipt says, but at least a quarter of the worst cost of
- * anything
- * signed with the nonce. So a provider that invents receipts cannot make the budget more than four times as large. A
- * fair price is
- * seldom less than that.
+ * anything signed with the nonce. So a provider that invents receipts cannot make the budget more than four times as
+ * large. A fair price is seldom less than that.
  *
  * If the provider says that the call was never executed, half counts, because no event of the contracts can confirm
  * that.

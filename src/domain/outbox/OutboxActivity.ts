@@ -143,7 +143,7 @@ const deeds: Readonly<Record<OutgoingKind, string>> = {
   update: "settle blocks",
   redundant: "send a redundant proof",
   announce: "announce a revert",
-  revert: "revert unproven checkpoints",
+  revert: "revert unsettled checkpoints",
   claim: "claim rewards",
   flag: "vote for a higher price",
   book: "book a run"

@@ -29,7 +29,7 @@ export const Waiting = Schema.Union([
     AnotherProversRun: { ...blocks, leader: Address, until: Schema.Finite },
     /** The price does not cover this node's cost, and flags count only while blocks wait (FM-7). In millionths. */
     AwaitsRaise: { ...blocks, multiplier: Schema.BigIntFromString },
-    /** The node buys its proofs, and cannot afford the one for L1 (OC-8). */
+    /** The node buys its proofs, and cannot afford the final proof (OC-8). */
     NotBought: { ...blocks, why: Declined },
     /** The provers that are drawn before this one have a head start; it ends at a time in milliseconds since 1970. */
     OthersGoFirst: { ...blocks, until: Schema.Finite }

@@ -1,5 +1,5 @@
 /**
- * Fits an update into the budget of a node that buys its merges and its proof for L1 (OC-8).
+ * Fits an update into the budget of a node that buys its merges and its final proof (OC-8).
  */
 import type { Range } from "../planning/Atom.ts"
 import { reserveAssemblyCost, minAssemblyCost, type Prices } from "../planning/pay/Buying.ts"
@@ -24,7 +24,8 @@ export const fundsFor = (
 }
 
 /**
- * Whether the budget turns some proofs into one for L1. A host refuses a merge that leaves too little for that proof.
+ * Whether the budget turns some proofs into a final proof. A host refuses a merge that leaves too little for that
+ * proof.
  */
 export const coversAssembly = (prices: Prices, pieces: number): boolean => {
   const whole = minAssemblyCost(prices, pieces)

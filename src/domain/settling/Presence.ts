@@ -1,10 +1,10 @@
 /**
  * Decides which registered provers get a head start in a race (`RaceOrder.ts`). Times are in milliseconds.
  *
- * A registration outlives its node, and a head start lasts longer than a proof for L1. So a node waits only for
- * provers of which it has heard. A running node sends hints several times a minute. One that is on no common network
- * shows itself only by its updates, which may be hours apart. It counts until it has let its place pass twice.
- * A node without gossip learns nothing from silence, so it gives each prover those two chances.
+ * A registration outlives its node, and a head start lasts longer than a final proof. So a node waits only for provers
+ * of which it has heard. A running node sends hints several times a minute. One that is on no common network shows
+ * itself only by its updates, which may be hours apart. It counts until it has let its place pass twice. A node without
+ * gossip learns nothing from silence, so it gives each prover those two chances.
  */
 import type { BlockRef } from "../Block.ts"
 import type { Address } from "../Hash.ts"

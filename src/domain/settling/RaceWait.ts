@@ -39,7 +39,7 @@ export interface RaceFacts {
 
 /** The time by which the first goes earlier in a race than the second. */
 const headStartOf = (policy: RacePolicy, { assemblyTime, isImpatient }: RaceFacts): HeadStart => {
-  // A node without patience still lets others finish their proofs for L1.
+  // A node without patience still lets others finish their final proofs.
   const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
   if (policy.scalesHeadStart !== true) return { learned: least, shortest: least }
   const shortest = least + (policy.statedAssembly ?? 0)

@@ -19,7 +19,7 @@
 export interface ProvingSpeed {
   /** Each host's workers, and the time that one of them needs for a block. An unknown time is 0. */
   readonly hosts: ReadonlyArray<{ readonly workers: number; readonly pace: number }>
-  /** The time for the turn's merges, which run one after the other, and for its proof for L1. */
+  /** The time for the turn's merges, which run one after the other, and for its final proof. */
   readonly assembly: number
 }
 

@@ -87,7 +87,7 @@ export const startBlockHash = ({ pieces }: UpdatePlan): BlockHash => pieces[0]!.
 /**
  * The largest update that the policy allows.
  *
- * @param tip the proven tip as L1 has it
+ * @param tip the last settled block as L1 has it
  * @param checkpoints registered checkpoints beyond the tip, oldest first
  * @param heaviest the heaviest tree's pieces, from the tip on
  * @param overdue whether the oldest provable block has waited so long that any size will do

@@ -19,7 +19,7 @@ interface CappedSource {
  */
 export const evmWitnessCap = 95_000_000
 
-/** The cap that the size of the witness files sets. It ignores the key folder. Infinite if none is known. */
+/** The cap that the size of the witness files sets. It ignores the proving-key folder. Infinite if none is known. */
 export const witnessCapOf = (source: CappedSource | undefined): number => {
   return source?.kind === "evm" && source.witnesses !== false ? evmWitnessCap : Infinity
 }

@@ -1,9 +1,9 @@
 /**
  * The limits of led runs whose length follows the latency target, and not the lead (ST-12). Times are in milliseconds.
  *
- * L1 counts the lead from a run's checkpoint, which comes at the run's end. So L1's lead can be short: it needs to cover
- * only the leader's last steps. The helpers' waits cannot be that short. They prove a shunned leader's batches one
- * priority time after seeing each, so they work in vain as far as runs outgrow that time.
+ * L1 counts the lead from a run's checkpoint, which comes at the run's end. So L1's lead can be short: it needs to
+ * cover only the leader's last steps. The helpers' waits cannot be that short. They prove a shunned leader's batches
+ * one priority time after seeing each, so they work in vain as far as runs outgrow that time.
  *
  * So a rollup's sizes are chosen for a long lead, which is also the priority time. `shortLeadFor` then shortens L1's.
  */
@@ -30,8 +30,8 @@ const inclusionTime = 12_000
 const leaderSlack = 3
 
 /**
- * The long leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
- * proof for L1, for which a leader after a late one has only a quarter of the lead.
+ * The long leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a
+ * slow final proof, for which a leader after a late one has only a quarter of the lead.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
   const minutes = defaultLongLead > 4 * encodeTime ? [21, 18, 15, 12, 9, 6] : [24, 27]

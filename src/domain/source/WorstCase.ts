@@ -20,8 +20,8 @@ export const Costliest = Schema.Struct({ gas: Multiple, proverGas: Multiple })
 export type Costliest = typeof Costliest.Type
 
 /**
- * The default multiple of work in the costliest gas, for a key folder that states none. `examples/sp1` has measured 39
- * to 54.
+ * The default multiple of work in the costliest gas, for a proving-key folder that states none. `examples/sp1` has
+ * measured 39 to 54.
  */
 export const assumedCostliestGas = 55
 
@@ -50,8 +50,8 @@ export interface WorstTerms {
 }
 
 /**
- * Returns the most work in one unit of prover gas under a schedule.
- * A key folder states this for its measured rates. Under a lower rate, that counter's work may be the costliest.
+ * Returns the most work in one unit of prover gas under a schedule. A proving-key folder states this for its measured
+ * rates. Under a lower rate, that counter's work may be the costliest.
  */
 const workInProverGas = ({ costliest, measuredRates = {} }: ProofSpeed, schedule: GasSchedule | undefined): number => {
   if (costliest === undefined || schedule === undefined) return costliest?.gas ?? assumedCostliestGas

@@ -47,7 +47,7 @@ const postL1Block = (
       const { leaves, to } = call.update.statement
       books.settledBy(sender, before.state.office.bookings ?? [], to.number, leaves.map(({ prover }) => prover))
     }
-    // The proof for L1 costs as much as a merge.
+    // The final proof costs as much as a merge.
     if (call.kind === "update") [sender, ...call.update.mergers].forEach(postMerge)
     if (call.kind === "redundant") [sender, ...call.redundant.mergers].forEach(postMerge)
   }

@@ -132,7 +132,7 @@ const Proving = Schema.Struct({
     defaulting(ProofTime, Duration.seconds(2))
   ),
   encodeTime: field(
-    "The time of the final proof. Default: `durations.encode` in the key folder",
+    "The time of the final proof. Default: `durations.encode` in the proving-key folder",
     Schema.optionalKey(ProofTime)
   ),
   gas: field(

@@ -37,7 +37,7 @@ const assumedTraffic = ({ scenario, terms }: Pick<Setting, "scenario" | "terms">
 
 /**
  * @param traffic the chain's own, if it is known
- * @param stated what the key folder says. A time in the scenario replaces it.
+ * @param stated what the proving-key folder says. A time in the scenario replaces it.
  */
 export const sourceLoadOf = (
   setting: Pick<Setting, "provingTimes" | "scenario" | "terms">,

@@ -1,8 +1,8 @@
 /**
  * Temporary folders, which even a killed process does not leave behind for good.
  *
- * The owner of a folder holds a lock on a file in it. The system releases that
- * lock when the process ends, so any process can tell which folders are abandoned.
+ * The owner of a folder holds a lock on a file in it. The system releases that lock when the process ends, so any
+ * process can tell which folders are abandoned.
  */
 import { Effect, Scope, Semaphore } from "effect"
 import { spawn } from "node:child_process"

@@ -50,7 +50,9 @@ export const gravestFirst = (alarms: ReadonlyArray<ShownAlarm>): ReadonlyArray<S
 /** Formats a count with its noun: "one batch", "3 provers". */
 export const counted = (count: number, noun: string): string => count === 1 ? `one ${noun}` : `${count} ${noun}s`
 
-/** The milliseconds after its due time for which a batch is not shown as overdue, because L1's slots cause such delays. */
+/**
+ * The milliseconds after its due time for which a batch is not shown as overdue, because L1's slots cause such delays.
+ */
 export const dueTolerance = 12_000
 
 /** Returns for how many milliseconds a batch has been overdue, or undefined if it is not. */

@@ -23,7 +23,9 @@ const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
     )
 })
 
-/** The routes of both probes. Under `lignum up`, the launcher gets this health, and `/readyz` adds that of the others. */
+/**
+ * The routes of both probes. Under `lignum up`, the launcher gets this health, and `/readyz` adds that of the others.
+ */
 export const probes = (health: Effect.Effect<Health>) =>
   Layer.unwrap(Launcher.useSync((launcher) => {
     if (launcher !== undefined) launcher.own = health

@@ -1,5 +1,5 @@
 /**
- * The key folder of a proof system that is a command (`docs/rollup/proof-systems.md`).
+ * The proving-key folder of a proof system that is a command (`docs/rollup/proof-systems.md`).
  */
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Duration, Effect, Schema } from "effect"
@@ -58,7 +58,7 @@ export const CommandManifest = Schema.Struct({
     ProofSystemId
   ),
   command: field(
-    "Program and arguments, which run in the key folder. Absent if nodes get the proof system by `runNode`",
+    "Program and arguments, which run in the proving-key folder. Absent if nodes get the proof system by `runNode`",
     Schema.optionalKey(Schema.NonEmptyArray(Verbatim))
   ),
   protocol: field(
@@ -114,7 +114,7 @@ export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: Comma
   ...encode && { submission: Duration.toMillis(encode) }
 })
 
-/** Reads a text file of a key folder, in UTF-8 or UTF-16. */
+/** Reads a text file of a proving-key folder, in UTF-8 or UTF-16. */
 export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>
   Effect.tryPromise({
     try: async () => legacyHookDecode(await fs.readFile(file)),
@@ -128,7 +128,7 @@ export const readManifestDocument = (path: string): Effect.Effect<Document, KeyF
     (bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason }))
   )
 
-/** Reads the manifest of a key folder. */
+/** Reads the manifest of a proving-key folder. */
 export const readCommandManifest = Effect.fn("readCommandManifest")(
   function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
     const file = path.join(directory, "manifest.json")

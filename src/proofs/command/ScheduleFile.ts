@@ -1,6 +1,6 @@
 /**
- * `schedule.json` in a key folder. It says that the folder's program accepts a surcharge (FM-1), and proposes the
- * rates.
+ * `schedule.json` in a proving-key folder. It says that the folder's program accepts a surcharge (FM-1), and proposes
+ * the rates.
  *
  * A program without that file demands that prover gas equals execution gas, so it could prove no batch with a
  * surcharge. The file therefore contains the hash of its keys, and a copy in another folder is refused.
@@ -32,7 +32,7 @@ export const readScheduleFile = Effect.fnUntraced(function*(
   if (file.verifyingKeys === verifyingKeys) return file
   return yield* unusable(
     "it is for other keys than manifest.json, whose program may refuse every surcharge. " +
-      "Delete it, or make a new key folder with a schedule"
+      "Delete it, or make a new proving-key folder with a schedule"
   )
 })
 
@@ -45,5 +45,6 @@ export const findUnscheduled = Effect.fnUntraced(function*(
 ): Effect.fn.Return<string | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
   const files = yield* Effect.forEach(folders, readScheduleFile)
   const folder = folders[files.indexOf(undefined)]
-  return folder && `the key folder ${folder} has no schedule.json, so its program could prove no batch with a surcharge`
+  return folder &&
+    `the proving-key folder ${folder} has no schedule.json, so its program could prove no batch with a surcharge`
 })

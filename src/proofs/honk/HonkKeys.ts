@@ -172,7 +172,7 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
   })
 }, Effect.scoped)
 
-/** Checks all files of a key folder against its manifest, and returns the paths and hashes of its keys. */
+/** Checks all files of a proving-key folder against its manifest, and returns the paths and hashes of its keys. */
 export const loadHonkKeys = Effect.fn("loadHonkKeys")(function*(directory: string) {
   const manifest = yield* readHonkManifest(directory)
   const { append, block, merge, settle } = manifest.circuits

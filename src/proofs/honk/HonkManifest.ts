@@ -53,7 +53,7 @@ const ManifestJson = Schema.toCodecJson(HonkManifest)
 export const encodeHonkManifest = (manifest: HonkManifest): string =>
   `${JSON.stringify(Schema.encodeSync(ManifestJson)(manifest), undefined, 2)}\n`
 
-/** Reads the manifest of a key folder. */
+/** Reads the manifest of a proving-key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {
   const file = path.join(directory, manifestFile)
   const text = legacyHookDecode(yield* readManifestBytes(file))

@@ -1,5 +1,5 @@
 /**
- * UltraHonk proofs of blocks, of merges and for L1.
+ * UltraHonk proofs of blocks, of merges, and final proofs.
  *
  * A block takes a fraction of the CPU time that Groth16 takes. A merge takes as much as some 50 small blocks, and about
  * 2 GB of memory. Adding several small blocks to a proof takes half of that CPU time.
@@ -69,7 +69,7 @@ export interface AppendedBlock {
  */
 export type HeaderFields = ReadonlyArray<ReadonlyArray<bigint>>
 
-/** What a proof for L1 is about. */
+/** What a final proof is about. */
 export interface HonkSettlement {
   readonly range: ProvenRange
   /** The account that is paid for the submission (ST-8). */

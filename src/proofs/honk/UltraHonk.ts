@@ -172,7 +172,7 @@ const make = Effect.fn("UltraHonk.make")(
     return ProofSystem.of({
       id,
       verifyingKeys: keys.manifest.verifyingKeysHash,
-      // The planner leaves one to the proof for L1.
+      // The planner leaves one to the final proof.
       capacity: workers + 1,
       memoryFor: recursiveCircuitMemory,
       mergeWork: true,

@@ -221,7 +221,7 @@ export class KeyFileDamaged extends Schema.TaggedError<KeyFileDamaged>()("KeyFil
   }
 }
 
-/** A key folder's `manifest.json` has a mistake. The message lists each wrong field. */
+/** A proving-key folder's `manifest.json` has a mistake. The message lists each wrong field. */
 export class ManifestInvalid extends Schema.TaggedError<ManifestInvalid>()("ManifestInvalid", {
   path: Schema.String,
   reason: Schema.String

@@ -2,7 +2,8 @@
  * Finds out whether what a node shows is fresh, and reads the figures that no role keeps up to date.
  *
  * The roles wait patiently for L1 and the ledger, so their alarms come only after a minute. They also read the balance
- * only before a transaction. So the API polls both itself, but only while it has a reader, because providers count requests.
+ * only before a transaction. So the API polls both itself, but only while it has a reader, because providers count
+ * requests.
  */
 import { Clock, Effect, Fiber, Option, type Scope, Stream, SubscriptionRef } from "effect"
 import type { LedgerHealth } from "../../chains/ledger/LedgerHealth.ts"

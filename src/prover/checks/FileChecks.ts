@@ -55,7 +55,7 @@ export const expectKeyFolder = (proving: NodeConfig["proving"]): Effect.Effect<u
   Effect.flatMap(Effect.forEach(keyFolders(proving), (folder) => Effect.isSuccess(readKeyFolder(folder))), (read) => {
     return read.includes(true)
       ? Effect.undefined
-      : new Unchecked({ reason: "the node has no key folder that it can read" })
+      : new Unchecked({ reason: "the node has no proving-key folder that it can read" })
   })
 
 /** The folder itself, or the nearest one above it that exists. */

@@ -1,6 +1,7 @@
 /**
- * Finds the programs that key folders start. The rollup's team wrote such a program, and `join.json` too. Not every
- * machine can confine it, and even a confined one reaches the network. So only the operator's own `proving.keys` can allow it.
+ * Finds the programs that proving-key folders start. The rollup's team wrote such a program, and `join.json` too. Not
+ * every machine can confine it, and even a confined one reaches the network. So only the operator's own `proving.keys`
+ * can allow it.
  *
  * The team may send a folder with another command later. So a node records the commands of its first start.
  */

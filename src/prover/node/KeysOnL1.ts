@@ -1,6 +1,6 @@
 /**
- * Reads which of a node's key folders L1 accepts: now, and under a pending successor (ST-10). The addresses file has
- * only the keys of the day on which it was written.
+ * Reads which of a node's proving-key folders L1 accepts: now, and under a pending successor (ST-10). The addresses
+ * file has only the keys of the day on which it was written.
  */
 import { Effect, Predicate } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"

@@ -1,6 +1,6 @@
 /**
- * Protects a node's keys from the proving program, which the rollup's team wrote. It lists the files that stay closed to
- * the program, and decides whether the program may run on a machine that cannot confine it.
+ * Protects a node's keys from the proving program, which the rollup's team wrote. It lists the files that stay closed
+ * to the program, and decides whether the program may run on a machine that cannot confine it.
  */
 import { Effect, type FileSystem } from "effect"
 import { existsSync, globSync } from "node:fs"
@@ -42,8 +42,8 @@ const findOtherKey = Effect.fnUntraced(function*({ data, l1 }: KeyPlaces) {
 })
 
 /**
- * Refuses a key folder's program that this machine cannot confine, if it could take more than the node's gas on a chain
- * with real money. Otherwise such a program runs with a warning.
+ * Refuses a proving-key folder's program that this machine cannot confine, if it could take more than the node's gas on
+ * a chain with real money. Otherwise such a program runs with a warning.
  */
 export const expectSafeProgram = Effect.fnUntraced(function*(
   node: KeyPlaces & { readonly proving: Pick<NodeConfig["proving"], "keys"> },

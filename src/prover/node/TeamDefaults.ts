@@ -40,7 +40,7 @@ export const readTeamDefaults = Effect.fnUntraced(function*(
   const document = yield* readDocument(path)
   const { bootstrap = [], developmentKeys, l1, proofSystems } = yield* decodeDocument(TeamFile, document, "ignore")
   const at = (name: string): string => resolve(document.folder, expandPath(name, document.folder))
-  // During an upgrade, rollup.json has the next key folder, and join.json the one that L1 still verifies.
+  // During an upgrade, rollup.json has the next proving-key folder, and join.json the one that L1 still verifies.
   const published = yield* Effect.orElseSucceed(readJoinFile(at("join.json")), () => undefined)
   const active = (published?.proving.keys ?? []).map(at).filter((folder) => existsSync(folder))
   const keys = [...new Set([...active, ...proofSystems.map(({ keys }) => at(keys))])]

@@ -1,5 +1,6 @@
 /**
- * Reads all that a rollup's values depend on beside its file: its deployment, its chain's traffic, and its key folder.
+ * Reads all that a rollup's values depend on beside its file: its deployment, its chain's traffic, and its proving-key
+ * folder.
  */
 import { Effect, type FileSystem, Result, Struct } from "effect"
 import { resolve } from "node:path"
@@ -22,9 +23,9 @@ import { readSpeed } from "./Workload.ts"
 
 type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
-/** What the source's node and the key folder show. A failure says why the value is unknown. */
+/** What the L2 node and the proving-key folder show. A failure says why the value is unknown. */
 export interface Facts {
-  /** As a node of the source shows it. Undefined if none was asked. */
+  /** As an L2 node shows it. Undefined if none was asked. */
   readonly traffic?: Result.Result<Traffic, string> | undefined
   readonly gasLimit?: number | undefined
   readonly system: Result.Result<SystemLimits, string>
@@ -41,7 +42,7 @@ type Located = StatedFile<Partial<Pick<StatedRollup, "proofSystems" | "source">>
 
 type Proofs = Pick<Facts, "speed" | "system">
 
-/** The assumed proof system of a file without a key folder, which only a simulation allows. */
+/** The assumed proof system of a file without a proving-key folder, which only a simulation allows. */
 const assumedProofs: Proofs = { system: Result.succeed(builtInSystems.groth16), speed: {} }
 
 const readProofs = Effect.fnUntraced(function*({ document: { folder }, stated }: Located): Reading<Proofs> {
@@ -75,7 +76,7 @@ const readChain = Effect.fnUntraced(function*(file: Located, deployed: RollupVal
 }, Effect.scoped)
 
 export interface Whereabouts {
-  /** A node of the source. */
+  /** An L2 node. */
   readonly node?: string | undefined
   /** Where the deployment's files are. Default: beside the configuration. A new file has "none". */
   readonly deployment?: DeploymentPlace | "none" | undefined

@@ -12,7 +12,7 @@ import { withExpectedRules } from "./MarketTerms.ts"
 import { refuse, type Resolved, type RollupValues } from "./RollupValues.ts"
 import { workloadOf } from "./Workload.ts"
 
-/** Returns the plan for values that have all sizes. It assumes Groth16 if the key folder cannot be read. */
+/** Returns the plan for values that have all sizes. It assumes Groth16 if the proving-key folder cannot be read. */
 export const planNewRollup = (values: RollupValues, facts: Facts): Resolved<Plan> =>
   Result.gen(function*() {
     const file = yield* completeTerms(values)

@@ -56,7 +56,7 @@ const announce = Effect.fnUntraced(
     yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}${consent}`)
     yield* Effect.logInfo(
       `if the keys change, tell the provers to fetch the new keys before ${from}. ` +
-        "A node that has the new key folder beside the present one in `proving.keys` changes over by itself"
+        "A node that has the new proving-key folder beside the present one in `proving.keys` changes over by itself"
     )
   }
 )

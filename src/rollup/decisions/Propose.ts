@@ -220,7 +220,7 @@ const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment
       `the manifest of ${system} states the verifying keys ${verifyingKeys}, but its verifier reports ${
         keys ?? "none"
       }. ` +
-        "Provers could not settle with that key folder. Correct the manifest or the verifier, and propose the upgrade again"
+        "Provers could not settle with that proving-key folder. Correct the manifest or the verifier, and propose the upgrade again"
     )
   }
 })

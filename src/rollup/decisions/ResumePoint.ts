@@ -53,8 +53,7 @@ const askHeaders = ({ ledger, validators = [] }: Servers, number: number): Effec
 
 /**
  * Returns the checkpoint's header: the given one, or else a server's. Undefined if no server answers. Fails if the
- * header is
- * not the checkpoint's, or if the servers have only other blocks.
+ * header is not the checkpoint's, or if the servers have only other blocks.
  */
 export const findHeader = Effect.fnUntraced(function*(
   servers: Servers,

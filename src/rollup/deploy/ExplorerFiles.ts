@@ -15,7 +15,7 @@ export type CreatedContract = Pick<Creation, "address" | "data" | "name">
 
 type Sources = Effect.Effect<ReadonlyArray<ContractSource>, Error>
 
-/** The sources of lignum's contracts, and of those verifiers whose key folders have one. */
+/** The sources of lignum's contracts, and of those verifiers whose proving-key folders have one. */
 export const sourcesOf = ({ contracts, verifiers }: Pick<DeployOptions, "contracts" | "verifiers">): Sources => {
   const ofVerifiers = Effect.all(verifiers.flatMap(({ source }) => source === undefined ? [] : [source]))
   return Effect.zipWith(sourcesOfBuild(contracts), ofVerifiers, (own, others) => [...own, ...others])
@@ -66,7 +66,9 @@ export const writeExplorerFiles = Effect.fnUntraced(
       const { address, data, name } = contract
       const source = known.find(({ bytecode }) => data.startsWith(bytecode))
       if (source === undefined) {
-        yield* Effect.logInfo(`${name} gets no files for explorers, because its key folder has no source for its code`)
+        yield* Effect.logInfo(
+          `${name} gets no files for explorers, because its proving-key folder has no source for its code`
+        )
         continue
       }
       const created = { ...source, address, constructorArguments: data.slice(source.bytecode.length) }

@@ -134,7 +134,7 @@ const planCreation = Effect.fnUntraced(function*(stated: Deployable, isBegun: bo
   yield* checkReach(stated)
   const [unprovable] = yield* scheduleWarnings(stated, [])
   if (unprovable !== undefined) {
-    return yield* new DeploymentFailed({ step: "the check of the key folders", reason: unprovable })
+    return yield* new DeploymentFailed({ step: "the check of the proving-key folders", reason: unprovable })
   }
   const { plan, record, refunds, rollup, started } = yield* planOrResume(stated, stated.at(startedFile))
   const findings = yield* reviewSource({ ...rollup.file, ...rollup.speed }, stated.node, { isNew: true })
@@ -165,7 +165,7 @@ export const planRollup = Effect.fnUntraced(function*(stated: Deployable) {
 /**
  * Reads a configuration for {@link planRollup}. Unless it is a dry run, it first restores a lost `addresses.json`.
  *
- * @param node the URL or the command of a node of the source, which tells the block at which the rollup starts
+ * @param node the URL or the command of an L2 node, which tells the block at which the rollup starts
  */
 export const readToDeploy = Effect.fnUntraced(function*(path: string, dryRun: boolean, node: string | undefined) {
   yield* lookForLiveRollup(yield* readRollupDocument(path), dryRun)

@@ -49,7 +49,7 @@ export const changedTerms = (before: Record<string, string>, now: Record<string,
   )
 
 /**
- * Warns of key folders whose program would refuse a surcharge.
+ * Warns of proving-key folders whose program would refuse a surcharge.
  *
  * @param from the first batch that it must prove. Default: one of the newest terms
  */
@@ -62,7 +62,7 @@ export const scheduleWarnings = (
   const terms = [changes.findLast(({ fromBatch }) => fromBatch <= from) ?? file.source, ...later]
   if (terms.every((each) => each?.schedule === undefined)) return Effect.succeed([])
   const cure =
-    "Name a key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
+    "Name a proving-key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
   return Effect.match(findUnscheduled(file.proofSystems.map(({ keys }) => at(keys))), {
     onSuccess: (problem) =>
       problem === undefined ? [] : [`the rollup's terms have a schedule, but ${problem}. ${cure}`],

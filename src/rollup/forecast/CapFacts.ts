@@ -1,5 +1,5 @@
 /**
- * What a key folder's cap on a batch's gas costs a rollup, and what it prevents.
+ * What a proving-key folder's cap on a batch's gas costs a rollup, and what it prevents.
  */
 import { Duration } from "effect"
 import { roughEther } from "../../domain/Ether.ts"
@@ -27,7 +27,9 @@ export function* capFacts({ gasPrice, schedule, terms, workload }: Plan): Genera
     const gasLimit = traffic.gasLimit ?? Math.max(...traffic.gas)
     return spanText(worstCase(speed, { blockGas, firstBlockGas: blockGas, gasLimit, schedule }).batch.time)
   }
-  const origin = cap === speed.maxBlockGas ? "is the key folder's `maxBlockGas`" : "keeps witnesses within nodes' limit"
+  const origin = cap === speed.maxBlockGas
+    ? "is the proving-key folder's `maxBlockGas`"
+    : "keeps witnesses within nodes' limit"
   yield ["batch cap", gasText(cap), origin]
   yield ["  costs a day", cost, `for ${gasText(gas)} more on L1 than batches of ${gasText(larger.blockGas)}`]
   yield [

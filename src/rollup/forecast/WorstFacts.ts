@@ -46,7 +46,7 @@ function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Genera
   const problem = `users can make a batch that takes one worker ${spanText(time)}`
   const hours = Math.ceil(neededLimit / hour)
   const cures = [
-    `Set \`timeouts.prove\` to "${hours} ${hours === 1 ? "hour" : "hours"}" in the key folder's manifest`,
+    `Set \`timeouts.prove\` to "${hours} ${hours === 1 ? "hour" : "hours"}" in the proving-key folder's manifest`,
     whatToLower(worst, block.attempt === 1),
     ...wouldScheduleHelp ? ["adopt a schedule, as docs/rollup/costly-blocks.md describes"] : []
   ].join(", or ")
@@ -61,7 +61,7 @@ function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Genera
 }
 
 function* witnessWarnings({ speed, witnessCap = Infinity }: Workload, blockGas: number): Generator<string> {
-  // Above the key folder's own cap, the review of the sizes has warned.
+  // Above the proving-key folder's own cap, the review of the sizes has warned.
   if (blockGas <= witnessCap || blockGas > speed.maxBlockGas) return
   const { cure, text } = batchAboveCap(blockGas, witnessCap)
   yield `${text}. ${cure}`

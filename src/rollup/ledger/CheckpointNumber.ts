@@ -5,8 +5,8 @@
 /** What reverts left behind. */
 export interface Reverts {
   /**
-   * The proven tip at each revert to the newest checkpoint that chose no multiple, and at the newest revert. Oldest
-   * first.
+   * The last settled block at each revert to the newest checkpoint that chose no multiple, and at the newest revert.
+   * Oldest first.
    */
   readonly tips: ReadonlyArray<number>
   /** The newest revert's tip or, if later, the last block that the registry refuses as that checkpoint's child. */

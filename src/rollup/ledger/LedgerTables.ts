@@ -34,7 +34,7 @@ export class LedgerDamaged extends Schema.TaggedError<LedgerDamaged>()("LedgerDa
 export interface Reverted {
   /** How many reverts the registry has seen, including this one. */
   readonly generation: number
-  /** The proven tip. */
+  /** The last settled block. */
   readonly tip: BlockRef
   /** The registry's head: the newest checkpoint at or before the tip. The next checkpoint continues it. */
   readonly head: CheckpointId
@@ -174,8 +174,8 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
 
   return {
     /**
-     * The newest block and, for each rebuild, the last block that stayed and the proven tip. Checkpoints beyond the tip
-     * ended.
+     * The newest block and, for each rebuild, the last block that stayed and the last settled block. Checkpoints beyond
+     * the tip ended.
      */
     chain: Effect.gen(function*() {
       const [newest] = yield* Effect.flatMap(

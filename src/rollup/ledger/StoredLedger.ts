@@ -101,9 +101,9 @@ export interface StoredLedger<State> {
     change: (state: State, newest: Header) => Effect.Effect<StateChange<State>, E, R>
   ) => Effect.Effect<void, E | LedgerUnavailable, R>
   /**
-   * Follows a revert on L1 (CP-4): the blocks beyond the proven tip get new checkpoints, and the first one that cannot
-   * be proven is dropped with every block after it. Returns `false` if the ledger has already followed this revert.
-   * Waits until the registry is known.
+   * Follows a revert on L1 (CP-4): the blocks beyond the last settled block get new checkpoints, and the first one that
+   * cannot be proven is dropped with every block after it. Returns `false` if the ledger has already followed this
+   * revert. Waits until the registry is known.
    */
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, RebuildRefused | LedgerUnavailable>
   /**

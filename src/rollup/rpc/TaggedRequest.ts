@@ -101,8 +101,8 @@ export const parseTaggedRequest = (body: Buffer): Result.Result<TaggedRequest | 
 /**
  * Returns the body for the node, with block numbers in the place of tags.
  *
- * A call with an unknown or a stored tag becomes a harmless call, and is not left out. The node then still judges the request's
- * password, origin and length.
+ * A call with an unknown or a stored tag becomes a harmless call, and is not left out. The node then still judges the
+ * request's password, origin and length.
  */
 export const bodyWithHeights = (
   { calls, isBatch }: TaggedRequest,

@@ -30,7 +30,10 @@ const Request = Schema.fromJsonString(
 /** A certified checkpoint, with the id that the next checkpoint has as its parent. */
 const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...CertifiedCheckpoint.fields }))
 
-/** A link to the key leads to the same record. */
+/**
+ * Opens the signing record beside a key file. It resolves symbolic links, so that every path to the key finds the same
+ * record.
+ */
 export const recordBeside = (
   keyFile: string,
   confirmation?: string

@@ -18,8 +18,8 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 
 export interface RevertFollowerOptions {
   /**
-   * Makes the ledger certify the blocks after the proven tip again, or replace them. Returns `false` if the ledger has
-   * already followed this revert.
+   * Makes the ledger certify the blocks after the last settled block again, or replace them. Returns `false` if the
+   * ledger has already followed this revert.
    */
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, LedgerUnavailable | RebuildRefused>
   /**

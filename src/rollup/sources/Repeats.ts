@@ -15,7 +15,7 @@ import { bulkMark } from "./CallCounter.ts"
 import { isUnstorable, type SourceFault } from "./Source.ts"
 
 const attempts = {
-  what: "ask the chain's node",
+  what: "ask the L2 node",
   pause: { first: "100 millis", longest: "2 seconds" },
   times: 5
 } as const

@@ -2,7 +2,7 @@
  * Finds the schedule that a deployed rollup can adopt (FM-1).
  *
  * A surcharge that the program on L1 refuses would stop settlement until a revert. So the schedule comes only from a
- * key folder that L1 verifies with, and each other key folder of the rollup must accept one, too.
+ * proving-key folder that L1 verifies with, and each other proving-key folder of the rollup must accept one, too.
  */
 import { Effect, type FileSystem } from "effect"
 import { dirname, resolve } from "node:path"
@@ -25,7 +25,7 @@ const scheduleOfKeys = Effect.fnUntraced(function*(
   const problem = yield* findUnscheduled(folders)
   if (problem !== undefined)
     return yield* unusable(
-      `${problem}. Leave out --schedule, or first upgrade to a key folder with a schedule, ${upgrade}`
+      `${problem}. Leave out --schedule, or first upgrade to a proving-key folder with a schedule, ${upgrade}`
     )
   const files = yield* Effect.forEach(folders, readScheduleFile)
   const { surcharges } = files[0]!

@@ -15,7 +15,9 @@ import { readRollupFile } from "../config/readRollupFile.ts"
 import { readSpeed } from "../config/Workload.ts"
 import { blockGasAboveCap, withBacklog } from "../deploy/Refusals.ts"
 
-/** Reads the largest batch that the first key folder of `rollup.json` can prove. Undefined if that is unknown. */
+/**
+ * Reads the largest batch that the first proving-key folder of `rollup.json` can prove. Undefined if that is unknown.
+ */
 export const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
   const [{ keys }] = (yield* readRollupFile(config)).proofSystems
   return (yield* readSpeed(resolve(dirname(config), keys))).maxBlockGas
@@ -36,7 +38,7 @@ const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boole
 /**
  * Returns why a team must not make a change, and a validator must not accept it.
  *
- * @param maxBlockGas the largest batch that provers can bear, if the key folder is at hand
+ * @param maxBlockGas the largest batch that provers can bear, if the proving-key folder is at hand
  */
 export const refusalOf = (
   join: JoinFile,

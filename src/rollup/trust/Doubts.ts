@@ -27,7 +27,7 @@ export interface Doubt {
 
 type Doubts = ReadonlyArray<Doubt>
 
-/** What the rollup's files and the reader's key folders say. */
+/** What the rollup's files and the reader's proving-key folders say. */
 export interface Claims {
   readonly deployment: Deployment
   /**
@@ -35,7 +35,7 @@ export interface Claims {
    * ones.
    */
   readonly office?: Address | undefined
-  /** The proof systems of the key folders. */
+  /** The proof systems of the proving-key folders. */
   readonly systems?: ReadonlyArray<string>
 }
 
@@ -99,7 +99,7 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
       const ifEarlier = "If that folder is from before an upgrade, pass the current one with --keys, too"
       return ofVerifier("fault", `${which} has other keys than your folder for ${system}. ${ifEarlier}`)
     }
-    return [...lax, ...ofVerifier("unchecked", `you gave no key folder for ${which}. Pass it with --keys`)]
+    return [...lax, ...ofVerifier("unchecked", `you gave no proving-key folder for ${which}. Pass it with --keys`)]
   }
   if (matches === undefined) return [...lax, ...ofVerifier("unchecked", notFound(which))]
   if (!matches) {

@@ -1,6 +1,6 @@
 /**
- * Compares a verifier on L1 with the reader's key folders. The hash of its keys shows nothing by itself, because any
- * contract can report any hash.
+ * Compares a verifier on L1 with the reader's proving-key folders. The hash of its keys shows nothing by itself,
+ * because any contract can report any hash.
  */
 import { Effect } from "effect"
 import { type Hex, pad, type PublicClient } from "viem"
@@ -21,13 +21,13 @@ interface Reader {
 
 export interface VerifierOrigin {
   readonly address: Address
-  /** The key folder that it was created from, or else one that has the keys which it reports. */
+  /** The proving-key folder that it was created from, or else one that has the keys which it reports. */
   readonly folder: Pick<VerifierCode, "developmentOnly" | "forgeable" | "system"> | undefined
   /** Undefined without a folder, or if its creation is needed and was not found. */
   readonly matches: boolean | undefined
   /** Whether it accepts a proof of zeros. A refusal shows nothing. */
   readonly acceptsJunk: boolean
-  /** By its creation, or by its key folder if that was not found. */
+  /** By its creation, or by its proving-key folder if that was not found. */
   readonly isMock: boolean
 }
 
@@ -41,7 +41,7 @@ const someEarlier = async (folder: VerifierCode, test: (code: Hex) => boolean | 
   return false
 }
 
-/** The key folder whose verifier a transaction with this data creates. */
+/** The proving-key folder whose verifier a transaction with this data creates. */
 export const folderOf = async (
   { build, built }: Pick<Reader, "build" | "built">,
   keys: Hex | undefined,

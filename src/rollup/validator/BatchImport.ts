@@ -100,10 +100,10 @@ const chooseImportedBatches = Effect.fnUntraced(
       .toReversed()
     if (last === undefined) return `it lacks batch ${tip} as L1 has settled it, or the fees of its batches are unpaid`
     const unconfirmed = ({ header, height }: Batch): string =>
-      `the chain's node does not confirm that batch ${header.number} ends with block ${height}`
+      `the L2 node does not confirm that batch ${header.number} ends with block ${height}`
 
     const verdict = yield* compareWithNode(source, final, last)
-    if (verdict === "not yet") return yield* behind(`the chain's node has not finalized block ${last.height} yet`)
+    if (verdict === "not yet") return yield* behind(`the L2 node has not finalized block ${last.height} yet`)
     const next = verdict === "no longer" ? yield* blockIfAny(source, last.height + 1) : undefined
     if (verdict !== "same" && next?.parentHash !== last.header.transactionsRoot) return unconfirmed(last)
 

@@ -60,7 +60,7 @@ const readBatchWitness = Effect.fnUntraced(function*(
   if (parent === undefined || batch === undefined)
     return yield* refuse(`the newest batch is ${store.syncStatus.newest.header.number}`)
   const file = yield* store.fileOf(number)
-  if (file === undefined && witnesses !== undefined) return yield* refuse("the chain's node has not given its witness")
+  if (file === undefined && witnesses !== undefined) return yield* refuse("the L2 node has not given its witness")
   const data = { source: kind, from: batch.from ?? parent.height + 1, to: batch.height }
   const named = file?.size ? { file: { size: file.size, sha256: file.sha256 } } : {}
   return new BlockWitness({ parent: parent.header, header: batch.header, data, ...named })

@@ -1,5 +1,5 @@
 /**
- * Compares stored batches with the chain that the validator's node has now.
+ * Compares stored batches with the chain that the validator's L2 node has now.
  */
 import { Effect } from "effect"
 import type { Batch } from "../../domain/source/Batch.ts"

@@ -1,5 +1,5 @@
 /**
- * Serves the parts that provers miss in a witness, from the chain's node.
+ * Serves the parts that provers miss in a witness, from the L2 node.
  *
  * Anyone may ask. So the node gets one lookup at a time, at a limited rate, and never executes a block for it. The
  * callers take turns, so a caller with a thousand open requests delays another by one request.

@@ -1,5 +1,5 @@
 /**
- * Makes a validator's reports (`ValidatorReport.ts`). Anyone may ask for one, so no report reaches the chain's node.
+ * Makes a validator's reports (`ValidatorReport.ts`). Anyone may ask for one, so no report reaches the L2 node.
  */
 import { Clock, Effect, Option, Schedule, Stream } from "effect"
 import { urlsOf } from "../../chains/l1/Providers.ts"

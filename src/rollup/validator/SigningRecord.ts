@@ -41,6 +41,7 @@ export interface Signatory extends Pick<CertificateDomain, "chainId" | "registry
 }
 
 export interface SigningRecord {
+  /** Records a checkpoint before it is signed. Fails if this key has signed another block with its number. */
   readonly note: (
     by: Signatory,
     checkpoint: Checkpoint
@@ -73,8 +74,10 @@ export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, 
 const allSignatories = "*"
 
 /**
- * Several keys and processes can share a file. A restored copy from `lignum backup` accepts no signature until it is
- * confirmed. Each restore gets a random code, so a confirmation that stays in a script fits no later restore.
+ * Opens and migrates a signing record. Several keys and processes can share one file.
+ *
+ * A restored copy from `lignum backup` accepts no signature until it is confirmed. Each restore gets a random code, so
+ * a confirmation that stays in a script fits no later restore.
  *
  * @param confirmation the code from {@link RecordRestored}
  */

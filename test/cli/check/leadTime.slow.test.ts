@@ -29,7 +29,7 @@ const shortenLead = async (its) => {
   const proposed = await ok(proposing("upgrade"))
   expect(proposed).not.toContain("two bonds")
   expect(proposed).toMatch(
-    /`lignum review .*proposal.json` with --keys for the new key folder, and for each earlier one/
+    /`lignum review .*proposal.json` with --keys for the new proving-key folder, and for each earlier one/
   )
   const keys = [1, 2].flatMap((n) => ["--keys", its.at(`keys-${n}`)])
   expect(await ok(["review", its.at("proposal.json"), ...config, ...keys])).not.toMatch(/--keys|WARNING: its code/)

@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** Key folders with one planted fault each, and what `lignum check prover` says about them. */
+/** Proving-key folders with one planted fault each, and what `lignum check prover` says about them. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"

@@ -73,7 +73,7 @@ it("ND-5: each hold says what holds the transaction back, with its figures", () 
     L1 reverted 4 transactions in a row that were to settle blocks; the transaction 0xab ran out of gas, so the L1 provider's estimate was too low for its gas limit; the node tries again at 2027-03-01 18:07 UTC
     L1 reverted 4 transactions in a row that were to send a redundant proof; the transaction 0xab was reverted; the node tries again at 2027-03-01 18:07 UTC
     L1 reverted 4 transactions in a row that were to announce a revert; the node tries again at 2027-03-01 18:07 UTC
-    L1 reverted 4 transactions in a row that were to revert unproven checkpoints; the node tries again at 2027-03-01 18:07 UTC
+    L1 reverted 4 transactions in a row that were to revert unsettled checkpoints; the node tries again at 2027-03-01 18:07 UTC
     L1 reverted 4 transactions in a row that were to claim rewards; the node tries again at 2027-03-01 18:07 UTC
     L1 reverted 4 transactions in a row that were to vote for a higher price; the node tries again at 2027-03-01 18:07 UTC
     L1 reverted 4 transactions in a row that were to book a run; the node tries again at 2027-03-01 18:07 UTC

@@ -152,7 +152,7 @@ describe("RW-13: a planner with assigned blocks", () => {
 
   it("is kept from its block neither by a hint nor by a substitute's proof", () => {
     const planner = assigned(6)
-    planner.onHint({ prover: bob, capacity: 1, atoms: [{ from: 2, to: 3 }], issuedAt: 0, expiresAt: minute }, 0)
+    planner.hear({ prover: bob, capacity: 1, atoms: [{ from: 2, to: 3 }], issuedAt: 0, expiresAt: minute }, 0)
     expect([planner.add(by(5, bob), 0), planner.add(by(5, bob), 0)]).toEqual([true, false])
     expect(starts(planner, 5_000)).toEqual([3, 6])
     expect(planner.decide(5_001, termsAt(0n)).stop).toEqual([])
@@ -249,7 +249,7 @@ describe("OC-6: led runs", () => {
     return planner
   }
   const claims = (planner, who, to, now) =>
-    planner.onHint({ prover: who, capacity: 1, atoms: [blockAtom(to)], issuedAt: now, expiresAt: now + minute }, now)
+    planner.hear({ prover: who, capacity: 1, atoms: [blockAtom(to)], issuedAt: now, expiresAt: now + minute }, now)
 
   /** This node proves Bob's run, and an update pays it for so many blocks. */
   const helped = (ownLeaves, now = 2 * minute) => {

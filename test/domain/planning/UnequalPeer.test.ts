@@ -44,7 +44,7 @@ const after = (ownTime, peersTime, ledRuns?) => {
     const atoms = numbers.map((to) => ({ from: to - 1, to }))
     for (let second = 0; second < seconds; second++, now += 1_000) {
       if (second % 10 === 0)
-        planner.onHint({ prover: peer, capacity: 1, atoms, issuedAt: now, expiresAt: now + 30_000 }, now)
+        planner.hear({ prover: peer, capacity: 1, atoms, issuedAt: now, expiresAt: now + 30_000 }, now)
       const [started] = plans ? planner.decide(now, termsAt(0n)).start : []
       if (started !== undefined) return { second, reason: started.reason }
     }

@@ -457,7 +457,7 @@ describe("ST-12: led runs", () => {
 
   describe("FM-7: an operator has taught its only rival to wait, and to yield", () => {
     const taught = { assembly: { of: "", took: 480_000 }, lostRaces: { count: 2, at: 0 } }
-    /** The proof for L1, and four slots for its transaction. */
+    /** The final proof, and four slots for its transaction. */
     const ownUpdate = 1.8
     /** L1's idle time in minutes, if all of the operator's bonds are drawn before the rival. */
     const idleTime = (signalIdle, leadTime, bonds, opensAfter) =>

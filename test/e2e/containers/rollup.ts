@@ -20,7 +20,7 @@ const writeKeys = (folder) => {
   })
 }
 
-/** The key folder will be read-only, so the stand-in logs to the container's /tmp. */
+/** The proving-key folder will be read-only, so the stand-in logs to the container's /tmp. */
 const moveLog = (file) => {
   rmSync(file)
   symlinkSync("/tmp/requests.log", file)

@@ -5,28 +5,14 @@ import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
-/** A contract's comments are part of its bytecode's metadata, so the page rewords them. */
-const reworded = (notice: string): string =>
-  notice
-    .replaceAll(/\n\s*\/\/\/ /g, " ")
-    .replace(/ @param.*/, "")
-    .replace("the state update in office", "the active state update")
-    .replace("state update", "`StateUpdate`")
-    .replace("in office", "active")
-    .replace(/take(s?) office/, "become$1 active")
-    .replace("flagged in this epoch", "has voted in this voting period")
-    .replace(/\ban epoch\b/, "a voting period")
-    .replace(/\bepochs\b/, "voting periods")
-    .replace(/\b(A|its) flag\b/, "$1 price vote")
-    .replace("may flag", "may vote")
-    .replace("Flag again", "Vote again")
-    .replace("a stand-in", "a mock")
+/** Joins the lines of a notice, and leaves its parameters out. */
+const oneLine = (notice: string): string => notice.replaceAll(/\n\s*\/\/\/ /g, " ").replace(/ @param.*/, "")
 
 /** A row for each error in a Solidity source. */
 const rowsOf = (file: string): ReadonlyArray<string> =>
   Array.from(
     readFileSync(join(packageRoot, file), "utf8").matchAll(/@notice ((?:.*\n\s*\/\/\/ )*.*)\n\s*error (\w+\(.*\));/g),
-    ([, notice, error]) => `| \`${error!}\` | ${reworded(notice!)} |\n`
+    ([, notice, error]) => `| \`${error!}\` | ${oneLine(notice!)} |\n`
   )
 
 const table = (): string => {

@@ -61,7 +61,7 @@ const mined = Effect.fnUntraced(function*(client, sending) {
   return receipt
 })
 
-/** The mock key folder, whose prover asks the program `evm` about each batch. */
+/** The mock proving-key folder, whose prover asks the program `evm` about each batch. */
 const writeJudgedKeys = (at) => {
   cpSync(join(packageRoot, "examples/evm/keys"), at("judged"), { recursive: true })
   const files = [buildSlowJudge(), at("bin/prover"), at("data/genesis.json")]
@@ -216,9 +216,9 @@ it.live.skipIf(!hasGo || !hasRust)(
       }
       for (const [fault, changes] of Object.entries(faults))
         assert.match(yield* checkCopy(changes), new RegExp(`${fault}[^✓]*$(?<!accepted\n)`))
-      assert.include((yield* run(check)).stdout, "✓ the key folder")
+      assert.include((yield* run(check)).stdout, "✓ the proving-key folder")
       writeFileSync(at("judged/rules.bin"), `{"allowWithdrawals":true}`)
-      assert.include(yield* checkCopy({}), "a key folder lets validators create ether")
+      assert.include(yield* checkCopy({}), "a proving-key folder lets validators create ether")
 
       // The relayer's key invents a deposit.
       const thief = walletOf(file.l2, read("relayer.key"))

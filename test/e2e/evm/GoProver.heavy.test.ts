@@ -84,7 +84,7 @@ test("proves a batch whose witnesses lack parts, or have headers in RLP", functi
   assert.strictEqual(yield* prove(geth, likeReth, { hasLedger: false }), "proven")
 })
 
-test("refuses withdrawals, unless the key folder allows them, and does not start without that choice", function*() {
+test("refuses withdrawals, unless the proving-key folder allows them, and does not start without that choice", function*() {
   const geth = yield* startChain(devChain)
   yield* mint(geth)
   assert.include(yield* prove(geth, geth.url), "it has withdrawals")

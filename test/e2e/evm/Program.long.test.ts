@@ -175,7 +175,7 @@ test("asks for what only ethrex reads, and removes accounts in geth's order", fu
   assert.deepStrictEqual((yield* expectAccepted(geth)).map((parts) => parts > 0), [false, true, true, false, false])
 })
 
-test("leaves out a header beyond a gap, which the programs of older key folders refuse", function*() {
+test("leaves out a header beyond a gap, which the programs of older proving-key folders refuse", function*() {
   const geth = yield* startChain({})
   for (let i = 0; i < 3; i++) yield* Effect.promise(() => geth.makeBlock([{ data: "0x00" }]))
   const first = yield* Effect.promise(() => geth.client.request({ method: "debug_getRawHeader", params: ["0x0"] }))

@@ -17,7 +17,7 @@ const run = Effect.fnUntraced(function*(...words) {
   return stdout
 })
 
-/** Marks a key folder of STAND-IN proofs, which accept any prover gas. */
+/** Marks a proving-key folder of STAND-IN proofs, which accept any prover gas. */
 export const addSchedule = (keys, schedule) => {
   const { verifyingKeys } = JSON.parse(readFileSync(`${keys}/manifest.json`, "utf8"))
   writeFileSync(`${keys}/schedule.json`, JSON.stringify({ verifyingKeys, ...schedule }))

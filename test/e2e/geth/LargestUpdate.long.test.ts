@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * Whole nodes settle the largest update of the SP1 example's key folders on real geth. The proofs are STAND-INS that
- * merge.
+ * Whole nodes settle the largest update of the SP1 example's proving-key folders on real geth. The proofs are STAND-INS
+ * that merge.
  */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -54,7 +54,7 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
   for (const [name, content] of Object.entries({ genesis, l1, "op-node": rollup })) write(at(`${name}.json`), content)
   yield* run(makeKeys)
   if (changes.verifier) yield* run(`rm -r keys\n${makeKeys.replace("--quick", changes.verifier)}`)
-  say("the key folder has the program op-evm, and the chain's rules")
+  say("the proving-key folder has the program op-evm, and the chain's rules")
 
   const ledgers = yield* Effect.forEach(nodes, () => freeUrl)
   const bootstrap = (yield* freePorts(2)).map((port) => gossipAddress(port))

@@ -84,9 +84,13 @@ const crossFork = async (rollup) => {
   assert.property(await geth.client.getBlock({ blockNumber: BigInt(amsterdamTime) }), "blockAccessListHash")
 }
 
-it.skipIf(!hasGo || !canBuildSp1())("a rollup installs a new key folder, and settles through its chain's fork", {
-  timeout: 2 * 3_600_000
-}, () => {
-  buildSp1()
-  return withRollup(1, crossFork, { program: buildGeth(), alloc: limitAccounts, forks: { amsterdamTime } })
-})
+it.skipIf(!hasGo || !canBuildSp1())(
+  "a rollup installs a new proving-key folder, and settles through its chain's fork",
+  {
+    timeout: 2 * 3_600_000
+  },
+  () => {
+    buildSp1()
+    return withRollup(1, crossFork, { program: buildGeth(), alloc: limitAccounts, forks: { amsterdamTime } })
+  }
+)

@@ -1,5 +1,7 @@
 // @module-tag realtime
-/** The largest known witness that a key folder's cap allows, in SP1's VM. A smaller batch is scaled to the cap. */
+/**
+ * The largest known witness that a proving-key folder's cap allows, in SP1's VM. A smaller batch is scaled to the cap.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -11,7 +13,7 @@ import { canBuildSp1 } from "../../support/rust.ts"
 import { executeAsNode, largestOfEvm, largestOfOpEvm } from "./largestBatch.ts"
 import { buildSp1 } from "./tools.ts"
 
-/** `memory.prove` of a key folder for real proofs. */
+/** `memory.prove` of a proving-key folder for real proofs. */
 const manifestMemory = 21_500
 
 const batches = {

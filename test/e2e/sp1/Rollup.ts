@@ -62,7 +62,7 @@ class Rollup {
     this.programs.start("l1", [anvil, "--port", l1Port, "--slots-in-an-epoch", 2, "--cache-path", "anvil", "--silent"])
   }
 
-  /** Deploys the example's rollup with the key folder `keys` and these changes, at geth's newest block. */
+  /** Deploys the example's rollup with the proving-key folder `keys` and these changes, at geth's newest block. */
   async deploy(changes) {
     const { programs } = this
     const { l1, ...example } = JSON.parse(readFileSync(join(evmExample, "rollup.json"), "utf8"))

@@ -16,7 +16,7 @@ import { callPrecompiles } from "./quick.ts"
 import { buildSp1, makeKeys } from "./tools.ts"
 
 it.live.skipIf(!hasGo || !canBuildSp1())(
-  "agrees with geth on each precompile, and an older key folder gets missing parts",
+  "agrees with geth on each precompile, and an older proving-key folder gets missing parts",
   () =>
     Effect.gen(function*() {
       buildSp1()
@@ -24,7 +24,7 @@ it.live.skipIf(!hasGo || !canBuildSp1())(
       yield* Effect.promise(() => callPrecompiles(geth).then(() => makeAwkwardBlocks(geth)))
       const { programs } = geth
       const keys = programs.at("keys")
-      // Up to version 0.4.0, a key folder allowed no surcharge, and did not name its dry run.
+      // Up to version 0.4.0, a proving-key folder allowed no surcharge, and did not name its dry run.
       makeKeys(keys, "evm", "--quick", "--no-schedule", "--genesis", programs.at("genesis.json"))
       const { dryRun, ...older } = JSON.parse(programs.read("keys/sp1.json"))
       assert.strictEqual(dryRun, "evm-dry-run")

@@ -33,7 +33,7 @@ export const setVariables = (variables) =>
     () => Effect.sync(() => Object.keys(variables).forEach((name) => delete process.env[name]))
   )
 
-/** The folder by which a test steers a stand-in, with a key folder of the program `counter`. */
+/** The folder by which a test steers a stand-in, with a proving-key folder of the program `counter`. */
 export const openStage = Effect.fnUntraced(function*(...options) {
   const folder = yield* scratchFolder(tmpdir())
   const at = (name) => join(folder, name)

@@ -1,4 +1,4 @@
-/** Mistakes that `lignum-sp1 keys` must refuse, because a key folder is final at deployment. */
+/** Mistakes that `lignum-sp1 keys` must refuse, because a proving-key folder is final at deployment. */
 import assert from "node:assert/strict"
 import { spawnSync } from "node:child_process"
 import { join } from "node:path"

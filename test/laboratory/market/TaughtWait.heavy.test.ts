@@ -15,7 +15,7 @@ const heldTo = 8
 
 /**
  * The operator settles three batches one by one. Twice it comes just before the rival's update, so that the rival
- * yields. Then it overtakes the rival's proof for L1, which teaches a long head start. It never settles the fourth.
+ * yields. Then it overtakes the rival's final proof, which teaches a long head start. It never settles the fourth.
  */
 const teaching = (rival) => {
   const moves = [true, true, false].map((outbids) => ({ outbids, isDue: Latch.makeUnsafe() }))

@@ -39,7 +39,7 @@ const hasSent = Effect.fnUntraced(function*(node, kind, count = 1) {
   )
 })
 
-/** A node that has settled once, and has just begun its next proof for L1. */
+/** A node that has settled once, and has just begun its next final proof. */
 const nodeThatAssembles = Effect.fnUntraced(function*(fees = {}) {
   const node = yield* makeOperator({
     name: "a",

@@ -70,7 +70,7 @@ describe("ST-5: the head start where the final proof takes 20 s", () => {
       ledger: { blockTime: Duration.minutes(2), checkpointInterval: 1, length: 10 }
     })
 
-  /** Settles ten updates of one block each. Returns how many proofs for L1 were begun, and the updates. */
+  /** Settles ten updates of one block each. Returns how many final proofs were begun, and the updates. */
   const settle = Effect.fnUntraced(function*(running, scalesHeadStart) {
     const begun = new Set()
     for (const [i, account] of running.entries()) {

@@ -15,7 +15,7 @@ export const gwei = 10n ** 9n
 /** About half of what each proof earns. */
 export const usualPrices = { block: 20_000n * gwei, merge: 5_000n * gwei, submission: 30_000n * gwei }
 
-/** A merge takes half as long as a block, and the proof for L1 as long. */
+/** A merge takes half as long as a block, and the final proof as long. */
 const machine = ([seconds, capacity], seed) => ({
   seed,
   capacity,

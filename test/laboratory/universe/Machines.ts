@@ -52,7 +52,7 @@ export class Machines {
     this.#installedKeys = upgrade === undefined ? "" : keysAfter(upgrade)
   }
 
-  /** The seconds for which the alarm about a failed merge or proof for L1 outlasts the proofs of blocks. */
+  /** The seconds for which the alarm about a failed merge or final proof outlasts the proofs of blocks. */
   get otherKindLingers(): number {
     return this.#run.plan.proofs === "joined" ? 0 : 11 * 60
   }

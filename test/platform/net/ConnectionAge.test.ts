@@ -21,7 +21,7 @@ const serverNamed = Effect.fnUntraced(function*(name: string) {
 
 const clients = {
   "an L1 provider": (url) => Effect.succeed(httpProvider(url).request({ method: "eth_chainId" })),
-  "a chain's node": (url) =>
+  "an L2 node": (url) =>
     Effect.map(
       HttpClient.HttpClient,
       (client) => Effect.map(Effect.flatMap(client.get(url), ({ json }) => json), ({ result }: any) => result)

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * Key folders whose manifests state memory. Two proof systems stand for two nodes: they share only the temporary
- * folder.
+ * Proving-key folders whose manifests state memory. Two proof systems stand for two nodes: they share only the
+ * temporary folder.
  */
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"

@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** What a key folder's program can and cannot do. All files, sockets and processes are the test's own. */
+/** What a proving-key folder's program can and cannot do. All files, sockets and processes are the test's own. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { spawnSync } from "node:child_process"

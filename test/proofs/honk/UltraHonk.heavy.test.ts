@@ -41,7 +41,7 @@ const record = Effect.gen(function*() {
 })
 
 /**
- * Blocks 1 (alice) and 2 (bob), merged by bob, with a proof for L1 that pays alice and leads to the checkpoint of block
+ * Blocks 1 (alice) and 2 (bob), merged by bob, with a final proof that pays alice and leads to the checkpoint of block
  * 4.
  */
 class Merged extends Context.Service<Merged, {

@@ -41,7 +41,7 @@ const outages = {
   }
 }
 
-/** A host with one worker, and a slot for the proof for L1. Each proof takes a minute. */
+/** A host with one worker, and a slot for the final proof. Each proof takes a minute. */
 const startHost = Effect.fnUntraced(function*(name, lacks?) {
   const model = yield* ProofSystem
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)

@@ -1,4 +1,4 @@
-/** A rollup's own proof system that makes bad proofs for L1: what the node tells its operator, and how it goes on. */
+/** A rollup's own proof system that makes bad final proofs: what the node tells its operator, and how it goes on. */
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { concat } from "viem"
@@ -24,7 +24,7 @@ const updates = Effect.flatMap(
   ({ events }) => Effect.map(events, (all) => all.filter(({ _tag }) => _tag === "StateUpdated").length)
 )
 
-/** Starts a node whose proofs for L1 are made like this. */
+/** Starts a node whose final proofs are made like this. */
 const startWith = Effect.fnUntraced(
   function*(own: (system: ProofSystem["Service"]) => Partial<ProofSystem["Service"]>) {
     const system = yield* ProofSystem

@@ -41,7 +41,7 @@ export const gwei = 10n ** 9n
 /** What each call uses. */
 const gas = ({ kind }: ModelCall) => kind === "flag" ? 60_000n : kind === "claim" ? 50_000n : 500_000n
 
-/** The fee signal's epochs last two minutes here, and a successor takes office after one. */
+/** The fee signal's epochs last two minutes here, and A successor becomes active after one. */
 const parameters = new ProtocolParameters({ ...defaultParameters, signalEpoch: 120, successionDelay: 60 })
 
 const ledgerOptions: ModelLedger.ModelLedgerOptions = {

@@ -276,7 +276,7 @@ describe("a new rollup", () => {
         expect(resolve(changed(stated, changes))).toEqual(expected)
       })
 
-      it("assumes Groth16 while the key folder cannot be read", () => {
+      it("assumes Groth16 while the proving-key folder cannot be read", () => {
         expect(resolve(stated, undefined, { system: Result.fail("no folder") })).toEqual(terms)
       })
 

@@ -79,7 +79,7 @@ describe("`settleWithin`", () => {
     })
   })
 
-  it("keeps an EVM's batches within the cap of their witnesses, although the key folder states none", async () => {
+  it("keeps an EVM's batches within the cap of their witnesses, although the proving-key folder states none", async () => {
     expect((await sizesFor({ source: { kind: "evm" } }, url)).blockGas).toBe(95e6)
   })
 

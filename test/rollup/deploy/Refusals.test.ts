@@ -37,7 +37,7 @@ const assigned = "`market.assignedBlocks` pays honest provers less than an open 
 const noGovernor = "`governor` is missing, and cannot be added later. Name the Safe that replaces validators and " +
   `upgrades the contracts. With "governor": "none", the validators' online keys have that power`
 const aboveCap = (blockGas: string, cap: string, limit: number): string =>
-  `\`blockGas\` is ${blockGas} gas, and provers are only known to bear ${cap} gas, by the key folder's ` +
+  `\`blockGas\` is ${blockGas} gas, and provers are only known to bear ${cap} gas, by the proving-key folder's ` +
   `\`maxBlockGas\` or by the size of witnesses. Remove \`blockGas\`, or lower it to ${limit}`
 const bonus = "the age bonus: it adds up to 0.013 ETH within 2 h to a full batch's 0.06 ETH, which can pay provers " +
   "to be late. Before you deploy, write `parameters.bonusCap` \"0.006 ETH\" and `bonusRamp` \"12 hours\" into rollup.json"

@@ -57,7 +57,7 @@ describe("the warnings of the worst case", () => {
     ])
   })
 
-  it("name a witness that can be too large, if the key folder has no cap or a higher one", () => {
+  it("name a witness that can be too large, if the proving-key folder has no cap or a higher one", () => {
     const patient = { gasPerSecond: 1e8 }
     expect(warningsOf(patient, 1e9, { kind: "evm" })).toEqual([
       expect.stringContaining("terms change --block-gas 95000000")

@@ -218,7 +218,7 @@ governed("a verifier that accepts every proof fails, although it reports the rig
   await redeploy((data, nonce) => nonce === 2 ? acceptsAll : data)
   await expectCheck(2, "the verifiers' code", "^missing: .*was not created from their folder")
   expect(await refused(checking())).toContain("✗ the verifiers' code")
-  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", [])
+  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no proving-key folder", [])
 })
 
 governed("such a verifier also fails in a predecessor that has switched it off", async (its) => {
@@ -231,14 +231,14 @@ governed("such a verifier also fails in a predecessor that has switched it off",
   await install(await successor())
   await expectCheck(2, "the verifiers' code", `^missing: the verifier ${verifier} of StateUpdate ${lax}`)
   expect(await propose("upgrade.json", "upgrade")).toContain(
-    `not checked: you gave no key folder for the verifier ${verifier}`
+    `not checked: you gave no proving-key folder for the verifier ${verifier}`
   )
   expect(await ok(["review", at("upgrade.json"), ...joined, "--keys", at("keys-1")])).toContain(
     `WARNING: the verifier ${verifier}`
   )
 })
 
-governed("lignum's own verifier with another creation fails without a key folder", async (its) => {
+governed("lignum's own verifier with another creation fails without a proving-key folder", async (its) => {
   const { chain, create, expectCheck, join, name, successor } = its
   const real = await create(concat([build.contracts.UltraHonkVerifier.bytecode, pad(join.vault)]))
   await name(await successor({ verifiers: [real] }))
@@ -248,14 +248,14 @@ governed("lignum's own verifier with another creation fails without a key folder
   await expectCheck(2, "their creation", `^missing: UltraHonkVerifier .${forged}. was created by other code`, [])
 })
 
-governed("an honest upgrade is checked by its record and by both key folders", async (its) => {
+governed("an honest upgrade is checked by its record and by both proving-key folders", async (its) => {
   const { at, chain, deploying, edit, expectCheck, install, json, ok, program, propose } = its
   edit({ proofSystems: program(2) })
   await propose("upgrade.json", "upgrade")
   await chain.mine({ blocks: 1_000 })
   await install(json("successors.json").at(-1).contract)
   await ok(deploying)
-  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
+  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no proving-key folder", ["keys-2"])
   await expectCheck(0, "the verifiers' code", "^ok", ["keys-1", "keys-2"])
   await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the current one", [
     "keys-1"

@@ -141,7 +141,7 @@ live(
       assert.strictEqual(posted.value.own.funded, 80n * 100n * 20n * 10n ** 9n)
 
       set({ answer: `{"error": "the disk is full"}` })
-      yield* answerWith(`${own}/readyz`, "the chain's node is down")
+      yield* answerWith(`${own}/readyz`, "the L2 node is down")
       assert.include(yield* answerWith(`${post.url}/status`, "QuorumMissing"), "the disk is full")
     })
 )

@@ -30,7 +30,9 @@ export const fetchCallFees = async (client: PublicClient): Promise<CallFees> => 
   return baseFeePerGas ? { maxFeePerGas: 2n * baseFeePerGas } : {}
 }
 
-/** A client limits an estimate to the gas that the balance buys. That can look like any failure but a contract's error. */
+/**
+ * A client limits an estimate to the gas that the balance buys. That can look like any failure but a contract's error.
+ */
 const mayLackEther = (error: unknown): boolean =>
   rpcErrorReason(error) !== undefined && (describeRevert(error) ?? revertedWithoutReason) === revertedWithoutReason
 

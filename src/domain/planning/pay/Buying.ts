@@ -137,17 +137,17 @@ export const reserveAssemblyCost = (prices: Prices, pieces = 1): Prices => {
   return { ...prices, left }
 }
 
-/** What the next block and a proof for L1 would cost together, if the budget has less. */
+/** What the next block and a final proof would cost together, if the budget has less. */
 export const budgetLacks = (prices: Prices): { readonly cost: bigint; readonly left: bigint } | undefined => {
   const cost = (usualCost(prices, "block") ?? 0n) + (usualCost(prices, "submission") ?? 0n)
   return cost > prices.left ? { cost, left: prices.left } : undefined
 }
 
-/** The last block of the newest proof for L1 that a command has asked to buy. */
+/** The last block of the newest final proof that a command has asked to buy. */
 export const lastOrdered = ({ asked }: Prices): number | undefined =>
   asked.find(({ kind }) => kind === "submission")?.block
 
-/** The least that it should cost to turn some proofs into one for L1. */
+/** The least that it should cost to turn some proofs into a final proof. */
 export const minAssemblyCost = (prices: Prices, pieces: number): bigint => {
   const costOf = (kind: string): bigint => leastCost(prices, { kind, block: 0, gas: 0n })
   return costOf("submission") + BigInt(pieces - 1) * costOf("merge")

@@ -78,7 +78,7 @@ export interface OutlookOptions {
   readonly costPerHour: bigint
   readonly costPerProof?: bigint | undefined
   readonly pay: Omit<WorkPolicy, "reservationPrice">
-  /** The work of a merge, and of the proof for L1, in proofs of a block. Default: none. */
+  /** The work of a merge, and of the final proof, in proofs of a block. Default: none. */
   readonly otherWork?: { readonly merge: number; readonly submission: number } | undefined
   /** They are taken to be capable, so that all get equal parts. Default: none. */
   readonly otherProvers?: number | undefined

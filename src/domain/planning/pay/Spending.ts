@@ -1,8 +1,8 @@
 /**
  * Judges a purchase by what it lets L1 settle (OC-8). L1 takes blocks in order, so a proof earns nothing until all
- * earlier blocks are proven, merged, and in a proof for L1. Amounts are in wei.
+ * earlier blocks are proven, merged, and in a final proof. Amounts are in wei.
  *
- * Example: a block costs 10, a merge 2 and a proof for L1 3. With a budget of 40, the node buys three blocks, which
+ * Example: a block costs 10, a merge 2 and a final proof 3. With a budget of 40, the node buys three blocks, which
  * settle for 37. It could pay for a fourth, but then none would settle.
  *
  * One expensive block can hold up the node's pay for all later blocks. That pay, net of what the node must still buy,
@@ -168,7 +168,7 @@ export class Spending {
   }
 
   /**
-   * A step's block, and the merge or the proof for L1 that it adds. Running work counts, because it may not be paid for
+   * A step's block, and the merge or the final proof that it adds. Running work counts, because it may not be paid for
    * yet.
    */
   #costOf({ from, state, to }: Step): bigint {

@@ -1,5 +1,6 @@
 /**
- * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens and closes on a click.
+ * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens and closes on a
+ * click.
  */
 import { signal, useSignal } from "@preact/signals"
 import { shortAddress } from "./Readable.ts"

@@ -1,8 +1,8 @@
 /**
  * Lets anyone who may write to a database's folder get a backup, also while another process has locked the database.
  *
- * Only the holder of the lock can read the database. So the asker creates `ledger.db.backup-request`. The holder deletes
- * that file, makes the copy, and writes the outcome to `ledger.db.backup-reply`.
+ * Only the holder of the lock can read the database. So the asker creates `ledger.db.backup-request`. The holder
+ * deletes that file, makes the copy, and writes the outcome to `ledger.db.backup-reply`.
  */
 import { Effect, Queue, Schema, type Scope } from "effect"
 import { existsSync, unwatchFile, watchFile } from "node:fs"

@@ -15,7 +15,7 @@ interface MissingProofs {
   /** Signals that a proof is missing, or may be. */
   readonly miss: Effect.Effect<void>
   /** Updates the block from which proofs are missing, from the planner's view. */
-  readonly hearPlanner: (view: PlannerView) => void
+  readonly onPlannerView: (view: PlannerView) => void
   /** Signals missing proofs when a new peer connects, or when messages were dropped. */
   readonly noticeGaps: Effect.Effect<void>
   /** Waits for a signal or for the next round, and asks. Returns the number of accepted proofs. */
@@ -31,7 +31,7 @@ export const makeMissingProofs: Effect.Effect<MissingProofs, never, ProofGossip>
   /** Blocks up to here need no more proofs, and blocks up to `provenTo` need merges at most. */
   let completeTo = BlockNumber.make(0)
   let provenTo = BlockNumber.make(0)
-  const hearPlanner = (view: PlannerView): void => {
+  const onPlannerView = (view: PlannerView): void => {
     completeTo = view.completeTo
     provenTo = view.provenTo.number
   }
@@ -59,5 +59,5 @@ export const makeMissingProofs: Effect.Effect<MissingProofs, never, ProofGossip>
     if (withMerges) mergesFetchedAt = now
     return yield* gossip.fetch(fetchBeyond(withMerges ? completeTo : provenTo), judge)
   })
-  return { miss, hearPlanner, noticeGaps, fetch }
+  return { miss, onPlannerView, noticeGaps, fetch }
 })

@@ -18,7 +18,7 @@ export class PriceView extends Schema.Class<PriceView>("lignum/PriceView")({
   price: ProverPrice,
   /** Multiplier of the L1 signal in that block, in millionths (FM-3). */
   signalMultiplier: Schema.BigIntFromString,
-  /** Prover gas of all blocks beyond the proven tip. */
+  /** Prover gas of all blocks beyond the last settled block. */
   unproven: ProverGas,
   /** State of this node's flag on L1, or `null` if the operator never flags. */
   flagging: Schema.NullOr(Flagging)

@@ -1,6 +1,6 @@
 /**
- * Confirms the account's earnings with two providers (`domain/outbox/EarningsQuorum.ts`). Nothing is stored: each process
- * asks again, so a writer of the database cannot invent earnings.
+ * Confirms the account's earnings with two providers (`domain/outbox/EarningsQuorum.ts`). Nothing is stored: each
+ * process asks again, so a writer of the database cannot invent earnings.
  */
 import { Clock, Effect, Fiber, Option, type Scope } from "effect"
 import type { L1, L1Unavailable, EarningsSource } from "../../../chains/l1/L1.ts"

@@ -185,7 +185,7 @@ const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
     "follow the ledger": feed.watch(),
     "follow L1": Stream.runForEach(watcher.changes(), (view) => feed.onL1View(view)),
     "follow the pool": Stream.runForEach(pool.changes(), (status) => planning.onPoolStatus(status)),
-    "follow deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)),
+    "follow deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.onRevisions(what)),
     "follow the prices of bought proofs": planning.followPrices(),
     "fetch witnesses ahead": prefetcher && prefetchWitnesses(planning, prefetcher)
   })
@@ -220,7 +220,7 @@ export class TreePlanner
           return yield* planning.keep(proof, false)
         }),
         wants: ({ statement }) => wants(planning, statement),
-        hint: Effect.fn("TreePlanner.hint")(({ hint }) => planning.hearHint(hint)),
+        hint: Effect.fn("TreePlanner.hint")(({ hint }) => planning.onHint(hint)),
         proveAgain: Effect.fn("TreePlanner.proveAgain")((asked) => planning.proveAgain(asked)),
         kept: () => Stream.fromPubSub(planning.parts.kept),
         forest: ({ beyond }) => forest(planning, store, beyond),

@@ -62,7 +62,7 @@ export class ProofRequests {
     const job = ProofJobs.ancestryJobId(end, checkpoint)
     const [first, ...rest] = Option.getOrElse(headers, (): ReadonlyArray<Header> => [])
     if (first?.hash !== end.hash) return yield* this.#replaced(checkpoint, job)
-    // Where ancestry is limited, the proof for L1 covers it, and there is nothing to prove yet.
+    // Where ancestry is limited, the final proof covers it, and there is nothing to prove yet.
     if (system.maxHeaders !== undefined) return yield* system.proveAncestry([first, ...rest], noProgress)
     // The checkpoint's hash determines the headers, so a second reading would give the same ones.
     const output = yield* requests.outputOf(job, () => ProofJobs.ancestryJob(system, [first, ...rest]))

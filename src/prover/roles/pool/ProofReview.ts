@@ -75,7 +75,7 @@ export class ProofReview {
    * Records the last settled block. The first call starts a sweep, because another build may have stored the proofs
    * beyond it.
    */
-  hearTip(tip: BlockNumber): void {
+  onSettled(tip: BlockNumber): void {
     if (this.#tip === undefined) this.#sweepIsDue.openUnsafe()
     if (tip !== this.#tip) this.#restarts.clear()
     this.#tip = tip

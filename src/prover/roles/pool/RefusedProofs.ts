@@ -5,7 +5,7 @@
  * wrong proof. So a refusal deletes no proof of a block, merge or ancestry: it only starts a review by the node's own
  * verifier.
  *
- * The proof for L1 is the exception, because for most proof systems only L1 can verify it. It is made again once the
+ * The final proof is the exception, because for most proof systems only L1 can verify it. It is made again once the
  * refusals have lasted as long as it took to make. Then a provider's fault at most doubles the delay. The wait also
  * doubles with each new proof that L1 refuses.
  */

@@ -16,7 +16,7 @@ export interface SettlerOptions extends Omit<Settling, "patience" | "replaceAfte
   readonly patience: Duration.Input
   readonly replaceAfter: Duration.Input
   readonly headStart?: Duration.Input
-  /** Whether the head start grows with the measured time of the proof for L1 (`domain/settling/RaceOrder.ts`). */
+  /** Whether the head start grows with the measured time of the final proof (`domain/settling/RaceOrder.ts`). */
   readonly scalesHeadStart: boolean
   /** The setting `l1.confirmations`. */
   readonly confirmations: number

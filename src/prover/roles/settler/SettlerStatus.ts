@@ -59,7 +59,7 @@ export const makeStatus = Effect.fnUntraced(function*(
   const show: PublishStatus = (part) =>
     SubscriptionRef.updateSome(status, (now) => {
       if (part.activity !== undefined) progress.onActivity(part.activity)
-      if (part.inFlight !== undefined) progress.hearInFlight(part.inFlight?.kind)
+      if (part.inFlight !== undefined) progress.onInFlight(part.inFlight?.kind)
       const isSame = Struct.keys(part).every((name) => Equal.equals(part[name], now[name]))
       return isSame ? Option.none() : Option.some(new SettlerStatus({ ...now, ...part }))
     })

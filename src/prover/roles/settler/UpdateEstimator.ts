@@ -3,7 +3,7 @@
  * minutes. So the settler remembers the gas that L1 has named, and derives the gas of other updates from that.
  * Earnings need no proof, and are computed anew for each choice.
  *
- * Where the proof for L1 is work, each update is judged before it is built. Otherwise a node that waits for cheaper gas
+ * Where the final proof is work, each update is judged before it is built. Otherwise a node that waits for cheaper gas
  * would make that proof again for each block that arrives. Derived gas errs low: too little costs one proof, which
  * corrects it, and too much would hold an update back for good.
  */
@@ -124,7 +124,7 @@ export class UpdateEstimator {
     return { plan: price.plan, price }
   })
 
-  /** Whether the pool has the proof of a plan for L1 already. */
+  /** Whether the pool has the final proof of a plan already. */
   isBuilt(plan: UpdatePlan): boolean {
     return this.#recall(plan) !== undefined
   }

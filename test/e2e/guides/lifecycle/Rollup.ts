@@ -23,7 +23,7 @@ export class Rollup extends Machines {
   l2 = new MockChain(this.now)
   validators = ["alice", "bob", "carol", "dave"]
   provers = ["prover-1", "prover-2"]
-  /** The number of the newest key folder. */
+  /** The number of the newest proving-key folder. */
   program = 0
   #miner
 
@@ -73,7 +73,7 @@ export class Rollup extends Machines {
     this.l2.close()
   }
 
-  /** Writes a key folder with new verifying keys, and returns its name. */
+  /** Writes a proving-key folder with new verifying keys, and returns its name. */
   newProgram() {
     const folder = `keys-${++this.program}`
     const example = (file) => textOf(`examples/cometbft/keys/${file}`)

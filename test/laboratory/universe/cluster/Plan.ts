@@ -33,7 +33,7 @@ export const ClusterPlan = Schema.Struct({
   hosts: Schema.NonEmptyArray(Schema.Literals(["control", "prover", "both"])),
   /** Of each host that proves. */
   workers: between(1, 4),
-  /** Whether merges and the proof for L1 are work. */
+  /** Whether merges and the final proof are work. */
   merges: Schema.Boolean,
   /** Whether proofs come from a service. */
   buys: Schema.Boolean,

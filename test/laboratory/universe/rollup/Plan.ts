@@ -15,7 +15,7 @@ export const proverNames = ["prover-1", "prover-2"] as const
 const PartyName = Schema.Literals([...validatorNames, ...posterNames, ...proverNames])
 export type PartyName = typeof PartyName.Type
 
-/** What is wrong with a validator's node of the chain. `SourceChain.ts` has each of them. */
+/** What is wrong with a validator's L2 node. `SourceChain.ts` has each of them. */
 export const sourceFaults = [
   "down",
   "slow",
@@ -117,7 +117,7 @@ export const RollupPlan = Schema.Struct({
    * Providers suggest a tip of so many usual prices of gas, and builders take any. New storage has Amsterdam's price.
    */
   tip: Schema.optionalKey(Schema.Natural),
-  /** Whether merges and the proof for L1 are work. */
+  /** Whether merges and the final proof are work. */
   merges: Schema.optionalKey(Schema.Boolean),
   /** The two provers' machines. Default: two workers each, which need four seconds for a batch. */
   fleet: Schema.optionalKey(

@@ -1,5 +1,5 @@
 /**
- * A model of an existing chain, of each validator's node of it, and of the program that proves its blocks.
+ * A model of an existing chain, of each validator's L2 node of it, and of the program that proves its blocks.
  */
 import { Effect, Stream } from "effect"
 import { createHash } from "node:crypto"
@@ -108,7 +108,7 @@ export class SourceChain {
     return [...blocks, block]
   }
 
-  /** A validator's node, with its faults. */
+  /** A validator's L2 node, with its faults. */
   nodeOf(party: PartyName): Source {
     const faults = faultsAt(this.#plan, "Source", party)
     const hasSchedule = this.#plan.schedule === true

@@ -58,7 +58,7 @@ const lastingRefusal: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.during(280, "it has no alarm yet", () => !isStalled())
 })
 
-/** A block's proof fails until it is quarantined, and then the proofs for L1 are cancelled. */
+/** A block's proof fails until it is quarantined, and then the final proofs are cancelled. */
 const failingJobs: Scenario = Effect.fnUntraced(function*(stage) {
   const { jobs, prover } = stage.node.operator
   const usual = yield* Ref.get(prover.failure)

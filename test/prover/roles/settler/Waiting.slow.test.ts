@@ -1,4 +1,4 @@
-/** Whole nodes in virtual time, whose proof for L1 takes a minute. */
+/** Whole nodes in virtual time, whose final proof takes a minute. */
 import { expect, it } from "vitest"
 import { proofsInSpike, slotsBeyondProofs, spikes } from "../../../../bench/busy/races.ts"
 
