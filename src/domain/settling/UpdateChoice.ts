@@ -130,8 +130,8 @@ const planUpTo = (plan: UpdatePlan, { statement: { to: end } }: Proof, index: nu
 }
 
 /**
- * The largest part of a plan with at most so many blocks, or else its smallest part. An end at a
- * checkpoint is preferred, because it needs no ancestry proof.
+ * Returns the largest part of a plan with at most `blocks` blocks, or else its smallest part. A part that ends at a
+ * checkpoint needs no ancestry proof, so it is preferred if it has more than half of `blocks`.
  *
  * @param maxHeaders the most blocks from an update's last block to its checkpoint
  */

@@ -163,7 +163,7 @@ export interface SeenHost {
   readonly view: HostView
 }
 
-/** All hosts that have not expired. */
+/** Reads all hosts. One that is overdue stays in the list until a sweep deletes it. */
 export const hostViews = (database: Database["Service"]) =>
   database.sql<{ name: string; session: string; can: string; draining: number; seen_at: number; running: string }>`
     SELECT name, session, can, draining, seen_at, running FROM job_hosts ORDER BY name`.pipe(
