@@ -9,12 +9,23 @@ export const groups: Readonly<Record<string, Group>> = {
     sources: ["src/domain/launch/*.ts", "src/cli/up/verdict.ts"],
     tests: ["test/domain/launch/*.test.ts", "test/cli/up/{Machine,verdict}.test.ts"]
   },
+  resolver: {
+    sources: [
+      "src/rollup/config/{Resolve,RollupValues,Defaults,CompleteTerms}.ts",
+      "src/rollup/config/{DerivedSizes,DefaultRuns,NewRollupPlan,DeployedValues}.ts"
+    ],
+    tests: ["test/rollup/config/*.test.ts"]
+  },
+  refusals: {
+    sources: ["src/rollup/deploy/Refusals.ts"],
+    tests: ["test/rollup/deploy/Refusals.test.ts"]
+  },
   statement: {
     sources: ["src/chains/l1/accounting/*.ts"],
     tests: ["test/chains/l1/accounting/*.test.ts"]
   },
   logs: {
-    sources: ["src/chains/l1/logs/{Compared,Completeness,Openings,ProvenPages}.ts"],
+    sources: ["src/chains/l1/logs/{Compared,Completeness,ScanStart,VerifiedPages}.ts"],
     tests: ["test/chains/l1/logs/*.test.ts"]
   },
   link: {
