@@ -9,6 +9,12 @@ import { sizesOf, sourceWorkload } from "../config/Workload.ts"
 import type { Deployable } from "../deploy/Deployable.ts"
 import { withRules } from "../deploy/RollupRefunds.ts"
 
+const warnOfUnknownTraffic = (path: string): Effect.Effect<void> =>
+  Effect.logWarning(
+    `the successor keeps the long lead time, because ${path} states no \`source.traffic\`. For the short lead, add ` +
+      `a field such as "traffic": { "blockTime": "2 seconds", "gas": 15000000 } to \`source\`, and propose again`
+  )
+
 /**
  * Gives the successor the short lead that a new rollup of these sizes would get, unless the team has chosen a lead.
  * Only an upgrade may do that, because earlier revisions divide a short lead in a backlog.
@@ -22,6 +28,8 @@ export const withSuccessorLead = Effect.fnUntraced(function*(
   const { file, speed, systems } = rollup
   if (file.market?.leadTime !== undefined) return rollup
   const workload = sourceWorkload(file, systems[0], speed)
+  const hasLongLead = file.market?.ledRuns === true && file.market.patience !== undefined
+  if (hasLongLead && file.source !== undefined && workload === undefined) yield* warnOfUnknownTraffic(rollup.path)
   const lead = workload && deriveShortLead(workload, sizesOf({ ...file, blockGas, blockTime }))
   if (lead === undefined) return rollup
   yield* Effect.logInfo(

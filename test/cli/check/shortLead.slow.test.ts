@@ -1,10 +1,11 @@
 // @module-tag realtime
 /** The manual's quiet chain as version 0.11.0 deployed it, with a long lead. */
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Logger } from "effect"
 import { readMarketRules } from "../../../src/chains/l1/contracts/MarketCheck.ts"
 import { backlogLeadOf } from "../../../src/domain/contracts/Lead.ts"
 import { deploy, deploySuccessor } from "../../../src/rollup/creation/Deploy.ts"
+import { withSuccessorLead } from "../../../src/rollup/decisions/SuccessorLead.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { withRules } from "../../../src/rollup/deploy/RollupRefunds.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
@@ -61,5 +62,19 @@ live(
         assert.notInclude(await ok(checking()), "revision")
         assert.deepStrictEqual([rules().leadTime, rules().refunds[0].updateGas], [8 * 60, 600_000])
       })
+    })
+)
+
+live(
+  "ST-12: an upgrade that keeps the long lead for want of the chain's traffic says so",
+  (its) =>
+    Effect.gen(function*() {
+      const source = { kind: "evm", start }
+      its.configure({ ...quietChain, source, proofSystems: commandsIn(its).program(1) })
+      const stated = yield* readDeployable(its.at("rollup.json"))
+      const lines = []
+      const logger = Logger.layer([Logger.make(({ message }) => lines.push(String(message)))])
+      assert.strictEqual(yield* Effect.provide(withSuccessorLead(stated, stated.file), logger), stated)
+      assert.match(lines.join("\n"), /keeps the long lead time, because .* states no `source.traffic`/)
     })
 )

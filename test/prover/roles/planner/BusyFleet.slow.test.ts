@@ -12,7 +12,7 @@ const rollup = {
   blockTime: "12 seconds",
   checkpointInterval: 8,
   settling: { blocksPerUpdate: 8, maxBlocks: 16 },
-  market: { highestBaseFee: "100 gwei" }
+  market: { highestBaseFee: "100 gwei", ledRuns: false }
 }
 
 /** `pace` is the seconds that all workers of a prover need for a block. */
