@@ -212,8 +212,8 @@ const upgrade = Command.make(
 )
 
 /**
- * Asks for confirmation if the payee's address has never been used. The payee gets all that the vault has left, and no
- * later step can change it.
+ * Asks for confirmation if the payee's address has never been used, except on a development chain. The payee gets all
+ * that the vault has left, and no later step can change it.
  */
 const confirmPayee = Effect.fnUntraced(function*(
   { deployment }: RollupFiles,

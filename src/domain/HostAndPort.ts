@@ -9,8 +9,8 @@ const localHost = String.raw`(?:(?:127|10)\.\d+|192\.168|172\.(?:1[6-9]|2\d|3[01
 const localServer = new RegExp(String.raw`(^|,)\s*((?:${localHost}):(?!443\b)\d{1,5})(?=$|,|/[^@]*$)`, "gi")
 
 /**
- * Puts `http://` before each local server of a list. A server on the internet needs its scheme: a wrong guess would
- * send the API key in its URL unencrypted.
+ * Puts `http://` before each local server of a list, unless its port is 443. A server on the internet needs its scheme:
+ * a wrong guess would send the API key in its URL unencrypted.
  */
 export const withScheme = (urls: string): string => urls.replace(localServer, "$1http://$2")
 

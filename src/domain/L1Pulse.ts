@@ -22,7 +22,9 @@ export interface L1Head {
   readonly time: number
 }
 
-/** Returns the median block time, or undefined unless three quarters of all are near it. */
+/**
+ * Returns the median block time, or undefined unless there are `intervals.min` times, and three quarters are near it.
+ */
 const regularTimeOf = (blockTimes: ReadonlyArray<number>): number | undefined => {
   const median = blockTimes.toSorted((one, other) => one - other)[blockTimes.length >> 1] ?? 0
   const near = blockTimes.filter((time) => Math.abs(time - median) <= median / 4)

@@ -11,7 +11,10 @@ import { ProofInvalid } from "./ProofSystem.ts"
 /** The default size limit of a proof, in bytes. Such a proof fits into one message between provers. */
 export const usualProofLimit = 60_000
 
-/** The size up to which a proof is sent inline instead of as a file, in bytes. */
+/**
+ * The size up to which a proof is sent inline instead of as a file, in bytes. A system without merges that states no
+ * `maxProofBytes` sends all of its proofs inline.
+ */
 export const largestInlineProof = 4_096
 
 export const MaxProofBytes = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: largestProofFile }))

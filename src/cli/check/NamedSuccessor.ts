@@ -10,6 +10,7 @@ import { type Check, Unchecked } from "./Findings.ts"
 
 const timelock = { subject: "the timelock", needs: "the contracts" }
 
+/** Returns a check that warns of a scheduled successor, or none if there is none. If L1 fails, the check is skipped. */
 export const timelockChecks = (client: PublicClient, deployment: Deployment): Effect.Effect<ReadonlyArray<Check>> =>
   Effect.tryPromise(async () => {
     const { successionDelay, successor } = registryGetters(deployment)

@@ -72,8 +72,8 @@ export class ContractsUnverified extends Schema.TaggedError<ContractsUnverified>
 }
 
 /**
- * Fails if a check of the contracts could not be made, because a script takes exit code 0 to mean that the rollup is
- * trustworthy.
+ * Fails if a skipped check has left a question `unverified`, because a script takes exit code 0 to mean that the rollup
+ * is trustworthy.
  */
 export const expectVerified = (results: ReadonlyArray<Result>): Effect.Effect<void, ContractsUnverified> => {
   const open = results.find(({ unverified }) => unverified !== undefined)

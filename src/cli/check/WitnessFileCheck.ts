@@ -11,7 +11,7 @@ import { endBeyond } from "../../prover/witnesses/WitnessDownload.ts"
 
 /**
  * Streams a block's witness file, and returns how it differs from its size and hash. Returns undefined if it matches,
- * or if the block has no file.
+ * if the block has no file, or if the block was replaced meanwhile.
  */
 export const faultOfFile = Effect.fnUntraced(function*(
   ledger: LedgerSource["Service"],

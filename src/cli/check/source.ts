@@ -60,6 +60,10 @@ const readJoin = Effect.fnUntraced(function*(path: string): Reading {
   return { source: join.source, changes, batchGas: Number((changes.at(-1) ?? join.rollup).blockGas) }
 })
 
+/**
+ * Reads the rollup that `--join` or `--config` names, or else the one in the working directory. Without any, returns a
+ * source with the defaults for the node's kind.
+ */
 const findRollup = Effect.fnUntraced(
   function*(config: string | undefined, join: string | undefined, node: string): Reading {
     if (config !== undefined && join !== undefined) {

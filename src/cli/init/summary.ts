@@ -42,7 +42,7 @@ const withoutPeers = "join.json names no peer, so the node would repeat the work
 /** Returns `--max-bond` if the bond is above the default, which `register` would refuse. */
 const bondFlags = (bond: bigint): Lines => bond > defaultParameters.bond ? ["--max-bond", exactEther(bond)] : []
 
-/** The gas price of a calm day, in wei. `init` assumes it, because it does not read L1. */
+/** The gas price of a calm day, in wei. `init` assumes it, because it does not read L1's price. */
 const assumedGasPrice = 2n * 10n ** 9n
 
 const fundingStep = (rollup: JoinFile): string => {
@@ -71,7 +71,9 @@ const nextSteps = ({ address, config, key, node, rollup }: NewNode): Lines => [
   ].map((step, i) => `${i + 1}. ${step}`)
 ]
 
-/** Returns the advice to check the contracts. `init` reads only files, which the rollup's team wrote. */
+/**
+ * Returns the advice to check the contracts. `init` does not check their code, and the rollup's team wrote its files.
+ */
 const uncheckedContracts = ({ node }: NewNode): string => {
   const keys = keyFolders(node.proving).flatMap((folder) => ["--keys", folder])
   const check = shellCommand(

@@ -66,7 +66,10 @@ const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): Sc
 
 const keysCure = "A link brings no program. Get the proving-key folder from the rollup's team, and name it with --keys"
 
-/** Fails unless the operator has accepted keys whose proofs can be forged. */
+/**
+ * Fails if the rollup allows keys whose proofs can be forged, the operator has not accepted them, and the node cannot
+ * prove.
+ */
 export const expectKeyConsent = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
   if (!rollup.developmentKeys || node.proving.developmentKeys) return
   if ((yield* obstacles({ node, rollup })).length === 0) return
@@ -79,7 +82,7 @@ const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFil
   if (faults.length > 0) return yield* new InitStopped({ reason: [...faults, keysCure].join("\n") })
 })
 
-/** Fails if the node could not prove, or if L1 contradicts the file. */
+/** Returns the lines of the review. Fails if the node could not prove, or if L1 contradicts the file. */
 export const review = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): ScopedStep<Lines> {
   yield* expectKeys(node, rollup)
   const results = yield* verifyDeployment(node)

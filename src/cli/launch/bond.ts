@@ -43,6 +43,7 @@ export const updateRecord = (
   return prover.bondFile.set({ account, provers, maxBond: rollup.parameters.bond, ...recordOf(prover), ...changes })
 }
 
+/** Whether the node has run before, which its database file shows. */
 export const hasRun = ({ data }: NodeConfig): boolean => existsSync(resolve(data, storeFile))
 
 /** Reads the prover's registration status on L1, and records a registration or a departure if the disk is writable. */
@@ -66,7 +67,8 @@ export const readEnlistment = Effect.fnUntraced(function*(
 
 /**
  * Reads the registration status. Returns undefined if L1 cannot be read and the node has run before, because such a
- * node starts and waits for L1 itself.
+ * node starts and waits for L1 itself. It still fails if the bond record has a consent, but no registration or
+ * departure.
  */
 export const readEnlistmentOrSkip = (
   prover: Prover
@@ -126,7 +128,10 @@ const announceWait = (
   }
 }
 
-/** Returns the address in `l1.earnings`, once the operator has confirmed it. Undefined if there is none. */
+/**
+ * Returns the address in `l1.earnings`, once the operator has confirmed it. Undefined if there is none, or if it is the
+ * prover's own account.
+ */
 const confirmPayee = Effect.fnUntraced(function*(prover: Prover, options: BondOptions): Step<Address | undefined> {
   const { earnings } = prover.node.l1
   if (earnings === undefined || earnings === prover.address) return undefined

@@ -44,6 +44,10 @@ export interface PlannedNode {
   readonly address: Address
 }
 
+/**
+ * Fails if the planned node could not start: checks its files, tools, proving program, ports, account, signer and L1
+ * providers.
+ */
 export const checkNode = Effect.fnUntraced(function*({ address, node, rollup }: PlannedNode): Check {
   // Imported here, so that help and wrong flags do not wait for the code of the store and of the proof systems.
   const { fileChecks } = yield* Effect.promise(() => import("../../prover/checks/FileChecks.ts"))

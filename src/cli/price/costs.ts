@@ -45,6 +45,7 @@ export interface Costs {
   readonly costPerProof: bigint | undefined
 }
 
+/** Converts a cost to wei. A plain number is an amount of the operator's currency, and needs `etherPrice`. */
 const weiOf = Effect.fnUntraced(
   function*(flag: string, cost: string, etherPrice = "0"): Effect.fn.Return<bigint, RateMissing> {
     if (!plainNumber.test(cost)) return Schema.decodeSync(AmountWithUnit)(cost)

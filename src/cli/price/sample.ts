@@ -24,7 +24,10 @@ export const isSmallSample = (blocks: number, blockTime: number): boolean => {
   return blocks < minBlocks || (blocks < maxBlocks && blocks * blockTime < minSpan)
 }
 
-/** Fetches the headers of up to a day before the newest checkpoint. Waits for the first block. */
+/**
+ * Fetches a day's headers up to the newest checkpoint, within `minBlocks` and `maxBlocks`. If there are fewer than
+ * `minBlocks`, adds the newer headers that the ledger has. Waits for the first block.
+ */
 export const sampleHeaders = Effect.fnUntraced(function*(
   ledger: LedgerSource["Service"],
   { blockTime, checkpointed, hasBatches }: SampleOptions

@@ -82,7 +82,9 @@ const mostTypical = (headers: ReadonlyArray<Header>, gas: number): ReadonlyArray
 /** The prover's address in measured proofs. It does not affect their time. */
 const anyProver = zeroAddress
 
-/** Proves the first blocks as the node would, several at once if it does. */
+/**
+ * Measures one worker's time for a proof, by proving the first of `headers` with as many workers as the node would use.
+ */
 const measure = Effect.fnUntraced(function*(
   node: NodeConfig,
   deployment: Deployment,

@@ -11,7 +11,10 @@ import { readVariable } from "../../platform/config/Variables.ts"
 /** The cached password, because a pipe can be read only once. */
 let piped: Redacted.Redacted<string> | undefined
 
-/** Asks for the password of a file. Returns none without a terminal. */
+/**
+ * Returns the password from the pipe in `LIGNUM_PASSWORD_FD`, or else asks for the file's password. Returns none
+ * without a pipe or a terminal.
+ */
 export const askPassword = (file: string) =>
   Effect.gen(function*() {
     const pipe = readVariable("LIGNUM_PASSWORD_FD")

@@ -98,7 +98,8 @@ const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
 
 /**
  * Reads the rollup's contracts with the account that pays for gas, and the prover's account, which may be another one.
- * It first waits for the account's pending transactions: `leave` must not miss the registration of a killed `register`.
+ * Without `--replace-pending`, it first waits for the account's pending transactions: `leave` must not miss the
+ * registration of a killed `register`.
  */
 export const paying = Effect.fnUntraced(function*(given: Given) {
   const node = yield* readConfiguration(given)

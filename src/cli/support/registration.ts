@@ -48,6 +48,10 @@ const maxLogRequests = 20
 /** The fewest transactions of an account that has registered and left. */
 const transactionsToLeave = 2
 
+/**
+ * Searches L1's logs for the prover's `ProverLeft` event, newest first. Returns "unknown" if the search ends before it
+ * reaches the deployment's block.
+ */
 const searchDeparture = async (
   client: PublicClient,
   { block, provers }: JoinFile,

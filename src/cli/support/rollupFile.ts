@@ -15,8 +15,7 @@ export const rollupFile: Flag.Flag<string> = Shared.config.pipe(
 )
 
 /**
- * Returns `--config`, or else `rollup.json`. Fails if that file does not exist.
- *
+ * Returns `--config`, or else `rollup.json`. Without `--config`, fails if `rollup.json` does not exist.
  * @param alternative what the user can give instead
  */
 export const findRollupFile = (

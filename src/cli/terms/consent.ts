@@ -32,7 +32,10 @@ export interface PriceConsent {
 
 const quotePrice = (wei: bigint): string => `"${inUnit(wei, "gwei")} gwei"`
 
-/** Whether the ceiling ends, or rises over a hundredfold while the price does not, which has its own question. */
+/**
+ * Whether the ceiling ends, or rises over a hundredfold and by a larger factor than the price, which has its own
+ * question.
+ */
 const isCeilingLifted = (before: TermChange, after: TermChange): boolean => {
   if (before.ceiling === undefined) return false
   if (after.ceiling === undefined) return true

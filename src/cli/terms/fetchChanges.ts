@@ -33,8 +33,8 @@ export interface FetchedChanges {
 const refuse = (reason: string): TermsUnchanged => new TermsUnchanged({ reason })
 
 /**
- * Fetches the changes from the first server that answers: the link's, and then the validators'. A link on the command
- * line overrides the stored one.
+ * Fetches the changes from `--from`, or else from the first server that answers: the link's, and then the validators'.
+ * A link on the command line overrides the stored one.
  */
 export const fetchChanges = Effect.fnUntraced(function*(
   { from, given, join, joinPath }: Sources

@@ -84,8 +84,9 @@ export const checkPlannedPrograms = Effect.fnUntraced(function*(
 }, Effect.scoped)
 
 /**
- * Fails unless L1 has the contracts and the bond, the L2 node answers, and the link leads to this validator. If the
- * validators run elsewhere, one of them must answer.
+ * Fails unless L1 has the contracts, and the prover's registration if the folder has recorded one. With a validator on
+ * this machine, the L2 node must answer and the link must lead to that validator. Otherwise one of the other validators
+ * must answer.
  */
 export const checkRunningRollup = Effect.fnUntraced(function*(
   folder: TeamFolder,

@@ -43,7 +43,10 @@ export const pricePlan = Effect.fnUntraced(function*(plan: RollupPlan): Step<Pri
   return { ...plan, stage, work, market: preview.plan.gasPrice, firstDay: firstDayOf(preview.plan, isMock), isMock }
 })
 
-/** Hashes the inputs of a new deployment: the file's stated values, and the account's first nonce. */
+/**
+ * Hashes the inputs of a new deployment: the file's stated values without `l1`, `bootstrap` and `ledger`, the chain id,
+ * the paying account, and its first nonce.
+ */
 const hashValues = Effect.fnUntraced(function*(config: string, { creation, preview }: PricedPlan): Step<string> {
   const { json } = yield* readRollupDocument(config)
   const stated = Struct.omit(json as Record<string, unknown>, ["l1", "bootstrap", "ledger"])

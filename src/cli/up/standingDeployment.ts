@@ -11,6 +11,9 @@ interface Payments {
   readonly advance: bigint
 }
 
+/**
+ * Whether L1 has the deployment and its payments at a block. Once an update has settled, the payments are not checked.
+ */
 export const isStanding = async (
   client: PublicClient,
   deployment: Deployment,

@@ -143,8 +143,8 @@ export interface NewValidator {
 }
 
 /**
- * Checks that a decision is unexpired, and comes from the governor, or else from a quorum of validators (CP-3, CP-5,
- * ST-10).
+ * Checks that a decision is unexpired, and comes from the governor. Only without a governor does a quorum of validators
+ * decide (CP-3, CP-5, ST-10).
  */
 export const requireDecision = (
   registry: Registry,

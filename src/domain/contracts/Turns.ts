@@ -139,8 +139,9 @@ export const bountyAt = (
 export const maxMissedTurns = 8
 
 /**
- * The turns that have passed without an update at a time, oldest first, and who held them (ST-6). If a place
- * changed hands after its turn began, neither prover is blamed: the old one left, and the new one had no whole turn.
+ * The turns that have passed without an update at a time, oldest first, and who held them (ST-6). Only the last
+ * `maxMissedTurns` count. If a place changed hands after its turn began, neither prover is blamed: the old one left,
+ * and the new one had no whole turn.
  */
 export const missedAt = (
   sources: TurnSources,

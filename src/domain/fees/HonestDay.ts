@@ -33,6 +33,7 @@ export interface DayTerms {
  */
 const busiest = { source: { gas: 10, blocks: 20 }, sequencer: { gas: 2, blocks: 2 } } as const
 
+/** Returns the most that a day of so many blocks takes from the settlement fund, with the fund's advance, in wei. */
 const fromFund = ({ checkpointInterval, parameters }: DayTerms, blocks: number): bigint => {
   if (!hasFund(parameters)) return 0n
   const rules = averaged(rulesOf(parameters), checkpointInterval)
@@ -44,7 +45,10 @@ const fromFund = ({ checkpointInterval, parameters }: DayTerms, blocks: number):
 
 export type Pace = Pick<DayTerms, "blockGas" | "blockTime">
 
-/** Returns the terms with the `blockTime` of the measured pace. A source's batches close early when they are full. */
+/**
+ * Returns the terms with the `blockTime` of the measured pace, if the rollup has a source and that pace is faster than
+ * planned. A source's batches close early when they are full.
+ */
 export const atPaceOf = (terms: DayTerms, blocksADay: number): DayTerms => {
   if (!terms.hasSource || blocksADay <= periodsIn(terms)) return terms
   return { ...terms, blockTime: Duration.millis(day / blocksADay) }

@@ -18,8 +18,8 @@ import { highestPrice } from "./ProverPrice.ts"
 type Priced = Pick<Header, "proverPrice" | "signalMultiplier">
 
 /**
- * Predicts the price of the next blocks from the newest header and L1's multiplier, within the ceiling.
- *
+ * Predicts the price of the next blocks from the newest header and L1's multiplier. A raise stops at the ceiling, and
+ * the result is never below the newest header's price.
  * @param multiplier L1's, in millionths
  */
 export const priceAhead = (newest: Priced, multiplier: bigint, ceiling: bigint = highestPrice): bigint => {

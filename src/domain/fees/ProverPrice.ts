@@ -141,7 +141,10 @@ export const priceAt = (rule: PriceRule, excess: bigint): ProverPrice => {
 const signalledPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice =>
   capped((priceAt(rule, excess) * signalMultiplier) / signalOne)
 
-/** The price that a header snapshots: the rule's, times the L1 signal's multiplier in millionths (FM-3, FM-4). */
+/**
+ * The price that a header snapshots: the rule's, times the L1 signal's multiplier in millionths, and at most the rule's
+ * ceiling and {@link highestPrice} (FM-3, FM-4).
+ */
 export const snapshotPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice => {
   const price = signalledPrice(rule, excess, signalMultiplier)
   return rule.ceiling !== undefined && price > rule.ceiling ? rule.ceiling : price
@@ -181,6 +184,7 @@ export const excessKept = (
  *
  * Monotone in all three arguments. The backlog adds at most `backlogStep`, and nothing from `backlogCeiling` on.
  * Where demand does not count, a block is taken to use the target while there is a backlog, and nothing otherwise.
+ * With neither demand nor a `backlogStep`, the excess is always 0.
  */
 export const nextExcess = (rule: PriceRule, excess: bigint, used: ProverGas, overdue: ProverGas): bigint => {
   if (rule.demand === false && rule.backlogStep === 0n) return 0n

@@ -135,8 +135,8 @@ export interface SignalCourse extends Pick<ProtocolParameters, "signalEpoch" | "
 
 /**
  * The highest multiplier that headers can carry within so many blocks, in millionths: a quorum in every epoch that
- * begins or ends between the newest block's reading and the last block (FM-3). Blocks that come later than they should
- * may see more.
+ * begins or ends between the newest block's reading and the last block, up to `signalMax` (FM-3). Blocks that come
+ * later than they should may see more.
  */
 export const highestSignalWithin = (
   multiplier: bigint,

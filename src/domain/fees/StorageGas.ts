@@ -28,8 +28,9 @@ export const newPayeeCost = (baseFee: bigint): bigint => forkGas[newestFork].new
 const maxNewPayees = 16
 
 /**
- * The wei that the storage of an update's new payees costs. Only an update makes them known, so a node that refused
- * this loss would refuse it again and again. It is 0 without a refund, because all gas is then the submitter's risk.
+ * The wei that the storage of an update's new payees costs, for at most `maxNewPayees`. Only an update makes them
+ * known, so a node that refused this loss would refuse it again and again. It is 0 without a refund, because all gas is
+ * then the submitter's risk.
  */
 export const firstPayOf = (
   credits: ReadonlyArray<Pick<CreditLine, "account" | "kind">>,

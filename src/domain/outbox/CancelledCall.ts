@@ -17,7 +17,10 @@ export interface Refusal {
 const firstBackoff = 5 * 60_000
 const maxBackoff = 60 * 60_000
 
-/** Starts a back-off. It is twice as long as the one before, unless that ended long ago. */
+/**
+ * Starts a back-off of five minutes. If the one before ended within the last hour, the new one is twice as long as
+ * that, up to an hour.
+ */
 export const afterRefusal = (before: Refusal | undefined, gas: bigint, reason: string, now: number): Refusal => {
   const isRepeated = before !== undefined && now - before.resumesAt < maxBackoff
   const rest = isRepeated ? Math.min(2 * before.rest, maxBackoff) : firstBackoff

@@ -48,7 +48,10 @@ export const agreedEarning = (stated: ReadonlyArray<Earning>): Earning | undefin
     .filter((one, i) => stated.some((other, j) => i < j && one.amount === other.amount && one.at === other.at))
     .toSorted((a, b) => Number(b.amount - a.amount))[0]
 
-/** The newest blocks that are not read yet. */
+/**
+ * Returns the newest finalized blocks that are not read yet, at most `longestPeriod`. Undefined if none is left to
+ * read.
+ */
 export const nextRange = ({ oldest, periods }: Periods, finalized: number): BlockRange | undefined => {
   let to = finalized
   let first = Math.max(oldest, finalized - maxBlocks + 1)

@@ -151,7 +151,10 @@ export const withPayment = (book: ProfitBook, payment: Payment, now: number): Pr
   return outcome === "foreign" ? book : withGas(book, { nonce, paid, purpose: purposeOf(payment) }, now)
 }
 
-/** Returns the nonces before `before` that the account has used since the book began, and whose gas the book lacks. */
+/**
+ * Returns the nonces before `before` that the account has used since the book began, and whose gas the book lacks. Only
+ * the newest `kept.uncheckedPayments` nonces are checked.
+ */
 export const unknownNonces = ({ checkedNonce, payments }: ProfitBook, before: number): ReadonlyArray<number> => {
   const known = new Set(payments.map(({ nonce }) => nonce))
   const first = checkedNonce ?? before

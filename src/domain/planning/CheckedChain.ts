@@ -99,6 +99,10 @@ export class CheckedChain {
     return { dropAfter, blocks, mismatch }
   }
 
+  /**
+   * Drops the believed blocks that a checkpoint refutes. Returns the last block that stays, or undefined if none is
+   * dropped.
+   */
   #dropRefuted(believed: Mismatch | undefined, offered: Mismatch | undefined): number | undefined {
     if (believed === undefined || !this.#believed.has(believed.confirmed + 1)) return undefined
     const leadsAstray = offered?.wrong !== undefined && offered.checkpoint === believed.checkpoint

@@ -10,7 +10,7 @@ import type { PlannerView } from "./PlannerView.ts"
 
 export type Outline = Pick<PlannerView, "next" | "running">
 
-/** The blocks that no prover has begun, and that this node would prove. */
+/** The next blocks that this node would take, or that it leaves to a peer which has yet to begin them. */
 export const waitingBlocks = ({ next }: Outline): Outline["next"] =>
   next.filter(({ from, reason, take, to }) => to - from === 1 && (take || reason._tag === "LeftTo"))
 

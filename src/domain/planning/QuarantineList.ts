@@ -33,6 +33,7 @@ export class QuarantineList {
     )
   }
 
+  /** Quarantines work, and returns how often in a row that has happened. */
   add(work: Range): number {
     const answers = (this.of(work)?.answers ?? 0) + 1
     this.#known.set(atomKey(work), { work, hash: this.#hashAt(work.to), answers, isDue: false })

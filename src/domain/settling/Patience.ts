@@ -36,6 +36,7 @@ export interface PatienceFacts {
   readonly fullUpdate: number
 }
 
+/** Updates the record of since when each unsettled block could be settled. Its `since` starts the patience. */
 export const nextSettlable = (before: Settlable | undefined, facts: PatienceFacts): Settlable | undefined => {
   const { fullUpdate, now, reach, tip } = facts
   // After an update, the planner needs a moment to show the proofs from the new tip. Otherwise they are void.

@@ -31,6 +31,10 @@ export interface Signs {
   readonly updates: ReadonlyArray<PastUpdate>
 }
 
+/**
+ * Whether L1's updates suggest that a silent prover still races: it has let its place pass fewer than twice since its
+ * last update. With gossip, it must also have sent one of these updates.
+ */
 const racesOnL1 = (prover: Address, updates: ReadonlyArray<PastUpdate>, hasGossip: boolean): boolean => {
   const last = updates.findLastIndex(({ submitter }) => submitter === prover)
   if (last < 0 && hasGossip) return false

@@ -46,6 +46,7 @@ const headStartOf = (policy: RacePolicy, { assemblyTime, isImpatient }: RaceFact
   return { learned: scaledHeadStart(least, assemblyTime, policy.patience), shortest }
 }
 
+/** Returns the milliseconds for which this prover lets others go first, counted from when its update is ready. */
 export const raceWait = (policy: RacePolicy, facts: RaceFacts): number => {
   const { me, parameters } = policy
   const { absent, behind, busyFor, lead, lostRaces, now, racers } = facts

@@ -69,8 +69,8 @@ export const blocksTheTip = (
 const updateTime = 10 * 60_000
 
 /**
- * How long a checkpoint may wait before that is worth a warning, however many small updates come meanwhile.
- *
+ * How many milliseconds a checkpoint may wait before that is worth a warning, however many small updates come
+ * meanwhile.
  * @param proofTime what the proof system states for one proof of each kind
  */
 export const lateAfter = (

@@ -41,6 +41,10 @@ export interface UpdateChoice {
   readonly isShort: boolean
 }
 
+/**
+ * Prices the largest allowed part of a plan, and halves it while the operator cannot afford it. Returns the first part
+ * that passes, or else the largest one with the reason why it waits.
+ */
 export const chooseUpdate = (
   proven: UpdatePlan,
   limits: UpdateLimits,
@@ -113,7 +117,7 @@ const doublingTime = 10 * 60_000
 export const blocksAllowed = (limit: SizeLimit | undefined, now: number): number =>
   limit === undefined ? Infinity : limit.blocks * 2 ** Math.floor((now - limit.since) / doublingTime)
 
-/** The limit that halves a plan; `undefined` if no part of the plan is an update. */
+/** The size limit that halves a plan. Undefined if no smaller part of the plan is an update. */
 export const halve = (plan: UpdatePlan, now: number, maxHeaders?: number): SizeLimit | undefined => {
   const blocks = Math.floor(blocksIn(plan) / 2)
   return blocksIn(truncatePlan(plan, blocks, maxHeaders)) < blocksIn(plan) ? { blocks, since: now } : undefined

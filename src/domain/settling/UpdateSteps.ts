@@ -14,7 +14,8 @@ export interface TimedStep {
 }
 
 /**
- * Splits the time since `start` among steps, in their order. A step that ended before the one before it took no time.
+ * Splits the time since `start` among steps, in their order. A step that ended before the one before it took no time,
+ * and a step whose end is unknown is left out.
  */
 export const stepsOf = (start: number, milestones: ReadonlyArray<Milestone>): ReadonlyArray<TimedStep> => {
   let reached = start

@@ -25,9 +25,9 @@ export const blockedNumbers = (
 }
 
 /**
- * The number of the next checkpoint, if the usual one is blocked: the next free number. If no update
- * reaches that far, a free number before it comes first. With an interval and updates of 10 batches,
- * the checkpoints around a blocked 10 are 9, 11 and 20.
+ * The number of the next checkpoint if the usual one is blocked, and otherwise undefined. It is the next free number.
+ * If no update reaches that far, a free number before it comes first. With an interval and updates of 10 batches, the
+ * checkpoints around a blocked 10 are 9, 11 and 20.
  */
 export const detourAfter = (pace: Pace, head: number, blocked: ReadonlySet<number>): number | undefined => {
   const usual = offeredNumbers(pace, head)[0]!

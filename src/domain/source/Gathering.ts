@@ -37,7 +37,10 @@ export class Gathering {
     return this.#validators.epoch
   }
 
-  /** False for a seat of the validators before a hand-over. */
+  /**
+   * Whether this validator set has `key` in `seat`. After a hand-over, an earlier validator's seat may have another
+   * key.
+   */
   isSeatOf(seat: number, key: ValidatorKey): boolean {
     return this.#validators.publicKeys[seat] === key
   }

@@ -29,7 +29,10 @@ const chainTo = (byHash: ReadonlyMap<string, Batch>, { hash, number }: Anchor): 
   return chain.reverse()
 }
 
-/** Returns an unbroken chain, oldest first. It is empty if the file lacks the first anchor's batch. */
+/**
+ * Returns the file's batches that L1 vouches for, as an unbroken chain, oldest first. It is empty if the file lacks the
+ * first anchor's batch.
+ */
 export const vouchedBatches = (file: ReadonlyArray<Batch>, { anchors, paid }: ImportFacts): ReadonlyArray<Batch> => {
   const byHash = new Map(file.map((batch) => [batch.header.hash, batch]))
   const [first] = anchors

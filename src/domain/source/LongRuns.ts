@@ -96,8 +96,8 @@ export const longestProof = (lead: number, encodeTime: number): number => {
 }
 
 /**
- * The `leaderProofTime` (OC-7). It leaves half of the lead to the rest, unless that would exclude the planned speed.
- * It is at least a minute, because a real proof of an empty batch takes time too.
+ * The `leaderProofTime` (OC-7). It leaves half of the lead to the rest, unless that would exclude the planned speed. It
+ * is at least a minute if the lead has room for that, because a real proof of an empty batch takes time too.
  */
 export const leaderProofTimeFor = (batchProof: number, lead: number, encodeTime: number): number => {
   const wanted = Math.max(Math.min(leaderSlack * batchProof, lead / 2), 1.5 * batchProof, minute)

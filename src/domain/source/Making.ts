@@ -254,6 +254,10 @@ const workOn = ({ node, work }: Making, facts: Facts): Step => {
   return node.isFresh ? atChainsEnd(node, facts) : { _tag: "Look", compare: undefined }
 }
 
+/**
+ * Decides a validator's next step, and its state for that step. What L1, the terms and the operator demand comes first,
+ * then the recomputing of doubtful batches, and then the batch in work.
+ */
 export const nextStep = (before: Making, facts: Facts): Decision => {
   const { generation, now, pace, syncStatus } = facts
   const step = obstacle(before, facts)

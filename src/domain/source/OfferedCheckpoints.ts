@@ -73,8 +73,9 @@ export interface Pace {
 }
 
 /**
- * How far a checkpoint may be from its parent: at most `settling.maxBlocks`. An update that cannot end at a checkpoint
- * must also prove the headers up to the next one (ST-2), and the settlement fund does not refund that gas.
+ * How far a checkpoint may be from its parent: as many intervals as fit into `settling.maxBlocks` and the registry's
+ * limit, but at least one and at most 32. An update that cannot end at a checkpoint must also prove the headers up to
+ * the next one (ST-2), and the settlement fund does not refund that gas.
  */
 const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
   const registryLimit = 2_048

@@ -47,6 +47,7 @@ const anchorBelow = ({ header, totals }: Batch): Anchor => ({
   totals: { fees: totals.fees - header.proverFees, gas: totals.gas - header.proverGasUsed }
 })
 
+/** Whether a stored restart batch stays, given the operator's flag and L1's checkpoints. Otherwise it is withdrawn. */
 const stands = ({ from, header }: Batch, anchor: Anchor | undefined, facts: RestartFacts): boolean => {
   const { flag, next, syncStatus: { contradicted = Infinity } } = facts
   const mayBeOnL1 = header.number < next

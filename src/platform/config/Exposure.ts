@@ -35,7 +35,10 @@ const harmlessRights = (realPath: string): number => {
   return isFromRoot ? groupReads : 0
 }
 
-/** Whether other users may read or write a file that has this mode. */
+/**
+ * Whether a file's mode opens it to other users. The rights with which Kubernetes, systemd or root deliver a secret do
+ * not count.
+ */
 export const isExposed = (path: string, mode: number): boolean => {
   const isCredential = dirname(path) === process.env["CREDENTIALS_DIRECTORY"]
   const harmless = Result.getOrElse(Result.try(() => harmlessRights(realpathSync(path))), () => 0)

@@ -59,8 +59,8 @@ class Refusal extends Error {}
 type Open = Array<readonly [PropertyKey, unknown]>
 
 /**
- * Parses a text. Fails with the cause and the line of its first fault. Only comments may have letters that were lost
- * when the text was decoded.
+ * Parses a text. Fails with the cause of its first fault, and with the line if it has one. Only comments may have
+ * letters that were lost when the text was decoded.
  */
 export const parseJson = (text: string): Result.Result<ParsedJson, string> => {
   const lines = new Map<string, number>()

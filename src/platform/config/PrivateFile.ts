@@ -39,7 +39,10 @@ const refuseKeyAsName = (path: string) =>
     )
     : Effect.void
 
-/** Reads a file of at most 1 MB. Fails if other users may read or write it. */
+/**
+ * Reads a file of at most 1 MB, or the secret that a program has given under that name (`GivenSecrets.ts`). Fails if
+ * other users may read or write the file, or if its name looks like a key.
+ */
 const readPrivateBytes = Effect.fnUntraced(function*(
   path: string
 ): Effect.fn.Return<Redacted.Redacted<Uint8Array>, PrivateFileUnusable, FileSystem.FileSystem> {

@@ -11,7 +11,10 @@ const parse = (text: string): URL | undefined => {
 
 const hidden = "(hidden URL)"
 
-/** Keeps only the scheme and the host of a URL. Returns other texts unchanged. */
+/**
+ * Keeps only the scheme and the host of a URL, and hides it entirely if it cannot be parsed safely. Returns a text
+ * without `://` unchanged.
+ */
 export const maskUrl = (text: string): string => {
   if (!text.includes("://")) return text
   const url = parse(text)

@@ -4,7 +4,10 @@
 import { excerpt } from "./Excerpt.ts"
 import { withoutKeysOf } from "./MaskedUrl.ts"
 
-/** Returns the title of an HTML error page, which says what failed. Returns any other body unchanged. */
+/**
+ * Returns the first `<title>` or `<h1>` of an HTML error page, which says what failed, or else the page without its
+ * tags. Returns a body that does not begin with `<` unchanged.
+ */
 const gistOf = (body: string): string =>
   /^\s*</.test(body) ? /<(?:title|h1)[^<>]*>([^<]*)/i.exec(body)?.[1] ?? body.replace(/<[^<>]*>/g, " ") : body
 

@@ -36,7 +36,10 @@ export function* causesOf(error: unknown): Generator<object> {
   }
 }
 
-/** Explains an operating system error, with the affected file where it is known. Returns undefined for other errors. */
+/**
+ * Explains a common file system error, with the affected file where it is known. Returns undefined for an error whose
+ * code is not in `explanations`.
+ */
 export const systemFault = (
   error: unknown
 ): { readonly path: string | undefined; readonly reason: string } | undefined => {

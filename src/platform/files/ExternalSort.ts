@@ -56,7 +56,8 @@ export class ExternalSort {
   }
 
   /**
-   * Adds strings. If the strings held so far fill a run, it first writes them to disk, so a single call never writes.
+   * Adds strings. If the strings from earlier calls fill a run, it first writes those to disk. So a sort with only one
+   * call never writes.
    */
   readonly add = Effect.fnUntraced(function*(this: ExternalSort, texts: Page): Step {
     if (this.#heldBytes >= this.#sizes.run) yield* this.#storeRun()

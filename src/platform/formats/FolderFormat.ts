@@ -62,7 +62,10 @@ export const checkFolderFormat = (folder: string, database: string): WithFolder<
     return refusal === undefined ? Effect.void : new FolderFormatRefused({ folder, ...formatRefusals[refusal] })
   })
 
-/** Checks a folder as {@link checkFolderFormat} does, and marks it with the current format. */
+/**
+ * Checks a folder as {@link checkFolderFormat} does, and marks it with the current format. It leaves the mark as it is
+ * if the format cannot be read now, and ignores a failed write.
+ */
 export const markFolder = (folder: string, database: string): WithFolder<void> =>
   Effect.flatMap(checkFolderFormat(folder, database), (format) => {
     const file = join(folder, formatFile)

@@ -47,7 +47,10 @@ img { max-width: 100% }
 /** Returns the URL of `address` relative to a page, so that links also work behind a proxy that adds a prefix. */
 const pathFrom = (page: string, address: string): string => posix.relative(posix.dirname(addressOf(page)!), address)
 
-/** Rewrites a Markdown link to its URL on this server, or to plain text if the server does not serve its target. */
+/**
+ * Rewrites a relative Markdown link to its URL on this server, or to plain text if the server does not serve its
+ * target.
+ */
 const redirectLink = (page: string, link: Tokens.Link): void => {
   const [path = "", anchor] = link.href.split("#")
   if (path === "" || URL.canParse(path)) return

@@ -25,7 +25,8 @@ const isEventStream = (init: RequestInit | undefined, { status }: Response): boo
   status === 200 && new Headers(init?.headers).get("accept") === "text/event-stream"
 
 /**
- * Like `fetch`, but the answer's size is limited, and a request over plain HTTP to this machine never goes to a proxy.
+ * Like `fetch`, but the answer's size is limited unless it is a requested event stream, and a request over plain HTTP
+ * to this machine never goes to a proxy.
  */
 export const fetchNearby = async (url: URL, init?: RequestInit): Promise<Response> => {
   const isDirect = proxyEnv !== undefined && isOwnHost(url.hostname)

@@ -1,6 +1,6 @@
 /**
- * A lock that all processes of a machine share. Several prover operators on one machine use it, so that large proofs do
- * not run at the same time and use up the memory. It is a file in the temporary folder.
+ * A lock that all of a user's processes on a machine share. Several prover operators on one machine use it, so that
+ * large proofs do not run at the same time and use up the memory. It is a file in the temporary folder.
  */
 import { Effect, Scope } from "effect"
 import { createHash } from "node:crypto"

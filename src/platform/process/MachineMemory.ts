@@ -1,8 +1,8 @@
 /**
- * Lets the processes of a machine take turns when their work does not fit into its memory together.
+ * Lets a user's processes take turns when their work does not fit into the machine's memory together.
  *
- * Asking the system for free memory fails: a proof that has just begun has hardly used any yet. So
- * each piece of work locks a file whose name has its MiB. A lock ends with its process, even after a kill.
+ * Asking the system for free memory fails: a proof that has just begun has hardly used any yet. So each piece of work
+ * locks a file whose name has its MiB. A lock ends with its process, even after a kill.
  */
 import { Effect, type Scope } from "effect"
 import { mkdirSync, readdirSync, rmSync } from "node:fs"

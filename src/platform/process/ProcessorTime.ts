@@ -13,7 +13,10 @@ const processorSeconds = (): number => {
   return [11, 12, 13, 14].reduce((sum, at) => sum + Number(fields[at]), 0) / 100
 }
 
-/** Runs some work, and measures its CPU time in seconds. */
+/**
+ * Runs some work, and measures the CPU seconds that this process and its ended children use meanwhile. Outside Linux,
+ * the figure is only an upper bound.
+ */
 export const withProcessorTime = <A, E, R>(
   work: Effect.Effect<A, E, R>
 ): Effect.Effect<{ readonly result: A; readonly cpu: number }, E, R> =>

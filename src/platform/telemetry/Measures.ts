@@ -56,7 +56,7 @@ export const measures = {
   })
 }
 
-/** Creates the proof and gas counters with the value 0, so that Prometheus sees their first increase. */
+/** Creates the counters of block proofs and of gas with the value 0, so that Prometheus sees their first increase. */
 export const countFromZero: Effect.Effect<void> = Effect.all([
   ...(["made", "failed", "stopped"] as const).flatMap((outcome) => [
     Metric.update(Metric.withAttributes(measures.proofs, { kind: "block", outcome }), 0),

@@ -96,9 +96,9 @@ const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
  * Compiles one circuit, by default with all simplifications on. Takes seconds, on a thread of its own; interrupting it
  * stops the thread.
  *
- * The program sees three directories and no more: the circuits, circomlib, and the one of the main program. Its names
- * for them are the same on every machine, and links are resolved beforehand because circom's sandbox does not follow
- * them.
+ * Beside its output folder, the program sees three directories and no more: the circuits, circomlib, and the one of the
+ * main program. Its names for them are the same on every machine, and links are resolved beforehand because circom's
+ * sandbox does not follow them.
  */
 export const compileCircuit = Effect.fn("compileCircuit")(function*(
   options: CompileOptions

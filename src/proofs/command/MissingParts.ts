@@ -29,8 +29,8 @@ const hasParts = ({ data }: LocalWitness): boolean => Predicate.hasProperty(data
 
 /**
  * Sends a request to prove, fetches the witness parts that the command reports as missing, and repeats until it gives
- * another answer.
- *
+ * another answer. Asks only once if no parts can be fetched for the witness, and fails if the command names no new
+ * part.
  * @param file where the command finds the parts
  */
 export const askWithParts = Effect.fnUntraced(function*(

@@ -89,8 +89,9 @@ const combine = (proofs: ReadonlyArray<Parts>, coefficients: ReadonlyArray<bigin
 }
 
 /**
- * The `proof` of a state update: 192 bytes of each block's proof, then of each ancestry link's, then the blocks' C,
- * then that of ancestry if there is any. Both are verified before.
+ * Encodes the `proof` of a state update: A and B (192 bytes) of each block's proof, then of each ancestry link's, then
+ * the weighted sum of the blocks' C, then the sum of the links' C if there are links. The caller must have verified
+ * `proof` and `ancestry`.
  */
 export const aggregate = (
   verifyingKeysHash: Bytes32,

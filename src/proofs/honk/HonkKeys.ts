@@ -172,7 +172,10 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
   })
 }, Effect.scoped)
 
-/** Checks all files of a proving-key folder against its manifest, and returns the paths and hashes of its keys. */
+/**
+ * Checks the programs and verifying keys of a proving-key folder against its manifest, and returns their paths and the
+ * keys' hashes. The L1 verifier's code is not read.
+ */
 export const loadHonkKeys = Effect.fn("loadHonkKeys")(function*(directory: string) {
   const manifest = yield* readHonkManifest(directory)
   const { append, block, merge, settle } = manifest.circuits

@@ -83,7 +83,7 @@ const readSources = async (program: Program): Promise<NoirSources> => {
   return sources
 }
 
-/** All sources that are not generated. */
+/** Reads all Noir sources that come with lignum. Generated modules and a rollup's own rules are not among them. */
 export const noirSources = async (): Promise<ReadonlyArray<string>> => {
   const names = (await fs.readdir(sourcesDirectory, { recursive: true })).filter((name) => name.endsWith(".nr")).sort()
   return Promise.all(names.map((name) => fs.readFile(path.join(sourcesDirectory, name), "utf8")))

@@ -18,7 +18,7 @@ const zeroOf = (type: AbiType): NoirValue => {
   }
 }
 
-/** Adds the last items of arrays that are missing: they are 0. */
+/** Pads every array in a value with zeros, up to the length that its type declares. */
 const fill = (type: AbiType, value: NoirValue): NoirValue => {
   if (typeof value === "string") return value
   if (Array.isArray(value)) {

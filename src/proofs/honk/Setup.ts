@@ -72,8 +72,8 @@ export const isPackaged = (folder: string): boolean =>
   existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
 
 /**
- * Reads a setup's size and whether it is the canonical one. It checks that all files exist, because `bb` would download
- * missing points.
+ * Reads a setup's size and whether it is the canonical one. It checks that both files of points exist, because `bb`
+ * would download missing points.
  */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
   // The package has only compressed points. In another folder, they may be an unchecked download.

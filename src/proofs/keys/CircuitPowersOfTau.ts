@@ -62,8 +62,8 @@ export const setupStep = <A>(
 }
 
 /**
- * Stops snarkjs' threads after the effect, which would otherwise keep the process alive. Leaves them alone where the
- * process had them running before: another program uses this machine.
+ * Stops snarkjs' threads after the effect, because they would keep the process alive. Threads that were running before
+ * are left alone, because other code in this process uses them.
  */
 export const releasingCurve = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.suspend(() => {

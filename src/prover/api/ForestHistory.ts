@@ -39,7 +39,7 @@ export class ForestHistory {
     for (const proof of proofs) this.#proofs.set(proof.id, proof)
   }
 
-  /** The forest as of the last call of `update`. */
+  /** The forest as of the last call of `look`. */
   get shown(): Forest {
     return this.#shown
   }

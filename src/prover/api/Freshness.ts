@@ -42,6 +42,7 @@ const untilStale = <A extends SignOfLife>(sign: A, after: number): Stream.Stream
   return Stream.concat(Stream.succeed(sign), after === Infinity ? Stream.empty : Stream.fromEffect(stale))
 }
 
+/** Makes a poll that sends `request` on demand, unless the last answer is younger than `interval` milliseconds. */
 const makePoll = Effect.fnUntraced(function*<A>(
   request: Effect.Effect<A, unknown>,
   interval: number
@@ -95,6 +96,10 @@ export interface FreshnessWatch {
   readonly refresh: Effect.Effect<void>
 }
 
+/**
+ * Makes the polls of the L1 balance and of the ledger, which run only when a reader calls `refresh`. Without `polls`,
+ * it does nothing.
+ */
 export const makeFreshness = Effect.fnUntraced(function*(
   polls: Polls | undefined,
   l1Views: Stream.Stream<L1View>

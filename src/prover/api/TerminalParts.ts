@@ -32,6 +32,7 @@ export const chainLine = (
   return `${label("chain")} ${blocks.slice(-fit).map(cell).join(" ")}`
 }
 
+/** Draws a progress bar of `width` characters for a fraction from 0 to 1. */
 export const bar = (fraction: number, width = 24): string => {
   const full = Math.round(fraction * width)
   return green("█".repeat(full)) + dim("░".repeat(width - full))

@@ -12,6 +12,7 @@ type Chain = typeof ChainSection.Encoded
 type Settling = Pick<NonNullable<NodeState["settling"]>, "isPhaseUnknown" | "phase">
 type Earnings = NonNullable<NodeState["earnings"]>
 
+/** Whether a cluster has several control hosts, of which fewer than two still run. */
 const lacksSpare = ({ hosts = [] }: Pick<Node, "hosts">): boolean => {
   const control = hosts.filter(({ kinds }) => kinds.includes("control"))
   return control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2

@@ -63,6 +63,7 @@ const remarkOf = (terms: LivenessTerms): string => {
     `${explainProviders(terms)}. \`lignum deploy --dry-run\` prints both figures for default settings`
 }
 
+/** Returns the advice to raise the `settling` limit that keeps the node from keeping up at this base fee. */
 const raising = (terms: LivenessTerms, limit: LiveLimit["limitedBy"], baseFee: bigint): string => {
   if (limit === "maxBlocks" || limit === "maxFeePerGas") return `Raise settling.${limit}.`
   if (limit === "maxLoss") return "Raise settling.maxLoss, if you accept that loss by each update."

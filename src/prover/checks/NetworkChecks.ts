@@ -122,8 +122,8 @@ const isOwn = (address: string, { announce = [], listen }: Gossip, peerId: strin
 }
 
 /**
- * Checks whether at least one of the peers can be reached that the node should stay connected to. A list that all
- * operators share contains the node itself, too.
+ * Checks whether at least one bootstrap peer can be reached. It passes without a test if any peer's address is not TCP.
+ * The node's own addresses are skipped, because a list that all operators share contains the node itself, too.
  */
 export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefined): Check => {
   const peers = gossip?.bootstrap.filter((address) => !isOwn(address, gossip, peerId)) ?? []

@@ -21,6 +21,7 @@ interface Finding {
   readonly lacksContracts?: boolean
 }
 
+/** Returns a finding if a provider has an outage, does not answer, or has no code at the registry's address. */
 const examine = Effect.fnUntraced(function*(upstream: Upstream, { registry }: Deployment) {
   if (upstream.outage !== undefined) return [{ upstream, reason: upstream.outage.reason }]
   const code = yield* upstream.send({ method: "eth_getCode", params: [registry, "latest"] })

@@ -34,6 +34,7 @@ const holdsUpJobs = (
   return isNeeded === true && (can?.isStuck === true || standIns(host, hosts, failing) === 0)
 }
 
+/** Lists the dependencies that a host lacks, but that none of its roles needs and that delay no job. */
 const coveredOutages = Effect.fnUntraced(function*(
   host: string,
   alarms: ReadonlyArray<Alarm>

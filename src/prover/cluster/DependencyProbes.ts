@@ -33,7 +33,10 @@ const l1Probe = (l1: L1["Service"]): Probe =>
     orSilent({ _tag: "L1Unavailable", reason: `L1 did not answer within ${answerWithin}` })
   )
 
-/** Asks for the witness of a block that waits, because a ledger may serve its headers and no witnesses. */
+/**
+ * Tests the ledger by asking for the witness of the next checkpoint's block, because a ledger may serve its headers and
+ * no witnesses. If no checkpoint is known to wait, it asks for the genesis.
+ */
 const ledgerProbe = (ledger: LedgerSource["Service"], view: RollupView["Service"]): Probe =>
   Effect.gen(function*() {
     const rollup = Option.getOrUndefined(yield* Effect.timeoutOption(view.present, "1 second"))

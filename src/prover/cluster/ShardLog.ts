@@ -16,6 +16,7 @@ const isRetry = ({ fiber, logLevel, message }: Logger.Options<unknown>): boolean
 /** In milliseconds. effect/cluster repeats its rarest warnings every 30 seconds. */
 const times = { lasting: 30_000, longestGap: 45_000, reminder: 60_000 }
 
+/** Wraps a logger so that warnings about shard retries are logged at debug level, unless they have lasted. */
 const demoting = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown, void> => {
   const warnings = new Map<unknown, { readonly seenAt: number; readonly dueAt: number }>()
   const hasLasted = ({ date, message }: Logger.Options<unknown>): boolean => {

@@ -50,7 +50,10 @@ export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMi
 
 const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 
-/** Reads the shared configuration, without creating a table. Fails with `ConfigMissing` if there is none. */
+/**
+ * Reads the shared configuration, without creating a table. Fails with `ConfigMissing` if there is none, or if this
+ * version cannot decode it.
+ */
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.gen(function*() {
   const { read, sql } = yield* Database
   const made = yield* Effect.orDie(read(sql`SELECT 1 WHERE to_regclass('operator_config') IS NOT NULL`))
@@ -121,7 +124,10 @@ export const publish = Effect.fnUntraced(
   }
 )
 
-/** Changes the prices. Control hosts apply them at once. */
+/**
+ * Sets the reservation price, and the cost of proving if the operator flags, to `price`. Control hosts apply both at
+ * once.
+ */
 export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database> =>
   Effect.asVoid(change(Effect.map(read, (config) =>
     new SharedConfig({

@@ -74,9 +74,9 @@ export const readAnswer = (
   })
 
 /**
- * Asks several peers, one after another, until each has no more proofs. Peers with high scores come first, then peers
- * that this node connected to. Peers that did not answer the last request come last.
- *
+ * Asks up to four peers, one after another, until each has no more proofs, fails, or has used its minute. Three are
+ * chosen by rank: high scores come first, then peers that this node connected to, and peers that did not answer the
+ * last request come last. The fourth is random.
  * @returns the number of accepted proofs
  */
 export const fetchFrom = Effect.fnUntraced(function*<P extends Pick<PeerStatus, "direction" | "id">>(

@@ -33,8 +33,8 @@ export class Inbox<A> {
   }
 
   /**
-   * Adds a message. If the queue is full, returns the message that was dropped: this one, or one of the peer with the
-   * most messages.
+   * Adds a message. If the peer's limit or the total limit is reached, returns the message that was dropped: this one,
+   * or one of the peer with the most messages.
    */
   put(from: PeerId, message: A): A | undefined {
     const own = this.#waiting.get(from)

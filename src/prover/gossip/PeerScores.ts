@@ -208,7 +208,10 @@ export class PeerScores {
     this.#account(peer).files++
   }
 
-  /** Lowers a peer's score for a fault, and disconnects the peer if the score reaches the threshold. */
+  /**
+   * Lowers a peer's score for a fault, and disconnects the peer if the score reaches the threshold. Does nothing if the
+   * peer is already refused, or if the fault is `slow` while the peer is sending a file.
+   */
   blame(peer: PeerId, fault: Fault, reason: string): void {
     if (this.refuses(peer) || (fault === "slow" && this.isSending(peer))) return
     const { costs, longestRefusal, refusal, threshold } = this.#options

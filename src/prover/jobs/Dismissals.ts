@@ -57,7 +57,7 @@ export const retryOnce = (database: Database["Service"], job: JobId): Effect.Eff
     { result: undefined, news: [["jobs-ready", ""] as const] }
   )).pipe(Effect.orDie)
 
-/** Deletes finished jobs, with bytes that no other job uses. */
+/** Deletes those of the jobs that are done, cancelled or quarantined, with bytes that no other job uses. */
 export const forget = (database: Database["Service"], jobs: ReadonlyArray<JobId>): Effect.Effect<void> =>
   database.commit(Effect.gen(function*() {
     const { sql } = database

@@ -81,6 +81,7 @@ const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(ca
 const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean =>
   kind === "block" || dependency === "the proving service" satisfies Dependency
 
+/** Whether a host lacks a dependency that the job needs. */
 const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean =>
   lacks.some((dependency) => needs(job, dependency))
 
@@ -174,6 +175,7 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
   return true
 }
 
+/** Returns the hosts that have not yet failed at a job too often to try it again. */
 const promisingFor = (job: OpenJob, hosts: ReadonlyArray<OtherHost>): ReadonlyArray<OtherHost> =>
   hosts.filter(({ session }) => isWorthATry(job.ownFailures?.get(session)))
 

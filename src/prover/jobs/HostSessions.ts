@@ -118,12 +118,11 @@ const warnOfDeath = ({ name }: SessionName): Effect.Effect<void> =>
 
 /**
  * Expires hosts that were silent for too long. Returns the milliseconds until the next one may expire, or `undefined`
- * if there are no hosts.
- *
- * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen,
- * all hosts seem to be silent.
+ * if there are no hosts or the sweep was aborted.
+ * @param mayExpire is asked again after the query, and aborts the sweep if it then returns false. If the query had to
+ * wait for the server, or the process was frozen, all hosts seem to be silent.
  * @param isShared whether other processes use the database. If not, a silent host is this node's own, from before a
- *   crash.
+ * crash.
  */
 export const sweep = (
   database: Database["Service"],

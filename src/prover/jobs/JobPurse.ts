@@ -12,7 +12,8 @@ import type { Jobs, JobSpec } from "./Jobs.ts"
 import { aboutOf, proverGasOf } from "./ProofJobs.ts"
 
 /**
- * The delay before a purchase. Two provers that begin the same work notice it within the grace period, and one stops.
+ * The minimum time from an attempt's start to its purchase, except for a final proof. Two provers that begin the same
+ * work notice it within the grace period, and one stops.
  */
 const coolingOff = defaultHintRules.grace
 

@@ -56,6 +56,7 @@ export interface InputRow extends SpecRow, Head {
 export const inputColumns = (sql: SqlClient.SqlClient): Statement.Fragment =>
   sql`${specColumns(sql)}, input, ${headColumns(sql, sql`blobs WHERE hash = jobs.input`)}`
 
+/** Reads a row's job with its whole input. Returns none, and reports the row, if the input is lost or damaged. */
 export const specOf = Effect.fnUntraced(function*(
   database: Pick<Database["Service"], "sql" | "unreadable">,
   row: InputRow

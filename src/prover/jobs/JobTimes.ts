@@ -19,7 +19,10 @@ interface Classified extends Pick<JobSpec, "kind" | "size"> {
 
 export const classOf = ({ kind, requires, size }: Classified): string => `${kind} ${requires.proofSystem} ${size}`
 
-/** Whether one time is over twice another. Hosts count as equals below that, because blocks differ as much. */
+/**
+ * Whether one time exceeds twice another plus the hints' grace period. Hosts count as equals below that, because blocks
+ * differ as much.
+ */
 export const isMuchLonger = (time: number, other: number): boolean => isMuchLater(time, other, defaultHintRules.grace)
 
 /** The times of two hosts for a class, or else for another one that both have timed. Both choose the same one. */

@@ -31,7 +31,7 @@ import { Context, Effect, type Option, Schema, type Scope, type Stream, Struct }
 export const JobId = Schema.NonEmptyString.pipe(Schema.brand("lignum/JobId"))
 export type JobId = typeof JobId.Type
 
-/** The hosts that a job is for. Every host can do small jobs. */
+/** A job's size. A host gets only jobs of the sizes that it accepts. */
 export const JobSize = Schema.Literals(["small", "big"])
 export type JobSize = typeof JobSize.Type
 
@@ -223,8 +223,9 @@ export interface JobsView {
 
 export class Jobs extends Context.Service<Jobs, {
   /**
-   * Stores jobs durably before it returns. A job with another input or other requirements replaces the known one.
-   * Otherwise only the priority may rise: a cancelled job becomes ready again, and a quarantined one stays in
+   * Stores jobs durably before it returns. A job with another input or other requirements replaces the known one. A job
+   * that is done, or in its first running attempt, is replaced only if the proof system or its keys differ. A job that
+   * is not replaced can only gain priority: a cancelled one becomes ready again, and a quarantined one stays in
    * quarantine.
    */
   readonly submit: (jobs: ReadonlyArray<JobSpec>) => Effect.Effect<void>
@@ -240,7 +241,7 @@ export class Jobs extends Context.Service<Jobs, {
   readonly retries: Stream.Stream<unknown>
   /** Gives a quarantined job one more attempt. */
   readonly retryOnce: (job: JobId) => Effect.Effect<void>
-  /** Deletes finished jobs with their bytes. */
+  /** Deletes those of the jobs that are done, cancelled or quarantined, with their bytes. */
   readonly forget: (jobs: ReadonlyArray<JobId>) => Effect.Effect<void>
   readonly list: (
     which: { readonly states: ReadonlyArray<JobState>; readonly most: number }

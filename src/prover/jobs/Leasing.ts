@@ -21,7 +21,10 @@ export interface Take {
   readonly holds: (lease: Lease) => boolean
   /** Whether the caller still waits for the lease. */
   readonly wanted: () => boolean
-  /** Returns what the host needs to choose among jobs. Undefined while the operator's hosts are about equally fast. */
+  /**
+   * Returns what the host needs to choose among jobs. Undefined while it can simply take the most urgent ones: it is
+   * the only host, or the hosts are about equally fast and this one lacks nothing and has not failed recently.
+   */
   readonly chooser: () => Chooser | undefined
   /**
    * Returns what the host can begin at once. Undefined for the only host, whose jobs could not begin elsewhere either.
@@ -68,6 +71,7 @@ const leasesOf = (rows: ReadonlyArray<Claimed>): ReadonlyArray<Lease> =>
  */
 const maxAttemptNumber = 1_000_000_000
 
+/** Returns the SQL condition for the jobs that a host has room to begin at once. */
 const fitting = (room: Room | undefined): string => {
   if (room === undefined) return "true"
   return `CASE WHEN kind = 'submission' THEN ${room.forL1} ELSE ${room.workers > 0} END`

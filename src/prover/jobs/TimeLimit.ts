@@ -20,9 +20,8 @@ const ranOut = "without progress; `proving.timeLimit` can allow more"
 
 /**
  * Computes the time limit of an attempt, and of its requests to a command. A default doubles with each attempt that it
- * has ended, in case the proof was only slow. Other failures do not count: after a few crashes, a hang would otherwise
- * hold up the job eight times as long.
- *
+ * has ended, up to `maxDoublings` times, in case the proof was only slow. Other failures do not count: after a few
+ * crashes, a hang would otherwise hold up the job eight times as long.
  * @param setting the operator's `proving.timeLimit`
  * @param factor by which the job is larger than the limits assume
  */
@@ -43,7 +42,10 @@ export const timeLimitOf = (
   }
 }
 
-/** Runs a job's work, and interrupts it when it has reported no progress for `limit`. */
+/**
+ * Runs a job's work, and interrupts it when it has reported no progress for `limit`. A stage that begins with "waiting"
+ * gets at least `usualTimeLimit`, and the download of a witness file is not limited here.
+ */
 export const withTimeLimit = Effect.fnUntraced(function*<A>(
   { limit, ofRequest, subject }: JobLimit & { readonly subject: string },
   onProgress: OnProgress,

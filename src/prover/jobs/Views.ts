@@ -93,6 +93,7 @@ export const getJob = Effect.fnUntraced(function*(database: Database["Service"],
 /** The maximum number of jobs to list as unroutable. */
 const maxUnroutable = 100
 
+/** Reads the number of jobs in each state, the hosts, and up to `maxUnroutable` ready jobs that no host can do. */
 export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
   const counted = yield* sql<

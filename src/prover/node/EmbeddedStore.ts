@@ -36,7 +36,10 @@ export const embeddedStore = (
 ): Layer.Layer<Store | Jobs | OutputCheck | Database, SqliteOpenError, ProofSystem> =>
   Layer.provideMerge(tables, Layer.provide(SqliteDatabase.layer, layerSqlite(filename)))
 
-/** Refuses a store that was used for another rollup, because its transactions call other contracts. */
+/**
+ * Refuses a store that was used for another rollup, because its transactions call other contracts. A new store is
+ * marked as this rollup's.
+ */
 export const expectStoreOf = Effect.fnUntraced(function*({ chainId, registry }: Deployment, data: string) {
   const { note, putNote } = yield* Store
   const rollup = `${chainId} ${registry}`

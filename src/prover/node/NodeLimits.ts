@@ -48,7 +48,10 @@ const withinRefund = (joined: Joined): Joined => {
   return { ...joined, rollup: { ...joined.rollup, settlementGas } }
 }
 
-/** Derives the limits with which one node can settle all blocks at that base fee. They must outlast L1's next fork. */
+/**
+ * Derives the limits with which one node can settle all blocks at `highestBaseFee`, also after L1's next fork. Without
+ * that fee, as for a rollup without a fund, it sets only a development chain's daily budget.
+ */
 export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joined)): Partial<OperatorLimits> => {
   const least = isDevelopmentChain(joined.chainId) ? testBudget : 0n
   if (highestBaseFee === undefined) return least === 0n ? {} : { dailyBudget: least }

@@ -97,6 +97,10 @@ const takenOnL1 = Effect.fnUntraced(
   }
 )
 
+/**
+ * Chooses the systems and parameters for L1's current state. If L1 accepts none of the node's systems, the previous
+ * ones stay, and the node is paused unless their proofs may still become useful.
+ */
 const decide = Effect.fnUntraced(function*(
   all: Systems,
   office: UpgradeState,

@@ -168,6 +168,7 @@ const eventsOf = (page: Page, before: Cursor | null): readonly [ReadonlyArray<Se
   return [[{ _tag: "Start", status: "started", l1Block: page.from, cursor: encodeCursor(cursor()) }], cursor()]
 }
 
+/** Streams the events that follow a cursor's text, page by page and without end. Fails if the text is damaged. */
 export const eventsAfter = <E>(
   read: (question: Question) => Effect.Effect<Page, E>,
   text: string | undefined

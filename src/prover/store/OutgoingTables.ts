@@ -221,9 +221,9 @@ export const outgoingTables = Effect.gen(function*() {
   }
 
   /**
-   * Deletes up to `most` transactions that ended before a time and whose nonce is below the newest one. These are
-   * abandoned ones, those without credits, and, with an earlier time limit, those whose audit was never finished.
-   * Returns the number.
+   * Deletes up to `most` abandoned or creditless transactions that ended before a time, and whose nonce is below the
+   * newest one. Also deletes up to `most` whose audit was never finished, if they ended before `unauditedBefore` and
+   * are more than 64 nonces behind. Returns the larger number.
    */
   const pruneOutgoing = Effect.fnUntraced(
     function*(before: Statement.Fragment, unauditedBefore: Statement.Fragment, most: number) {

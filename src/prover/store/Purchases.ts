@@ -57,7 +57,9 @@ export interface PurchaseBook {
   /** Notes what a job's proof earns. Call it before the job is submitted. */
   readonly allow: (job: string, worth: bigint) => Effect.Effect<void>
   readonly latest: (job: string) => Effect.Effect<Purchase | undefined>
-  /** Stores a new purchase if the operator's limits allow it. Remembers its price in any case. */
+  /**
+   * Stores a new purchase if the operator's limits allow it. Remembers its price also if it is declined as too costly.
+   */
   readonly add: (purchase: Purchase, product: Product) => Effect.Effect<Verdict>
   /** Stores or replaces a purchase without checking the limits. */
   readonly put: (purchase: Purchase) => Effect.Effect<void>

@@ -147,7 +147,8 @@ export class Store extends Context.Service<Store, {
   readonly allOutgoing: Effect.Effect<ReadonlyArray<Outgoing>, TransactionUnreadable>
   /**
    * Expected credits that have not been audited yet. For a transaction with several variants, they are listed under the
-   * hash of each variant. L1 includes at most one of them.
+   * hash of each variant that is no cancellation. L1 includes at most one of them. Abandoned transactions, and those
+   * with an unreadable credit, are left out.
    */
   readonly unauditedCredits: Effect.Effect<ReadonlyArray<ExpectedCredit>>
   /**
@@ -161,7 +162,10 @@ export class Store extends Context.Service<Store, {
     transaction: TransactionHash,
     found: { readonly earned: Wei; readonly includedAt: number }
   ) => Effect.Effect<boolean>
-  /** Earnings of audited transactions, newest first: at most `most`, and only below a nonce if one is given. */
+  /**
+   * Earnings of audited transactions, and of those whose audit was given up, newest first: at most `most`, and only
+   * below a nonce if one is given.
+   */
   readonly earnings: (most: number, belowNonce?: number) => Effect.Effect<ReadonlyArray<Earning>>
   /**
    * Deletes some data that is no longer needed. Returns whether there may be more. Each call takes milliseconds.

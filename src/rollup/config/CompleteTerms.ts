@@ -60,7 +60,10 @@ const checkTerms: (values: RollupValues) => Resolved<ResolvedTerms> = completeAs
 const doubleRefund = "it pays an update's gas from the pots, and the section `market` refunds that gas from the " +
   "settlement fund. Together they would pay it twice: remove `parameters.submissionGas`"
 
-/** With a fund, a size of updates that the values leave open follows from the highest base fee. */
+/**
+ * Completes a rollup's values with the base defaults, and checks them. With a fund, a size of updates that the values
+ * leave open follows from the highest base fee.
+ */
 export const completeTerms = (values: RollupValues): Resolved<ResolvedTerms> =>
   Result.flatMap(checkTerms(values), (terms): Resolved<ResolvedTerms> => {
     const { market, parameters } = terms

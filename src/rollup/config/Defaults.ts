@@ -115,7 +115,10 @@ export const ledRunDefaults = ({ terms, workload }: Plan, encodeTime: number | u
   }
 }
 
-/** Returns the fork that L1 has scheduled. A deployment and an upgrade both measure the refund, which must cover it. */
+/**
+ * Returns the fork that L1 has scheduled, if the rollup has a fund. A deployment and an upgrade both measure the
+ * refund, which must cover that fork.
+ */
 export const scheduledFork = (values: RollupValues): RollupValues => {
   const isScheduled = amsterdamDayOn(values.l1?.chainId ?? 0) !== undefined
   return isScheduled && marketIn(values) ? { market: { fork: "Amsterdam" } } : {}

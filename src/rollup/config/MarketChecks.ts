@@ -69,7 +69,8 @@ const changeOf = (section: MarketSection | undefined, rules: MarketRules | undef
 }
 
 /**
- * Fails if the section `market` differs from the deployed rules.
+ * Fails if the section `market` adds or removes the fund, or states another value for a permanent rule. Fields that an
+ * upgrade can change, such as `leadTime`, are not compared.
  *
  * @param deployed the rules that the contracts have, or undefined if they have no fund
  */

@@ -39,7 +39,10 @@ import { confirmDuringTimelock, noteTimelock } from "./Timelocks.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { countOf } from "../../domain/CountText.ts"
 
-/** Reads approval files, and returns those of the proposal that has a quorum. Logs each file that does not count. */
+/**
+ * Reads approval files, and returns those of the proposal that has a quorum or is decided. Fails if there is no such
+ * proposal, or if two have a quorum. Logs each file that does not count.
+ */
 const countApprovals = Effect.fnUntraced(
   function*(registry: Registry, files: ReadonlyArray<string>): L1Step<Ballots> {
     const ballots: Array<Ballot> = []

@@ -73,7 +73,10 @@ const expectSettled = Effect.fnUntraced(function*(
   yield* goOn("Wind the rollup down in spite of that?", named)
 })
 
-/** Installs a successor if it is due, and then rewrites the team's files or pays out a wind-down. */
+/**
+ * Installs a successor if it is due, and then pays out a wind-down, or rewrites the team's files if `rollup.json` is
+ * given.
+ */
 export const completeSuccession = Effect.fnUntraced(
   function*(rollup: RollupFiles & Sender, contract: Address, goOn: Confirm): L1Step<void> {
     const registry = yield* readRegistry(rollup)

@@ -45,7 +45,10 @@ const askLedger = Effect.fnUntraced(function*(url: string, tip: number): Asking 
   return count === 0 ? null : count === 1 ? undefined : `the ledger's blocks after ${tip} are not settled`
 })
 
-/** Returns a warning about the final blocks that are not settled, or undefined if all are. */
+/**
+ * Returns a warning if final blocks are not settled, or if no server shows whether they are. Undefined if all are
+ * settled.
+ */
 export const unsettledBlocks = Effect.fnUntraced(function*(
   join: JoinFile,
   stateUpdate: Address

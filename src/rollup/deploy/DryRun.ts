@@ -42,8 +42,8 @@ export interface CreationCost {
 type Earlier = Array<{ readonly address: Address; readonly code: Hex }>
 
 /**
- * Makes a request with a state override for the earlier contracts. Returns undefined if the provider does not support
- * it, because it is not part of the standard.
+ * Makes a request with a state override for the earlier contracts. Fails if it reverts. Returns undefined after any
+ * other error, because overrides are not part of the standard, and a provider may not support them.
  */
 const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<A | undefined, DeploymentFailed> =>
   Effect.catch(
@@ -95,7 +95,7 @@ const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations:
 })
 
 /**
- * Executes the creations that L1 does not have yet, and compares their cost with the account's limits. Too little
+ * Simulates the creations that L1 does not have yet, and compares their cost with the account's limits. Too little
  * ether is no failure here, so that a team can see a deployment before it has funded the account.
  *
  * @param payments what the account pays afterwards, in wei

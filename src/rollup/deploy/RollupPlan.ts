@@ -74,7 +74,9 @@ export interface RollupPlan {
     readonly isBegun: boolean
     readonly cost: CreationCost
   } | undefined
-  /** Whether `addresses.json` lacks an upgrade that L1 has installed. */
+  /**
+   * Whether `addresses.json` must be written: the contracts are yet to be created, or it lacks an installed upgrade.
+   */
   readonly hasNewAddresses: boolean
 }
 
@@ -129,7 +131,10 @@ const planDeployed = Effect.fnUntraced(function*(stated: Deployable, before: Dep
   return { rollup, deployment, preview, creation: undefined, hasNewAddresses: deployment !== before }
 })
 
-/** Plans the transactions that create the contracts, and their cost. Fails if the configuration is unsafe. */
+/**
+ * Plans the transactions that create the contracts, and their cost. Fails if the configuration is unsafe, unless an
+ * earlier run has begun the deployment.
+ */
 const planCreation = Effect.fnUntraced(function*(stated: Deployable, isBegun: boolean) {
   yield* checkReach(stated)
   const [unprovable] = yield* scheduleWarnings(stated, [])

@@ -24,7 +24,7 @@ export const ledRunsExplained: string = [
   "Led runs need smaller updates, so they cost more L1 gas. The forecast prints both figures."
 ].join("\n")
 
-/** Yields the row that says whether provers race or book runs. */
+/** Yields the row that says whether provers race or book runs. Yields none if the rules have `assignedBlocks`. */
 export function* sharingFacts({ assignedBlocks, leadTime = 0 }: MarketRules): Generator<Fact> {
   if (assignedBlocks) return
   yield leadTime === 0

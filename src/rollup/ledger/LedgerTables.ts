@@ -303,8 +303,8 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
       })),
 
     /**
-     * The proven tips at the reverts that fell back to a checkpoint, oldest first, without earlier ones that chose a
-     * multiple of the interval.
+     * Returns the last settled block at each revert that fell back to the checkpoint `head`, oldest first. Leaves out
+     * those that chose a multiple of the interval, except for the newest revert.
      */
     tipsRevertedTo: (domain: CertificateDomain, head: CheckpointId) =>
       Effect.map(

@@ -78,8 +78,8 @@ const passOnRoute = (book: AnnouncementBook): Routes =>
   HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
 
 /**
- * Serves `POST /announcements`, to which anyone may send. A pause after each refused one limits the CPU time that an
- * attacker can use up.
+ * Serves `POST /announcements`, to which anyone may send. A pause after each forged or early announcement limits the
+ * CPU time that an attacker can use up.
  */
 const receiveRoute = (book: AnnouncementBook): Routes => {
   const checking = Semaphore.makeUnsafe(1)
@@ -99,7 +99,10 @@ const receiveRoute = (book: AnnouncementBook): Routes => {
   return HttpRouter.add("POST", "/announcements", receive)
 }
 
-/** Follows the link, if the file has come from one, and relays until the scope closes. Returns the routes to serve. */
+/**
+ * Follows the link, if the file has come from one, and relays until the scope closes. Returns the routes to serve. A
+ * rollup without a source relays nothing, and gets no routes.
+ */
 export const startRelay = Effect.fnUntraced(function*(
   options: RelayOptions
 ): Effect.fn.Return<Routes, never, Alarms | FileSystem.FileSystem | Scope.Scope> {

@@ -92,6 +92,7 @@ export class CertificateJudge {
     return isKnown && live?.checkpoint.id === head && this.#isCertified(live)
   }
 
+  /** Switches to L1's active validator set if that set has certified the checkpoint. Fails otherwise. */
   #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {
     return Effect.flatMap(Effect.zip(this.#getters.validators, currentBlockNoun), ([validators, unit]) => {
       if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))

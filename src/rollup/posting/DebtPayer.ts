@@ -49,6 +49,7 @@ const largestCall = Effect.fnUntraced(function*(vault: Address): Step<Transactio
   return callFor(16n)
 })
 
+/** Sends one `payDebts` call if the vault has money for debts. A failure is only logged. */
 const credit = Effect.fnUntraced(
   function*(vault: Address): Step<void> {
     const { backed, nonce } = yield* readPosterState()

@@ -53,7 +53,7 @@ export class FeePayer {
   #cappedAt: number | undefined
   /** The last head whose payment has failed. */
   #postponed: CheckpointId | undefined
-  /** Whether the last payment was held back or has failed. */
+  /** Whether the last payment has failed, or was held back by a debt that the team has not accepted. */
   #isBehind = false
 
   constructor(

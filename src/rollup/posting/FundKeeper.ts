@@ -81,7 +81,10 @@ const successorRules = Effect.fnUntraced(function*(
   return configured
 })
 
-/** Reads the rules from L1. Fails if they are not the configured ones. */
+/**
+ * Returns the market rules for deposits, or undefined without a settlement fund. Fails if the vault's rules on L1 are
+ * not the configured ones. The refund rules are not compared, because an upgrade may change them.
+ */
 const readRules = Effect.fnUntraced(function*(
   options: FundOptions,
   isUpgraded: boolean

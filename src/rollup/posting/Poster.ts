@@ -125,7 +125,10 @@ class Rounds {
     this.#debts = new DebtPayer(options.deployment.vault)
   }
 
-  /** Cancels what the source has withdrawn, or else takes the next step until the source withdraws something. */
+  /**
+   * Cancels any transactions for a withdrawn checkpoint. Then takes the next step, which ends early if the source
+   * withdraws a checkpoint.
+   */
   round(): Step<void> {
     return Effect.gen({ self: this }, function*() {
       if (this.#toCancel !== undefined) {
@@ -264,6 +267,7 @@ class Rounds {
     })
   }
 
+  /** Sends the payment and the chain's registrations. Records a lost race, so that the rival gets a head start. */
   #send(payment: ReadonlyArray<TxCandidate>, chain: Chain, { epoch, head, nonce, seen }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
       const txManager = yield* TxManager

@@ -43,7 +43,8 @@ export const estimateFirstRegistration = (
 }
 
 /**
- * Returns the transactions that register a chain, each with the gas estimate of the first one.
+ * Returns the transactions that register a chain. Each gets the gas estimate of the first one, plus `absentSignerGas`
+ * for each signer that it has fewer.
  *
  * A registration cannot be estimated before its parent is included, and a fixed gas limit would fail when L1 reprices
  * storage. All write the same number of storage slots.

@@ -112,6 +112,10 @@ const checkedAgainstFork = (refund: Refund, { chainId, fork }: RefundOptions, pr
   return { ...refund, warning: refund.warning === undefined ? warning : `${refund.warning}. Also, ${warning}` }
 }
 
+/**
+ * Returns one proof system's refund: from `market.gas` if that applies to the system, or else measured on L1. Uses
+ * lignum's table if the system's gas is unknown, L1 lacks the fork, or the measurement fails.
+ */
 const refundOf = (
   options: RefundOptions,
   system: SystemLimits,

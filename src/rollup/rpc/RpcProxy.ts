@@ -93,6 +93,10 @@ export class RpcProxy {
     }
   }
 
+  /**
+   * Sends a request to the node with block numbers in the place of its tags. A call gets an error if its tag is unknown
+   * or would be stored, or if the node no longer has the tag's block after answering.
+   */
   async #answerTagged(request: TaggedRequest, response: ServerResponse): Promise<Outcome> {
     const blocks = new Map<SettledTag, TaggedBlock>()
     const reasons = new Map<SettledTag, string>()

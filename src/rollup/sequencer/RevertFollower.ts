@@ -38,8 +38,9 @@ export interface RebuildRefused {
 const named = ({ event, tip }: SeenRevert): string => `${event.generation} ${event.head} ${tip.hash}`
 
 /**
- * Makes the ledger follow each revert on L1 that is final. The ledger remembers which ones it has followed, so a
- * restart repeats none. Finality is read from the context's `L1`, which `layerView` provides with the view.
+ * Makes the ledger follow the newest revert on L1, once that revert is final. Runs for ever. The ledger remembers which
+ * ones it has followed, so a restart repeats none. Finality is read from the context's `L1`, which `layerView` provides
+ * with the view.
  */
 export const followReverts = Effect.fnUntraced(function*(
   options: RevertFollowerOptions

@@ -71,7 +71,7 @@ export const openSequencerTables = Effect.fnUntraced(
     return {
       tables,
       putInput: (given: Input) => sql`INSERT INTO input ${sql.insert({ input: input.encode(given) })}`,
-      /** The inputs that no block has used up, in the order of their arrival. */
+      /** The inputs that no block has used up, in the order of their arrival, and at most `offered` of them. */
       waiting: Effect.flatMap(
         sql<
           { position: number; input: string }

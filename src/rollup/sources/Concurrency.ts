@@ -19,7 +19,7 @@ export class Overlap {
     this.#limits = limits
   }
 
-  /** Records a successful answer of `bytes`, and raises the width by one if the limits allow it. */
+  /** Records a successful answer of `bytes`. Raises the width by one, or lowers it to what the limits allow. */
   succeed(bytes: number): void {
     this.#size = Math.max(bytes, 0.95 * this.#size)
     this.width = Math.max(1, Math.min(this.width + 1, this.#limits.most, Math.floor(this.#limits.bytes / this.#size)))

@@ -122,7 +122,7 @@ const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>)
 }
 
 /**
- * Returns the gas that a block's calls of each listed precompile have used.
+ * Returns the gas that a block's calls of each listed precompile have used, and always `BULK_CALLS`.
  *
  * @param counters the precompiles' names. Unknown ones are missing in the result.
  */
@@ -165,10 +165,14 @@ const sampleGas = callGas + 60 + 12 * 64
 /** Its 257 calls pass 64 KiB each. */
 const bulkSample = { data: `0x${"60006000620100006000305afa50".repeat(257)}`, gas: "0x100000" }
 
+/**
+ * Traces a sample call with the counting script. Returns the gas of each precompile, or `bulk` if the script gives up.
+ */
 export const countIn = (call: Call, sample: Sample): Effect.Effect<Count, SourceFault> => {
   return orBulk(call(Counts, "debug_traceCall", [sample, "latest", counting]))
 }
 
+/** Whether the node counts exactly the gas of `hashingCode`'s SHA-256 call in a sample. */
 export const countsOneHash = (call: Call, sample: Sample): Effect.Effect<boolean, SourceFault> => {
   return Effect.map(countIn(call, sample), (count) => count["SHA256"] === sampleGas)
 }

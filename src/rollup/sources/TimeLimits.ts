@@ -1,11 +1,12 @@
 /**
  * The time limits of the requests to one node.
  *
- * With a fixed limit, one block whose answer takes longer would stop every validator for ever. A limit
- * that always grew would leave a validator waiting for hours on a connection that an outage has broken.
- * So a request that was late gets four times as long, and more only while the node answers others.
+ * With a fixed limit, one block whose answer takes longer would stop every validator for ever. A limit that always grew
+ * would leave a validator waiting for hours on a connection that an outage has broken. So a request that was late gets
+ * four times as long, and more only while the node answers others.
  *
- * A first attempt gets 15 seconds, or 5 minutes for a witness.
+ * The caller sets the limit of a first attempt. For JSON-RPC, that is 15 seconds by default, and 5 minutes for a
+ * witness.
  */
 import { Duration, Effect } from "effect"
 import { unlessStalled } from "../../platform/time/ProgressLimit.ts"

@@ -36,7 +36,8 @@ const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boole
 }
 
 /**
- * Returns why a team must not make a change, and a validator must not accept it.
+ * Returns why a team must not make a change, and a validator must not accept it. Returns undefined if the change may
+ * pass, as every change does on an L1 without real money.
  *
  * @param maxBlockGas the largest batch that provers can bear, if the proving-key folder is at hand
  */

@@ -255,7 +255,10 @@ export class Signer {
     return first === head ? later : [first, ...later]
   })
 
-  /** Returns an extra checkpoint that skips blocked numbers, or the head itself if none is in the way. */
+  /**
+   * Returns an extra checkpoint that skips blocked numbers, or the head itself if none is in the way. Returns undefined
+   * if the batch for that checkpoint does not exist yet.
+   */
   #detour(
     head: Checkpoint,
     blocked: ReadonlySet<number>,
@@ -267,8 +270,8 @@ export class Signer {
   }
 
   /**
-   * Returns the first checkpoint after a revert that the registry has never had. It rejects a reverted one for ever
-   * (CP-4).
+   * Returns the first checkpoint after a revert that the registry has never had and whose number is not blocked, or
+   * undefined if no batch gives one yet. The registry rejects a reverted checkpoint for ever (CP-4).
    */
   readonly #renew = Effect.fnUntraced(function*(
     this: Signer,

@@ -97,7 +97,7 @@ export class BatchStore {
     return batches.read(this.#sql`SELECT json FROM batch WHERE ${this.#sql.in("number", numbers)} ORDER BY number`)
   }
 
-  /** Returns one page of batches, starting at `number`. */
+  /** Returns one page of batches, starting at `number`, or at the oldest served batch if that is later. */
   batchesFrom(number: number): Stored<ReadonlyArray<Batch>> {
     const first = Math.max(number, this.syncStatus.oldest)
     return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${first} ORDER BY number LIMIT ${pageSize}`)

@@ -15,7 +15,7 @@ type Reading<A> = Effect.fn.Return<A, SourceFault>
 
 export const blocksAtOnce = 8
 
-/** How many heights after a missing one an attempt probes. The next attempt continues from there. */
+/** How many further heights an attempt probes after its first one. The next attempt continues from there. */
 const probes = 16
 
 /** Fetches a block, or returns undefined if the node has pruned it. */
@@ -34,8 +34,8 @@ export class BlockReader {
   #schedule: GasSchedule | undefined
   #ahead: ReadonlyArray<SourceBlock> = []
   /**
-   * How many blocks are requested at once. It doubles with each success, and is 1 after a failure, which the load may
-   * have caused.
+   * How many blocks are requested at once. It doubles with each success up to `blocksAtOnce`, and is 1 after a failure,
+   * which the load may have caused.
    */
   #width = 1
   #gap: { readonly after: number; next: number } | undefined

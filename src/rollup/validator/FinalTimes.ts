@@ -83,7 +83,8 @@ export class FinalTimes {
   /**
    * Polls the L2 node, records when its final block was seen, and deletes old notes.
    *
-   * @param unsettled the height of the first block that L1 has not settled, if the validator knows it
+   * @param unsettled the height of the first block that L1 has not settled, if the validator knows it. Without it, only
+   * `heights` is recorded
    */
   readonly look = Effect.fnUntraced(function*(this: FinalTimes, unsettled: number | undefined): Step<void> {
     const sql = this.#sql

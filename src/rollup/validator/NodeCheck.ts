@@ -52,8 +52,8 @@ export const whyOtherChain = Effect.fnUntraced(function*(
 })
 
 /**
- * Returns the first batch at or after `from` that the node contradicts, or undefined. A block's hash covers all before
- * it, so this bisects.
+ * Returns the first batch at or after `from` that the node contradicts, or undefined. If `from` is beyond the newest
+ * batch, it checks the newest one. A block's hash covers all before it, so this bisects.
  */
 export const firstDropped = Effect.fnUntraced(function*(
   source: Source,

@@ -100,8 +100,8 @@ export class Reporter {
   }
 
   /**
-   * Lists this validator's own alarms, the blocking ones first. It removes provider secrets, because the route is
-   * public.
+   * Lists this validator's own alarms, the blocking ones first, and at most `maxReportedAlarms`. It removes provider
+   * secrets, because the route is public.
    */
   #ownAlarms(): Effect.Effect<ValidatorReport["alarms"]> {
     const { alarms, providers } = this.#parts

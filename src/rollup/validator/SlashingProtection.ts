@@ -99,7 +99,11 @@ export class SlashingProtection {
     return this.#gap === undefined
   }
 
-  /** Compares the record with certificates on L1, and adds what it lacks of them. */
+  /**
+   * Compares the record with certificates on L1. If L1 has a signature of this key that the record lacks, it opens a
+   * gap, and adds the missing checkpoints. A new record may open a gap too, if the view has not read the earlier
+   * certificates. Raises `SigningRecordIncomplete` while a gap is open.
+   */
   readonly audit = Effect.fnUntraced(function*(
     this: SlashingProtection,
     rollup: Rollup,
@@ -166,7 +170,10 @@ export class SlashingProtection {
     yield* store.noteSigned(this.#name, number, { signatures, ...this.#gap && { gap: this.#gap } })
   })
 
-  /** The numbers after a checkpoint for which this key is bound to another batch than the one that it has now. */
+  /**
+   * The numbers after a checkpoint for which this key is bound to another batch than the one that it has now. Only the
+   * first `mostTaken` signed numbers are checked.
+   */
   readonly takenAfter = Effect.fnUntraced(function*(
     this: SlashingProtection,
     head: Checkpoint,
@@ -185,7 +192,7 @@ export class SlashingProtection {
     return stored.filter((each) => blockOf(each) !== signed.get(each.number)).map(({ number }) => number)
   })
 
-  /** The numbers after a checkpoint for which this key is bound to a batch. */
+  /** The numbers after a checkpoint for which this key is bound to a batch, and at most `mostTaken` of them. */
   signedAfter(head: Checkpoint, finalGeneration: number): Effect.Effect<ReadonlyArray<number>, StoreFault> {
     const rows = this.#parts.sql<{ number: number }>`
       SELECT number FROM signed

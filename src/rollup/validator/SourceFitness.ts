@@ -30,7 +30,7 @@ const conditionsIn = (findings: ReadonlyArray<SourceFinding>, atStart: string | 
 
 /**
  * Returns the remedy of the rules check at the rollup's first block, or "" if that passes. Undefined if no proof
- * depends on the rules. A node without that block is checked at its final one.
+ * depends on the rules, or the node fails. A node without that block is checked at its final one.
  */
 const cureAtStart = Effect.fnUntraced(function*(source: Source, height: number) {
   if (source.evm === undefined || source.witness === undefined) return undefined
@@ -39,7 +39,10 @@ const cureAtStart = Effect.fnUntraced(function*(source: Source, height: number) 
   return "cure" in rules ? rules.cure : ""
 }, Effect.orElseSucceed(() => undefined))
 
-/** Repeats the checks of the L2 node every five minutes, and keeps `SourceUnfit` in step with them. */
+/**
+ * Repeats the checks of the L2 node every five minutes, and keeps `SourceUnfit` in step with them. While the node is
+ * down, it checks every 30 seconds, and leaves the alarm as it is.
+ */
 export const keepCheckingSource = Effect.fnUntraced(function*(
   source: Source,
   expected: Expectation,

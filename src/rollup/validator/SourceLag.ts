@@ -21,8 +21,8 @@ export interface LagParts {
 export type LagReading = Effect.Effect<number, SourceFault | StoreFault>
 
 /**
- * Returns how many milliseconds of the L2's time the newest batch with a witness is behind the final block, beyond the
- * time that a batch may stay open.
+ * Returns how many milliseconds of the L2's time the first unsettled batch without a witness is behind the final block.
+ * If there is none, it measures the newest batch, and subtracts the time that a batch may stay open.
  */
 export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): LagReading =>
   Effect.gen(function*() {
@@ -38,7 +38,7 @@ const maxLagMs = 120_000
 
 /**
  * Measures the lag every ten seconds and raises `BatchesLate` above two minutes, until the scope closes. Returns a
- * getter of the newest lag, which is `null` if unknown.
+ * getter of the newest lag, which is `null` if unknown. A lag above two minutes stays until a measurement succeeds.
  */
 export const followLag = Effect.fnUntraced(function*(
   reading: LagReading

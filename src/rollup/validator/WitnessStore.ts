@@ -171,7 +171,10 @@ export class WitnessStore {
     }
   })
 
-  /** Makes one witness, and raises `WitnessMissing` if that fails. Returns whether it succeeded. */
+  /**
+   * Makes one witness, and returns whether that succeeded. A failure raises `WitnessMissing`, unless the witness was
+   * only a suspect.
+   */
   readonly #attempt = Effect.fnUntraced(function*(this: WitnessStore, number: number): Step<boolean> {
     const isSuspect = this.#suspects.delete(number)
     const made = yield* Effect.result(this.#make(number))

@@ -29,7 +29,7 @@ export interface Payer {
   readonly isGuess?: boolean
 }
 
-/** Returns one account, or two if the configuration and L1 disagree. */
+/** Returns the accounts that may pay: one, two if the configuration and L1 disagree, or none if neither shows one. */
 export const possiblePayers = (
   { before = [], events, isOwn, named, posters }: PayerEvidence
 ): ReadonlyArray<Address> => {

@@ -20,7 +20,10 @@ import type { Deadlines, Status, Summary } from "./Status.ts"
  */
 const lowDays = { begin: 3, end: 4 }
 
-/** The maximum delay of a checkpoint. Five long intervals would hide a dead poster for days. */
+/**
+ * The maximum delay of a checkpoint before `CheckpointsStalled`, unless half of `targetLag` allows more. Five long
+ * intervals would hide a dead poster for days.
+ */
 const maxCheckpointDelay = Duration.toMillis("1 hour")
 
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2

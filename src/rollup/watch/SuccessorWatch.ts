@@ -27,7 +27,7 @@ export class SuccessorWatch {
     this.#stated = stated
   }
 
-  /** Reads the objections. It calls L1 only after an installation, and while a successor is pending. */
+  /** Reads the objections. It calls L1 only the first time, after an installation, and while a successor is pending. */
   async read({ stateUpdate, successor }: WatchedState, block: bigint): Promise<Objections> {
     const at = { registry: this.#stated().registry, block }
     if (this.#active?.stateUpdate !== stateUpdate) {

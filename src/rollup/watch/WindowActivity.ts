@@ -27,7 +27,7 @@ export const timeOf = ({ at }: L1Event): number => millis(at.timestamp)
 
 export const lastTimeOf = (events: Events): number | null => events.length === 0 ? null : timeOf(events.at(-1)!)
 
-/** The provers that are registered or have worked, the busiest first. */
+/** The provers that are registered or have worked, the busiest first, and at most `mostProvers` of them. */
 export const proversIn = (events: Events, { proverCount, provers }: WatchedState): ReadonlyArray<ProverRecord> => {
   const rewards = only(events, "Credited").filter(({ kind }) => kind !== "refund")
   const credits = Map.groupBy(rewards, ({ account }) => account)

@@ -52,7 +52,7 @@ const maxDebtBlocks = 100_000
 
 /**
  * Reads the wei that the vault's debts will bring an account. The vault stores only the sum of all debts and each
- * block's debt, so this reads backwards until it has found that sum.
+ * block's debt, so this reads backwards until it has found that sum, over at most `maxDebtBlocks` blocks.
  */
 export const readOwed = async (
   client: PublicClient,

@@ -87,8 +87,9 @@ export class TxManager extends Context.Service<TxManager, {
    */
   readonly offer: (nonce: number, candidates: ReadonlyArray<TxCandidate>) => Effect.Effect<Outcome, L1StepFailed>
   /**
-   * Replaces the account's pending transactions by empty ones, at once, even those of other programs. That includes all
-   * that `offer` has signed, because a provider may keep them. Ends when L1 has used their nonces, either way.
+   * Replaces up to `maxCancelled` of the account's pending transactions by empty ones, at once, even those of other
+   * programs. That includes those that `offer` has signed, because a provider may keep them. Ends when L1 has used
+   * their nonces, either way.
    */
   readonly cancel: (step: string) => Effect.Effect<void, L1StepFailed>
   /**

@@ -49,7 +49,9 @@ export interface Deposits {
   readonly bond: bigint
 }
 
-/** Reads a prover's credit and bond after a block. Returns undefined if no provider has that state. */
+/**
+ * Reads a prover's credit and bond after a block. Returns undefined if the providers lack that state, or keep failing.
+ */
 export const depositsAt = (history: History, prover: Address, block: number): Effect.Effect<Deposits | undefined> =>
   requestOrUndefined(`the prover's credit at block ${block}`, async () => {
     if (!(await isDeployedAt(history, block))) return { vault: 0n, bond: 0n }
@@ -63,7 +65,10 @@ export const depositsAt = (history: History, prover: Address, block: number): Ef
     return { vault, bond: isRegistered || unlocksAt > 0n ? bond : 0n }
   })
 
-/** Reads what the vault's debts will bring a prover, as of a block. Returns undefined if no provider has that state. */
+/**
+ * Reads what the vault's debts will bring a prover, as of a block. Returns undefined if the providers lack that state,
+ * or keep failing.
+ */
 export const owedAt = (history: History, prover: Address, block: number): Effect.Effect<bigint | undefined> =>
   requestOrUndefined(`the vault's debts at block ${block}`, async () => {
     return await isDeployedAt(history, block) ? readOwed(history.client, history.deployment, prover, BigInt(block)) : 0n
@@ -76,7 +81,10 @@ export interface Holdings extends Deposits {
   readonly sent: number
 }
 
-/** Reads the owner's ether, nonces, credit and bond after a block. Returns undefined if no provider has that state. */
+/**
+ * Reads the owner's ether, nonces, credit and bond after a block. Returns undefined if the providers lack that state,
+ * or keep failing.
+ */
 export const holdingsAt = Effect.fnUntraced(function*(
   history: History,
   owner: Owner,

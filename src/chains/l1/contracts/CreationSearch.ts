@@ -52,7 +52,7 @@ export class CreationSearch {
     this.#client = client
   }
 
-  /** Searches the blocks from `first` on. Fails if the provider lacks one of them. */
+  /** Searches up to `maxBlocksPerHint` blocks, from `first` on. Fails if the provider lacks one of them. */
   async from(first: number, address: Address): Found {
     const newest = Number(await this.#client.getBlockNumber())
     return this.#searchBlocks(

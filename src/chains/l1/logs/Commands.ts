@@ -102,8 +102,8 @@ const fetchHeader = ({ client }: History, block: number): Effect.Effect<L1Block 
   Effect.catchIf(Effect.map(blockAt(client, block), Option.getOrUndefined), isGone, () => Effect.undefined)
 
 /**
- * Finds the first L1 block at or after `time`, in Unix seconds. Returns undefined if the providers lack the blocks of
- * that time.
+ * Finds the first L1 block from `oldest` on that was made at or after `time`, in Unix seconds. Returns the number after
+ * the latest block if there is none yet, and undefined if the providers lack the blocks of that time.
  */
 export const firstBlockSince = Effect.fnUntraced(function*(history: History, time: bigint, oldest: number) {
   const isLater = (block: number) =>

@@ -51,6 +51,7 @@ export const startCount = ({ credit, tip }: ContractTotals, from: number): Runni
   unproven: []
 })
 
+/** Returns what the running totals tell of the contracts' state. The credit is undefined unless it is exact. */
 export const tallyOf = ({ credit, isExact, tip }: RunningTotals): ContractTotals => ({
   tip,
   credit: isExact ? credit : undefined

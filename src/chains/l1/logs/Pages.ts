@@ -94,7 +94,8 @@ const retryDelay = Duration.seconds(1)
 
 /**
  * Creates a page reader that retries until the provider answers, and raises an alarm if a failure lasts. It fails if no
- * provider has the logs any more.
+ * provider has the logs any more. With `patience`, it also fails on unusable logs, and when a single block still fails
+ * after that time.
  *
  * If a request fails twice while the provider answers other requests, its range counts as too wide.
  */

@@ -55,7 +55,7 @@ interface Search {
 
 /**
  * Finds the last settled block before an L1 block, or returns the totals at the deployment if nothing was settled
- * before.
+ * before. `tip` is undefined if the search shows neither.
  */
 export const tallyBefore = (source: LogSource, { block, latest }: Search): Effect.Effect<ContractTotals> =>
   Effect.flatMap(tipBefore(source.events, source.deployedAt, block), ({ isNone, tip }) => {
@@ -64,7 +64,8 @@ export const tallyBefore = (source: LogSource, { block, latest }: Search): Effec
 
 /**
  * Finds where to start checking an account's credits: at its last claim before an L1 block, after which it had no
- * credit, or else at the deployment.
+ * credit, or at the deployment if it never claimed. If the search shows neither, it starts at that block, with an
+ * unknown credit.
  */
 export const openingAtClaim = Effect.fnUntraced(function*(
   source: LogSource,

@@ -1,9 +1,9 @@
 /**
  * Asks a provider about the `latest` block if it does not serve the `pending` one.
  *
- * The pending block is only a hint (`../PendingBlock.ts`). Erigon refuses calls in it, and most other clients silently
- * use the latest block. Refusals have no common words, so a fact decides: the same request succeeds at `latest`.
- * A revert is L1's answer, so it is never replaced.
+ * The pending block is only a hint (`account/PendingBlock.ts`). Erigon refuses calls in it, and most other clients
+ * silently use the latest block. Refusals have no common words, so a fact decides: the same request succeeds at
+ * `latest`. A revert is L1's answer, so it is never replaced.
  *
  * Another provider may serve the pending block. So the answer is marked as a substitute, and the pool asks on.
  */

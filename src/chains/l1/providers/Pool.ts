@@ -153,7 +153,10 @@ export class Pool {
       return Effect.fail(new ProvidersFail({ failures, tooLarge: reply.cause === "size", mayPass: isPassing(reply) }))
     })
 
-  /** Sends a transaction to all providers, so that none can withhold it. Succeeds if one accepts it. */
+  /**
+   * Sends a transaction to all available providers, so that none can withhold it. Succeeds if one accepts it. The
+   * others are tried only if none of those answers.
+   */
   readonly broadcast: RpcRequestFn = (request) =>
     Effect.gen({ self: this }, function*() {
       const heard = yield* this.askEach(yield* this.available(request), request)

@@ -7,7 +7,10 @@ import { Array, Effect, Option } from "effect"
 /** The ids to try. The contract does not expose the number of its verifiers, and each id costs a request. */
 const ids = Array.range(1, 8)
 
-/** Returns the first id for which `takes` is true, beginning with `guess`. Returns undefined if there is none. */
+/**
+ * Returns the first id for which `takes` is true, trying `guess` and then 1 to 8. Returns undefined if none of them
+ * fits.
+ */
 export const findSystemId = <E>(
   guess: number,
   takes: (id: number) => Effect.Effect<boolean, E>

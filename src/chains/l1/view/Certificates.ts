@@ -16,7 +16,7 @@ export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lig
 /** Number of checkpoints beyond the tip whose certificates are checked. */
 export const checkedAhead = 256
 
-/** Returns the numbers of the unsettled checkpoints whose certificates are invalid. */
+/** Returns the numbers of the checkpoints with invalid certificates, among the oldest `checkedAhead` unsettled ones. */
 export type Uncertified = (state: RollupState) => Effect.Effect<ReadonlyArray<BlockNumber>>
 
 /** Creates a function that finds invalid certificates. It verifies each checkpoint only once. */

@@ -21,7 +21,10 @@ export interface Finality {
 const loggedUpTo = ({ generation, reverts, snapshotAt = 0 }: Rollup, block: number): number =>
   snapshotAt > block ? 0 : generation - reverts.filter(({ event }) => event.at.block > block).length
 
-/** Reads how many of a view's reverts are final, so that no reorganisation can remove them. */
+/**
+ * Reads how many of a view's reverts are final, so that no reorganisation can remove them. Returns 0 while the view is
+ * behind L1's finalized block.
+ */
 export const finalGeneration = Effect.fnUntraced(function*(
   { confirmations = 1, finalized, generationAt }: Finality,
   rollup: Rollup

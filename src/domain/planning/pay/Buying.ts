@@ -112,8 +112,8 @@ export const quoteOf = ({ asked }: Prices, { block, gas, kind }: Product): bigin
     : undefined
 
 /**
- * Returns an estimator of a proof's cost: the day's median price, unless prices have just risen. Undefined without any
- * price.
+ * Returns an estimator of a proof's cost: the block's own quote if it has one, and otherwise the day's median price,
+ * unless prices have just risen. The estimate is undefined if the day has no price of that kind.
  */
 export const likelyCosts = (prices: Prices): (product: Product) => bigint | undefined => {
   const rate = ({ cost, gas }: AskedPrice): number => Number(cost) / Number(gas + 1n)

@@ -26,7 +26,7 @@ export interface VoteTerms {
   readonly raiseTime: number
 }
 
-/** Returns undefined if the prover may vote already, or is not registered. */
+/** Returns what a prover can expect from earning its vote. Undefined if it may vote already, or is not registered. */
 export const missingVoteIn = (
   state: SignalState,
   totalReputation: bigint,

@@ -66,6 +66,7 @@ export class Losses {
     }
   }
 
+  /** Whether the allowance covers the part of a block's loss that is not charged yet. Records the first refusal. */
   affords(number: number, loss: bigint): boolean {
     const needed = loss - (this.#chargeOf(number)?.proof ?? 0n)
     if (needed > this.left) this.#refused ??= needed

@@ -99,7 +99,10 @@ const expectedPrice = ({ number }: PricedBlock, age: bigint | undefined, policy:
   return earnsVote ? max(firstVote.price, priceAhead) : priceAhead
 }
 
-/** Returns the block with its pay and its price if the pay is too low, and undefined otherwise. */
+/**
+ * Returns the block with its pay and its price if the pay is too low. Undefined if the pay is enough, or would be at
+ * the price that the node expects for later blocks.
+ */
 export const passesOver = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PassedOver | undefined => {
   const pays = leafPay(block, age, policy)
   // A header may state any prover gas.

@@ -121,6 +121,10 @@ export class Spending {
     return state !== "quarantined" && 1_000n * (earnings.ageOf(to) ?? -1n) >= wait
   }
 
+  /**
+   * Returns the pay of later blocks that covers the loss on buying an atom's proof at `quote`, by block. Empty if there
+   * is no loss, or if the node may not take it.
+   */
   #coverOf(atom: Atom, quote: bigint): Allowance["cover"] {
     const { earnings, losses, prices, stepAfter, unblockAtLoss } = this.#facts
     const { to } = atom

@@ -43,7 +43,10 @@ export class Peer {
     this.#rules = rules
   }
 
-  /** The number of its workers that count: at most `newcomers` until it has delivered a proof. */
+  /**
+   * The number of its workers that count: at most `newcomers` until it has delivered a proof, and none while it is
+   * suspended.
+   */
   believed(newcomers: number): number {
     const { _tag } = this.credit.trust
     return Math.min(this.capacity, _tag === "Proven" ? this.#rules.mostCapacity : _tag === "Newcomer" ? newcomers : 0)

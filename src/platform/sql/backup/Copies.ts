@@ -7,7 +7,10 @@ import { Schema } from "effect"
 import { glob } from "node:fs/promises"
 import { dirname, join, parse } from "node:path"
 
-/** No copy was made. The database and its earlier copies are unchanged. */
+/**
+ * A backup has failed. The database is unchanged. Unless only the deletion of older copies has failed, no copy was made
+ * or deleted.
+ */
 export class BackupFailed extends Schema.TaggedError<BackupFailed>()("BackupFailed", {
   file: Schema.String,
   reason: Schema.String

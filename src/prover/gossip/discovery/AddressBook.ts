@@ -15,7 +15,7 @@ const maxAddressesPerPeer = 8
 
 const day = 24 * 60 * 60_000
 
-/** After how many days a peer that no source has listed is forgotten. */
+/** After how many days an unreachable peer that no source has listed is forgotten. */
 const daysRemembered = 30
 
 /** Where a peer can be reached. */
@@ -104,7 +104,7 @@ export class AddressBook {
     this.#entries.delete(peer)
   }
 
-  /** Removes the peers that have been gone for long. */
+  /** Removes the peers that failed to connect and that no source has listed for `daysRemembered` days. */
   expire(now: number): void {
     for (const { failures, namedOn, peer } of this.entries) {
       if (failures > 0 && now / day - namedOn > daysRemembered) this.remove(peer)

@@ -62,6 +62,7 @@ const bootstrapPeerAt = (address: Multiaddr): BootstrapPeer => {
   return { address, peer: id === undefined ? undefined : PeerId.make(id), failures: 0, nextTry: 0 }
 }
 
+/** Sets the time of a peer's next dial, with a backoff that grows with its failures. */
 const postpone = (target: BootstrapPeer | Entry, now: number): void => {
   target.nextTry = now + pauseAfter("address" in target ? bootstrapPause : entryPause, target.failures + 1)
 }

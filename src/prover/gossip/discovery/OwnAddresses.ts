@@ -14,8 +14,8 @@ export const isPublic = (address: string): boolean => {
 const maxAdvertised = 16
 
 /**
- * Chooses the announced addresses, or else those on which the node listens, the public ones first.
- *
+ * Chooses the announced addresses, or else up to `maxAdvertised` of those on which the node listens, the public ones
+ * first.
  * @param listening one address for each interface and port
  */
 export const addressesToTell = (

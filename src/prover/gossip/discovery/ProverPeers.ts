@@ -29,7 +29,10 @@ export class ProverPeers {
     return this.claimTo(peer) !== undefined
   }
 
-  /** Keeps a claim that is new. Returns false if its signature is not valid. */
+  /**
+   * Keeps a registered prover's claim if it is newer than the known one. Returns false if such a claim's signature is
+   * not valid. Other claims are ignored without a check, and return true.
+   */
   add(claim: PeerClaim): boolean {
     const { issuedAt, prover } = claim
     if (!this.isRegistered(prover) || issuedAt <= (this.#claims.get(prover)?.issuedAt ?? -1)) return true

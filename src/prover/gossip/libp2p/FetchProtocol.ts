@@ -99,6 +99,7 @@ export const writeAll = (
     })
   )
 
+/** Concatenates messages, each preceded by its length in four bytes. */
 export const framed = (messages: ReadonlyArray<Uint8Array>): Uint8Array =>
   Buffer.concat(messages.flatMap((message) => {
     const header = Buffer.alloc(frameHeader)
@@ -106,6 +107,7 @@ export const framed = (messages: ReadonlyArray<Uint8Array>): Uint8Array =>
     return [header, message]
   }))
 
+/** Splits the output of {@link framed} into its messages. Fails if the bytes end within a message. */
 export const unframed = (bytes: Buffer): Result.Result<ReadonlyArray<Uint8Array>, AnswerFailed> => {
   const messages: Array<Uint8Array> = []
   for (let at = 0; at < bytes.length;) {

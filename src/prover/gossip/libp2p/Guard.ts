@@ -16,6 +16,7 @@ export interface GuardOptions {
   readonly frameTime: number
 }
 
+/** Charges a stream's bytes to its peer. Blames the peer and aborts the stream if a frame is too long or too slow. */
 const watch = (reception: Reception, options: GuardOptions, stream: Stream, peer: PeerId) => {
   const scanner = new FrameScanner(options.longestFrame)
   let timer: NodeJS.Timeout | undefined

@@ -21,7 +21,10 @@ const maxPollInterval = Duration.minutes(5)
  */
 const maxCommands = 16
 
-/** Finds the account's transactions that the node has not sent, by their nonces, and records their gas. */
+/**
+ * Finds the account's transactions that the node has not sent, by their nonces, and records the gas of the newest
+ * {@link maxCommands}.
+ */
 const countCommands = Effect.gen(function*() {
   const l1 = yield* L1
   const store = yield* Store

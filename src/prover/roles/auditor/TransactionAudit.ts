@@ -122,7 +122,10 @@ const differencesOf = (
   })
 }
 
-/** Returns all credits of a transaction that differ from the rules. */
+/**
+ * Returns the credits of a transaction that differ from the rules. The rollup's first update has none if its credits
+ * match the rules for an interval that was still running.
+ */
 export const auditDeed = (
   rules: DeedRules,
   deed: RewardedTransaction,

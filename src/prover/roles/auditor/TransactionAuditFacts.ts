@@ -70,6 +70,10 @@ const readVaultBefore = Effect.fnUntraced(
   Effect.catchIf(({ historyMissing }) => historyMissing === true, () => Effect.undefined)
 )
 
+/**
+ * Makes the function that compares the credits of one of this node's transactions with the rules. It reports no
+ * difference if the contracts' revision is unknown, or if L1 no longer shows the balances that the comparison needs.
+ */
 export const makeDeedCheck = (l1: L1["Service"], configured: ProtocolParameters): DeedCheck => {
   /** Cached balances, by L1 block and transaction. */
   const found = new Map<string, VaultFound | undefined>()

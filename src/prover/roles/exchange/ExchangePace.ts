@@ -6,7 +6,7 @@ import { Context, type Duration } from "effect"
 export interface ExchangePace {
   /** How often to ask peers for proofs that gossip may have lost, even if none seems to be missing. */
   readonly fetchEvery: Duration.Input
-  /** The minimum time between two rounds of requests. */
+  /** The average delay before a round of requests. Each delay is random, from half to one and a half times this. */
   readonly fetchPause: Duration.Input
   /** How often to repeat this node's hint. */
   readonly hintEvery: Duration.Input

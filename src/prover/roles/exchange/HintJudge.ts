@@ -41,7 +41,7 @@ interface LastHint {
  *
  * @param isRegistered whether a prover is registered on L1 now
  * @param listen receives each valid hint, with its times converted to this node's clock
- * @param hearTime receives every time that a registered prover signed
+ * @param hearTime receives the signed time of each hint that passes all checks, except perhaps that of the clock
  */
 export const makeHintJudge = (
   domain: HintDomain,

@@ -50,6 +50,7 @@ const makeFeeQuoter = Effect.fnUntraced(
   }
 )
 
+/** Returns a function that prices transactions of at most the weight `most`, from the account's recent state. */
 export const bidding = Effect.fnUntraced(function*(sender: OutboxContext, most: TransactionEstimate) {
   return yield* makeFeeQuoter(sender, yield* recentAccount(sender), most)
 })

@@ -93,7 +93,10 @@ export const publish = ({ state }: OutboxContext, change: Partial<OutboxState>):
 export const unclaimedIn = ({ own: { claimed, credited } }: Rollup): { readonly credit?: bigint } =>
   credited > claimed ? { credit: credited - claimed } : {}
 
-/** Reports a hold to the alarms. Roles repeat their offers, so a hold that is not reported again expires. */
+/**
+ * Reports a hold to the alarms, if it needs the operator. Roles repeat their offers, so a hold that is not reported
+ * again expires.
+ */
 export const reportHold = ({ alarms, l1, view }: OutboxContext, hold: Hold): Effect.Effect<void> => {
   const source = `outbox ${hold._tag}${hold._tag === "RepeatedReverts" ? hold.kind : ""}`
   if (!isAlarming(hold)) return Effect.void
@@ -103,7 +106,7 @@ export const reportHold = ({ alarms, l1, view }: OutboxContext, hold: Hold): Eff
   return Effect.flatMap(view.present, (rollup) => report({ ...hold, account, ...unclaimedIn(rollup) }))
 }
 
-/** Fails because a transaction must wait, and raises an alarm if that lasts. */
+/** Fails because a transaction must wait, and passes the hold to {@link reportHold}. */
 export const failWithHold = (sender: OutboxContext, subject: string, hold: Hold): Effect.Effect<never, OutboxBusy> =>
   Effect.andThen(reportHold(sender, hold), Effect.fail(new OutboxBusy({ subject, hold })))
 

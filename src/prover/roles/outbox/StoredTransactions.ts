@@ -24,7 +24,10 @@ const readSpending = Effect.fnUntraced(function*({ l1 }: OutboxContext, nonce: n
     { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost, paid: receipt.cost } as const
 })
 
-/** Abandons an unreadable transaction once its nonce is used, or L1 has shown nothing of it for a day. */
+/**
+ * Abandons an unreadable transaction once its nonce is used, or L1 has shown nothing of it for a day. Until then, it
+ * fails with a hold.
+ */
 const abandonUnreadable = Effect.fnUntraced(
   function*(sender: OutboxContext, { id, nonce, reason }: TransactionUnreadable) {
     const { memory, store } = sender

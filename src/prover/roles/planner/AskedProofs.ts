@@ -108,7 +108,10 @@ export class AskedProofs {
     return blocks.length === 0 ? Effect.void : this.#pool.cancel({ blocks, merges: [], reason: uselessBy.superseded })
   }
 
-  /** Resumes earlier requests if the ledger still has the block and it is unproven. Cancels the others (OC-4). */
+  /**
+   * Resumes earlier requests if the ledger still has the block and it is unproven (OC-4). Keeps those for unread blocks
+   * for a later call, and those for settled blocks until `turnGrace` has passed since the start. Cancels the others.
+   */
   readonly takeOver = Effect.fnUntraced(function*(this: AskedProofs, { adopt, hashAt, prove, tip }: RequestContext) {
     const now = yield* uptime
     const useless: Array<BlockRef> = []

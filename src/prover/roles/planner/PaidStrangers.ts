@@ -17,8 +17,8 @@ export class PaidStrangers {
   }
 
   /**
-   * Marks the paid provers without a reputation. It reads L1 once for each payment to an unknown prover. Without an
-   * answer, the prover stays unknown until its next payment.
+   * Marks each paid prover as `withoutReputation`, unless L1 shows a reputation in this call. It reads L1 only for new
+   * payments to unknown provers. Without an answer, the prover stays unknown until its next payment.
    */
   readonly mark = Effect.fnUntraced(function*(
     this: PaidStrangers,

@@ -136,6 +136,7 @@ export const TreePlannerRpcs = RpcGroup.make(
   Rpc.make("changes", { success: PlannerView, stream: true })
 )
 
+/** Whether a statement ends beyond the tip. Fails if it does, but the planner's ledger lacks its blocks. */
 const wants = Effect.fnUntraced(function*({ parts: { planner } }: Planning, statement: Statement) {
   const { from, to } = statement
   if (to.number <= planner.tip.number) return false

@@ -25,7 +25,7 @@ export const RunningProof = Schema.Struct({
 export type RunningProof = typeof RunningProof.Type
 
 export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
-  /** Number of concurrent proofs on all hosts that accept jobs. */
+  /** Number of concurrent proofs on all hosts that accept jobs, without the slots that are reserved for updates. */
   capacity: Schema.Int,
   hosts: Schema.Array(
     Schema.Struct({

@@ -171,6 +171,7 @@ export class ProofRequests {
   }
 }
 
+/** Fails without a retry if `isInvalid` finds an invalid part, because that part must be proven again first. */
 const expectValid = (subject: string, isInvalid: Effect.Effect<boolean>): Effect.Effect<void, ProvingFailed> =>
   Effect.flatMap(isInvalid, (invalid) =>
     invalid

@@ -6,8 +6,8 @@
  * verifier.
  *
  * The final proof is the exception, because for most proof systems only L1 can verify it. It is made again once the
- * refusals have lasted as long as it took to make. Then a provider's fault at most doubles the delay. The wait also
- * doubles with each new proof that L1 refuses.
+ * refusals have lasted as long as it took to make, so that a provider's fault does not waste it at once. The wait is at
+ * least a backoff that doubles with each new proof that L1 refuses, and at most five minutes.
  */
 import { Effect, Option, Semaphore } from "effect"
 import { type L1, systemIdOf } from "../../../chains/l1/L1.ts"
@@ -25,7 +25,10 @@ export interface Refusal {
   readonly ancestry?: AncestryProof
 }
 
-/** How long refusals must last before a proof is made again, in milliseconds. */
+/**
+ * The minimum time that refusals must last before a proof is made again, in milliseconds. `longest` also caps the wait
+ * for a slow proof.
+ */
 const refusalBackoff = { first: 5_000, longest: 5 * 60_000 } as const
 
 /** After so many milliseconds without a refusal, the next one counts as the first. */

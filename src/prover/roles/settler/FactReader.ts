@@ -19,7 +19,10 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Purchases } from "../../store/Purchases.ts"
 
-/** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
+/**
+ * How long the result of `turn()` is cached, in seconds of L1's time. The cache is not used in the last `margin`
+ * seconds of the race.
+ */
 const turnCacheTtlSeconds = 120n
 const margin = 60n
 
@@ -33,7 +36,10 @@ interface KnownTurn {
   readonly askedAt: bigint
 }
 
-/** Providers count requests. The race ends at a known time, unless an event changes that (ST-5, ST-6). */
+/**
+ * Whether the cached result of `turn()` still holds. The race ends at a known time, unless an event changes that (ST-5,
+ * ST-6). The cache exists because providers count requests.
+ */
 const isTurnCacheValid = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boolean => {
   const { timestamp } = rollup.block
   const isRecent = timestamp >= askedAt && timestamp - askedAt < turnCacheTtlSeconds

@@ -170,6 +170,9 @@ export class RedundancyTurns {
     return [...this.#turns.values()]
   }
 
+  /**
+   * Makes one attempt to use a turn: plans its proofs, makes them and queues the transaction. Returns the turn's state.
+   */
   readonly #use = Effect.fnUntraced(function*(this: RedundancyTurns, turn: OpenTurn, timestamp: bigint) {
     // 1. Is there anything left to do?
     const { blocks, opened: { closesAt }, to } = turn

@@ -63,7 +63,9 @@ export class UpdateEstimator {
   readonly #policy: SettlingPolicy
   /** The measured updates from one tip, the newest first. */
   #measured: ReadonlyArray<Measured> = []
-  /** Whether the last choice was short of money. Then even an update that is cheap to build is judged first. */
+  /**
+   * Whether the last choice was short of money. Then even an update that is cheap to build is sized by `chooseUpdate`.
+   */
   #isShort = false
   #sizeLimit: SizeLimit | undefined
   readonly #newPayees = new NewPayees()
@@ -80,7 +82,8 @@ export class UpdateEstimator {
   }
 
   /**
-   * The update to build or to offer. It has a `price` if L1 has estimated it, or if it is too costly to build in vain.
+   * Chooses the update to build or to offer. It has a `price` if L1 has estimated it, and usually if its final proof is
+   * work, which must not be done in vain. Without a `price`, the caller builds it unchecked.
    */
   readonly choose = Effect.fnUntraced(function*(this: UpdateEstimator, step: Submit) {
     const { me, maxHeaders, parameters } = this.#policy
@@ -124,7 +127,7 @@ export class UpdateEstimator {
     return { plan: price.plan, price }
   })
 
-  /** Whether the pool has the final proof of a plan already. */
+  /** Whether this settler has built a plan's final proof and recorded its gas. */
   isBuilt(plan: UpdatePlan): boolean {
     return this.#recall(plan) !== undefined
   }

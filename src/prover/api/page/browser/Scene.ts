@@ -79,6 +79,10 @@ const putFirst = (proofs: Array<Proof>, isFirst: (proof: Proof) => boolean): voi
 export const updateOf = ({ updates }: Pick<Scene, "updates">, block: number): Update | undefined =>
   updates.find(({ from, to }) => from < block && block <= to)
 
+/**
+ * Groups a forest's proofs into trees, marks the heaviest tree with its branches, and puts each tree's proof that
+ * counts first.
+ */
 export const sceneOf = ({ blocks, heaviest, proofs, updates }: Forest): Scene => {
   const trees = groupByEnd(proofs)
   const inHeaviest = new Set(heaviest)
@@ -110,7 +114,10 @@ export const treesOver = ({ trees, widest }: Scene, block: number): ReadonlyArra
   return found.sort((left, right) => left.to - left.from - (right.to - right.from))
 }
 
-/** How many blocks of the forest each prover has proven. */
+/**
+ * Counts each prover's blocks in the forest. Only a block's first single-block proof counts, so a block that is only in
+ * merged proofs counts for no prover.
+ */
 export const shares = ({ trees }: Scene): ReadonlyMap<string, number> => {
   const blocks = new Map<string, number>()
   for (const ending of trees.values())
