@@ -49,6 +49,7 @@ export type RollupConfig = typeof RollupConfig.Type
 
 const urlForm = "an address like http://127.0.0.1:8545"
 
+/** Returns true for an HTTP or HTTPS URL, and otherwise a message with the expected form and the likely mistake. */
 const checkUrl = (text: string): true | string => {
   return (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || urlForm + urlCause(text)
 }
@@ -144,6 +145,7 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
 
 type Identity = Pick<JoinFile, "chainId" | "genesis" | "registry">
 
+/** Whether two join files have the same chain id, genesis checkpoint and registry address. */
 export const isSameRollup = (one: Identity, other: Identity): boolean =>
   one.chainId === other.chainId && one.genesis === other.genesis && one.registry === other.registry
 

@@ -10,6 +10,7 @@ const isMultiaddress = (text: string) => /^\/\w+\/./.test(text) && Result.isSucc
 
 const form = "a multiaddress like /ip4/0.0.0.0/tcp/7720 or /dns4/peer.example/tcp/7720, or HOST:PORT"
 
+/** The schema of a peer's address. It rejects a text that does not parse as a multiaddress. */
 export const Multiaddress = PeerText.check(
   Schema.makeFilter((text: string) => isMultiaddress(text) || form + peerCause(text))
 )

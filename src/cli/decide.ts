@@ -19,6 +19,7 @@ import * as Shared from "./support/sharedFlags.ts"
 
 type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem>
 
+/** Adds a description to a flag, and makes it undefined when it is not given. */
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> =>
   flag.pipe(Flag.withDescription(description), Flag.withDefault(undefined))
 

@@ -12,6 +12,7 @@ import { findingOf, report } from "./check/Findings.ts"
 import { shareChecks } from "./check/ShareCheck.ts"
 import * as Shared from "./support/sharedFlags.ts"
 
+/** Adapts a node's check for the report: a condition that `lookTwice` confirms becomes a `Finding`. */
 const finding = <R>({ look, ...check }: Check<R>) => ({
   ...check,
   look: Effect.flatMap(lookTwice(look), (condition) => condition === undefined ? Effect.void : findingOf(condition))

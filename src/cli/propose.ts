@@ -45,25 +45,30 @@ const output = {
   )
 }
 
+/** Makes a flag for a block or batch number, which is undefined if omitted. */
 const blockFlag = (name: string, description: string): Flag.Flag<number | undefined> =>
   typedFlag(name, Schema.Natural).pipe(
     Flag.withDescription(description),
     Flag.withDefault(undefined)
   )
 
+/** Makes a boolean flag that defaults to false. */
 const switchFlag = (name: string, description: string): Flag.Flag<boolean> =>
   Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false))
 
+/** Returns the sentences that tell validators how to approve the proposal in the file `out`. */
 const validatorInstructions = (out: string): string =>
   `Each runs ${shellCommand("lignum", "validator", "approve", out)} with --key-file, --join and --l1. ` +
   "`lignum decide` takes what they print."
 
+/** Returns the sentences that tell a Safe's owners how to import, review and execute the proposal in the file `out`. */
 const safeOwnerInstructions = (out: string): string =>
   `Import ${out} into the Safe's Transaction Builder. Before signing, each owner runs ` +
   `${shellCommand("lignum", "review", out)} with --join and --l1. ` +
   `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}. ` +
   "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
+/** Returns the sentence that says how to check an upgrade's verifiers with `lignum review --keys`. */
 const verifierCheckInstructions = (out: string): string =>
   `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new proving-key folder, ` +
   "and for each earlier one."

@@ -18,7 +18,9 @@ import { HttpUrl } from "../chains/JoinFile.ts"
 /** A whole number from 0 to `maximum`, which may exceed 53 bits. */
 const amount = (maximum: bigint) => Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum }))
 
+/** Formats a factor given in millionths, like "×1.25". */
 const multiplier = (millionths: bigint): string => `×${Number(millionths) / 1e6}`
+/** Formats an integer with commas between thousands, like "11,000". */
 const grouped = (value: bigint): string => value.toLocaleString("en-US")
 
 /** A table of three columns. The second is aligned to the right. */
@@ -29,11 +31,19 @@ const table = (rows: ReadonlyArray<readonly [string, string, string]>): Readonly
   return rows.map(([name, value, remark]) => `${name.padEnd(names)}  ${value.padStart(values)}  ${remark}`.trimEnd())
 }
 
+/**
+ * Returns the quote's remark on the settlement fee: the L1 gas or cost per block that it is a share of, and the gas
+ * price.
+ */
 const explainSettlementShare = ({ blockCost, gasPerBlock, l1GasPrice }: SettlementShare): string =>
   blockCost === undefined
     ? `share of ${grouped(gasPerBlock)} L1 gas a block · ${gwei(l1GasPrice)}`
     : `share of the ${ether(blockCost)} that a block costs the rollup at ${gwei(l1GasPrice)}`
 
+/**
+ * Formats a quote: a table of the execution, proving and settlement fees, then the `maxProverFee` that suffices for
+ * `blocks` blocks.
+ */
 const quoteLines = (
   { block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote,
   blocks: number

@@ -17,6 +17,7 @@ import { csvCells, csvColumns, type CsvLine, JsonList, writeRows } from "./books
 import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
 import { json, printLines, table } from "./support/output.ts"
 
+/** Converts a credit to a flat record for JSON or CSV, with its ISO time, L1 block and transaction hash. */
 const flattenCredit = ({ amount, at, block, kind }: Credited) => {
   return { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction, block, kind, amount }
 }

@@ -40,6 +40,10 @@ const notEvm =
 const notHttp = "--source must be the node's http:// or https:// URL, because `lignum rpc` passes requests on to it."
 const passwordNote = "uses the password in --source only for its own checks. Each client must send the node's password"
 
+/**
+ * Runs a JSON-RPC proxy for the L2 node, in which `finalized` and `safe` name blocks that L1 has settled. Runs until it
+ * is stopped.
+ */
 const serve = Effect.fnUntraced(function*({ host, hostNames, l1, port, ...given }: Flags) {
   yield* warnOfVariables("rpc", ["LIGNUM_L1_URL", "LIGNUM_SOURCE_URL"])
   const path = yield* joinPathOf(given.join, l1)

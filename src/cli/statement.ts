@@ -16,6 +16,7 @@ type Row = ReadonlyArray<Cell>
 
 const columns: Row = [...csvColumns, "entry", "address", ...places.flatMap((place) => [`${place}Wei`, `${place}Eth`])]
 
+/** Returns two CSV cells for each of the prover's balances: the amount in wei and in ETH. */
 const placeCells = (balances: Balances): Row => places.flatMap((place) => amountCells(balances[place]))
 
 /** Returns an entry's CSV row. `amount` minus `gasCostWei` is the prover's gain from the entry. */
@@ -25,10 +26,12 @@ const entryRow = ({ address, change, time, type, ...entry }: StatementEntry): Ro
   return [...csvCells({ ...entry, ...amounts, time: isoTime(time) }), type, address ?? "", ...placeCells(change)]
 }
 
+/** Returns the CSV row of the opening or closing balances, at an L1 block and its Unix time in seconds. */
 const balanceRow = (name: string, time: bigint, l1Block: number, balances: Balances): Row => {
   return [...csvCells({ time: isoTime(time), l1Block, kind: "balance" }), name, "", ...placeCells(balances)]
 }
 
+/** Returns a CSV row without amounts, which names data that the statement lacks. */
 const missingRow = (sentence: string): Row => {
   return [...csvCells({ time: "", kind: `"${sentence}"` }), "missing", "", ...places.flatMap(() => ["", ""])]
 }
@@ -38,6 +41,7 @@ interface OutputFormat extends StatementSink {
   readonly close: (closing: Closing) => Effect.Effect<void>
 }
 
+/** Returns a writer that prints the statement as CSV: opening balances, entries, closing balances and missing data. */
 const asCsv = (period: Period, now: bigint): OutputFormat => ({
   open: (opening) => writeRows([columns, balanceRow("opening", startOf(period.first), period.from - 1, opening)]),
   add: (entries) => writeRows(entries.map(entryRow)),
@@ -47,6 +51,7 @@ const asCsv = (period: Period, now: bigint): OutputFormat => ({
   }
 })
 
+/** Returns a writer that streams the statement as one JSON object: `heading`, balances, entries and totals. */
 const asJson = (heading: object): OutputFormat => {
   const list = new JsonList()
   return {
@@ -59,8 +64,12 @@ const asJson = (heading: object): OutputFormat => {
   }
 }
 
+/** Formats an amount of wei in ETH, with a minus sign if it is negative. */
 const signed = (wei: bigint): string => `${amountCells(wei)[1]} ETH`
 
+/**
+ * Formats the statement as text: a table of balances and sums by kind of entry, the profit, and whether it reconciles.
+ */
 const textLines = (title: string, { closing, missing, opening, sums }: Closing): ReadonlyArray<string> => {
   const hasDebts = !!opening.owed || sums.lines.some(({ type }) => type === "debt")
   const shown = places.filter((place) => place !== "owed" || hasDebts)
@@ -79,6 +88,7 @@ const textLines = (title: string, { closing, missing, opening, sums }: Closing):
   return [title, "", ...table(rows), "", `The profit is ${signed(sums.profit)}: ${parts}.`, ...verdict]
 }
 
+/** Returns a writer that prints only the statement's summary table, at the end, without the single entries. */
 const asText = (title: string): OutputFormat => ({
   open: () => Effect.void,
   add: () => Effect.void,

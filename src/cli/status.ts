@@ -28,6 +28,7 @@ const check = Flag.Boolean("check").pipe(
   Flag.withDefault(false)
 )
 
+/** Formats a node's state with `show`, for at most 200 columns, and wraps the lines to the terminal's width. */
 const linesOf = (state: NodeState, now: number, show = statusLines): ReadonlyArray<string> => {
   const columns = columnsOf(process.stdout)
   return show(state, now, Math.min(columns, 200)).flatMap((line) => wrap(line, columns))

@@ -51,10 +51,13 @@ const flags = {
   once: Flag.Boolean("once").pipe(Flag.withDescription("Print one reading, and exit"), Flag.withDefault(false))
 }
 
+/** Formats the rollup's status as lines that fit the width of standard output. */
 const linesOf = (status: Status): ReadonlyArray<string> => watchLines(status, process.stdout.columns || Infinity)
 
+/** Formats the rollup's status as one multi-line string for standard output. */
 const textOf = (status: Status): string => linesOf(status).join("\n")
 
+/** Queries the validators and L1 once, and returns the rollup's status. Fails if L1 cannot be read. */
 const readOnce = Effect.fnUntraced(
   function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms | Scope.Scope> {
     const { askValidators, checkRefund, refresh, status } = yield* makeWatcher(options)
@@ -67,6 +70,7 @@ const readOnce = Effect.fnUntraced(
   }
 )
 
+/** Redraws the terminal with each status, cut to its height, above a footer with the web page's URL if there is one. */
 const showLive = (
   statuses: Stream.Stream<Status>,
   page: string | undefined

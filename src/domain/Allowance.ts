@@ -32,6 +32,9 @@ export interface GrantRule {
 /** How many nonces are remembered, which is more than a reorganisation takes back. A forgotten nonce counts again. */
 const rememberedNonces = 128
 
+/**
+ * Returns a new spending allowance of `granted` wei with nothing signed. Only progress beyond `progress` adds to it.
+ */
 export const startAllowance = (progress: bigint, granted: bigint = 0n): Allowance => {
   return { progress, granted, signed: 0n, byNonce: new Map() }
 }

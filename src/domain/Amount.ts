@@ -7,6 +7,7 @@ import { Schema } from "effect"
 const InWei = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei" }))
 const InGas = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "gas" }))
 
+/** Returns the schema of a non-negative bigint below 2^bits, encoded as a decimal string. */
 const amount = (bits: number, decimal = Schema.BigIntFromString) =>
   decimal.check(
     Schema.isGreaterThanOrEqualToBigInt(0n),
@@ -31,6 +32,7 @@ export const ChainTotal = amount(128)
 /** A whole number below 2^64 without a unit of money or work. */
 export const Uint64 = amount(64)
 
+/** Returns the value, capped at 2^bits - 1. */
 const capped = (value: bigint, bits: number): bigint => value < 1n << BigInt(bits) ? value : (1n << BigInt(bits)) - 1n
 
 /** Converts a value to {@link Wei}, capped at the type's maximum. */

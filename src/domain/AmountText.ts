@@ -29,6 +29,7 @@ const formatAmount = (wei: bigint, unit: Unit, digits: number, rounding: "down" 
   return `${inUnit(kept, unit)} ${unit}`
 }
 
+/** Returns the amount with the larger absolute value, or `other` on a tie. */
 const larger = (one: bigint, other: bigint): bigint => one ** 2n > other ** 2n ? one : other
 
 /** The larger unit of two amounts that a sentence compares. */

@@ -15,6 +15,7 @@ export interface Unit {
 export const blockUnit: Unit = { one: "block", many: "blocks", One: "Block", Many: "Blocks" }
 export const batchUnit: Unit = { one: "batch", many: "batches", One: "Batch", Many: "Batches" }
 
+/** Returns the noun forms of "batch" if the rollup settles an existing L2 (a source), and of "block" otherwise. */
 export const unitOf = (hasSource: boolean | undefined): Unit => hasSource ? batchUnit : blockUnit
 
 /**

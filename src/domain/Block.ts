@@ -95,6 +95,7 @@ export class Header extends Schema.Class<Header>("lignum/Header")(HeaderFields.c
       : hashOf(this.fields)
   }
 
+  /** The block's number and hash. */
   get ref(): BlockRef {
     return new BlockRef({ number: this.number, hash: this.hash })
   }

@@ -8,6 +8,7 @@ import { Bytes32 } from "./Hash.ts"
 /** The deepest nesting of a witness's data. Far deeper JSON can be read, but not be written again. */
 const maxDepth = 64
 
+/** Whether a JSON value nests objects and arrays at most `depth` levels deep. */
 const isWithin = (depth: number, value: Schema.Json): boolean =>
   typeof value !== "object" || value === null ||
   depth > 0 && Object.values(value).every((each) => isWithin(depth - 1, each))

@@ -48,10 +48,12 @@ export class Checkpoint extends Schema.Class<Checkpoint>("lignum/Checkpoint")({
     )
   }
 
+  /** The number and hash of the checkpointed block. */
   get block(): BlockRef {
     return new BlockRef({ number: this.number, hash: this.blockHash })
   }
 
+  /** The prover fees, in wei, and the prover gas of all blocks from genesis to this checkpoint. */
   get totals(): ProverTotals {
     return { fees: this.totalProverFees, gas: this.totalProverGas }
   }

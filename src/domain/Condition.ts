@@ -39,8 +39,10 @@ export type Condition = typeof Condition.Type
 /** All codes in the order of the table. */
 export const conditionCodes = Object.keys(conditions) as ReadonlyArray<ConditionCode>
 
+/** Looks up a condition's entry in the table, with its severity, message and remedy. */
 const kindOf = ({ _tag }: Condition): Kind => conditions[_tag]
 
+/** Returns a condition's severity. For some kinds, its facts decide between "blocking" and "warning". */
 export const severityOf = (condition: Condition): Severity => {
   const { blocks, severity } = kindOf(condition)
   if (blocks === undefined) return severity

@@ -14,10 +14,13 @@ export const dayOf = (seconds: bigint): Day => Math.floor(Number(seconds) / seco
 /** Returns the Unix time at which a day begins, in seconds. */
 export const startOf = (day: Day): bigint => BigInt(day * secondsPerDay)
 
+/** Formats a day's number since 1970 as a UTC date, like "2027-01-31". */
 export const dateOf = (day: Day): string => new Date(1_000 * day * secondsPerDay).toISOString().slice(0, 10)
 
+/** Converts a UTC date like "2027-01-31" to its day's number since 1970, or NaN if it cannot be parsed. */
 const parse = (date: string): Day => Date.parse(`${date}T00:00:00Z`) / 1_000 / secondsPerDay
 
+/** Whether the text is an existing calendar date in the form YYYY-MM-DD, from the year 2000 on. */
 const isDate = (text: string): boolean => {
   return /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && parse(text) > 0 && dateOf(parse(text)) === text
 }

@@ -14,6 +14,7 @@ const publicTestnets: ReadonlyArray<number> = [11_155_111, 560_048]
 /** Whether a chain is one of Ethereum's public testnets, which are the only public chains that take mock proofs. */
 export const isPublicTestnet = (chainId: number): boolean => publicTestnets.includes(chainId)
 
+/** Whether the chain is neither a development chain nor Sepolia or Hoodi, so that its ether is taken to have value. */
 export const hasRealMoney = (chainId: number): boolean => !isDevelopmentChain(chainId) && !isPublicTestnet(chainId)
 
 const l1Names: Readonly<Record<number, string>> = { 1: "Ethereum", 11_155_111: "Sepolia", 560_048: "Hoodi" }

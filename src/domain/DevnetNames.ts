@@ -25,5 +25,6 @@ export const devnetName = (prover: string, chainId: number = anvilChain): string
   return index < 0 ? undefined : `prover-${index + 1}`
 }
 
+/** Replaces each devnet prover's address in a text with its name, like "prover-1". Changes nothing on other chains. */
 export const withDevnetNames = (text: string, chainId?: number): string =>
   text.replace(/0x[0-9a-f]{40}\b/gi, (prover) => devnetName(prover, chainId) ?? prover)

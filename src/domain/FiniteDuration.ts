@@ -69,6 +69,7 @@ const written = [
   ["millis", 1]
 ] as const
 
+/** Formats a duration in the largest unit that divides it evenly, like "90 seconds" or "1 hour". */
 const encode = (duration: Duration.Duration): string => {
   const millis = Duration.toMillis(duration)
   const unit = written.find(([, length]) => millis >= length && millis % length === 0)

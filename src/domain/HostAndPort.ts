@@ -52,4 +52,5 @@ export const bindAddressFor = (name: string): string => {
   return bare.includes(":") ? "::" : "0.0.0.0"
 }
 
+/** Formats `HOST:PORT`, with brackets around an IPv6 address. */
 export const withPort = (host: string, port: number): string => `${host.includes(":") ? `[${host}]` : host}:${port}`

@@ -19,6 +19,7 @@ export const spanText = (milliseconds: number): string => {
 /** Formats a time in whole seconds, rounded up, for comparisons in which whole minutes would hide the difference. */
 export const secondsText = (milliseconds: number): string => `${Math.ceil(milliseconds / 1_000)} s`
 
+/** Rounds milliseconds up to a whole number of minutes. The result is still in milliseconds. */
 export const toWholeMinutes = (milliseconds: number): number => minute * Math.ceil(milliseconds / minute)
 
 /** Formats a time in whole minutes, rounded up, as a configuration file states it. */

@@ -22,11 +22,13 @@ export type Amounts = Readonly<Record<Place, bigint>>
 /** The balance of each place. Null where no provider keeps the state. */
 export type Balances = Readonly<Record<Place, bigint | null>>
 
+/** Builds a record with `valueOf`'s result for each place of a prover's money: account, vault, bond and owed. */
 export const byPlace = <A>(valueOf: (place: Place) => A): Readonly<Record<Place, A>> =>
   Record.fromIterableWith(places, (place) => [place, valueOf(place)]) as Record<Place, A>
 
 export const nothing: Amounts = byPlace(() => 0n)
 
+/** Adds two sets of amounts, separately for the account, the vault, the bond and what is owed. */
 export const plus = (one: Amounts, other: Amounts): Amounts => ({
   account: one.account + other.account,
   vault: one.vault + other.vault,
@@ -60,17 +62,20 @@ export class Sums {
   total: Amounts = nothing
   readonly #lines = new Map<string, { type: EntryType; kind: string; count: number; change: Amounts }>()
 
+  /** Adds an entry's change to the total, and to the sum and count of its type and kind. */
   add({ change, kind, type }: StatementEntry): void {
     const line = this.#lines.get(`${type} ${kind}`) ?? { type, kind, count: 0, change: nothing }
     this.#lines.set(`${type} ${kind}`, { type, kind, count: line.count + 1, change: plus(line.change, change) })
     this.total = plus(this.total, change)
   }
 
+  /** The count and sum for each type and kind of entry, in the order credit, debt, gas, bond, payout, transfer. */
   get lines(): ReadonlyArray<{ type: EntryType; kind: string; count: number; change: Amounts }> {
     const order: ReadonlyArray<EntryType> = ["credit", "debt", "gas", "bond", "payout", "transfer"]
     return [...this.#lines.values()].toSorted((one, other) => order.indexOf(one.type) - order.indexOf(other.type))
   }
 
+  /** Returns the net wei that entries of one type added to the account, the vault and the bond. A cost is negative. */
   gainFrom(type: EntryType): bigint {
     return this.lines.reduce((sum, line) => line.type === type ? sum + gainOf(line.change) : sum, 0n)
   }

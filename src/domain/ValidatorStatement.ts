@@ -31,9 +31,14 @@ export interface Statement {
 
 const digestFields = parseAbiParameters("uint256 chainId, address registry, bytes32 genesis, string text")
 
+/**
+ * Returns the keccak256 hash that a validator signs: of the ABI-encoded chain id, registry, genesis checkpoint and
+ * text.
+ */
 const digestOf = ({ rollup: { chainId, genesis, registry }, text }: Statement): Bytes32 =>
   keccak256(encodeAbiParameters(digestFields, [BigInt(chainId), registry, genesis, text]))
 
+/** Returns a validator's BLS signature over a statement, under the domain separation tag of the statement's kind. */
 export const signStatement = (secretKey: Uint8Array, statement: Statement): HexBytes =>
   signWith(secretKey, digestOf(statement), tags[statement.kind])
 
@@ -49,5 +54,6 @@ const verify = memoize(
   (...parts) => parts.join()
 )
 
+/** Whether `signature` is this key's BLS signature over the statement. False for a malformed key or signature. */
 export const isSignedStatement = (publicKey: ValidatorKey, statement: Statement, signature: HexBytes): boolean =>
   verify(publicKey, digestOf(statement), tags[statement.kind], signature)

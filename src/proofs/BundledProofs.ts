@@ -87,6 +87,7 @@ export interface BinaryBlockProver extends Omit<BlockProver, "prove" | "verify" 
   ) => Effect.Effect<HexBytes, ProvingFailed>
 }
 
+/** Loads a single-block proof's bytes, and pairs them with the block's public inputs. */
 const loadBlock = (proof: Proof): Effect.Effect<BinaryBlock, ProofInvalid> => {
   const { from, leaves: [leaf] } = proof.statement
   return Effect.map(loadBlockProofBytes(proof), (bytes) => ({
@@ -95,6 +96,7 @@ const loadBlock = (proof: Proof): Effect.Effect<BinaryBlock, ProofInvalid> => {
   }))
 }
 
+/** Converts a block's binary proof to hexadecimal, and keeps its statement. */
 const inHex = ({ proof, statement }: BinaryBlock): ProvenBlock => ({ statement, proof: hexOf(proof) })
 
 /** Number of an update's proofs that are in memory at once while they are verified. */

@@ -94,6 +94,7 @@ export interface MergingProver extends Omit<BlockProver, "prove" | "verify" | "e
   ) => Effect.Effect<HexBytes, ProvingFailed>
 }
 
+/** Creates a `ProofInvalid` error with a reason. */
 const invalid = (reason: string): ProofInvalid => new ProofInvalid({ reason })
 
 /** Decodes the work tree at the start of a proof's bytes. */
@@ -109,6 +110,7 @@ const pack = (head: Pick<Proof, "system" | "statement">, tree: WorkTree, made: U
     ? storeInFile({ ...head, bytes: encodeWorkTree(tree) }, made)
     : Effect.succeed(new Proof({ ...head, bytes: concat([encodeWorkTree(tree), hexOf(made)]) }))
 
+/** Returns the prover's bytes of a proof, from after its work tree or from its file. Fails if it has both. */
 const unpack = (proof: Proof): Effect.Effect<Uint8Array, ProofInvalid> => {
   const inline = bytesOfHex(`0x${proof.bytes.slice(2 + 2 * workTreeLength(proof.statement.leaves.length))}`)
   if (proof.files === undefined) return Effect.succeed(inline)

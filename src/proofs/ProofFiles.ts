@@ -44,6 +44,7 @@ export const filesInMemory = (): ProofFiles => {
 /** The store of proof files. The default is in memory, and a node keeps them in its database. */
 export const ProofFiles = Context.Reference<ProofFiles>("lignum/ProofFiles", { defaultValue: filesInMemory })
 
+/** Returns the SHA-256 and the size by which a proof refers to its file. */
 export const describeFile = (bytes: Uint8Array): ProofFile => ({
   sha256: `0x${createHash("sha256").update(bytes).digest("hex")}` satisfies Bytes32,
   size: bytes.length

@@ -13,6 +13,9 @@ export type StatedMemory = Partial<Readonly<Record<"prove" | "merge" | "encode",
 
 const requests = { block: "prove", merge: "merge", submission: "encode" } as const
 
+/**
+ * Returns a rule that gives the stated MiB for each kind of proof. It gives 0 for ancestry proofs and unstated kinds.
+ */
 export const statedMemory = (memory: StatedMemory = {}): MemoryRule => (kind) =>
   kind === "ancestry" ? 0 : memory[requests[kind]] ?? 0
 

@@ -62,6 +62,7 @@ export const joinWorkTrees = (left: WorkTree, right: WorkTree, merger: Address):
 const digest = (message: HexBytes): bigint =>
   BigInt(`0x${createHash("sha256").update(hexToBytes(message)).digest("hex")}`) >> 8n
 
+/** Hashes a block's hash, prover, fees and gas into its leaf of the work tree. */
 const digestBlock = ({ blockHash, prover, proverFees, proverGas }: Leaf): bigint =>
   digest(encodePacked(["bytes32", "address", "uint96", "uint64"], [blockHash, prover, proverFees, proverGas]))
 

@@ -196,6 +196,7 @@ export const make = <Request, Reply>(
     }
   })
 
+/** Takes the next item of a queue without waiting. Undefined if there is none. */
 const takeNow = <A>(queue: Queue.Queue<A>): A | undefined => {
   const exit = Queue.takeUnsafe(queue)
   return exit?._tag === "Success" ? exit.value : undefined

@@ -75,6 +75,7 @@ const inProcessConnection = (failure: Effect.Effect<never, ProverFailed>, views:
   }
 }
 
+/** Validates the configuration, starts a node, and returns a context with `Prover` and the node's roles. */
 const start = Effect.fnUntraced(function*<E>(given: unknown, { proofSystem, ...others }: NodeOptions<E>) {
   yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")

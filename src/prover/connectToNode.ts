@@ -20,6 +20,7 @@ import { connecting } from "./rpc/SocketTransport.ts"
 const patience = field("Fail if the node is away for this long", defaulting(PositiveDuration, defaultNodeTimeout))
 
 const chosenPort = "the port that the node has chosen, from `rpc.json` in its data folder"
+/** Schema filter that rejects port 0, because a client needs the port that the node actually chose. */
 const isChosen = Schema.makeFilter((port: number) => port > 0 || chosenPort)
 
 export const OfNode = Schema.Struct({
@@ -53,12 +54,14 @@ type Finding = Effect.fn.Return<
 
 const name = "the options of `connectToNode`"
 
+/** Decodes a single node's location and reads its secret. Returns a transport to it and the timeout. */
 const findNode = Effect.fnUntraced(function*(location: unknown): Finding {
   const { host, patience, port, secretFile } = yield* decodeConfiguration(OfNode, name)(location)
   const secret = yield* readSecret(secretFile)
   return { patience, transport: connecting({ secret, locate: Effect.succeed({ host, port }) }) }
 })
 
+/** Decodes a cluster's location and reads its secret from the database. Returns a transport to it and the timeout. */
 const findCluster = Effect.fnUntraced(function*(location: unknown): Finding {
   const { database, patience } = yield* decodeConfiguration(OfCluster, name)(location)
   const url = yield* readDatabaseUrl(database)
@@ -67,10 +70,12 @@ const findCluster = Effect.fnUntraced(function*(location: unknown): Finding {
   return { patience, transport: connecting({ secret, locate: addressIn(url) }) }
 })
 
+/** Fails with `ConfigurationUnusable` for a secret's file that cannot be used, with the reason and the remedy. */
 const unusable = ({ cure, path, reason }: PrivateFileUnusable): Effect.Effect<never, ConfigurationUnusable> => {
   return Effect.fail(new ConfigurationUnusable({ path, reason: cure === undefined ? reason : `${reason}. ${cure}` }))
 }
 
+/** Connects to a cluster if the location has `database`, or else to a single node, and returns its roles. */
 const connect = Effect.fnUntraced(function*(location: NodeLocation) {
   const { named, secrets } = nameSecrets(location)
   const find = Predicate.hasProperty(location, "database") ? findCluster : findNode

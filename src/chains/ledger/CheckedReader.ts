@@ -39,6 +39,7 @@ interface Connection {
   hasReplaced: boolean
 }
 
+/** Returns a ledger server's host for messages, or "the configured address" if it has no name. */
 const nameOf = ({ name = "the configured address" }: Ledger): string => name
 
 export class CheckedReader {
@@ -80,6 +81,7 @@ export class CheckedReader {
     this.#reading = reading
   }
 
+  /** Creates a reader over the context's ledger. It reads only after `start`, and stops when the scope closes. */
   static readonly make = Effect.fnUntraced(function*(
     options: CheckedReaderOptions
   ): Effect.fn.Return<CheckedReader, never, LedgerSource | Scope.Scope> {
@@ -113,6 +115,9 @@ export class CheckedReader {
     return Effect.raceFirst(FiberHandle.join(this.#reading), watching)
   }
 
+  /**
+   * Starts a background fiber that streams the ledger's headers into the checked chain, in place of any earlier one.
+   */
   #read(): Effect.Effect<unknown> {
     const blocks = followBlocks(this.#ledger, {
       from: this.#options.from,
@@ -130,6 +135,10 @@ export class CheckedReader {
     return FiberHandle.run(this.#reading, Stream.runForEach(blocks, take))
   }
 
+  /**
+   * Adds a header from the current server to the chain, records that server's progress, and checks the chain against
+   * the checkpoints.
+   */
   #take(header: Header): Effect.Effect<void> {
     const connection = this.#connection!
     const hasMoved = (this.#lastServer ??= connection.server) !== connection.server
@@ -146,6 +155,10 @@ export class CheckedReader {
     )
   }
 
+  /**
+   * Compares the received blocks with L1's checkpoints, and passes changes to `onChange`. A mismatch starts the timer
+   * for leaving the server.
+   */
   readonly #check = Effect.fnUntraced(function*(this: CheckedReader) {
     this.#chain.forgetBefore(this.#options.from())
     const change = this.#chain.check(this.#checkpoints)
@@ -168,11 +181,16 @@ export class CheckedReader {
       : undefined
   }
 
+  /** Resets the idle counters, and ends the alarms about a forked or lagging ledger. */
   #trust(): Effect.Effect<void> {
     this.#idleSeconds = this.#idleServers = 0
     return this.#suspicion.closeUnsafe() ? Effect.andThen(this.#contradiction.ended, this.#lag.ended) : Effect.void
   }
 
+  /**
+   * Runs each second after a mismatch. Reconnects, to the next server if there is one, when the current server is
+   * forked or has been idle too long.
+   */
   readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
     const server = this.#connection?.server
     const mismatch = this.#mismatch

@@ -102,16 +102,22 @@ class Servers implements LedgerServers {
     })
   }
 
+  /** Returns the servers in the order in which to ask them now. */
   inOrder(): ReadonlyArray<Ledger> {
     return this.#order
   }
 
+  /** Moves a server to the end of the order. Ignores a server that is not in this list. */
   putLast(server: Ledger): void {
     // A reader may pass a server from before the ledger's move.
     if (!this.#departures.has(server)) return
     this.#order = [...this.#order.filter((other) => other !== server), server]
   }
 
+  /**
+   * Moves a server to the end of the order, and fails its open block streams with `reason`, so that their readers
+   * switch.
+   */
   leave(server: Ledger, reason: string): void {
     const departure = this.#departures.get(server)
     if (departure === undefined) return
@@ -120,6 +126,7 @@ class Servers implements LedgerServers {
     Deferred.doneUnsafe(departure, Effect.fail(reason))
   }
 
+  /** Waits until `leave` is called for a server, and then fails with `LedgerUnavailable`. */
   #left(server: Ledger, number: BlockNumber): Effect.Effect<never, LedgerUnavailable> {
     const departure = Effect.suspend(() => Deferred.await(this.#departures.get(server)!))
     return Effect.mapError(departure, (reason) => new LedgerUnavailable({ number, reason }))

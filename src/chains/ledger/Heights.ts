@@ -20,6 +20,7 @@ export type HeightOf = (batch: Tip) => Effect.Effect<number | null>
 
 const Page = Schema.Array(Batch)
 
+/** Returns the URLs of the ledger's servers and then of the validators, without duplicates. */
 export const serversOf = (
   { ledger, validators = [] }: Pick<JoinFile, "ledger" | "validators">
 ): ReadonlyArray<string> => {
@@ -45,12 +46,16 @@ export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ se
   return servers.length === 0 ? Effect.fail({ reason: "join.json lists no server" }) : Effect.raceAll(servers.map(ask))
 }
 
+/**
+ * Fetches the L2 height of a batch's last block from the first server that has the batch. Returns null if none does.
+ */
 export const askHeight = (
   servers: ReadonlyArray<string>,
   tip: Tip
 ): Effect.Effect<number | null, never, HttpClient.HttpClient> =>
   Effect.match(findServer(servers, tip), { onSuccess: ({ batch }) => batch.height, onFailure: () => null })
 
+/** Returns a function that fetches a batch's last L2 height from these servers, with its own HTTP client. */
 export const heightsFrom = (servers: ReadonlyArray<string>): HeightOf => (tip) => {
   return Effect.provide(askHeight(servers, tip), layerHttp)
 }

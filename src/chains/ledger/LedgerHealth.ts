@@ -25,6 +25,10 @@ const ValidatorStatus = Schema.Struct({
 
 type Asked = Effect.Effect<LedgerHealth, unknown, HttpClient.HttpClient>
 
+/**
+ * Fetches a validator's `/status`, and returns whether its L2 node is down, its newest batch and when settlement is
+ * due.
+ */
 const askStatus = (server: string): Asked =>
   Effect.map(askJson(server, "status", ValidatorStatus), ({ alarms, isStale, rollup, validator }) => ({
     isSourceDown: alarms.some(({ code }) => code === "SourceDown"),
@@ -32,6 +36,7 @@ const askStatus = (server: string): Asked =>
     ...!isStale && rollup?.progress
   }))
 
+/** Checks that a server answers `/genesis` with a header, and returns a health report without details. */
 const askGenesis = (server: string): Asked => Effect.as(askJson(server, "genesis", Header), {})
 
 /** The milliseconds after which the next server is asked, too. All are asked within `maxSpread`. */

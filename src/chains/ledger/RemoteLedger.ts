@@ -100,10 +100,12 @@ const linesOf = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Stream.Stream<stri
     )
   })
 
+/** Converts a network or decompression error to a `NoAnswer` with its shortened innermost reason. */
 const broken = (error: unknown) => new NoAnswer({ reason: excerpt(innermostReason(error)) })
 
 const headers = { "accept-encoding": "gzip", "user-agent": "lignum" }
 
+/** Returns a response's bytes, decompressed if its content encoding is gzip. */
 const bodyOf = (
   response: HttpClientResponse.HttpClientResponse,
   bytes: Stream.Stream<Uint8Array, NoAnswer>
@@ -154,6 +156,10 @@ const countingMiB = <E>(bytes: Stream.Stream<Uint8Array, E>, progress: () => voi
     return [(begun + chunk.length) % 2 ** 20, [chunk]]
   })
 
+/**
+ * Sends a GET request, and returns the body as text. Fails beyond `most` bytes (default 16 MiB), or if one MiB takes
+ * over a minute.
+ */
 const answerTo = (client: HttpClient.HttpClient, question: string, most?: number): Effect.Effect<string, NoAnswer> =>
   unlessStalled((progress) => collect(countingMiB(request(client, question), progress), most), {
     duration: answerWithin,
@@ -226,6 +232,7 @@ export const make = (
  */
 export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv, lookup })
 
+/** Creates keep-alive HTTP and HTTPS agents whose connections have a maximum age. */
 const keptAgents = Effect.tap(
   NodeHttpClient.makeAgent({ proxyEnv, lookup, keepAlive: true }),
   ({ http, https }) => Effect.sync(() => [http, https].forEach(limitAgeIn))

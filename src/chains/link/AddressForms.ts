@@ -16,9 +16,17 @@ const plainUrl = /^https?:\/\/[^\s\p{C},@?#\\/][^\s\p{C},@?#\\]*$/iu
 
 const plainTcp = /^\/(ip[46]|dns[46]?)\/[\w.:-]+\/tcp\/\d+(\/p2p\/\w+)?$/
 
+/**
+ * Whether a text is an HTTP(S) URL of at most 400 characters without credentials, query, fragment or comma, and not the
+ * placeholder `unknownUrl`.
+ */
 export const isServerUrl = (text: string): boolean =>
   text.length <= maxLength && text !== unknownUrl && plainUrl.test(text) && URL.canParse(text)
 
+/**
+ * Whether a text is a TCP multiaddress of an IP address or DNS name, with an optional peer id and at most 400
+ * characters.
+ */
 export const isPeerAddress = (text: string): boolean =>
   text.length <= maxLength && plainTcp.test(text) && Schema.is(Multiaddress)(text)
 

@@ -34,6 +34,7 @@ export type Announcement = SignedAnnouncement & typeof Message.Type
 /** How far an announcement's time may be ahead of the reader's clock. */
 const maxClockLeadMillis = 2 * 60_000
 
+/** Encodes a listing and its time as JSON, and signs that text with a validator's key for this rollup. */
 export const signAnnouncement = (
   rollup: RollupIdentity,
   key: ValidatorKeyPair,
@@ -44,6 +45,10 @@ export const signAnnouncement = (
   return { publicKey: key.publicKey, message, signature }
 }
 
+/**
+ * Whether an announcement's signature is valid for its own public key and this rollup. Does not check L1's validator
+ * set.
+ */
 export const isAuthentic = (rollup: RollupIdentity, { message, publicKey, signature }: SignedAnnouncement): boolean =>
   isSignedStatement(publicKey, { kind: "announcement", rollup, text: message }, signature)
 

@@ -31,6 +31,7 @@ export const serversInTurn = (servers: ReadonlyArray<string>, round: number): Re
   return [...servers.slice(first), ...servers.slice(0, first)].slice(0, serversPerRound)
 }
 
+/** Returns the public keys of the validators that a `join.json` lists. */
 export const keysOf = ({ validators = [] }: Pick<JoinFile, "validators">): ReadonlyArray<ValidatorKey> =>
   validators.map(({ publicKey }) => publicKey)
 
@@ -51,6 +52,7 @@ export class AnnouncementBook {
     return this.#seated.flatMap((publicKey) => this.#newest.get(publicKey) ?? [])
   }
 
+  /** The keys in L1's validator set as last read, or those of `join.json` before the first read. */
   get seated(): ReadonlyArray<ValidatorKey> {
     return this.#seated
   }

@@ -38,6 +38,7 @@ export type Heard = typeof Heard.Type
 export const withCopyLock = (path: string): ReturnType<typeof withMachineLock> =>
   withMachineLock(`link-${keccak256(toHex(resolve(path))).slice(2, 18)}`, true)
 
+/** Writes JSON to one of a copy's files, with an optional file mode. Fails with `ConfigurationUnusable`. */
 export const writeCopyFile = (path: string, json: unknown, mode?: number): Effect.Effect<
   void,
   ConfigurationUnusable,

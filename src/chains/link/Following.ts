@@ -40,6 +40,7 @@ export interface Facts extends Knowledge {
   readonly ownConfirmations: number
 }
 
+/** Returns the validators' announcements whose listings have at least one address. */
 const signedListings = ({ announcements }: Knowledge): ReadonlyArray<Announcement> =>
   announcements.filter(({ listing }) => hasAddresses(listing))
 

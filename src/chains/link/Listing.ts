@@ -14,6 +14,7 @@ import { maxConfirmations, maxWitnessFileMiB, publicPart } from "./Fields.ts"
 /** The maximum number of ledger servers in one listing, and of peers. */
 export const maxListed = 16
 
+/** Returns the schema of an integer from 1 to `maximum`. */
 const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum }))
 
 const KeyId = Schema.String.check(Schema.isPattern(/^[\da-f]{32}$/))
@@ -34,12 +35,14 @@ export const emptyListing: Listing = { validators: [], ledgers: [], peers: [] }
 /** Returns a short name for a validator's key, which has 256 bytes. */
 export const keyIdOf = (publicKey: ValidatorKey): string => keccak256(publicKey).slice(2, 34)
 
+/** Returns all of a listing's validator URLs, ledger URLs and peer addresses. */
 export const addressesIn = ({ ledgers, peers, validators }: Listing): ReadonlyArray<string> => [
   ...validators.map(({ url }) => url),
   ...ledgers,
   ...peers
 ]
 
+/** Whether a listing has any validator URL, ledger URL or peer address. */
 export const hasAddresses = (listing: Listing): boolean => addressesIn(listing).length > 0
 
 /** Extracts a file's listing. A malformed address is left out, so that it does not spoil the others. */

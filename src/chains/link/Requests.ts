@@ -26,12 +26,14 @@ const maxJoinBytes = 256 * 1024
 /** The maximum size of `/announcements`, enough for the longest announcement of each of 64 validators. */
 const maxAnnouncementsBytes = 4 * 1024 * 1024
 
+/** Runs an HTTP request with the `LinkHttp` client, and fails if it takes over 10 seconds. */
 const send = <A, E>(request: Effect.Effect<A, E, HttpClient.HttpClient>): Effect.Effect<A, E | RequestFailure> => {
   const orElse = (): Effect.Effect<never, RequestFailure> => Effect.fail({ reason: "it took over 10 seconds" })
   const limited = Effect.timeoutOrElse(request, { duration: "10 seconds", orElse })
   return Effect.flatMap(LinkHttp, (http) => Effect.provide(limited, http))
 }
 
+/** Fetches and decodes JSON from the path `name` of a server, within 10 seconds and `maxBytes` (default 256 KiB). */
 export const askServer = <A, I>(
   server: string,
   name: string,

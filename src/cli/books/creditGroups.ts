@@ -24,6 +24,7 @@ interface Group {
   gasCost: bigint | undefined
 }
 
+/** Returns only the `Credited` events. */
 export const creditsIn = (events: ReadonlyArray<L1Event>): ReadonlyArray<Credited> => {
   return events.filter((event) => event._tag === "Credited")
 }
@@ -45,6 +46,10 @@ export class CreditGroups {
     this.#by = by
   }
 
+  /**
+   * Adds each transaction's credits, gas cost and update count to its group. One unknown gas cost makes the group's
+   * cost unknown.
+   */
   add(events: ReadonlyArray<L1Event>, gasOf: GasOf): void {
     for (const [transaction, own] of Map.groupBy(events, ({ at }) => at.transaction)) {
       const credits = creditsIn(own)

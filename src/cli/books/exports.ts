@@ -15,6 +15,7 @@ const write = (text: string): Effect.Effect<void> =>
 /** A cell of a number, a time, a hash or lignum's own words. */
 export type Cell = string | number | bigint
 
+/** Writes rows to standard output as CSV lines, without quoting their cells. */
 export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effect<void> => {
   return write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
 }
@@ -44,6 +45,7 @@ export interface CsvLine {
   readonly gasCost?: bigint | undefined
 }
 
+/** Returns a line's cells in the order of `csvColumns`, with amounts in both wei and ether. */
 export const csvCells = (
   { amount, block, gasCost, kind, l1Block, time, transaction }: CsvLine
 ): ReadonlyArray<Cell> => {
@@ -55,10 +57,12 @@ export const csvCells = (
 export class JsonList {
   #separator = ""
 
+  /** Prints the start of the JSON object: its first fields, and the opening bracket of the list named `list`. */
   open(fields: object, list: string): Effect.Effect<void> {
     return write(`${toJson(fields).slice(0, -1)},"${list}":[`)
   }
 
+  /** Prints further items of the open list. */
   add(items: ReadonlyArray<object>): Effect.Effect<void> {
     if (items.length === 0) return Effect.void
     const text = this.#separator + toJson(items).slice(1, -1)
@@ -66,6 +70,7 @@ export class JsonList {
     return write(text)
   }
 
+  /** Prints the end of the list, the remaining fields and the end of the object. */
   close(fields: object): Effect.Effect<void> {
     return write(`],${toJson(fields).slice(1)}\n`)
   }

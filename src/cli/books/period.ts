@@ -11,6 +11,7 @@ import type { Configuration } from "../support/configuration.ts"
 import { moment } from "../support/output.ts"
 import { watched, watchedProver } from "../support/proverAccount.ts"
 
+/** Defines an optional command-line flag for a date such as 2027-01-01. */
 const date = (name: string, description: string): Flag.Flag<Option.Option<string>> =>
   Flag.String(name).pipe(Flag.withSchema(DateText), Flag.withDescription(description), Flag.optional)
 
@@ -48,8 +49,10 @@ export const openBooks = Effect.fnUntraced(function*({ days, from, to, ...given 
 export const periodText = ({ first, isOpen, last }: Period, now: bigint): string =>
   `from ${dateOf(first)} to ${isOpen ? moment(1_000 * Number(now)).slice(0, 16) : `the end of ${dateOf(last)}`} UTC`
 
+/** Returns a period for JSON output: its first and last date, whether it is over, and its first and last L1 block. */
 export const periodJson = ({ first, from, isOpen, last, to }: Period) => {
   return { from: dateOf(first), to: dateOf(last), isFinished: !isOpen, firstL1Block: from, lastL1Block: to }
 }
 
+/** Formats Unix seconds as an ISO 8601 time in UTC. */
 export const isoTime = (seconds: bigint): string => new Date(1_000 * Number(seconds)).toISOString()

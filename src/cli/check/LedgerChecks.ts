@@ -48,6 +48,7 @@ export const ledgerRules = {
 
 type Rule = keyof typeof ledgerRules
 
+/** Builds a `Finding` that quotes the ledger rule that the problem breaks. */
 const finding = (rule: Rule, problem: string) => new Finding({ problem, advice: { rule: ledgerRules[rule] } })
 
 /** Converts an error of the nodes' ledger client to a finding. */

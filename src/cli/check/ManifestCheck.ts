@@ -11,10 +11,12 @@ const requests = ["prove", "merge", "encode"] as const
 /** 4 TiB. A larger figure probably counts bytes or KiB. */
 const maxMebibytes = 4 * 2 ** 20
 
+/** Returns an effect that fails with one `Finding` for all problems, or succeeds if there are none. */
 const failFor = (problems: ReadonlyArray<string>, cure: string): Check["look"] => {
   return problems.length === 0 ? Effect.void : new Finding({ problem: problems.join("; "), advice: { cure } })
 }
 
+/** Returns a check that fails for a memory figure above 4 TiB, and warns of one above this machine's MiB. */
 const memoryCheck = (memory: NonNullable<CommandManifest["memory"]>, machine: number): Check => {
   const above = (limit: number, what: string): ReadonlyArray<string> =>
     requests.filter((request) => (memory[request] ?? 0) > limit)
@@ -28,6 +30,7 @@ const memoryCheck = (memory: NonNullable<CommandManifest["memory"]>, machine: nu
   }
 }
 
+/** Returns a check that fails if a request's usual duration in the manifest is not below its timeout. */
 const durationsCheck = ({ durations, timeouts }: CommandManifest): Check => {
   const problems = requests.flatMap((request) => {
     const usual = durations?.[request]

@@ -15,11 +15,16 @@ import { type Check, Finding, Unchecked } from "./Findings.ts"
 
 type Unsafe = Omit<Risk, "values">
 
+/** Returns a check for an unsafe value, which fails if `mustCure` is set, and otherwise passes with a warning. */
 export const riskCheck = ({ cure, problem, subject }: Unsafe, mustCure: boolean): Check =>
   mustCure
     ? { subject, look: new Finding({ problem, advice: { cure } }) }
     : { subject, look: Effect.void, caution: Effect.succeed({ problem, cure }) }
 
+/**
+ * Yields the unsafe values of a rollup that settles an existing chain: its incentives, and a batch size above the gas
+ * cap.
+ */
 function* sourceRisks(join: JoinFile, terms: TermChange, maxBlockGas: number | undefined): Generator<Unsafe> {
   yield* incentiveRisks(join.rollup.parameters, terms)
   const cap = batchCapOf(join.source, maxBlockGas)
@@ -28,6 +33,7 @@ function* sourceRisks(join: JoinFile, terms: TermChange, maxBlockGas: number | u
   yield { subject: "the size of batches", problem: text, cure }
 }
 
+/** Returns a risk for each of the rollup's proof systems that `whyNotUltraHonk` objects to on its chain. */
 const systemRisks = ({ chainId, proofSystems }: JoinFile): ReadonlyArray<Unsafe> =>
   Object.keys(proofSystems).flatMap((system) => whyNotUltraHonk(system, chainId) ?? []).map((problem) => {
     const cure = "The team names another proving-key folder in `proofSystems`, and runs `lignum propose upgrade`."

@@ -40,6 +40,7 @@ export class WitnessesMissing
   }
 }
 
+/** The schema of a non-empty list of witnesses, in which each block is the parent of the next. */
 const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
   Schema.makeFilter((all) =>
     all.every(({ parent }, i) => i === 0 || parent.hash === all[i - 1]!.header.hash) ||
@@ -50,6 +51,7 @@ const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
 /** The maximum size of a witnesses file. It is parsed as a whole, which takes up to ten times its size in memory. */
 const maxWitnessesBytes = 16 * 2 ** 20
 
+/** Reads a witnesses file or pipe as text. Rejects if it has more than 16 MiB. */
 const readWitnessesText = async (file: string): Promise<string> => {
   const tooLarge = new Error("it is larger than 16 MB; take large witnesses from a ledger, with --ledger URL")
   if (statSync(file).size > maxWitnessesBytes) throw tooLarge
@@ -59,6 +61,10 @@ const readWitnessesText = async (file: string): Promise<string> => {
   return legacyHookDecode(bytes)
 }
 
+/**
+ * Reads a JSON file with the witnesses of consecutive blocks. Fails with `WitnessesMissing` if it is unreadable or
+ * invalid.
+ */
 const readWitnesses = (file: string) =>
   Effect.tryPromise({ try: () => readWitnessesText(file), catch: (error) => error as Error }).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),

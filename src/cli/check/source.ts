@@ -33,9 +33,14 @@ const Sections = Schema.Struct({
 
 type Reading = Effect.fn.Return<SourcedRollup, ConfigurationUnusable, FileSystem.FileSystem>
 
+/** Returns the error for a file without a `source` section, which points to `lignum check ledger`. */
 const withoutSource = (path: string): ConfigurationUnusable =>
   new ConfigurationUnusable({ path, reason: "it has no `source`. Check a sequencer with `lignum check ledger`" })
 
+/**
+ * Reads the source, L1 and the first proving-key folder's gas cap from `rollup.json`, and the deployed terms beside it.
+ * Fails without a source.
+ */
 const readConfig = Effect.fnUntraced(function*(path: string): Reading {
   const document = yield* readRollupDocument(path)
   const { l1, proofSystems, ...stated } = yield* decodeDocument(Sections, document, "ignore")
@@ -53,6 +58,10 @@ const readConfig = Effect.fnUntraced(function*(path: string): Reading {
   return { l1, changes, batchGas, maxBlockGas, source }
 })
 
+/**
+ * Reads the source, the changes of terms and the newest batch gas from `join.json` and the terms beside it. Fails
+ * without a source.
+ */
 const readJoin = Effect.fnUntraced(function*(path: string): Reading {
   const join = yield* readJoinFile(path)
   if (join.source === undefined) return yield* withoutSource(path)
@@ -76,6 +85,7 @@ const findRollup = Effect.fnUntraced(
   }
 )
 
+/** Converts a finding about the L2 node to a check that passes, warns of a risk or limit, is skipped, or fails. */
 const checkOf = (finding: SourceFinding): Check => {
   const { subject, text } = finding
   switch (finding.result) {

@@ -19,8 +19,10 @@ const valuesIn = (value: unknown, name = ""): ReadonlyArray<{ readonly name: str
     ? Object.entries(value).flatMap(([key, inner]) => valuesIn(inner, name === "" ? key : `${name}.${key}`))
     : [{ name, value }]
 
+/** Returns the definition of the configuration field that has this dotted name, or that contains it. */
 const fieldOf = (name: string) => nodeFields.find((field) => name === field.name || name.startsWith(`${field.name}.`))!
 
+/** Returns the name of the first source, such as a flag or a file, that sets a field, or "default" if none does. */
 const originOf = (sources: ReadonlyArray<Source>, name: string): string => {
   const source = sources.find(({ json }) => valueAt(json, name) !== undefined)
   return source === undefined ? "default" : source.nameOf(fieldOf(name))

@@ -23,6 +23,7 @@ const isReachable = (text: string): boolean => {
   return hasPort && !["0.0.0.0", "[::]"].includes(url.hostname) && url.username + url.password === ""
 }
 
+/** The schema of a URL that others can reach: HTTPS or with a port, without a wildcard host or credentials. */
 const PublicUrl = HttpUrl.check(Schema.makeFilter((text: string) => {
   return isReachable(text) || "a URL that others can reach, with a port and no password, like http://team.example:4600"
 }))

@@ -44,9 +44,14 @@ const written: Fact = [
 const omitted = "rollup.json has no gas schedule, because validators with such a node could not agree on surcharges. " +
   "So one cheap batch can stall settlement for hours. Fix the node, and configure again"
 
+/** Whether a finding reports a problem with the node's surcharges or tracers. */
 const miscounts = (finding: SourceFinding): boolean =>
   "cure" in finding && /^(surcharges|tracers)$/.test(finding.subject)
 
+/**
+ * Returns the `source` section to write, and what to print about it. Drops the gas schedule with a warning if the node
+ * miscounts surcharges.
+ */
 export const decideSchedule = (
   source: Partial<SourceSection>,
   findings: ReadonlyArray<SourceFinding>

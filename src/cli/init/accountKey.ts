@@ -17,6 +17,10 @@ export interface PreparedKey {
   readonly content?: Redacted.Redacted<string>
 }
 
+/**
+ * Opens an existing key file, and returns its address and whether it is encrypted. Fails if a password is given for a
+ * plain key.
+ */
 const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKey> {
   const { keyFile, passwordFile } = files
   const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
@@ -30,6 +34,10 @@ const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKe
   return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(yield* readAccountKey(files))) }
 })
 
+/**
+ * Generates a private key, and returns its address and the file's content, encrypted if there is a password. Writes
+ * nothing.
+ */
 export const newKey = Effect.fnUntraced(function*(
   keyFile: string,
   password: Redacted.Redacted<string> | undefined

@@ -11,6 +11,10 @@ import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
 
 type Proving = NodeConfig["proving"]
 
+/**
+ * Returns why this machine cannot prove with a proving-key folder: it is unreadable, its command is missing, or
+ * UltraHonk's setup has too few points.
+ */
 const missingFor = Effect.fnUntraced(function*(
   folder: string,
   { setup = process.env["CRS_PATH"] ?? trustedSetup }: Proving

@@ -40,6 +40,9 @@ export const agrees = Effect.fnUntraced(function*(explanation: string, question:
 /** Strips quotes from an answer. A question shows its example in quotes, and people type those, too. */
 export const unquoted = (answer: string): string => answer.trim().replace(/^["'`“‘](.*)["'`”’]$/, "$1").trim()
 
+/**
+ * Returns a prompt validator that accepts a text if `isRight` holds, and otherwise fails with the message `expected`.
+ */
 const accepting = (isRight: (text: string) => boolean, expected: string) => (text: string) => {
   return isRight(text) ? Effect.succeed(text) : Effect.fail(expected)
 }
@@ -56,6 +59,7 @@ const askForUrls = Effect.fnUntraced(function*(message: string, reason: string):
   return (yield* ask(Prompt.String({ message, validate }))) ?? (yield* new InitStopped({ reason }))
 })
 
+/** Prompts for the JSON-RPC URLs of L1. Without a terminal, fails with the advice to pass `--l1`. */
 export const askForProvider = (chainId: number) =>
   askForUrls(
     `JSON-RPC address of your L1 provider (chain ${chainId})`,

@@ -30,6 +30,9 @@ export interface Limits {
   readonly settling: Readonly<Record<string, string>> | undefined
 }
 
+/**
+ * Formats limits for the section `settling`: `maxFeePerGas` in gwei, the others in ether. Undefined if there are none.
+ */
 const sectionOf = (limits: Partial<OperatorLimits>): Limits["settling"] => {
   const fields = Object.entries(limits).map(([name, wei]) => {
     return [name, name === "maxFeePerGas" ? `${inUnit(wei, "gwei")} gwei` : exactEther(wei)] as const

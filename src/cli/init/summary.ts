@@ -45,6 +45,7 @@ const bondFlags = (bond: bigint): Lines => bond > defaultParameters.bond ? ["--m
 /** The gas price of a calm day, in wei. `init` assumes it, because it does not read L1's price. */
 const assumedGasPrice = 2n * 10n ** 9n
 
+/** Returns the instruction to fund the account with the bond and the gas of its first updates at 2 gwei, rounded up. */
 const fundingStep = (rollup: JoinFile): string => {
   const { bond } = rollup.rollup.parameters
   const amount = roundedUp(bond + startingGas(rollup) * assumedGasPrice)
@@ -52,12 +53,16 @@ const fundingStep = (rollup: JoinFile): string => {
     `and gas for its first updates at ${gwei(assumedGasPrice)}.`
 }
 
+/** Returns the advice to back up the key file, and a warning if the key is unencrypted outside a development chain. */
 const keyAdvice = (key: PreparedKey, rollup: JoinFile): Lines => [
   `Back up ${key.keyFile}${key.isEncrypted ? " and its password" : ""} first: ` +
   "no one can restore the account, its bond or its rewards without it.",
   ...key.isEncrypted || isDevelopmentChain(rollup.chainId) ? [] : [plainKeyWarning]
 ]
 
+/**
+ * Returns the lines with the new account, the backup advice, and numbered steps to fund, register and start the node.
+ */
 const nextSteps = ({ address, config, key, node, rollup }: NewNode): Lines => [
   `${config} is ready. The prover's account is ${address}.`,
   ...key === undefined ? [] : keyAdvice(key, rollup),
@@ -89,6 +94,7 @@ const uncheckedContracts = ({ node }: NewNode): string => {
   return `\`init\` has not checked the rollup's contracts, which decide your pay. Before you register, run ${check}.`
 }
 
+/** Returns warnings if the node has no gossip peers, or only one L1 provider outside a development chain. */
 const advice = ({ node, rollup }: NewNode): Lines => [
   ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
   ...node.gossip === undefined ? [withoutPeers] : []
@@ -103,6 +109,10 @@ export const obstacles = Effect.fnUntraced(function*({ node, rollup }: Pick<NewN
   return fault === undefined ? yield* missingTools(node.proving) : fault.split("\n")
 })
 
+/**
+ * Returns the lines that `init` prints at its end: next steps, spending limits, warnings, and what keeps the node from
+ * proving.
+ */
 export const summarise = Effect.fnUntraced(function*(made: NewNode): Step<Lines> {
   const { limits, node, rollup } = made
   const faults = yield* obstacles(made)

@@ -12,6 +12,7 @@ import { apiTokenFile } from "../../prover/node/NodeFiles.ts"
 import { publishedIn } from "../support/runningNode.ts"
 import type { Desk } from "./desk.ts"
 
+/** Returns the job operations of a running node over its HTTP API. All but `list` and `show` read the API token. */
 export const deskOverApi = Effect.fnUntraced(function*({ api, data }: NodeConfig) {
   const fs = yield* FileSystem.FileSystem
   const url = yield* publishedIn(data)

@@ -51,6 +51,10 @@ export const readProviders = Effect.fnUntraced(function*(given: Flags): Step<str
   return url === undefined ? undefined : yield* decodeConfiguration(HttpUrls, "`l1.url`")(url)
 })
 
+/**
+ * Drafts a new prover's configuration and key from the link and the flags, with a warning if a new key is unencrypted
+ * outside a development chain. The result's `write` saves them.
+ */
 const draftNewProver = Effect.fnUntraced(
   function*({ fields, link, ...given }: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
     const texts = Record.getSomes(fields)
@@ -98,6 +102,9 @@ const warnOfStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<vo
   yield* Effect.logWarning(`the node uses --l1, but other commands use the different \`l1.url\` in ${config}`)
 })
 
+/**
+ * Loads the prover from the folder's `prover.json`, after restoring a missing `join.json` or mock proving-key folder.
+ */
 const loadExistingProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
   yield* provideKnownCopy(given)
   const node = yield* readNodeConfig(config, configOverridesFromFlags(given))

@@ -28,6 +28,9 @@ type Lines = ReadonlyArray<string>
 
 const wholeCheck = "`lignum check deployment LINK --l1 URL --as-prover`"
 
+/**
+ * Checks the rollup's contracts on L1 against `join.json`, and returns all results. Fails if L1 does not confirm one.
+ */
 const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<ReadonlyArray<Result>> {
   // A prover's proving-key folder need not have the verifier's code. A warning then says what remains unverified.
   const read = yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readVerifierCode(folder)))
@@ -77,6 +80,7 @@ export const expectKeyConsent = Effect.fnUntraced(function*(node: NodeConfig, ro
   return yield* new InitStopped({ reason })
 })
 
+/** Fails, listing each obstacle, unless the node can prove for this rollup with its proving-key folders. */
 const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
   const faults = yield* obstacles({ node, rollup })
   if (faults.length > 0) return yield* new InitStopped({ reason: [...faults, keysCure].join("\n") })

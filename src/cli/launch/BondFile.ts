@@ -31,6 +31,7 @@ export type BondRecord = typeof BondRecord.Type
 
 export const bondFile = "bond.json"
 
+/** Opens the folder's `bond.json` for reading and writing. Its value is undefined if the file does not exist yet. */
 export const openBondFile = (folder: string): Effect.Effect<StoredFile<BondRecord>, Error, FileSystem.FileSystem> =>
   openStoredFile(BondRecord, resolve(folder, bondFile))
 

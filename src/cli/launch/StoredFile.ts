@@ -26,6 +26,7 @@ export interface StoredFile<A> {
   readonly flush: Effect.Effect<void, Error, FileSystem.FileSystem>
 }
 
+/** Reads a JSON file by `schema` if it exists, and returns a handle that holds the value and writes changes back. */
 export const openStoredFile = Effect.fnUntraced(function*<A, I>(
   schema: Schema.Codec<A, I>,
   path: string

@@ -104,6 +104,7 @@ export interface BondOptions extends AddressConsent {
   readonly fund?: (newcomer: Newcomer) => Effect.Effect<boolean, Error, Prompt.Environment>
 }
 
+/** Logs why the bond cannot be locked yet: it exceeds the agreed amount, gas is too expensive, or ether is missing. */
 const announceWait = (
   step: Exclude<BondStep, { readonly _tag: "Register" }>,
   { address }: Prover,

@@ -47,6 +47,7 @@ export class WaitLog {
     this.#lastLogged = { key: "", at: 0 }
   }
 
+  /** Records the wait's reason, and runs `say` unless the last message had the same `key` and is under an hour old. */
   #logOnce(reason: string, say: Effect.Effect<void>, key = reason.replace(/[\d.]+/g, "")): Effect.Effect<void> {
     return Effect.flatMap(uptime, (now) => {
       this.reason = reason

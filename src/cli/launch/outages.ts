@@ -20,6 +20,7 @@ import { type Judgement, Unavailable } from "./keepTrying.ts"
 /** A health check of one dependency. Returns whether it works. */
 export type Probe<R = never> = Effect.Effect<boolean, never, R>
 
+/** Returns a health probe that is true if `work` succeeds within 10 seconds. */
 export const succeedsInTime = <R>(work: Effect.Effect<unknown, unknown, R>): Probe<R> => {
   return Effect.isSuccess(Effect.timeout(work, "10 seconds"))
 }
@@ -53,6 +54,7 @@ export const probeDisk = (folder: string): Probe =>
     }
   })
 
+/** Whether the error is `Unavailable`, or a deployment failure that is marked as transient. */
 const isKnownTransient = (error: unknown): boolean => {
   return error instanceof Unavailable || (error instanceof DeploymentFailed && error.isPassing === true)
 }

@@ -8,6 +8,7 @@ import type { PublicClient } from "viem"
 export const Anchor = Schema.Struct({ number: Schema.Int, hash: Schema.String })
 export type Anchor = typeof Anchor.Type
 
+/** Fetches the number and hash of L1's latest block, by which a later reorg can be detected. */
 export const newestAnchor = async (client: PublicClient): Promise<Anchor> => {
   const { hash, number } = await client.getBlock()
   return { number: Number(number), hash }

@@ -28,6 +28,7 @@ const Cost = Schema.String.check(
   )
 )
 
+/** Makes a string flag that `schema` validates, and that is undefined if omitted. */
 const optional = (name: string, schema: typeof Plain, description: string): Flag.Flag<string | undefined> =>
   Flag.String(name).pipe(Flag.withSchema(schema), Flag.withDescription(description), Flag.withDefault(undefined))
 
@@ -54,6 +55,7 @@ const weiOf = Effect.fnUntraced(
   }
 )
 
+/** Converts the cost flags to wei. Fails if neither cost is given, or if a cost in a currency lacks `--ether-price`. */
 export const readCosts = Effect.fnUntraced(function*(
   { costPerHour, costPerProof, etherPrice }: Given
 ): Effect.fn.Return<Costs, ConfigurationUnusable | RateMissing> {

@@ -14,6 +14,7 @@ import type { Work } from "./otherWork.ts"
 import { isSmallSample } from "./sample.ts"
 import type { Speed } from "./speed.ts"
 
+/** Formats milliseconds as seconds, like "16.5 s", or as a longer span from two minutes on. */
 const timeText = (time: number): string => time < 120_000 ? `${Number((time / 1_000).toFixed(1))} s` : spanText(time)
 
 /** The inputs of an update's cost. Fees are in wei per gas. */
@@ -26,6 +27,7 @@ export interface GasAssumptions {
   readonly suggestedPriorityFee: bigint
 }
 
+/** Returns the table rows for an update's L1 gas, the base fee and the priority fee, each with its origin. */
 const gasRows = (
   { baseFee, gasOrigin, priorityFee, suggestedPriorityFee, updateGas }: GasAssumptions
 ): ReadonlyArray<ReadonlyArray<string>> => [
@@ -45,6 +47,9 @@ export const highTipLine = ({ suggestedPriorityFee }: GasAssumptions, { profit }
   `If builders demand a priority fee of ${gwei(suggestedPriorityFee, 3)}, expect ` +
   (profit >= 0n ? `a profit of ${shortAmount(profit)} a day.` : `a loss of ${shortAmount(-profit)} a day.`)
 
+/**
+ * Formats the forecast's assumptions as a table: sample, traffic, proving speed and L1 gas. Warns of a small sample.
+ */
 export const assumptionLines = (
   facts: OutlookOptions,
   speed: Speed,
@@ -79,6 +84,9 @@ export const assumptionLines = (
   ]
 }
 
+/**
+ * Formats a table of the proofs per hour, the cost per proof and per prover gas, the earnings and the break-even price.
+ */
 export const outlookLines = (
   { costPerHour, proofTime }: OutlookOptions,
   outlook: Outlook,
@@ -104,6 +112,7 @@ export const outlookLines = (
   ])
 }
 
+/** Formats a table of a day's expected earnings and costs, followed by a sentence with the profit or loss. */
 export const dayLines = (
   { otherProvers = 0, update }: OutlookOptions,
   { day }: Outlook,

@@ -55,6 +55,10 @@ export interface OutlookQuestion {
   }
 }
 
+/**
+ * Forecasts a prover's daily earnings and costs from L1's gas market, recent blocks and the stated or measured proving
+ * speed. Returns the forecast with its inputs, and a variant at the suggested priority fee.
+ */
 export const readOutlook = Effect.fnUntraced(function*(node: NodeConfig, question: OutlookQuestion) {
   const { rollup: { parameters }, settling } = node
   const hasBatches = yield* hasSource(node)

@@ -20,6 +20,9 @@ export interface SampleOptions {
   readonly hasBatches: boolean
 }
 
+/**
+ * Whether a sample has under 16 blocks, or has under 4,096 and spans less than an hour. `blockTime` is in milliseconds.
+ */
 export const isSmallSample = (blocks: number, blockTime: number): boolean => {
   return blocks < minBlocks || (blocks < maxBlocks && blocks * blockTime < minSpan)
 }

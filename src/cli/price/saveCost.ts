@@ -30,6 +30,10 @@ const encodeLike = (original: Uint8Array, text: string): Uint8Array => {
   return encoding === "utf-16be" ? bytes.swap16() : bytes
 }
 
+/**
+ * Sets `flagging.provingCost` in a configuration file, and keeps its other text, encoding and permissions. Fails if no
+ * edit changes only that field.
+ */
 export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) {
   const fs = yield* FileSystem.FileSystem
   const file = yield* fs.realPath(path)

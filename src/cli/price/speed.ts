@@ -21,6 +21,7 @@ import { keyProgress } from "../keys/progress.ts"
 import { typedFlag } from "../support/typedFlag.ts"
 import { type Work, workOf } from "./otherWork.ts"
 
+/** Makes a flag that is decoded by `schema`, and that is undefined if omitted. */
 const optional = <S extends Schema.Codec<unknown, unknown>>(
   name: string,
   schema: S,

@@ -25,8 +25,13 @@ export interface MergingFlags {
   readonly json: boolean
 }
 
+/** Formats a number of seconds with three significant digits, or as a whole number from 100 on. */
 const seconds = (value: number): string => `${value < 100 ? value.toPrecision(3) : Math.round(value)} s`
 
+/**
+ * Measures the CPU time of a block proof, a merge and the final proof, and prints it with the reward shares that pay
+ * all of that work equally.
+ */
 export const calibrateMerging = Effect.fnUntraced(function*({ blocks, json, keys, setup }: MergingFlags) {
   const progress = keyProgress(json)
   const { blockGates, costs, transfers } = yield* measureMerging({

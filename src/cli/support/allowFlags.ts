@@ -6,9 +6,11 @@ import { resolve } from "node:path"
 
 type List = Flag.Flag<ReadonlyArray<string>>
 
+/** Makes a repeatable string flag, whose value is the list of all values given. */
 const list = (name: string, description: string): List =>
   Flag.String(name).pipe(Flag.withDescription(`${description}; repeatable`), Flag.atLeast(0))
 
+/** Makes a list flag resolve each of its values to an absolute path. */
 const paths = (flag: List): List => Flag.map(flag, (given) => given.map((path) => resolve(path)))
 
 export const allowFlags = {

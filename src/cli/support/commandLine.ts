@@ -68,6 +68,9 @@ const presenter = (mask: Mask) => CliOutput.layerPresenter({
   })
 })
 
+/**
+ * Returns a handler that prints a command's failure with secrets masked. It prints nothing for help and usage errors.
+ */
 const report = (mask: Mask) => (cause: Cause.Cause<unknown>) =>
   Cause.squash(cause) instanceof CliError.ShowHelp ? Effect.void : reportFailure("lignum", mask)(cause)
 

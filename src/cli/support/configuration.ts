@@ -16,6 +16,7 @@ const visibleFields: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyF
 
 export type FieldFlag = Flag.Flag<Option.Option<string>>
 
+/** Makes a URL flag repeatable. Its value is the URLs joined by commas, or `None` if it is omitted. */
 const urls = (flag: Flag.Flag<string>): FieldFlag => Flag.map(urlList(flag), Option.fromUndefinedOr)
 
 /** The fields whose flags are also known to commands without a node's configuration. */
@@ -26,10 +27,15 @@ const sharedFlags: Readonly<Record<string, FieldFlag>> = {
   "proving.keys": Flag.optional(Flag.withAlias(Shared.keys, "proving-keys"))
 }
 
+/**
+ * Makes the optional flag of a configuration field that has no shared flag. A boolean's value becomes "true" or
+ * "false".
+ */
 const ownFlag = (field: Field): FieldFlag => {
   return Flag.optional(isSwitch(field) ? Flag.map(Flag.Boolean(field.flag), String) : Flag.String(field.flag))
 }
 
+/** Returns a configuration field's flag with its description. The help hides it unless it is in `visibleFields`. */
 const flagOf = (field: Field): FieldFlag => {
   const flag = Flag.withDescription(sharedFlags[field.name] ?? ownFlag(field), field.description)
   return visibleFields.includes(field.name) ? flag : Flag.withHidden(flag)
@@ -105,6 +111,7 @@ export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string
 /** Provides the user's configuration flags to messages that suggest a command. */
 export const nameConfiguration = (flags: Configuration) => Effect.provideService(ConfigFlags, flagsOf(flags))
 
+/** Returns the configuration file's path, or undefined without one, and the fields that flags have set. */
 const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), Record.getSomes(flags.fields)] as const
 
 /** Reads the configuration that the flags, the environment and the file give. */

@@ -10,6 +10,7 @@ export const canAsk: Effect.Effect<boolean, never, Prompt.Environment> = Effect.
   return (yield* TerminalCapabilities.TerminalCapabilities).canPrompt
 })
 
+/** Whether both standard input and standard error are terminals, so that a prompt can be answered. */
 const hasTerminal = (): boolean => process.stdin.isTTY === true && process.stderr.isTTY === true
 
 /** Prompts on standard error, because standard output may be a file. Returns whether the answer is yes. */

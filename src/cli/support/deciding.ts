@@ -27,6 +27,7 @@ export const builtKeys = Shared.keys.pipe(
   Flag.atLeast(0)
 )
 
+/** Reads a proposal from a file of `lignum propose`, in lignum's own format or the Safe's. Fails for any other file. */
 export const readProposal = Effect.fnUntraced(function*(file: string): FileStep<AnyProposal> {
   if (yield* isSafeFile(file)) return yield* readSafeFile(file)
   const document = yield* readDocument(file, "lignum propose")
@@ -42,6 +43,10 @@ interface RollupFlags {
   readonly l1: string | undefined
 }
 
+/**
+ * Loads the rollup's files and L1 URL from `rollup.json`, or from `--join` and `--l1`. Fails for another mix of those
+ * flags.
+ */
 export const openRollup = Effect.fnUntraced(function*({ config, join, l1 }: RollupFlags): FileStep<RollupFiles> {
   if (Option.isNone(join) && l1 === undefined) {
     return yield* openConfig(yield* findRollupFile(config, "--join join.json and --l1 URL"))

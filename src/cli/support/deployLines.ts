@@ -16,6 +16,10 @@ export interface Outlook {
   readonly nodes: LivenessTerms | undefined
 }
 
+/**
+ * Returns the preview's rows with the highest L1 base fees at which default provers settle on time, and at which they
+ * profit.
+ */
 const livenessFacts = (nodes: LivenessTerms): ReadonlyArray<Fact> => {
   const limit = (name: string, provers: number, confirmsEarnings: boolean, who: string): Fact => {
     const { baseFee, limitedBy } = liveUpTo({ ...nodes, confirmsEarnings }, provers)
@@ -30,6 +34,7 @@ const livenessFacts = (nodes: LivenessTerms): ReadonlyArray<Fact> => {
   ]
 }
 
+/** Returns a warning if three provers with default settings fall behind, at any base fee or at the present one. */
 const lagWarnings = (nodes: LivenessTerms, { baseFee = 0n }: Preview): ReadonlyArray<string> => {
   if (!keepsPace(nodes, 3)) return [explainLiveness(nodes)]
   const lags = (confirmsEarnings: boolean): boolean => liveUpTo({ ...nodes, confirmsEarnings }, 3).baseFee < baseFee
@@ -42,16 +47,21 @@ const livenessNote: ReadonlyArray<string> = [
   "Earnings offset a node's budget only if two L1 providers confirm them."
 ]
 
+/**
+ * Returns all warnings of a deployment: the preview's, the forecast's risks, and whether default provers fall behind.
+ */
 export const deployWarnings = (preview: Preview, { nodes, risks }: Outlook): ReadonlyArray<string> => {
   return [...preview.warnings, ...risks, ...nodes === undefined ? [] : lagWarnings(nodes, preview)]
 }
 
 type Lines = ReadonlyArray<string>
 
+/** Flattens paragraphs into lines, with a blank line after each. Empty paragraphs are dropped. */
 export const inParagraphs = (paragraphs: ReadonlyArray<Lines>): Lines => {
   return paragraphs.flatMap((lines) => lines.length === 0 ? [] : [...lines, ""])
 }
 
+/** Formats the deployment's immutable values as a titled table. Returns no lines if `facts` is undefined. */
 export const permanentLines = (facts: ReadonlyArray<Fact> | undefined): Lines => {
   return facts === undefined ? [] : ["These values can never change:", ...table(facts)]
 }
@@ -63,6 +73,7 @@ export const headlinesOf = (facts: ReadonlyArray<Fact>, ...others: Lines): Reado
   return facts.filter(([name]) => [...headlines, ...others].includes(name))
 }
 
+/** Returns the first three paragraphs of a deployment's preview: the verdict, the warnings and the immutable values. */
 const opening = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyArray<Lines> => {
   const warnings = deployWarnings(preview, outlook)
   const once = preview.cost?.shortfall === undefined ? "" : " once its account has the ether"

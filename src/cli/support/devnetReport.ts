@@ -27,6 +27,7 @@ class ScenarioFailed
   }
 }
 
+/** Fails with `ScenarioFailed` if the report lists an expected outcome that was not seen. */
 export const requireOutcome = ({ missing, name }: ScenarioReport): Effect.Effect<void, ScenarioFailed> => {
   return missing === null ? Effect.void : Effect.fail(new ScenarioFailed({ name, missing }))
 }

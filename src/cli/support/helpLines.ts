@@ -28,11 +28,13 @@ const entryLines = (entries: ReadonlyArray<Entry>, columns: number): Lines => {
   })
 }
 
+/** Returns a flag's two help columns: its names with its value's type, and its description. */
 const flagEntry = ({ aliases, description, name, type }: HelpDoc.FlagDoc): Entry => [
   [`--${name}`, ...aliases].join(", ") + (type === "boolean" ? "" : ` ${type}`),
   Option.getOrElse(description, () => "")
 ]
 
+/** Returns a positional argument's two help columns: its name with its type, and its description. */
 const argumentEntry = ({ description, name, required, type, variadic }: HelpDoc.ArgDoc): Entry => [
   `${name}${variadic ? "..." : ""} ${type}`,
   Option.getOrElse(description, () => "") + (required ? "" : " (optional)")
@@ -48,18 +50,22 @@ const commandLines = (command: string, columns: number): Lines => {
   return lines
 }
 
+/** Formats an example for the help: its description as a shell comment, then the wrapped command. */
 const exampleLines = ({ command, description }: HelpDoc.ExampleDoc, columns: number): Lines => [
   ...description === undefined ? [] : wrap(description, columns - 4).map((line) => dim(`  # ${line}`)),
   ...commandLines(command, columns)
 ]
 
+/** Formats a group of subcommands for the help: its bold heading, if any, then their names and descriptions. */
 const groupLines = ({ commands, group }: HelpDoc.SubcommandGroupDoc, columns: number): Lines => [
   ...group === undefined ? [] : wrap(`${group}:`, columns).map(bold),
   ...entryLines(commands.map(({ description, name }) => [name, description]), columns)
 ]
 
+/** Joins paragraphs into one list of lines, with a blank line between them. */
 const spaced = (paragraphs: ReadonlyArray<Lines>): Lines => paragraphs.flatMap((lines) => ["", ...lines]).slice(1)
 
+/** Formats a command's whole help for a terminal of this width, in titled sections. Empty sections are left out. */
 export const helpLines = (help: HelpDoc.HelpDoc, columns: number): Lines => {
   const {
     args = [],

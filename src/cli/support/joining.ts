@@ -93,8 +93,10 @@ export interface Joining extends Allowed {
   readonly drainWithin: Option.Option<Duration.Duration>
 }
 
+/** Builds the `HostUnfit` error, which says why this host cannot start. */
 const unfit = (reason: string) => new HostUnfit({ reason })
 
+/** Parses an already validated `HOST:PORT`, and removes the brackets of an IPv6 address. */
 const placeOf = (text: string): Address => {
   const [, host, port] = placePattern.exec(text)!
   return { host: host!.replace(/^\[|\]$/g, ""), port: Number(port) }

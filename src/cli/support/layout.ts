@@ -12,13 +12,16 @@ const gap = "  "
 /** The minimum width of a column. A narrower one would have about one word in each line. */
 const narrowest = 20
 
+/** Returns the terminal's width in characters, or Infinity if the stream is no terminal or reports no width. */
 export const columnsOf = ({ columns, isTTY }: NodeJS.WriteStream): number => (isTTY && columns) || Infinity
 
+/** Makes a line safe to print as plain text, and wraps it to the stream's width if that is a terminal. */
 export const fitLine = (line: string, stream: NodeJS.WriteStream): Lines => wrap(plainText(line), columnsOf(stream))
 
 /** Returns the width available to a table, which may go to either stream and may be indented. */
 const tableColumns = (): number => Math.max(columnsOf(process.stdout), columnsOf(process.stderr)) - gap.length
 
+/** Returns the length of the longest text, or 0 if there is none. */
 const widthOf = (cells: Lines): number => Math.max(0, ...cells.map(({ length }) => length))
 
 /**
@@ -38,6 +41,7 @@ const fitWidths = (cells: ReadonlyArray<Lines>, columns: number): ReadonlyArray<
   return undefined
 }
 
+/** Formats one table row, with each cell wrapped and padded to its column's width. A row may take several lines. */
 const rowLines = (row: Row, widths: ReadonlyArray<number>): Lines => {
   const cells = row.map((cell, i) => wrap(cell, widths[i] ?? Infinity))
   return Array.from({ length: Math.max(...cells.map(({ length }) => length)) }, (_, line) => {

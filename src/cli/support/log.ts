@@ -25,6 +25,7 @@ export const LogLine = Schema.Struct({
 })
 export type LogLine = typeof LogLine.Type
 
+/** Converts an Effect log event to a `LogLine`. Its annotations become the line's `code` and `facts`. */
 const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): LogLine => {
   const { code, ...rest } = fiber.getRef(References.CurrentLogAnnotations)
   const facts = Object.entries(rest)
@@ -72,6 +73,9 @@ export const terminalLines = (line: LogLine, remedy: string | undefined, columns
 /** `remedy` is the part of an alarm's message that says what to do. */
 type Writer<A = void> = (line: LogLine, remedy?: string) => A
 
+/**
+ * Formats a log line for standard error: in a terminal with the remedy on lines of its own, and otherwise as one line.
+ */
 const textOf: Writer<string> = (line, remedy) => {
   return process.stderr.isTTY ? terminalLines(line, remedy, columnsOf(process.stderr)).join("\n") : plainLine(line)
 }
@@ -119,6 +123,7 @@ export const withUntimedLog = withLog("Info", ({ level, message }) => {
   toStderr(level === "INFO" ? message : `${level} ${message}`)
 })
 
+/** Runs a program, and writes its log as JSON lines to standard output. */
 const withJsonLog = withLog("Info", logTo(process.stdout, (line) => escapeControls(JSON.stringify(line))))
 
 /** Runs a program that lasts until it is stopped. Its log is JSON lines on standard output, or text. */

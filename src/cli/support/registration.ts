@@ -70,6 +70,10 @@ const searchDeparture = async (
   return from <= block ? "none" : "unknown"
 }
 
+/**
+ * Reads from L1 whether the prover is registered, has left, or is new. For a new prover, adds its balance and nonce,
+ * the bond and the gas price.
+ */
 export const readRegistrationStatus = (
   prover: Prover,
   join: JoinFile,

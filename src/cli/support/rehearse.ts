@@ -33,11 +33,15 @@ export interface RehearsalFlags extends RehearsalConfig {
 /** The checks whose failure keeps every batch from settling. `deploy` warns of the others. */
 const vital: ReadonlyArray<string> = ["final block", "start", "client", "witnesses"]
 
+/** Returns the phrase that says when the L2's blocks count as final, like "at a depth of 5 blocks". */
 const finalityText = ({ finality = "finalized", kind }: SourceRules): string => {
   if (kind !== "evm") return "as its blocks become final"
   return typeof finality === "number" ? `at a depth of ${countOf(finality, "block")}` : `up to its "${finality}" block`
 }
 
+/**
+ * Formats the table shown when a rehearsal has started: its proofs, chain, servers' URLs, files, and a command to try.
+ */
 const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {
   const { governor, l1, post, provers, source, validators, watch } = rehearsal
   return [
@@ -57,6 +61,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
   ]
 }
 
+/** Returns the log line with the last settled batch, and what each prover has earned so far. */
 const settledLine = ({ provers, settling }: Summary): string => {
   const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) =>
     `${withDevnetNames(address)} ${shortAmount(earnedWei)}`
@@ -65,6 +70,7 @@ const settledLine = ({ provers, settling }: Summary): string => {
   return `L1 has settled batch ${settling.settledBlock}${height}. Earned: ${earnings.toSorted().join(", ")}`
 }
 
+/** Returns how many L1 updates all provers have sent, or 0 if the status is not known yet. */
 const updatesIn = (status: Status | undefined): number =>
   status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
 
@@ -124,6 +130,10 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
 /** The note for a node that serves no witnesses. Mock proofs need none, so the rehearsal continues. */
 const aboutRealProofs = "mock proofs work with this node. `lignum check source` says what real proofs would need of it"
 
+/**
+ * Checks the L2 node, and starts the rehearsal's local L1 and programs. Reports a fault that would keep every batch
+ * from settling.
+ */
 const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   yield* Effect.logInfo("checking the chain")
   const file = join(given.folder, "rollup.json")
@@ -148,6 +158,10 @@ const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   return yield* startRehearsal(given, { ...choices, rollup: { ...choices.rollup, source } }, rules)
 })
 
+/**
+ * Starts the rehearsal and logs its progress each second, until `untilUpdates` updates have settled, a program fails,
+ * or it is stopped.
+ */
 const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.Effect<void>) {
   const { json, untilUpdates = Infinity } = given
   const rehearsal = yield* Effect.raceFirst(begin(given), Effect.as(stopped, undefined))
@@ -171,6 +185,10 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
   if (json && status !== undefined) yield* Console.log(statusJson(status))
 }, Effect.scoped)
 
+/**
+ * Settles an existing L2 on a local L1 until the goal is reached or a signal stops it. A second signal exits at once,
+ * with 130.
+ */
 export const rehearse = Effect.fnUntraced(function*(given: RehearsalFlags) {
   yield* endAtSecondSignal(130, () => toStderr("stopping: press Ctrl-C again to end at once"))
   yield* stoppable((stopped) => withUntimedLog(run(given, stopped)))

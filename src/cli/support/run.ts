@@ -17,6 +17,9 @@ let mayStop = runsUntilStopped(fromNoun(words), process.stdout.isTTY === true)
 /** The first stop signal. In a prompt or a live view, Ctrl-C arrives as a key instead. */
 let signal: StopSignal | undefined
 
+/**
+ * Returns the process's exit code. If a command was interrupted before its goal, prints that, and returns 130 or 143.
+ */
 const finalCode = (exit: Exit.Exit<unknown, unknown>): number => {
   if (mayStop || !Exit.isFailure(exit) || !Cause.hasInterruptsOnly(exit.cause)) return exitCode(exit)
   toStderr(`lignum: the command was stopped${signal === undefined ? "" : ` by ${signal}`} before it had finished`)

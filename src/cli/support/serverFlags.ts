@@ -25,6 +25,7 @@ interface ServerFlags {
   readonly json: Flag.Flag<boolean>
 }
 
+/** Makes a server's `--host` (default 127.0.0.1), `--port` (default `port`) and `--json` flags. */
 export const serverFlags = (port: number): ServerFlags => ({
   host: Flag.withDefault(hostFlag, "127.0.0.1"),
   port: portFlag.pipe(

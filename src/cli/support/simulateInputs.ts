@@ -17,6 +17,7 @@ import { canAsk, promptYes } from "./confirmation.ts"
 import { table } from "./output.ts"
 import { fittedToFees } from "../../laboratory/market/Inputs.ts"
 
+/** Makes a string flag whose value is `None` if omitted. */
 export const optional = (name: string, description: string) => {
   return Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
 }

@@ -21,6 +21,7 @@ export const typedFlag = <S extends Schema.Codec<unknown, unknown>>(
       ({ reason }) => new CliError.InvalidValue({ option: name, value, expected: reason, kind: "flag" })
     ))
 
+/** Normalises a hexadecimal text: trimmed, in lower case, and without `0x`. */
 const digitsOf = (text: string): string => text.trim().toLowerCase().replace(/^0x/, "")
 
 /** A flag with a hash, for a schema that reads lower-case digits without `0x`. */

@@ -11,6 +11,10 @@ import * as Shared from "./sharedFlags.ts"
 /** A URL or a command. */
 export const sourceVariable: Variable = readUrlVariable("LIGNUM_SOURCE_URL")
 
+/**
+ * Makes a flag fall back to an environment variable. If both are unset, parsing fails with a message that contains
+ * `missing`.
+ */
 export const required = (flag: Flag.Flag<string | undefined>, variable: Variable, missing: string): Flag.Flag<string> =>
   Flag.mapEffect(flag, (given) =>
     given !== undefined ? Effect.succeed(given) : variable.pipe(

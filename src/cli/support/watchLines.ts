@@ -19,6 +19,7 @@ import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../../platform/errors/PlainText.ts"
 import { mockWarning } from "../../domain/MockProofs.ts"
 
+/** Formats a table of the rollup's figures on settlement, money and roles, each with its name, value and note. */
 const figureLines = (summary: Summary, chainId: number): ReadonlyArray<string> =>
   table(
     [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary, chainId)].flatMap((
@@ -30,6 +31,7 @@ const figureLines = (summary: Summary, chainId: number): ReadonlyArray<string> =
     Infinity
   )
 
+/** Formats a summary line and a table of the provers. Below 120 columns, it shows short names instead of addresses. */
 const proverLines = (summary: Summary, chainId: number, columns: number): ReadonlyArray<string> => {
   const rows = summary.provers.map((prover) => {
     const name = columns < 120 ? proverName(prover.address, chainId) : prover.address
@@ -39,6 +41,10 @@ const proverLines = (summary: Summary, chainId: number, columns: number): Readon
   return [`Provers: ${proversText(summary)}.`, ...rows.length === 0 ? [] : [dim(head), ...body]]
 }
 
+/**
+ * Returns the unwrapped lines of the view: verdict and alarms, then progress, figures and provers once L1 has been
+ * read.
+ */
 const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   const { alarms, asOf, chainId, isStale, readAt, registry, rollup, verdict } = status
   const top = [
@@ -55,6 +61,7 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   return [...top, "", progress, way, "", ...figureLines(rollup, chainId), "", ...proverLines(rollup, chainId, columns)]
 }
 
+/** Formats a rollup's status for `lignum watch`, with verdict, alarms, figures and provers, wrapped to `columns`. */
 export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {
   return allLines(withPlainTexts(status), columns).flatMap((line) => wrap(line, columns))
 }

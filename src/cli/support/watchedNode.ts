@@ -48,6 +48,7 @@ const configuredDatabase = Effect.fnUntraced(function*(given: Given) {
   return typeof database === "string" ? yield* readDatabaseUrl(database) : undefined
 }, Effect.orElseSucceed(() => undefined))
 
+/** Whether the error is `NodeSilent`, which means that the node's API does not answer. */
 const isSilent = (error: unknown): boolean => error instanceof NodeSilent
 
 /**

@@ -22,6 +22,7 @@ import { confirmPrices, priceConsentFlags } from "./consent.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable, TermsUnchanged } from "./lines.ts"
 import * as Shared from "../support/sharedFlags.ts"
 
+/** Makes a flag that is decoded by `schema`, and that is undefined if omitted. */
 const optional = <S extends Schema.Codec<unknown, unknown>>(
   name: string,
   schema: S,

@@ -30,6 +30,7 @@ export interface PriceConsent {
   readonly ceilings: ReadonlyArray<bigint | "none">
 }
 
+/** Formats a price in gwei within double quotes, as a flag's value, like `"0.01 gwei"`. */
 const quotePrice = (wei: bigint): string => `"${inUnit(wei, "gwei")} gwei"`
 
 /**
@@ -42,6 +43,10 @@ const isCeilingLifted = (before: TermChange, after: TermChange): boolean => {
   return after.ceiling > 100n * before.ceiling && after.ceiling * before.floor > before.ceiling * after.floor
 }
 
+/**
+ * Yields a confirmation for each danger of a change: a price that moves over a hundredfold, a cut that adds a risk on a
+ * chain with real money, or a lifted ceiling.
+ */
 function* listDangers(join: JoinFile, before: TermChange, after: TermChange, consent: PriceConsent): Generator<Danger> {
   const otherwise = "the terms were not changed"
   const flag = `--accept-price ${quotePrice(after.floor)}`

@@ -30,6 +30,7 @@ export interface FetchedChanges {
   readonly isSigned: boolean
 }
 
+/** Builds the `TermsUnchanged` error, which says why no changes could be fetched or trusted. */
 const refuse = (reason: string): TermsUnchanged => new TermsUnchanged({ reason })
 
 /**

@@ -20,6 +20,7 @@ export class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsU
   }
 }
 
+/** Converts a change of terms to its `--json` form, with prices in wei and the block time in seconds. */
 export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, schedule }: TermChange): object => ({
   fromBatch,
   floorWei: floor,
@@ -66,6 +67,7 @@ export const termsTable = (
   ...scheduleLines(rows.map(([terms]) => terms))
 ]
 
+/** Formats the forecast for the last terms as a table, or a sentence that says why there is none. */
 export const forecastLines = (forecast: RollupForecast | undefined): ReadonlyArray<string> => {
   if (forecast === undefined) return ["There is no forecast without recent batches and the proving-key folder.", ""]
   return ["With the last of these terms, at the recent traffic:", ...table(forecast.facts), ""]

@@ -12,6 +12,7 @@ import { json, print } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
 
+/** Returns a change's remark for the table: "replaced", "now, at batch N", or when it is due. Empty otherwise. */
 const remarkOn = (survey: Survey, all: ReadonlyArray<TermChange>, change: TermChange): string => {
   const holdsAt = (batch: number): boolean => termsAt(survey.join.rollup, all, batch) === change
   if (!holdsAt(change.fromBatch)) return "replaced"

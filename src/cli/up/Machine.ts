@@ -88,6 +88,7 @@ export class Machine {
     return Effect.raceFirst(this.#logAlarms(), this.#announceReadiness(confirm, announce))
   }
 
+  /** Returns the combined startup state and alarms of these programs, with secrets masked in all texts. */
   #healthOf(slots: ReadonlyArray<Slot>): Effect.Effect<Health> {
     const clean = (text: string): string => withoutSecrets(text, this.#options.privateUrls)
     return Effect.map(Clock.currentTimeMillis, (now) => {
@@ -97,6 +98,7 @@ export class Machine {
     })
   }
 
+  /** Starts a program's process and polls its health. Fails once the process exits or stops answering. */
   readonly #run = Effect.fnUntraced(
     function*(this: Machine, slot: Slot, words: ReadonlyArray<string>, secrets: Secrets) {
       if (slot.failure === undefined) slot.waits.clear()
@@ -107,6 +109,10 @@ export class Machine {
     }
   )
 
+  /**
+   * Stores a program's newest health report, or undefined if it is down. Once it has started, clears its failure and
+   * its wait.
+   */
   #record(slot: Slot, health: Health | undefined): Effect.Effect<void> {
     return Effect.map(Clock.currentTimeMillis, (now) => {
       if (hasStarted(slot)) slot.downSince = now
@@ -188,6 +194,10 @@ export class Machine {
     }
   })
 
+  /**
+   * Runs `announce` each time that the rollup becomes ready, and logs an error each time that it stops being ready.
+   * Never ends.
+   */
   readonly #announceReadiness = Effect.fnUntraced(function*<R>(
     this: Machine,
     confirm: Effect.Effect<void, Error, R>,

@@ -35,6 +35,7 @@ export interface PricedPlan extends RollupPlan {
   readonly isMock: boolean
 }
 
+/** Adds to a deployment plan its stage, the gas and funds still needed, the gas price, and the first day's costs. */
 export const pricePlan = Effect.fnUntraced(function*(plan: RollupPlan): Step<PricedPlan> {
   const { creation, preview, rollup: { at, file } } = plan
   const isMock = yield* hasMock(preview.keys[0]!)
@@ -61,6 +62,10 @@ const proposeRecord = (plan: PricedPlan, stored: UpRecord | undefined, given: Fl
   return { format: 2, ...proposeLimits(payments, stored, given) }
 }
 
+/**
+ * Prints the deployment's preview and payment limits, and fails unless the user confirms them, and any unused governor
+ * address.
+ */
 const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpRecord, given: Flags): Step<void> {
   const warnings = [...plan.isMock ? [`${mockDanger}. ${mockCure}`] : [], ...plan.preview.warnings]
   const preview = { ...plan.preview, warnings }
@@ -76,6 +81,7 @@ const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpR
   if (preview.unusedGovernor !== undefined) yield* confirmGovernor(preview.unusedGovernor, given)
 })
 
+/** Formats the `--max-deploy-cost` flag with this amount of wei, in ETH, for a message. */
 export const boundFlag = (maxCost: bigint): string => `--max-deploy-cost "${exactEther(maxCost)}"`
 
 /** Asks for any consent that is missing, stores it, and returns the record. */

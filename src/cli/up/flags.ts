@@ -13,6 +13,7 @@ import { hostFlag, portFlag } from "../support/serverFlags.ts"
 import { requiredSourceFlag } from "../support/urlFlags.ts"
 import { recoveryFlags } from "../validator.ts"
 
+/** Makes a flag for an amount with a unit, like "1 ETH". Its value is in wei, or undefined if omitted. */
 const amountFlag = (name: string, description: string): Flag.Flag<bigint | undefined> =>
   Flag.String(name).pipe(
     Flag.withSchema(AmountWithUnit),

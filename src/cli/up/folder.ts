@@ -90,6 +90,7 @@ const removeCopiedValues = Effect.fnUntraced(function*(folder: TeamFolder): Step
   if (same.length > 0) yield* Effect.logInfo(`the prover now takes ${same.join(", ")} from ${basename(folder.config)}`)
 })
 
+/** Logs a warning for each field in which `prover.json` overrides `rollup.json` with a different value. */
 const warnOfOwnValues = Effect.fnUntraced(function*(folder: TeamFolder): Step<void> {
   for (const name of (yield* compareWithTeam(folder)).differing) {
     yield* Effect.logWarning(

@@ -54,6 +54,10 @@ export const readOwnValidator = Effect.fnUntraced(function*(
   return own?.url === undefined ? undefined : listenerOf(own.url, chosen)
 })
 
+/**
+ * Returns the command-line arguments with which `lignum up` starts `lignum validator run`, including the recovery
+ * flags.
+ */
 export const validatorArguments = (
   at: (name: string) => string,
   { host, port }: OwnValidator,
@@ -71,6 +75,7 @@ export const validatorArguments = (
 
 const WithRegistry = Schema.Struct({ registry: Schema.String })
 
+/** Fetches `join.json` from a server, and fails unless it names this registry. */
 const askForRegistry = (url: string, registry: string) =>
   Effect.filterOrFail(
     askServer(url, "join.json", WithRegistry),

@@ -22,9 +22,14 @@ export interface ProgramState {
  */
 const startTimeout = 300_000
 
+/** Whether the program has reported its health, and no longer says that it is starting. */
 export const hasStarted = ({ health }: Pick<ProgramState, "health">): boolean =>
   health !== undefined && health.starting === undefined
 
+/**
+ * Returns a program's health, with its name before each message. Adds a `ProgramDown` alarm if it has failed, or has
+ * not started within five minutes.
+ */
 const programHealth = (state: ProgramState, now: number): Health => {
   const { downSince: since, health, name: program } = state
   const alarms = (health?.alarms ?? []).map((alarm) => ({ ...alarm, message: `${program}: ${alarm.message}` }))
@@ -36,6 +41,7 @@ const programHealth = (state: ProgramState, now: number): Health => {
   return { starting: undefined, alarms: [down, ...alarms] }
 }
 
+/** Combines the programs' health: all of their alarms, and the first reason why one is still starting. */
 export const machineHealth = (states: ReadonlyArray<ProgramState>, now: number): Health => {
   const healths = states.map((state) => programHealth(state, now))
   const alarms: ReadonlyArray<ShownAlarm> = healths.flatMap(({ alarms }) => alarms)

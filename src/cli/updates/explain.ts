@@ -27,9 +27,11 @@ class BlockUnproven extends Schema.TaggedError<BlockUnproven>()("BlockUnproven",
   }
 }
 
+/** Formats milliseconds as whole seconds, or as minutes with one decimal from two minutes on. */
 const duration = (milliseconds: number): string =>
   milliseconds < 120_000 ? `${(milliseconds / 1_000).toFixed(0)} s` : `${(milliseconds / 60_000).toFixed(1)} min`
 
+/** Returns a copy of the steps, sorted by descending duration. */
 const longestFirst = (steps: ReadonlyArray<TimedStep>) => steps.toSorted((a, b) => b.milliseconds - a.milliseconds)
 
 export const updatesExplain = Command.make(

@@ -8,6 +8,7 @@ import { alarmingHolds, explainHold } from "../outbox/OutboxActivity.ts"
 import { kind } from "./Kind.ts"
 import { countOf } from "../CountText.ts"
 
+/** Returns the remedy for an empty account: send ether to it, unless a thief may have emptied it. */
 const fundAccount = (account: string): string =>
   `Send ether to ${account}. If it was not the node that emptied it, send nothing, and follow "After a theft" in docs/prover/keys.md.`
 
@@ -17,9 +18,11 @@ const sender = { account: Schema.optionalKey(Address) }
 /** The prover's unclaimed credit, if it has any. */
 const unclaimed = { credit: Schema.optionalKey(Schema.BigIntFromString) }
 
+/** Appends the prover's unclaimed credit in the vault to an alarm's message, if `credit` is defined. */
 const withCredit = (message: string, credit: bigint | undefined): string =>
   credit === undefined ? message : `${message}; the vault holds ${ether(credit)} for this prover`
 
+/** Returns the sentence that says when the node claims its credit by itself, or "" if `credit` is undefined. */
 const claimHint = (credit: bigint | undefined): string =>
   credit === undefined ? "" : " The node claims its credit by itself if that pays this account, and is worth its gas."
 

@@ -35,6 +35,7 @@ const guards: Readonly<Partial<Record<Code, Dependency>>> = {
   LedgerContradicted: "the ledger"
 }
 
+/** Whether a condition with this code can mean that a host lacks a dependency, such as L1, the ledger or its disk. */
 export const canBeOutage = (code: Code): boolean => code in outages
 
 /** The dependency that a condition shows to be unavailable. A service that refuses only one proof is available. */

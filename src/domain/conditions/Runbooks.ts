@@ -41,6 +41,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/watch.md#troubleshooting": ["SettlementLate", "SettlementOverdue"]
 }
 
+/** Returns the path and anchor of the docs section that resolves a condition, or undefined if there is none. */
 export const runbookOf = (code: Code): string | undefined =>
   Object.keys(runbooks).find((link) => runbooks[link]!.includes(code))
 

@@ -15,15 +15,23 @@ const unreadable =
 /** The first batch that L1 lacks, at which a ledger would restart. */
 const next = Schema.optionalKey(Schema.Int)
 
+/** Appends the number of the first batch that L1 lacks to an alarm's message, if it is known. */
 const withNext = (message: string, batch: number | undefined): string => {
   return batch === undefined ? message : `${message}; the first batch that L1 lacks is ${batch}`
 }
 
+/**
+ * Returns the instruction to restart the ledger with `--restart-at BATCH:HEIGHT`. Unknown values stay as placeholders.
+ */
 const restartCure = (batch: number | string = "BATCH", height: number | string = "HEIGHT"): string =>
   "follow \"Restart the ledger\" in docs/rollup/recovery.md, " +
   `where all validators get \`--restart-at ${batch}:${height}\`.` +
   (height === "HEIGHT" ? " Their operators must agree on HEIGHT, a recent final L2 block." : "")
 
+/**
+ * Returns the remedy for `SourceForked`: resync the L2 node, or recover from a rollback or stolen keys, or restart the
+ * ledger at `batch`.
+ */
 const forkCure = (batch?: number): string =>
   "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. " +
   "If only this node differs, resync it, and keep the validator's data. " +
@@ -32,19 +40,31 @@ const forkCure = (batch?: number): string =>
   "If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. " +
   `If L1 has settled a batch that the validators cannot continue, ${restartCure(batch)}`
 
+/**
+ * Returns the remedy for a chain with a new genesis: tell the team, and restart the ledger at this batch and height.
+ */
 const newGenesisCure = (batch?: number, height?: number): string => `Tell the team, and ${restartCure(batch, height)}`
 
+/**
+ * Returns the remedy for a `--restart-at` that has no effect: check it, remove it, or restart the ledger at `batch`.
+ */
 const ignoredCure = (batch?: number): string =>
   `Check BATCH:HEIGHT with the team, or remove the option if checkpoints go on. To restart now, ${restartCure(batch)}`
 
+/** Returns the remedy for `TotalsTooLow`: delete the validator's `batches.db`, or restart the ledger at `batch`. */
 const totalsCure = (batch?: number): string =>
   "If only this validator says so, delete its batches.db, and keep signed.db. " +
   `Otherwise a successor has resumed at false totals: ${restartCure(batch)} The totals then go on from L1's.`
 
+/** Returns the `lignum terms change` command, in backticks, that removes the gas schedule from this batch on. */
 const endSchedule = (batch: number | string): string => {
   return `\`lignum terms change --schedule none --from-batch ${batch} --replace\``
 }
 
+/**
+ * Returns the remedy for an L2 node that cannot count a block's gas surcharge: use another node, or end the gas
+ * schedule from `batch` on.
+ */
 const surchargeCure = (batch: number | string = "BATCH"): string =>
   "Name a node that passes `lignum check source` in `--source`, and the validator goes on by itself. " +
   "If a trace times out, raise geth's `HTTPTimeouts.WriteTimeout`. " +
@@ -55,6 +75,10 @@ const leftOutCure =
   "If it has moved, correct its `url` in join.json. Under `lignum up`, correct it in rollup.json, and restart `up`. " +
   "If it does not come back, replace it with `lignum propose hand-over`."
 
+/**
+ * Returns the remedy for one validator whose batches differ from `batch` on under a gas schedule: run `lignum check
+ * source`.
+ */
 const dissentCure = (batch: number): string =>
   "The gas schedule is a possible cause, because clients trace some transactions differently. Have its operator run " +
   `\`lignum check source\`. If checkpoints stop before batch ${batch}, \`QuorumMissing\` prints the command that ends it.`
@@ -62,6 +86,10 @@ const dissentCure = (batch: number): string =>
 const quorumCure =
   "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back."
 
+/**
+ * Returns the remedy for validators that lack a quorum because their batches differ: end the gas schedule from `batch`
+ * on.
+ */
 const splitCure = (batch: number | string = "BATCH"): string =>
   "If their nodes have the same blocks, the gas schedule is the likely cause: clients trace some transactions differently. " +
   `End it with ${endSchedule(batch)}, and give terms.json to every validator.`
@@ -69,6 +97,10 @@ const splitCure = (batch: number | string = "BATCH"): string =>
 /** The first batch on which validators disagree under a gas schedule. */
 const disputedFrom = Schema.optional(Schema.Int)
 
+/**
+ * Returns the remedy for a lost or outdated signing record: rule out a theft, then start with `--confirm-record` and
+ * this code.
+ */
 const recordCure = (code: string): string =>
   "If `SourceForked` is on too, and you have restored no backup, assume a theft, and confirm nothing. " +
   "Check that the validator has the right data folder, and that the key runs nowhere else. " +

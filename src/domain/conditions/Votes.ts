@@ -22,18 +22,24 @@ export const raisePrice: string = "raise the floor and the ceiling: for an exist
   "`lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, " +
   "start a prover without `work.reservationPrice`"
 
+/** Whether the price ceiling equals the floor, so that the provers' vote cannot raise the price. */
 const isWithoutEffect = ({ ceiling, floor }: Partial<Vote>): boolean => floor !== undefined && ceiling === floor
 
+/** Returns the clause that says for what multiple of the floor price the provers have voted. It shows at least 1.01. */
 const voteText = ({ multiplier }: Vote): string => {
   return `provers have voted for ${Math.max(Number(multiplier.toFixed(2)), 1.01)} times the floor`
 }
 
+/** Returns the clause that says what the price vote adds to a day's prover fees, or that this is nothing or unknown. */
 const costText = (vote: Vote): string => {
   if (isWithoutEffect(vote)) return "that is the floor, so the vote costs nothing"
   if (vote.dailyCost === undefined) return "its daily cost is unknown until L1 shows two recent checkpoints"
   return `the vote adds about ${ether(vote.dailyCost)} a day to the prover fees`
 }
 
+/**
+ * Returns the instruction that cancels a vote's effect by lowering the ceiling to the floor, or says to keep it there.
+ */
 const endVote = (vote: Partial<Vote>): string => {
   if (isWithoutEffect(vote)) return "restore the ceiling only after this alarm has ended"
   const floor = vote.floor === undefined ? "FLOOR" : exactAmount(vote.floor)
@@ -43,6 +49,10 @@ const endVote = (vote: Partial<Vote>): string => {
   return `lower the ceiling to the floor at once, because provers can renew the vote: ${how}`
 }
 
+/**
+ * Returns the remedy for a price vote: cancel its effect if proving costs no more, and otherwise raise the floor and
+ * the ceiling.
+ */
 const cure = (vote: Partial<Vote>): string => {
   return `The team must check what proving costs now. If that has not risen, ${
     endVote(vote)

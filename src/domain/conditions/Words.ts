@@ -26,6 +26,10 @@ const programs = {
   watch: { self: "watcher", l1Setting: "`--l1`" }
 } as const
 
+/**
+ * Returns the words for a program's alarms: its own name, its L1 setting, and "block" or "batch". The default is a
+ * prover's node.
+ */
 export const wordsOf = ({ hasSource, program }: Speaker): Words => {
   return { ...unitOf(hasSource), ...programs[program ?? "node"] }
 }

@@ -12,10 +12,12 @@ export interface Governed {
   readonly pendingGovernor?: Address
 }
 
+/** Whether `sender` is `account`. The zero address and an undefined account match no sender. */
 export const isCaller = (account: Address | undefined, sender: Address = zeroAddress): boolean => {
   return sender === account && account !== zeroAddress
 }
 
+/** Fails with `CP5_OnlyGovernor` unless the rollup has a governor and `sender` is that account. */
 export const requireGovernor = (
   { governor = zeroAddress }: Governed,
   sender?: Address
@@ -40,6 +42,9 @@ export const nameGovernor = <State extends Governed>(
     return { state: { ...state, pendingGovernor: next }, effects: [{ _tag: "GovernorNamed", next }] }
   })
 
+/**
+ * Makes the pending governor the governor, and emits `GovernorChanged`. Fails with `CP5_NotNamed` for any other sender.
+ */
 export const acceptGovernor = <State extends Governed>(
   state: State,
   sender: Address

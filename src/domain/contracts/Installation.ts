@@ -17,6 +17,7 @@ interface Naming {
   readonly now: number
 }
 
+/** Describes a named successor contract as not yet due, due, or expired, with the step that the team should take. */
 export const explainNaming = (
   { delay, dueAt, named, now }: Naming
 ): { readonly problem: string; readonly cure: string } => {

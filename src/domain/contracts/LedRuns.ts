@@ -21,15 +21,18 @@ export const lineIn = ({ bookings = [] }: Office): ReadonlyArray<Booking> => {
   return bookings.map(({ deputy, lastBlock, leader }) => ({ leader, deputy, lastBlock }))
 }
 
+/** Returns what decides who leads each run: the provers' order, their number at the last update, and the bookings. */
 export const rotaIn = ({ office, provers, tip }: Chain): LeaderSchedule => ({
   assignment: { order: provers.order.map(({ prover }) => prover), among: tip.proversThen },
   bookings: office.bookings ?? []
 })
 
+/** Whether `sender` is the prover, or the account that the prover has named to send for it. False without a prover. */
 const sendsFor = ({ senders }: Office, sender: Address, prover: Address | undefined): boolean => {
   return prover !== undefined && (sender === prover || sender === senders?.get(prover))
 }
 
+/** Appends a booking to the contract's bookings, and emits `RunBooked`. */
 const withBooking = (office: Office, booking: StoredBooking): Outcome<Office> => {
   const { deputy, lastBlock, leader } = booking
   return {

@@ -27,9 +27,14 @@ const quorum = 6_000n
 /** Returns the petition round of a voting epoch. A round lasts six epochs. */
 export const roundOf = (epoch: bigint): bigint => epoch / 6n
 
+/** Whether the prover has signed the price petition of the round that contains `epoch`. */
 export const hasPetitioned = (petition: Petition | undefined, prover: Address, epoch: bigint): boolean =>
   petition?.round === roundOf(epoch) && petition.signers.has(prover)
 
+/**
+ * Adds a prover's reputation to this round's price petition, which is carried at 60 % of the total. Refuses a prover
+ * that is unregistered, has too few updates or no reputation, or has signed already.
+ */
 export const signPetition = (
   before: Petition | undefined,
   { prover, registered, reputation, totalReputation: total, updates }: Flagger,

@@ -27,6 +27,7 @@ export interface Provers {
 
 export const noProvers: Provers = { order: [], countSince: 0n, leaving: new Map() }
 
+/** Returns a prover's index in the order of turns, or -1 if it is not registered. */
 const placeOf = ({ order }: Provers, prover: Address): number => order.findIndex((place) => place.prover === prover)
 
 /** Whether a prover takes part in turns. */

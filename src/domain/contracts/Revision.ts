@@ -28,4 +28,7 @@ const since = {
 /** Whether a revision of `StateUpdate` has an ability. */
 export const can = (revision: number, ability: keyof typeof since): boolean => revision >= since[ability]
 
+/**
+ * Whether this version of lignum knows the rules of a `StateUpdate` revision: it is not newer than `presentRevision`.
+ */
 export const isKnownRevision = (revision: number): boolean => revision <= presentRevision

@@ -10,6 +10,7 @@ import { shellCommand } from "../ShellCommand.ts"
 export const Revival = Schema.Struct({ system: Schema.String, id: Schema.Int })
 export type Revival = typeof Revival.Type
 
+/** Returns the names of the switched-off proof systems that a successor would switch on again, without duplicates. */
 export const revivedSystems = (revivals: ReadonlyArray<Revival>): ReadonlyArray<string> => {
   return [...new Set(revivals.map(({ system }) => system))]
 }
@@ -42,6 +43,7 @@ export const Consent = Schema.String.check(
   })
 )
 
+/** Formats a `--switch-on SYSTEM@SUCCESSOR` flag for each proof system that the successor would switch on again. */
 export const switchOnFlags = (revivals: ReadonlyArray<Revival>, successor: Address): string => {
   return revivedSystems(revivals).map((system) => `--switch-on ${consentTo(system, successor)}`).join(" ")
 }

@@ -54,6 +54,7 @@ export const encodeTransition = ({ from, holder, leaves, settledAt, shares, syst
   settledAt
 })
 
+/** Encodes a value as one 32-byte ABI word: 64 hexadecimal digits without `0x`. */
 const word = (value: bigint | number | `0x${string}`): string => BigInt(value).toString(16).padStart(64, "0")
 
 /** `abi.encode(transition)`. A general encoder takes a quarter of a market simulation's time. */

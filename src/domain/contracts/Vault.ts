@@ -85,6 +85,7 @@ export const emptyVault: Vault = {
 
 export const newAccount: Account = { credit: 0n, reputation: noReputation }
 
+/** Returns an account's credit and reputation in the vault, which are zero for an unknown account. */
 export const accountOf = ({ accounts }: Vault, account: Address): Account => accounts.get(account) ?? newAccount
 
 /** Redundancy shares set aside for turn-holders. */
@@ -93,6 +94,10 @@ export const redundancyReserve = ({ old, rolled, young }: Vault): bigint => youn
 /** The vault's capacity beside credits, in wei. */
 const capacity = (1n << 80n) - 1n
 
+/**
+ * Adds a deposit to the vault's ether balance. Fails with `RW5_FundTooLarge` if the funds other than credits would
+ * exceed 2^80 - 1 wei.
+ */
 const takeIn = (vault: Vault, amount: bigint): Result.Result<Vault, Refusal> =>
   amount >
     capacity - vault.unallocated - vault.debts.backed - vault.protocolReserve - redundancyReserve(vault) -

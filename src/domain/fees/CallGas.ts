@@ -22,6 +22,7 @@ export interface CallGas {
 /** Whether the estimates were measured for a proof system. Other systems count like Groth16. */
 export const isMeasured = (system: ProofSystemId): boolean => system === "groth16" || system === "ultrahonk"
 
+/** Returns the measured L1 gas of a proof system's calls. Every system but UltraHonk gets Groth16's figures. */
 export const callGasOf = (system: ProofSystemId): CallGas => {
   // UltraHonk proves the ancestry inside the final proof.
   return system === "ultrahonk"
@@ -32,9 +33,14 @@ export const callGasOf = (system: ProofSystemId): CallGas => {
 /** Returns the gas of calls, marked as a guess if the proof system was not measured. A node can then ask L1. */
 export const guessedGasOf = (system: ProofSystemId): CallGas => ({ ...callGasOf(system), isGuess: !isMeasured(system) })
 
+/**
+ * Estimates an update's L1 gas: the fixed part, a part for each block, and an ancestry proof unless it ends at a
+ * checkpoint.
+ */
 export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
   gas.update + gas.block * BigInt(blocks) + (endsAtCheckpoint ? 0n : gas.ancestry)
 
+/** Estimates the L1 gas of submitting a redundant proof of so many blocks. */
 export const redundantGas = (gas: Pick<CallGas, "block" | "redundant" | "redundantBlock">, blocks: number): bigint => {
   return gas.redundant + (gas.redundantBlock ?? gas.block) * BigInt(blocks)
 }

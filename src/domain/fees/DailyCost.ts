@@ -41,8 +41,13 @@ export interface CostTerms {
 
 const million = 1_000_000
 
+/** Multiplies an amount by a fractional count, which it rounds to six decimals. The result is rounded down. */
 const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.round(count * million)) / BigInt(million)
 
+/**
+ * Estimates the wei that a day costs the rollup's account: prover fees, top-ups of small pots, gas refunds and its own
+ * transactions.
+ */
 export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priorityFee }: GasMarket): DailyCost => {
   const { blocks, checkpoints, credits = 0, updates } = load
   const rules = averaged(terms.rules, terms.checkpointInterval)

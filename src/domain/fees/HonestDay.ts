@@ -54,6 +54,7 @@ export const atPaceOf = (terms: DayTerms, blocksADay: number): DayTerms => {
   return { ...terms, blockTime: Duration.millis(day / blocksADay) }
 }
 
+/** Returns how many block times a day has, rounded up. */
 const periodsIn = ({ blockTime }: Pace): number => Math.ceil(day / Math.max(Duration.toMillis(blockTime), 1))
 
 /**

@@ -57,6 +57,7 @@ export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n
   priorityFee
 })
 
+/** Returns the wei that `gas` costs at a base fee plus the terms' tip, which is a tenth of the base fee by default. */
 const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint =>
   gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
 
@@ -73,8 +74,13 @@ const highestFee = (holds: (baseFee: bigint) => boolean): bigint => {
   return fee
 }
 
+/** Returns the number of blocks in a typical update: `blocksPerUpdate`, capped at `maxBlocks`. */
 const usualBlocks = ({ settling }: LivenessTerms): number => Math.min(settling.blocksPerUpdate, settling.maxBlocks)
 
+/**
+ * Returns the L1 gas of a typical update, with an ancestry proof unless its size is a multiple of the checkpoint
+ * interval.
+ */
 const usualUpdate = (terms: LivenessTerms): bigint => {
   return updateGas(terms.gas, usualBlocks(terms), usualBlocks(terms) % terms.checkpointInterval === 0)
 }
@@ -122,6 +128,10 @@ export interface Budgets {
 /** How many periods of L1's finality a day has. Earnings are final after about a hundredth of a day on Ethereum. */
 const finalitiesADay = 96n
 
+/**
+ * Returns the net and gross daily gas budgets, in wei, that each prover needs to keep up at a base fee. `withTurns`
+ * adds a redundant proof for each update.
+ */
 const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): Budgets => {
   const blocks = usualBlocks(terms)
   const gas = usualUpdate(terms)
@@ -161,6 +171,7 @@ export const budgetsOf = ({ settling }: LivenessTerms): Budgets => ({
   grossDailyBudget: grossBudgetOf(settling)
 })
 
+/** Returns the highest base fee at which each prover's daily gas fits into the budget that `limitedBy` names. */
 const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Budgets): LiveLimit => {
   const budget = budgetsOf(terms)[limitedBy]
   const within = (withTurns: boolean) =>
@@ -169,6 +180,7 @@ const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Bu
   return { baseFee: within(turnsPay(terms, provers, within(true))), limitedBy }
 }
 
+/** Returns the highest base fee at which a typical update loses its submitter at most `maxLoss` wei. */
 const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): LiveLimit => ({
   baseFee: highestFee((fee) => costOf(terms, usualUpdate(terms), fee) <= earningsOf(terms, fee, provers) + maxLoss),
   limitedBy: "maxLoss"

@@ -16,8 +16,10 @@ export const noSamples: GasSamples = { updates: [], checkpoints: [] }
 /** How many of the newest transactions of each kind count. Their median ignores an odd one. */
 export const samplesWanted = 3
 
+/** Returns the L1 gas of an update: its fixed gas plus the gas of each block. */
 export const updateGasOf = ({ block, update }: SettlementGas, blocks: number): bigint => update + BigInt(blocks) * block
 
+/** Returns the element with the median `sizeOf`, the lower one for an even count. Undefined for an empty list. */
 const median = <A>(all: ReadonlyArray<A>, sizeOf: (one: A) => number): A | undefined =>
   all.toSorted((a, b) => sizeOf(a) - sizeOf(b))[Math.floor((all.length - 1) / 2)]
 

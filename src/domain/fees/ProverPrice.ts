@@ -124,6 +124,7 @@ export const highestPrice: ProverPrice = ProverPrice.make((1n << 64n) - 1n)
 /** The lowest price of a unit of prover gas, unless the rollup sets another one. */
 export const usualFloor: ProverPrice = ProverPrice.make(20n * 10n ** 9n)
 
+/** Converts a value to a prover price, capped at 2^64 - 1 wei per prover gas. */
 const capped = (price: bigint): ProverPrice => price < highestPrice ? ProverPrice.make(price) : highestPrice
 
 // e^45 is beyond 2^64, so the cap on the price is reached before this one; it bounds the series' length and its terms.
@@ -138,6 +139,10 @@ export const priceAt = (rule: PriceRule, excess: bigint): ProverPrice => {
   return capped(integerExponential(rule.floor, excess < bound ? excess : bound, rule.fraction))
 }
 
+/**
+ * Returns the price at an excess times the L1 signal's multiplier, which is in millionths. It is capped at 2^64 - 1,
+ * but not at the rule's ceiling.
+ */
 const signalledPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice =>
   capped((priceAt(rule, excess) * signalMultiplier) / signalOne)
 

@@ -49,6 +49,7 @@ export const settlementGasOf = (
   ...pace
 })
 
+/** Divides two bigints, and rounds up. */
 const roundedUp = (numerator: bigint, denominator: bigint) => (numerator + denominator - 1n) / denominator
 
 /** L1 gas that one block's settlement takes, with its share of the update and of the checkpoint. */

@@ -46,6 +46,7 @@ export interface RefundFacts {
 /** Measures updates on L1. Undefined if the provider cannot do that. */
 export type GasSimulation = (facts: RefundFacts, verifier: Verifier) => Effect.Effect<UpdateGas | undefined>
 
+/** Whether the fund refunds less gas than the update uses. */
 export const isShort = ({ gas, refund }: Cover): boolean => refund < gas
 
 /**

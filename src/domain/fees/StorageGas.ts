@@ -18,6 +18,9 @@ export const isNewPayee = (vault: Vault, payee: Address): boolean => {
   return credit === 0n && reputation.updates === 0
 }
 
+/**
+ * Returns the gas of the storage that crediting these accounts creates in the vault, counted once for each new payee.
+ */
 export const payeeGas = (fork: L1Fork, vault: Vault, payees: ReadonlyArray<Address>): bigint =>
   forkGas[fork].newPayee * BigInt([...new Set(payees)].filter((payee) => isNewPayee(vault, payee)).length)
 

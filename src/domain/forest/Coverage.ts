@@ -65,6 +65,7 @@ export class Coverage {
     }
   }
 
+  /** Replaces the segment tree with an empty one of `size` leaves. */
   #resize(size: number): void {
     this.#size = size
     this.#counts = new Int32Array(2 * size)
@@ -83,6 +84,9 @@ export class Coverage {
     }
   }
 
+  /**
+   * Adds `by` to the cover count of the blocks after `from` up to `to`, and updates the ancestors' fully-covered flags.
+   */
   #count(from: number, to: number, by: number): void {
     const first = from - this.#base + this.#size
     const end = to - this.#base + this.#size
@@ -94,16 +98,19 @@ export class Coverage {
     this.#refreshAbove(end - 1)
   }
 
+  /** Adds `by` to a tree node's count of covering ranges, and recomputes its fully-covered flag. */
   #countNode(node: number, by: number): void {
     this.#counts[node]! += by
     this.#refresh(node)
   }
 
+  /** Recomputes whether a tree node is fully covered: by a range of its own, or by both of its children. */
   #refresh(node: number): void {
     const byChildren = node < this.#size && this.#full[2 * node] === 1 && this.#full[2 * node + 1] === 1
     this.#full[node] = this.#counts[node]! > 0 || byChildren ? 1 : 0
   }
 
+  /** Recomputes the fully-covered flag of every ancestor of a leaf, from the bottom up. */
   #refreshAbove(leaf: number): void {
     for (let node = leaf >> 1; node > 0; node >>= 1) this.#refresh(node)
   }

@@ -125,6 +125,9 @@ export class FewestPieces<P extends Piece> {
     return from
   }
 
+  /**
+   * Computes the best tiling to every boundary up to block `to`: first the stale boundaries, then those never solved.
+   */
   #solve(to: number): void {
     for (let first = this.#stale.peek(); first !== undefined && first.number <= to; first = this.#stale.peek()) {
       this.#stale.pop()

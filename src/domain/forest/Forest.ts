@@ -227,6 +227,7 @@ export class Forest<P extends Piece> {
     return this.#best.piecesTo(end)
   }
 
+  /** Returns the boundary after the block with this number, which must be between `#base` and the head. */
   #at(number: number): Boundary<P> {
     return this.#boundaries[number - this.#base]!
   }

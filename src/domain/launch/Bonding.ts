@@ -59,6 +59,7 @@ export type BondStep =
 /** A generous estimate of the gas of setting the payee and registering. */
 const registrationGas = 500_000n
 
+/** Returns the effective gas price in wei: the base fee plus the priority fee. */
 const priceOf = ({ baseFee, priorityFee }: GasMarket): bigint => baseFee + priorityFee
 
 /** Returns the balance with which a new prover may register. Half of its starting gas will do, as prices move. */

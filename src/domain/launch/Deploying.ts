@@ -35,8 +35,13 @@ const fundingGas = 600_000n
  */
 const lowestCap = 10n ** 9n
 
+/** Returns a first transaction's `maxFeePerGas` in wei: twice the base fee plus the priority fee. */
 const offerAt = ({ baseFee, priorityFee }: GasMarket): bigint => 2n * baseFee + priorityFee
 
+/**
+ * Returns a rounded-up bound for a deployment's cost in wei: `funds`, plus its gas and the funding transactions' gas at
+ * twice the first offer, or at least 1 gwei.
+ */
 const costWithRoom = (gas: bigint, funds: bigint, market: GasMarket): bigint => {
   return roundedUp(funds + (gas + fundingGas) * max(2n * offerAt(market), lowestCap))
 }

@@ -85,6 +85,7 @@ export const lowTipAt = (limits: SenderLimits, baseFee: bigint): bigint => {
   return marketWithin(limits, { baseFee, priorityFee: baseFee / 8n }).priorityFee
 }
 
+/** Wraps a price and the bound that it exceeds as a `GasTooDear` hold. */
 const tooExpensive = (reason: TooDear): NoBid => ({ _tag: "GasTooDear", ...reason })
 
 /** The fees of a first transaction, or of one that must outbid `pending`. */
@@ -101,6 +102,10 @@ const feesFor = (
   return Result.mapError(fees, tooExpensive)
 }
 
+/**
+ * Returns the bid if its worst cost fits into the daily budgets, or if there is no budget. Otherwise fails with
+ * `BudgetSpent`.
+ */
 const withinBudget = (limits: SenderLimits, funds: Funds, bid: Bid): Result.Result<Bid, NoBid> => {
   const { dailyBudget, grossDailyBudget } = limits
   if (dailyBudget === undefined) return Result.succeed(bid)
@@ -109,6 +114,7 @@ const withinBudget = (limits: SenderLimits, funds: Funds, bid: Bid): Result.Resu
   return hold === undefined ? Result.succeed(bid) : Result.fail(hold)
 }
 
+/** Returns the bid if the balance covers its worst cost plus `value`, and otherwise fails with `AccountEmpty`. */
 const withinBalance = ({ balance }: Funds, bid: Bid, value: bigint): Result.Result<Bid, NoBid> => {
   const needed = worstCostOf(bid) + value
   return needed <= balance ? Result.succeed(bid) : Result.fail({ _tag: "AccountEmpty", balance, needed })

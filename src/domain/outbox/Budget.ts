@@ -53,6 +53,7 @@ export const countedCost = (outcome: Outcome, paid: bigint, worst: bigint): bigi
   return paid > least ? paid : least
 }
 
+/** Returns the total cost of the spendings, in wei. */
 const sum = (spendings: ReadonlyArray<Cost>): bigint => spendings.reduce((total, { cost }) => total + cost, 0n)
 
 type BudgetSpent = Extract<Hold, { readonly _tag: "BudgetSpent" }>

@@ -28,6 +28,7 @@ export interface Budgets {
   readonly grossDailyBudget?: bigint | undefined
 }
 
+/** Returns the limit for all gas of 24 hours in wei: `grossDailyBudget`, or else five times `dailyBudget`. */
 export const grossBudgetOf = (budgets: Budgets): bigint => budgets.grossDailyBudget ?? 5n * budgets.dailyBudget
 
 /** The sums of 24 hours. */
@@ -41,6 +42,10 @@ interface Totals {
 /** Whether a time is within a day of now. An entry more than a day ahead was written while a clock was wrong. */
 const isWithinDay = (at: number, now: number): boolean => Math.abs(now - at) < day
 
+/**
+ * Sums the last 24 hours' gas costs, the part of them that earnings may offset, and the confirmed earnings, which count
+ * as 0 if that part is 0.
+ */
 const totalsOf = (spendings: ReadonlyArray<Cost>, { confirmed, confirmedAt }: Earnings, now: number): Totals => {
   const totals = { spent: 0n, confirmed: 0n, earned: 0n }
   for (const { at, cost } of spendings) {
@@ -53,6 +58,7 @@ const totalsOf = (spendings: ReadonlyArray<Cost>, { confirmed, confirmedAt }: Ea
   return totals
 }
 
+/** Returns the wei of gas that earnings offset: the earnings, capped at the spending up to their last confirmation. */
 const offsetOf = ({ earned, confirmed }: Totals): bigint => earned < confirmed ? earned : confirmed
 
 /** The gas of the last 24 hours that earnings do not offset. */

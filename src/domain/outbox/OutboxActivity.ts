@@ -85,9 +85,11 @@ export const isAlarming = (hold: Hold): hold is Extract<Hold, { readonly _tag: k
   return hold._tag === "TransactionTooLarge" ? hold.kind === "update" : hold._tag in alarmingHolds
 }
 
+/** Formats milliseconds since 1970 like "2027-01-31 12:00 UTC". */
 const at = (milliseconds: number): string =>
   `${new Date(milliseconds).toISOString().slice(0, 16).replace("T", " ")} UTC`
 
+/** Describes a spent gas budget: what is spent, what the next transaction may cost, and when the node continues. */
 const explainBudget = (hold: Extract<Hold, { readonly _tag: "BudgetSpent" }>): string => {
   const { budget, isGross, needed, offset = 0n, resumesAt, spent, unconfirmed } = hold
   const kind = isGross ? " (grossDailyBudget)" : offset > 0n ? ` beyond earnings of ${ether(offset)}` : ""
@@ -99,6 +101,7 @@ const explainBudget = (hold: Extract<Hold, { readonly _tag: "BudgetSpent" }>): s
   ].join("; ")
 }
 
+/** Returns the clause that tells the operator why a transaction is not signed or not included. */
 export const explainHold = (hold: Hold): string => {
   switch (hold._tag) {
     case "BudgetSpent":
@@ -164,6 +167,10 @@ export const OutboxActivity = Schema.TaggedUnion({
 })
 export type OutboxActivity = typeof OutboxActivity.Type
 
+/**
+ * Returns the status text of the pending transaction: waiting for its receipt, being cancelled, or its number of
+ * confirmations.
+ */
 export const explainOutbox = (activity: OutboxActivity): string => {
   switch (activity._tag) {
     case "Waiting":

@@ -54,6 +54,7 @@ export class Outgoing extends Schema.Class<Outgoing>("lignum/Outgoing")({
     return this.variants[0].hash
   }
 
+  /** The most recently signed variant, with the nonce that all variants share. */
   get newest(): Variant & { readonly nonce: number } {
     return { ...this.variants[this.variants.length - 1]!, nonce: this.nonce }
   }

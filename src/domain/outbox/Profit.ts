@@ -70,14 +70,19 @@ export type ProfitBook = typeof ProfitBook.Type
 
 const kept = { hours: 24, days: 30, payments: 16, uncheckedPayments: 1_024 }
 
+/** Returns an empty profit record that counts from `since`, in milliseconds since 1970. */
 export const openBook = (since: number): ProfitBook => {
   const gas = { updates: 0n, redundant: 0n, claims: 0n, cancelled: 0n, reverted: 0n, other: 0n }
   const profit = { since, credited: 0n, gas, uncounted: 0, hasGap: false, hours: [], days: [] }
   return { profit, totals: null, payments: [] }
 }
 
+/** Returns the wei paid for gas, summed over all purposes. */
 export const totalGas = ({ gas }: Profit): bigint => Object.values(gas).reduce((sum, paid) => sum + paid)
 
+/**
+ * Adds credits, gas and proof costs to the hour and the day of `now`. Keeps the newest 24 hourly and 30 daily entries.
+ */
 const withHistory = (profit: Profit, now: number, credited: bigint, gas: bigint, proofs = 0n): Profit => {
   const add = (periods: ReadonlyArray<Period>, length: number, most: number): ReadonlyArray<Period> => {
     const start = now - now % length
@@ -122,11 +127,19 @@ const purposes: Partial<Record<Payment["kind"], Purpose>> = {
   book: "bookings"
 }
 
+/**
+ * Returns the category under which a payment's gas is counted: by its kind if it succeeded, and otherwise "cancelled"
+ * or "reverted".
+ */
 const purposeOf = ({ kind, outcome }: Payment): Purpose => {
   if (outcome !== "done") return outcome === "undone" ? "cancelled" : "reverted"
   return purposes[kind] ?? "other"
 }
 
+/**
+ * Records the gas paid for a nonce, under its purpose and in the history. It replaces an earlier payment with the same
+ * nonce.
+ */
 const withGas = (
   book: ProfitBook,
   { nonce, paid, purpose }: ProfitBook["payments"][number],

@@ -99,6 +99,10 @@ export const pauseEnd = (reverts: number, lastAt: number, now: number, longest: 
   return reverts < maxConsecutiveReverts || Math.abs(now - lastAt) >= length ? undefined : lastAt + length
 }
 
+/**
+ * Returns the clause that says that a transaction was reverted, or ran out of gas because the provider's estimate was
+ * too low.
+ */
 export const explainRevert = (transaction: string, outOfGas: boolean | undefined): string =>
   `the transaction ${transaction} ` +
   (outOfGas ? "ran out of gas, so the L1 provider's estimate was too low for its gas limit" : "was reverted")

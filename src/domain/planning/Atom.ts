@@ -23,8 +23,10 @@ export type MergeParts<P> = readonly [P, P, ...ReadonlyArray<P>]
 
 export type Atom<P extends Piece = Piece> = BlockAtom | MergeAtom<P>
 
+/** Returns the unit of work that proves one block, with the range from `number - 1` to `number`. */
 export const blockAtom = (number: number): BlockAtom => ({ kind: "block", from: number - 1, to: number })
 
+/** Returns the unit of work that merges adjacent proofs, from the start of the first to the end of the last. */
 export const mergeAtom = <P extends Piece>(...parts: MergeParts<P>): MergeAtom<P> => ({
   kind: "merge",
   from: parts[0].from,
@@ -38,4 +40,5 @@ const longest = 2 ** 16
 /** Identifies an atom by its range. Two merges of the same range are the same job, even with different parts. */
 export type AtomKey = number
 
+/** Packs a range's start and length into one number, as a map key. Lengths are capped at 65,535. */
 export const atomKey = ({ from, to }: Range): AtomKey => from * longest + Math.min(to - from, longest - 1)

@@ -28,6 +28,7 @@ export interface ChainChange {
 
 type Chain = Map<number, Header>
 
+/** Deletes the consecutive headers after block `kept` from the chain. */
 const truncate = (chain: Chain, kept: number): void => {
   for (let number = kept + 1; chain.delete(number); number++);
 }
@@ -40,6 +41,10 @@ const put = (chain: Chain, header: Header): boolean => {
   return true
 }
 
+/**
+ * Returns the oldest checkpoint that the chain from block `first` on contradicts or does not reach. Undefined if all
+ * agree.
+ */
 const mismatchOf = (chain: Chain, first: number, checkpoints: ReadonlyArray<CertifiedBlock>): Mismatch | undefined => {
   let confirmed = first - 1
   for (const { hash, number } of checkpoints) {
@@ -64,6 +69,7 @@ export class CheckedChain {
     this.#first = this.#next = first
   }
 
+  /** Whether no block from the ledger is stored, believed or not. */
   get isEmpty(): boolean {
     return this.#offered.size === 0
   }
@@ -79,6 +85,7 @@ export class CheckedChain {
     return this.#offered.get(number)?.hash === hash && this.#believed.get(number)?.hash !== hash
   }
 
+  /** Drops all offered and believed headers with a number below `first`. */
   forgetBefore(first: number): void {
     for (; this.#first < first; this.#first++) {
       this.#offered.delete(this.#first)

@@ -45,6 +45,10 @@ export interface CustomChoice {
   readonly termsOf: (atom: Atom) => Pick<OpenJob, "proverGas" | "pay">
 }
 
+/**
+ * Builds the description of an atom that a custom strategy sees: its range, prover gas, pay, claiming peers and
+ * recommendation.
+ */
 const jobOf = (
   termsOf: CustomChoice["termsOf"],
   atom: Atom,
@@ -64,6 +68,10 @@ export const isChosen = ({ choose, termsOf }: CustomChoice, atom: Atom, claims: 
   return choose([jobOf(termsOf, atom, claims, true)]).length > 0
 }
 
+/**
+ * Yields the configured strategy's decisions as the custom function changes them: its chosen jobs are taken in its
+ * order, and all others are skipped.
+ */
 function* decide<P extends Piece>(
   configured: Strategy,
   { choose, termsOf }: CustomChoice,
@@ -94,6 +102,10 @@ function* decide<P extends Piece>(
   yield* skipsBefore(decisions.length)
 }
 
+/**
+ * Returns the configured strategy with a custom function that has the last word on which open jobs start, and in what
+ * order.
+ */
 export const withCustomChoice = (configured: Strategy, choice: CustomChoice): Strategy => ({
   ...configured,
   choose: (situation) => decide(configured, choice, situation)

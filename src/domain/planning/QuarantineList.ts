@@ -22,11 +22,15 @@ export class QuarantineList {
     this.#hashAt = hashAt
   }
 
+  /**
+   * Returns the quarantine entry of some work. Undefined if it has none, or if the ledger has replaced its last block.
+   */
   of(work: Range): QuarantinedWork | undefined {
     const known = this.#known.get(atomKey(work))
     return known?.hash === this.#hashAt(work.to) ? known : undefined
   }
 
+  /** The quarantined single blocks, without merges and without blocks that the ledger has replaced. */
   get blocks(): ReadonlyArray<Range> {
     return Array.from(this.#known.values(), ({ work }) => work).filter((work) =>
       work.to - work.from === 1 && this.of(work)
@@ -40,6 +44,7 @@ export class QuarantineList {
     return answers
   }
 
+  /** Ends the quarantine of all work that matches the predicate. */
   remove(isDone: (work: Range) => boolean): void {
     for (const [key, { work }] of this.#known) if (isDone(work)) this.#known.delete(key)
   }

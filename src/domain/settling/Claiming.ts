@@ -58,6 +58,7 @@ export const Claiming = Schema.Union([
 ])
 export type Claiming = typeof Claiming.Type
 
+/** Describes the state of the node's reward claim in one line for the operator. */
 export const explainClaiming = (state: Claiming): string => {
   switch (state._tag) {
     case "ReadingL1":

@@ -31,8 +31,10 @@ export const Leading = Schema.Struct({
 }).annotate({ identifier: "Leading" })
 export type Leading = typeof Leading.Type
 
+/** Converts an L1 time in seconds to milliseconds. */
 const milliseconds = (seconds: bigint): number => 1_000 * Number(seconds)
 
+/** Converts a miss to its form in the status, with the time in milliseconds. */
 export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun => ({
   prover,
   runs,

@@ -22,6 +22,7 @@ const maxLosses = 2
 /** The time after its last loss at which the node takes its drawn place again. */
 const yieldTime = 6 * 3_600_000
 
+/** Counts one more lost race in a row. A win resets the count, and returns undefined. */
 export const recordRaceResult = (before: LostRaces | undefined, won: boolean, now: number): LostRaces | undefined =>
   won ? undefined : { count: (before?.count ?? 0) + 1, at: now }
 

@@ -53,6 +53,7 @@ export const redundantSubject = ({ first, last }: TurnBlocks, unit: Unit): strin
   return `the redundant proof of ${runText({ first, last }, unit)}`
 }
 
+/** Describes the state of this node's redundant proof in one line for the operator. */
 export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): string => {
   switch (activity._tag) {
     case "Held":

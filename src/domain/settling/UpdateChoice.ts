@@ -71,6 +71,7 @@ export const chooseUpdate = (
 export const booksRun = ({ ownRunEnd }: Pick<Submit, "ownRunEnd">, { end }: UpdatePlan): boolean =>
   end.number === ownRunEnd
 
+/** Whether a transaction is held because its gas would exceed the operator's limit on losses. */
 export const losesTooMuch = (hold: Hold): boolean => hold._tag === "GasTooDear" && isLossLimit(hold.bound)
 
 /** Whether a smaller update might pass where this hold keeps one back. */
@@ -114,6 +115,7 @@ export interface SizeLimit {
 /** The interval at which a size limit doubles, in milliseconds, because its cause may have passed. */
 const doublingTime = 10 * 60_000
 
+/** Returns the most blocks for the next update: the limit, doubled every 10 minutes. Infinity without a limit. */
 export const blocksAllowed = (limit: SizeLimit | undefined, now: number): number =>
   limit === undefined ? Infinity : limit.blocks * 2 ** Math.floor((now - limit.since) / doublingTime)
 
@@ -123,6 +125,7 @@ export const halve = (plan: UpdatePlan, now: number, maxHeaders?: number): SizeL
   return blocksIn(truncatePlan(plan, blocks, maxHeaders)) < blocksIn(plan) ? { blocks, since: now } : undefined
 }
 
+/** Returns the number of blocks that an update would settle. */
 export const blocksIn = ({ end, pieces }: UpdatePlan): number => end.number - pieces[0]!.statement.from.number
 
 /** The part of a plan that ends with one of its pieces. */

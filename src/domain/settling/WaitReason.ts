@@ -57,6 +57,7 @@ export interface WaitReason {
   readonly cure: string
 }
 
+/** Converts minutes to milliseconds. */
 const minutes = (count: number) => count * 60_000
 
 /** How long steps may take. L1's limits are longer than those of their own alarms, which come first. */
@@ -91,6 +92,7 @@ const cures = {
     "Check with a block explorer that other provers settle. The node settles as soon as the rules and its settings allow it."
 }
 
+/** Builds a `WaitReason` from its fields. */
 const awaited = (step: string, allowed: number, reason: string, cure: string, progress = 0): WaitReason => ({
   step,
   progress,
@@ -105,9 +107,11 @@ export const allowedSilence = (longest: number | undefined): number =>
     ? limits.unknownProof
     : Math.max(limits.shortProof, 3 * longest, Math.min(15 * longest, limits.unknownProof))
 
+/** Returns how long to wait for a busy host: the longest silence allowed to any running job, at least 10 minutes. */
 const forAnyJob = ({ longestJobs, running }: WaitFacts): number =>
   Math.max(limits.shortProof, ...running.map(({ kind }) => allowedSilence(longestJobs.get(kind))))
 
+/** Returns the wait reason for a running job, with how long the job may go without progress. */
 const forJob = (facts: WaitFacts, { block, fraction, host, kind, stage }: RunningJob): WaitReason => {
   const silence = allowedSilence(facts.longestJobs.get(kind))
   const { one } = facts.unit ?? blockUnit
@@ -118,6 +122,7 @@ const forJob = (facts: WaitFacts, { block, fraction, host, kind, stage }: Runnin
     : awaited(`${kind} ${stage}`, silence + facts.patience, reason, cures.proof, fraction)
 }
 
+/** Returns the fallback wait reason, which says that the settler stays at its current activity. */
 const forSettler = ({ activity, unit }: WaitFacts): WaitReason => {
   return awaited("settler", limits.node, `the settler stays at "${explainActivity(activity, unit)}"`, cures.node)
 }
@@ -152,6 +157,7 @@ const forProof = (facts: WaitFacts): WaitReason => {
   return awaited("host", forAnyJob(facts), `${lacking}: ${detail}`, cures.proof)
 }
 
+/** Says what the assembly of the update to block `last` waits for: a running job, a free host, or a new attempt. */
 const forAssembly = (facts: WaitFacts, last: number): WaitReason => {
   const { lastFailure, queued, running, unit = blockUnit } = facts
   const [job] = running.filter(({ block, kind }) => kind !== "block" && block <= last).toSorted((a, b) =>
@@ -175,6 +181,7 @@ const forHold = ({ activity, patience }: WaitFacts, hold: Hold | null): WaitReas
     )
     : awaited("transaction", limits.transaction, explainActivity(activity), cures.transaction)
 
+/** Says what an update's transaction waits for: the end of a hold, inclusion, or more confirmations. */
 const forTransaction = (facts: WaitFacts, transaction: OutboxActivity): WaitReason => {
   if (transaction._tag === "Waiting") return forHold(facts, transaction.held)
   const { depth, subject } = transaction

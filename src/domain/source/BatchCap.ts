@@ -24,6 +24,7 @@ export const witnessCapOf = (source: CappedSource | undefined): number => {
   return source?.kind === "evm" && source.witnesses !== false ? evmWitnessCap : Infinity
 }
 
+/** Returns the most gas of a batch: the lower of the witness cap and `maxBlockGas`. Infinity if neither applies. */
 export const batchCapOf = (source: CappedSource | undefined, maxBlockGas: number = Infinity): number => {
   return Math.min(witnessCapOf(source), maxBlockGas)
 }

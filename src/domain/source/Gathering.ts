@@ -33,6 +33,7 @@ export class Gathering {
     this.#quorum = quorumOf(validators.publicKeys.length)
   }
 
+  /** The epoch of the validator set whose signatures are gathered. */
   get epoch(): bigint {
     return this.#validators.epoch
   }
@@ -90,6 +91,7 @@ export class Gathering {
     return this.#goal.filter((each) => !this.#hasSigned(seat, each))
   }
 
+  /** Whether the validator in a seat offered to sign this checkpoint in its last answer. */
   isOffered(seat: number, { id, number }: Checkpoint): boolean {
     return this.#offers.get(seat)?.get(number)?.id === id
   }
@@ -123,10 +125,12 @@ export class Gathering {
     return this.#goal.map((checkpoint, i) => new CertifiedCheckpoint({ checkpoint, certificate: sums[i]!.certificate }))
   }
 
+  /** Whether a seat has given a signature of a checkpoint that is not known to be invalid. */
   #hasSigned(seat: number, { id }: Checkpoint): boolean {
     return this.#signatures.get(id)?.has(seat) ?? false
   }
 
+  /** Returns the chain of quorum-agreed checkpoints from L1's head that reaches the highest number. It may be empty. */
   #furthestChain(): ReadonlyArray<Checkpoint> {
     const offered = [...this.#offers.values()].flatMap((offer) => [...offer.values()])
     const chains = new Map<CheckpointId, ReadonlyArray<Checkpoint>>([[this.head, []]])

@@ -142,6 +142,7 @@ export interface Decision {
 
 const unchecked: Agreement = { _tag: "Unchecked" }
 
+/** Returns the batch maker's initial state: an empty batch after `newest`, not yet compared with the node. */
 export const startMaking = (newest: Batch): Making => ({
   agreement: unchecked,
   work: { _tag: "Filling", parent: newest, open: undefined },
@@ -153,14 +154,17 @@ export const startMaking = (newest: Batch): Making => ({
   noCut: undefined
 })
 
+/** Returns the number of the batch before the one in work. */
 export const parentNumber = (work: Work): number => {
   return work._tag === "Restarting" ? work.anchor.number : work.parent.header.number
 }
 
+/** Returns the first stored batch whose blocks the L2 node has replaced. Undefined if there is none. */
 export const droppedIn = ({ agreement }: Making): number | undefined => {
   return agreement._tag === "Disputed" ? agreement.dropped : undefined
 }
 
+/** Whether the batch in work continues the newest stored batch. */
 export const isAtNewest = ({ work }: Making, { newest }: SyncStatus): boolean => {
   return work._tag !== "Restarting" && work.parent.header.hash === newest.header.hash
 }
@@ -178,8 +182,10 @@ const firstOpenWork = ({ fixed, restart }: LedgerFacts): Work =>
 export const contradictsTip = ({ hasOtherTip, syncStatus, tip }: LedgerFacts): boolean =>
   hasOtherTip && tip > syncStatus.confirmed.header.number && tip >= restartedAt(syncStatus)
 
+/** Returns the state with some of its notes about the L2 node replaced. */
 const withNode = (state: Making, notes: Partial<NodeNotes>): Making => ({ ...state, node: { ...state.node, ...notes } })
 
+/** Returns the state with a new, empty batch in work after `parent`. */
 export const goOnFrom = (state: Making, parent: Batch): Making => ({
   ...state,
   work: { _tag: "Filling", parent, open: undefined }
@@ -234,6 +240,7 @@ const obstacle = (state: Making, facts: Facts): Step | undefined => {
   return shortfall === undefined || restartedAt(syncStatus) > tip ? undefined : { _tag: "Stranded", shortfall }
 }
 
+/** Returns the step once all final blocks are read: `Behind` if the node lags the store or L1, and otherwise `Wait`. */
 const atChainsEnd = ({ finalHeight }: NodeNotes, { head, syncStatus: { newest } }: Facts): Step => {
   const has = `its final block is ${finalHeight}`
   if (finalHeight < newest.height) {
@@ -243,6 +250,7 @@ const atChainsEnd = ({ finalHeight }: NodeNotes, { head, syncStatus: { newest } 
   return { _tag: "Wait" }
 }
 
+/** Returns the next step for the batch in work: restart, close it, poll the node, read a block, or wait. */
 const workOn = ({ node, work }: Making, facts: Facts): Step => {
   if (work._tag === "Restarting") return { _tag: "Restart", anchor: work.anchor, height: work.height, isNew: false }
   if (work._tag === "Complete" && !facts.isKeptBack) return { _tag: "Close", parent: work.parent, open: work.open }
@@ -312,12 +320,14 @@ export const afterBlock = (state: Making, rules: BatchRules, block: SourceBlock)
 export const afterSameBatch = (state: Making, batch: Batch, { newest }: SyncStatus): Making =>
   goOnFrom(state, batch.header.number < state.checkUpTo ? batch : newest)
 
+/** Begins the next batch after a new one was stored, and marks the validator as in step with its node. */
 export const afterNewBatch = (state: Making, batch: Batch, hasReplaced: boolean): Making => ({
   // A chain that has rolled back may need days to reach its former height.
   ...goOnFrom(hasReplaced ? withNode(state, { highestRead: 0 }) : state, batch),
   agreement: { _tag: "InStep" }
 })
 
+/** Marks the node and the store as in dispute, and merges `news` into what is known of that dispute. */
 const disputed = (state: Making, news: { readonly dropped?: number | undefined; readonly since?: number }): Making => {
   const known = state.agreement._tag === "Disputed" ? state.agreement : { dropped: undefined, since: undefined }
   return { ...state, agreement: { ...known, ...news, _tag: "Disputed" } }
@@ -351,10 +361,13 @@ export const differsByTerms = (first: BatchRules, changes: TermChanges, stored: 
   return differsIn("proverGasUsed") && due.some(({ schedule }) => !isSameSchedule(schedule, first.schedule))
 }
 
+/** Records that a checkpoint was found to be no cut of the node's blocks, which delays the next search for it. */
 export const afterNoCut = (state: Making, { id }: Checkpoint, at: number): Making => ({ ...state, noCut: { id, at } })
 
+/** Makes the next comparison with the L2 node due at once, after a fault. */
 export const afterFault = (state: Making): Making => withNode(state, { comparedAt: -Infinity })
 
+/** Records a dispute after the L2 node has forked. `dropped` is the first stored batch whose blocks it replaced. */
 export const afterFork = (state: Making, dropped: number | undefined): Making => disputed(state, { dropped })
 
 /** The first batch on which the node, the store and L1 do not all agree, or `Infinity`. */

@@ -105,6 +105,7 @@ export interface CutFacts {
   readonly due: Cut | undefined
 }
 
+/** Orders groups of equal cuts by the most signers first, and then by the lowest height. */
 const bySigners = Order.combine(
   Order.mapInput(Order.flip(Order.Number), (alike: ReadonlyArray<Cut>) => alike.length),
   Order.mapInput(Order.Number, (alike: ReadonlyArray<Cut>) => alike[0]!.height)

@@ -21,6 +21,7 @@ export interface WaitTerms {
   readonly parameters: { readonly targetLag: number }
 }
 
+/** Returns the planned milliseconds from a final block to its settlement: `settleWithin`, or else a derived time. */
 export const plannedWait = (terms: WaitTerms): number => {
   const { blocksPerUpdate, blockTime, checkpointInterval, parameters, settleWithin } = terms
   if (settleWithin !== undefined) return Duration.toMillis(settleWithin)

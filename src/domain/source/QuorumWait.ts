@@ -36,6 +36,7 @@ export interface LastAnswer {
 
 const shownNumbers = 3
 
+/** Describes which batches a validator offers to sign, with the first checkpoint's shortened id and block hash. */
 const offerText = ({ checkpoints = [], newest }: LastAnswer): string => {
   const [first] = checkpoints
   if (first === undefined) return `offering nothing${newest === undefined ? "" : `, at batch ${newest}`}`
@@ -46,6 +47,7 @@ const offerText = ({ checkpoints = [], newest }: LastAnswer): string => {
   return `offering ${batches} (the first is ${first.id.slice(0, 10)}, of block ${first.blockHash.slice(0, 10)})`
 }
 
+/** Describes a validator's last answer by its offer and its fault, or says "no answer yet". */
 const answerText = (answer: LastAnswer): string =>
   [answer.checkpoints && offerText(answer), answer.fault].filter(Boolean).join(", and ") || "no answer yet"
 

@@ -41,6 +41,7 @@ const anchorFor = ({ batch }: Restart, { parentOnL1, syncStatus, storedParent }:
   return { number: batch - 1, hash: storedParent.header.hash, totals: storedParent.totals }
 }
 
+/** Returns the number, hash and totals of a batch's parent, computed from the batch itself. */
 const anchorBelow = ({ header, totals }: Batch): Anchor => ({
   number: header.number - 1,
   hash: header.parentHash,
@@ -55,12 +56,14 @@ const stands = ({ from, header }: Batch, anchor: Anchor | undefined, facts: Rest
   return anchor === undefined ? mayBeOnL1 && contradicted >= header.number : anchor.hash === header.parentHash
 }
 
+/** Whether the flag's restart batch must still be made: none is stored, or another one that L1 has not adopted. */
 const isDue = (flag: Restart, { next, syncStatus, stored }: RestartFacts): boolean => {
   if (stored === undefined) return true
   // A validator that has been away may not know yet that L1 has gone on with the stored batch.
   return stored.from !== flag.height && (flag.batch >= next || syncStatus.contradicted !== undefined)
 }
 
+/** Decides from `--restart-at`, the store and L1 whether a ledger restart is due, made, withdrawn or absent. */
 export const planRestart = (facts: RestartFacts): RestartPlan => {
   const { fixed, flag, syncStatus: { restarted } } = facts
   const anchor = flag !== undefined && flag.batch > fixed ? anchorFor(flag, facts) : undefined

@@ -10,6 +10,7 @@ import { QuorumCertificate } from "../Checkpoint.ts"
 import type { Bytes32, HexBytes } from "../Hash.ts"
 import { aggregateSignatures, type ValidatorSet, verifySum } from "../QuorumCertificate.ts"
 
+/** Returns the signers' bitmap, in which bit i is set for seat i. */
 const bitmapOf = (seats: ReadonlyArray<number>): bigint => seats.reduce((bits, seat) => bits | 1n << BigInt(seat), 0n)
 
 export class SignatureSum {
@@ -29,14 +30,17 @@ export class SignatureSum {
     return this.#validSeats.size + this.#unchecked.size
   }
 
+  /** Whether a seat has a signature here that is valid or not checked yet. */
   has(seat: number): boolean {
     return this.#validSeats.has(seat) || this.#unchecked.has(seat)
   }
 
+  /** Stores a seat's signature for a later check, unless that seat already has a valid one. */
   add(seat: number, signature: HexBytes): void {
     if (!this.#validSeats.has(seat)) this.#unchecked.set(seat, signature)
   }
 
+  /** Whether a seat's signature is valid. If it is unchecked, this first verifies all unchecked signatures. */
   isValid(seat: number): boolean {
     if (this.#unchecked.has(seat)) this.check()
     return this.#validSeats.has(seat)
@@ -54,6 +58,9 @@ export class SignatureSum {
     return new QuorumCertificate({ signature, signers: bitmapOf([...this.#validSeats]) })
   }
 
+  /**
+   * Verifies the aggregate of some seats' signatures, and keeps it if valid. Otherwise bisects to find the valid ones.
+   */
   #keepValid(seats: ReadonlyArray<number>): void {
     const signature = Result.getOrUndefined(aggregateSignatures(seats.map((seat) => this.#unchecked.get(seat)!)))
     const sum = signature && new QuorumCertificate({ signature, signers: bitmapOf(seats) })

@@ -11,6 +11,7 @@ import { cappedGas, sumOf, Uint64 } from "../Amount.ts"
 
 const most = { counters: 64, rate: 1_000_000 }
 
+/** Whether a counter's name is a letter followed by up to 39 letters, digits or underscores. */
 const isName = (name: string): boolean => /^[a-z]\w{0,39}$/i.test(name)
 
 /** The prover gas that each unit of a counter adds, by the counter's name. */

@@ -32,6 +32,7 @@ export interface Difference {
   readonly own: string | bigint
 }
 
+/** Lists the fields in which an L1 checkpoint differs from the validator's own batch, with both values. */
 export const differences = (checkpoint: Checkpoint, { header, totals }: Batch): ReadonlyArray<Difference> => {
   const own = nextCheckpoint(checkpoint.parent, header, totals)
   return fields.filter((field) => checkpoint[field] !== own[field])
@@ -50,5 +51,6 @@ export const shortfalls = (claimed: ProverTotals, { totals }: Batch): ReadonlyAr
   return both.filter(({ onL1, own }) => onL1 > own)
 }
 
+/** Describes each differing field with its value on L1 and its local value. */
 export const explainDifferences = (all: ReadonlyArray<Difference>, where: string = "here"): string =>
   all.map(({ field, onL1, own }) => `${field} is ${onL1} on L1 and ${own} ${where}`).join(", and ")

@@ -17,10 +17,12 @@ import { FiniteDuration } from "../FiniteDuration.ts"
 import type { BatchRules } from "./Batch.ts"
 import { GasSchedule, isSameSchedule } from "./Surcharge.ts"
 
+/** A price in wei for one unit of gas, at most `highestPrice`. */
 export const Price = AmountWithUnit.check(
   Schema.makeFilter((wei: bigint) => wei <= highestPrice || "a price for one unit of gas, below 18 ETH")
 )
 
+/** The price limits, batch size and gas schedule that apply from the batch `fromBatch` on. */
 export const TermChange = Schema.Struct({
   fromBatch: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
   floor: Price,
@@ -70,6 +72,7 @@ export const termsAt = (first: BatchRules, changes: TermChanges, batch: number):
 export const standingChanges = (changes: TermChanges): TermChanges =>
   changes.filter((change) => changes.findLast(({ fromBatch }) => fromBatch <= change.fromBatch) === change)
 
+/** Returns the rules for a batch: the deployed ones, overridden by the last change that starts at or before it. */
 export const rulesAt = <Rules extends BatchRules>(first: Rules, changes: TermChanges, batch: number): Rules => {
   const change = changes.findLast(({ fromBatch }) => fromBatch <= batch)
   if (change === undefined) return first
@@ -84,6 +87,7 @@ export const rulesAt = <Rules extends BatchRules>(first: Rules, changes: TermCha
   return { ...first, price, blockGas, blockTime: change.blockTime, schedule: change.schedule }
 }
 
+/** Whether two changes set the same prices, batch size and schedule, whichever batch they start from. */
 const haveSameValues = (one: TermChange, other: TermChange): boolean =>
   one.floor === other.floor && one.ceiling === other.ceiling &&
   one.blockGas === other.blockGas && Duration.equals(one.blockTime, other.blockTime) &&
@@ -112,6 +116,7 @@ export interface Mismatch {
   readonly text: string
 }
 
+/** Describes the first batch for which a validator's terms differ from the team's. Undefined if none does. */
 export const mismatchOf = (first: BatchRules, team: TermChanges, validator: TermChanges): Mismatch | undefined => {
   const batch = firstDifference(first, team, validator)
   if (batch === undefined) return undefined

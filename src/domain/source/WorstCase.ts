@@ -61,6 +61,7 @@ const workInProverGas = ({ costliest, measuredRates = {} }: ProofSpeed, schedule
   return Math.min(Math.max(costliest.proverGas, ...counted), costliest.gas)
 }
 
+/** Estimates the proving time of the costliest block and batch, and which attempt's timeout would suffice for each. */
 export const worstCase = (
   speed: ProofSpeed,
   { blockGas, firstBlockGas, gasLimit, schedule }: WorstTerms

@@ -104,6 +104,7 @@ export const valueAt = (json: unknown, name: string): unknown =>
 export const objectWith = (name: string, value: unknown): unknown =>
   name.split(".").reduceRight((within, key) => ({ [key]: within }), value)
 
+/** Whether a schema, or any member of its union, is encoded as an array. */
 const readsList = (schema: SchemaAST.AST): boolean => {
   const ast = encodedOf(schema)
   return ast._tag === "Union" ? ast.types.some(readsList) : ast._tag === "Arrays"

@@ -13,6 +13,7 @@ const groupWrites = 0o020
 const allRead = 0o004
 const inheritsGroup = 0o2000
 
+/** Whether the process runs in a Kubernetes pod, judged by `KUBERNETES_SERVICE_HOST`. */
 const isInPod = (): boolean => Boolean(process.env["KUBERNETES_SERVICE_HOST"])
 
 /** Whether a file is in a Kubernetes Secret's folder, like `..2026_01_31_12_00_00.123`, which only one pod can see. */

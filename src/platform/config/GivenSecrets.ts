@@ -4,6 +4,7 @@
  */
 import { Context, Predicate, Redacted } from "effect"
 
+/** Creates an empty map of secrets by their pseudo file names. */
 const noSecrets = (): Map<string, Redacted.Redacted<unknown>> => new Map()
 
 /** The secrets of a program's options, by the names that stand for their files. */

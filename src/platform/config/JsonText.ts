@@ -8,6 +8,7 @@ import { excerpt } from "../errors/Excerpt.ts"
 /** The way to a value: names of fields, and positions in lists. */
 export type Path = ReadonlyArray<PropertyKey>
 
+/** Formats one step of a JSON path: `[0]` for a list position, and `.name` for a field. */
 const stepOf = (key: PropertyKey): string => typeof key === "number" ? `[${key}]` : `.${String(key)}`
 
 /** A path as people write it: `gossip.bootstrap[0]`. A dotted name has the same place as its nested form. */

@@ -15,17 +15,22 @@ const exactText = (bytes: Uint8Array, encoding = "utf-8"): string => {
   return lines.slice(0, lines.findLastIndex((line) => /^[^\r\n]/.test(line)) + 1).join("")
 }
 
-/** The text itself, then trimmed, then its first line as geth reads it, then normalised as ethers does it. */
+/**
+ * Lists the readings of a password: the text itself, trimmed, its first line as geth reads it, that line trimmed, and
+ * the text normalised as ethers does it.
+ */
 const variantsOf = (text: string): ReadonlyArray<string> => {
   const [firstLine = ""] = text.split(/[\r\n]/, 1)
   return [text, text.trim(), firstLine, firstLine.trim(), text.normalize("NFKC")]
 }
 
+/** Removes duplicate passwords, keeps their order, and wraps each in `Redacted`. */
 const distinct = (texts: ReadonlyArray<string>) => Array.dedupe(texts).map((text) => Redacted.make(text))
 
 /** What a typed password may mean, the exact text first. Usually there is one reading. */
 export const readingsOf = (password: Password) => distinct(variantsOf(Redacted.value(password)))
 
+/** Reads a password file's raw bytes. Fails if the file is missing, or open to other users. */
 const readBytes = (path: string) => Effect.map(readSecretBytes("the password", path), Redacted.value)
 
 /** Reads what the password in a file may mean, the exact text first. */

@@ -11,6 +11,7 @@ import { isExposed } from "./Exposure.ts"
 import { GivenSecrets } from "./GivenSecrets.ts"
 import { readSmallFile } from "./SmallFile.ts"
 
+/** Formats a file mode's permission bits as three octal digits, such as "644". */
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
 
 /** A file with a secret cannot be used. Nothing was changed. The message says how to fix it. */
@@ -62,6 +63,7 @@ const readPrivateBytes = Effect.fnUntraced(function*(
   return Redacted.make(yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason)))
 })
 
+/** Decodes a secret's bytes as UTF-8 or UTF-16, and trims the text. The result stays redacted. */
 const trimmedText = (bytes: Redacted.Redacted<Uint8Array>): Redacted.Redacted<string> =>
   Redacted.make(legacyHookDecode(Redacted.value(bytes)).trim())
 

@@ -61,6 +61,7 @@ export const sectionsOf = (outer: SchemaAST.AST): ReadonlyArray<readonly [string
   return ast._tag === "Objects" ? ast.propertySignatures.map(({ name, type }) => [String(name), type]) : []
 }
 
+/** Wraps a JSON value as a rewriting result without faults. */
 const unchanged = (json: unknown): Rewritten => ({ json, faults: [] })
 
 /** Rewrites the fields of an object or the entries of a list. */
@@ -83,8 +84,10 @@ const rewriteEntries = <K extends PropertyKey>(
   }
 }
 
+/** Classifies a JSON value as "Arrays", "Objects" or "other", to match it with the members of a union. */
 const shapeOfValue = (value: unknown): string => Array.isArray(value) ? "Arrays" : isObject(value) ? "Objects" : "other"
 
+/** Classifies the JSON that a schema reads as "Arrays", "Objects" or "other". */
 const shapeOfSchema = (ast: SchemaAST.AST): string => {
   const { _tag } = encodedOf(ast)
   return _tag === "Arrays" || _tag === "Objects" ? _tag : "other"

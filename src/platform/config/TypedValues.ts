@@ -27,6 +27,7 @@ type Rewritten = Result.Result<unknown, string>
 export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
   [ast, ...ast.checks ?? []].map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
 
+/** Whether a schema has Effect's built-in check of this name, such as "isInt". */
 export const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
   ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
 
@@ -63,6 +64,7 @@ const rewriteWei = (value: unknown, leastDigits: number): Rewritten => {
 const countForm = "a whole number without a unit, such as 8"
 const sizeForm = "a whole number of MiB without the unit, such as 20480 for 20 GiB"
 
+/** Parses a typed integer, which may be negative, into a bigint. Fails with the expected `form` and the cause. */
 const rewriteWholeNumber = (value: unknown, form = countForm): Result.Result<bigint, string> => {
   if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     return Result.fail(`${form}: put so large a number in quotes`)
@@ -75,6 +77,7 @@ const rewriteWholeNumber = (value: unknown, form = countForm): Result.Result<big
   return text.startsWith("-") ? Result.map(size, (number) => -number) : size
 }
 
+/** Parses a decimal number with an optional sign. Fails with the expected form, and a hint about a decimal comma. */
 const number = (text: string): Rewritten =>
   /^[+-]?\d+(\.\d+)?$/.test(text.trim())
     ? Result.succeed(Number(text))
@@ -85,6 +88,7 @@ const switches: ReadonlyMap<string, boolean> = new Map([
   ...["false", "no", "off", "0"].map((word) => [word, false] as const)
 ])
 
+/** Trims a text, and removes a leading `0x`. */
 const withoutPrefix = (text: string): string => text.trim().replace(/^0x/i, "")
 
 /** Rewrites an address into its checksummed form. Fails for a wrong checksum, a chain prefix or a private key. */
@@ -105,8 +109,10 @@ const rewriteAddress = (value: unknown): Rewritten => {
     : Result.fail("an L1 address with a right checksum (EIP-55): a character is mistyped, so copy the address again")
 }
 
+/** Whether the first part of a template literal schema is `0x`. */
 const isHexadecimal = (prefix?: SchemaAST.AST): boolean => prefix?._tag === "Literal" && prefix.literal === "0x"
 
+/** Normalizes hexadecimal text to lower case with `0x`. Fails if it is blank, or has other characters. */
 const rewriteHexadecimal = (text: string): Rewritten => {
   const digits = withoutPrefix(text).toLowerCase()
   if (text.trim() === "" || /[^0-9a-f]/.test(digits)) return Result.fail("0x and hexadecimal digits")

@@ -7,6 +7,7 @@
  */
 const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?$/
 
+/** Whether an environment variable has the form of those that Kubernetes injects for a Service. */
 const isServiceLink = ([name, value = ""]: readonly [string, string | undefined]): boolean =>
   serviceLink.test(name) || (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
 

@@ -17,8 +17,10 @@ const ungrouped = (text: string): string => text.replace(/(?<=\d)[\s'’_](?=\d{
 
 const withPoint = /^\+?(\d+|[1-9]\d{0,2}(,\d{2,3})*,\d{3}|(?=\.))(\.\d+)?(e[+-]?\d+)?$/i
 
+/** Swaps points and commas, so that a number with a decimal comma can be parsed like one with a point. */
 const swapMarks = (text: string): string => text.replace(/[.,]/g, (mark) => mark === "." ? "," : ".")
 
+/** Parses a non-negative number with a decimal point, and commas between thousands. Undefined for any other text. */
 const readWithPoint = (text: string): number | undefined =>
   withPoint.test(text) ? Number(text.replaceAll(",", "")) : undefined
 
@@ -108,6 +110,7 @@ const secondsOf = (year: number, month: number, day: number, time: string): numb
 }
 
 const months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
+/** Returns the number of an English month name, from 1 to 12, or 0 if it is none. */
 const monthOf = (name: string): number => months.indexOf(name.slice(0, 3).toLowerCase()) + 1
 
 /** Dates whose order is clear. A weekday may come first. */

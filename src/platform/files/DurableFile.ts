@@ -8,6 +8,7 @@ import { Effect, FileSystem, type PlatformError } from "effect"
 import { open, readdir, rename } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
+/** Opens a file or folder, and flushes it to the disk with fsync. */
 const flush = async (path: string): Promise<void> => {
   const handle = await open(path)
   await handle.sync().finally(() => handle.close())

@@ -32,6 +32,7 @@ const defaultSizes: SortSizes = { run: 2 ** 24, page: 2 ** 17 }
 /** Estimates the bytes that a string takes in memory. */
 const bytesOf = (text: string): number => text.length + 32
 
+/** Splits strings into consecutive pages, each of which ends once it reaches `pageBytes`. */
 function* pagesOf(texts: Page, pageBytes: number): Generator<Page> {
   for (let start = 0, end = 0; start < texts.length; start = end) {
     for (let bytes = 0; end < texts.length && bytes < pageBytes; end++) bytes += bytesOf(texts[end]!)
@@ -51,6 +52,7 @@ export class ExternalSort {
     this.#sizes = sizes
   }
 
+  /** Creates an empty sort that spills to a scratch file in `folder`. The file is freed when the scope closes. */
   static in(folder: string, sizes: SortSizes = defaultSizes): Effect.Effect<ExternalSort, never, Scope.Scope> {
     return Effect.map(ScratchFile.in(folder), (file) => new ExternalSort(file, sizes))
   }
@@ -77,6 +79,7 @@ export class ExternalSort {
     })
   })
 
+  /** Empties the in-memory buffer, and returns its strings sorted. */
   #takeHeld(): Page {
     const held = this.#held
     this.#held = []

@@ -22,6 +22,7 @@ export class ScratchFile {
     this.#folder = folder
   }
 
+  /** Creates an empty scratch file for `folder`, whose space is freed when the scope closes. */
   static in(folder: string): Effect.Effect<ScratchFile, never, Scope.Scope> {
     return Effect.acquireRelease(Effect.sync(() => new ScratchFile(folder)), (file) => file.clear)
   }
@@ -35,6 +36,7 @@ export class ScratchFile {
     return Effect.andThen(expectFree(this.#folder, minFreeBytes + bytes.length), Effect.uninterruptible(write))
   }
 
+  /** Reads up to `length` bytes from the offset `start`. Call it only after bytes were appended. */
   read(start: number, length: number): Effect.Effect<Buffer, WriteFailed> {
     return writing(this.#folder, async () => {
       const { buffer, bytesRead } = await this.#handle!.read(Buffer.allocUnsafe(length), 0, length, start)
@@ -42,6 +44,7 @@ export class ScratchFile {
     })
   }
 
+  /** Streams the whole file from its start, in chunks of up to 1 MiB. */
   readonly chunks: Stream.Stream<Buffer, WriteFailed> = Stream.unfold(0, (start) => {
     if (start >= this.size) return Effect.undefined
     return Effect.map(this.read(start, chunkBytes), (chunk) => [chunk, start + chunk.length] as const)
@@ -55,6 +58,7 @@ export class ScratchFile {
     return handle === undefined ? Effect.void : Effect.ignore(writing(this.#folder, () => handle.close()))
   })
 
+  /** Creates the file with mode 600 and unlinks it at once, so that only the open handle keeps it. */
   async #open(): Promise<FileHandle> {
     const path = join(this.#folder, `.lignum-${randomUUID()}`)
     const handle = this.#handle = await open(path, "ax+", 0o600)

@@ -16,8 +16,10 @@ import { type WriteFailed, writing } from "./HashedFile.ts"
 const prefix = "lignum-scratch-"
 const lockName = ".lock"
 
+/** Tries to lock a scratch folder's lock file. Returns undefined if another holder has it. */
 const lock = (folder: string): FileLock | undefined => tryLockFile(join(folder, lockName))
 
+/** Deletes a folder with all its contents, and retries twice. A missing folder is no error. */
 const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 2 })
 
 /**

@@ -25,6 +25,7 @@ export class FolderFormatRefused extends Schema.TaggedError<FolderFormatRefused>
 
 type WithFolder<A> = Effect.Effect<A, FolderFormatRefused, FileSystem.FileSystem>
 
+/** Reads the format number from a data folder's `lignum-format.json`. Fails if that file cannot be read or decoded. */
 const readMark = (folder: string): WithFolder<number> =>
   readDocument(join(folder, formatFile)).pipe(
     // A newer version may write more fields.

@@ -41,6 +41,7 @@ export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm): S
   return { code: cause._tag, severity, message, cure, since }
 }
 
+/** Whether an alarm is more severe than a warning. */
 export const isBlocking = ({ severity }: Pick<ShownAlarm, "severity">): boolean => severity !== "warning"
 
 /** The blocking alarms, and then the warnings. */

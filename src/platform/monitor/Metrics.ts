@@ -21,11 +21,13 @@ export interface Family<State> {
   readonly read: (state: State, now: number) => Value | ReadonlyArray<readonly [Labels, Value]> | null | undefined
 }
 
+/** Defines a Prometheus gauge whose value `read` takes from the program's state. */
 export const gauge = <State>(help: string, read: Family<State>["read"]): Family<State> => ({
   type: "gauge",
   help,
   read
 })
+/** Defines a Prometheus counter whose value `read` takes from the program's state. */
 export const counter = <State>(help: string, read: Family<State>["read"]): Family<State> => ({
   type: "counter",
   help,

@@ -16,6 +16,7 @@ export interface Page {
   readonly shared: ReadonlyArray<string>
 }
 
+/** Returns the path of a page's source folder (`browser`) or of its prebuilt bundle (`built`). */
 const partOf = ({ folder }: Page, name: "browser" | "built"): string => fileURLToPath(new URL(name, folder))
 
 /** The browser code and the shared modules that all pages use. */
@@ -37,6 +38,7 @@ export class PageNotBuilt extends Schema.TaggedError<PageNotBuilt>()("PageNotBui
   }
 }
 
+/** Lists the paths of a page's browser sources, sorted, followed by its shared modules. */
 const sourcesOf = async (page: Page): Promise<ReadonlyArray<string>> => [
   ...(await fs.readdir(partOf(page, "browser"))).sort().map((name) => path.join(partOf(page, "browser"), name)),
   ...page.shared.map((name) => path.join(packageRoot, "src", name))

@@ -18,11 +18,14 @@ export interface Refusal {
   readonly cure: string
 }
 
+/** Returns the normalized host name of a `Host` header, without the port. Empty if the header is invalid. */
 const hostnameOf = (authority: string): string =>
   URL.canParse(`http://${authority}`) ? new URL(`http://${authority}`).hostname : ""
 
+/** Whether a host name is an IP address. An IPv6 address may be in brackets. */
 const isAddress = (hostname: string): boolean => isIP(hostname.replace(/^\[|\]$/g, "")) !== 0
 
+/** Builds the refusal of a cross-origin request from a page of `site`. */
 const fromPageOf = (site: string): Refusal => ({
   reason: `it comes from a page of ${site}`,
   cure: "Open the page by the address that its log shows. A proxy must pass on the browser's `Host` header."

@@ -11,6 +11,7 @@ export const green = (text: string) => styleText("green", text)
 export const yellow = (text: string) => styleText("yellow", text)
 export const red = (text: string) => styleText("red", text)
 
+/** Pads a row's label to nine columns, and dims it. */
 export const label = (text: string) => dim(text.padEnd(9))
 
 /** Labels the first of some lines. */

@@ -2,6 +2,7 @@
  * Limits the size of a server's answer, so that an endless one cannot fill the memory.
  */
 
+/** Returns the error message for a response that exceeds `limit` bytes. */
 export const tooLarge = (limit: number): string => `the answer exceeds the limit of ${limit / 2 ** 20} MiB`
 
 /** Returns a copy of a response whose body fails after `limit` bytes. The failure also closes the connection. */

@@ -35,10 +35,13 @@ export const confine = (host: string, zones: ReadonlyArray<Zone>): void => {
   if (confined.size > maxConfined) confined.delete(confined.keys().next().value!)
 }
 
+/** Returns a snapshot of all confined host names, each with the IP zones that it may resolve to. */
 export const confinements = (): Confinements => Record.fromEntries(confined)
 
+/** Restricts each host name in `all` to its IP zones, for the whole process. */
 export const confineAll = (all: Confinements): void => Object.entries(all).forEach((entry) => confine(...entry))
 
+/** Whether a host name is restricted to certain IP zones, ignoring case. */
 export const isConfined = (host: string): boolean => confined.has(host.toLowerCase())
 
 /** Whether `host` may be reached at `ip`. Always true for a host that is not confined. */

@@ -36,6 +36,7 @@ const reservePort = async (port: number): Promise<void> => {
   }
 }
 
+/** Finds and reserves a random free loopback port. Dies after 100 failed retries. */
 const freePort = unassignedPort.pipe(
   Effect.tap((port) => Effect.tryPromise(() => reservePort(port))),
   retry({ what: "find a free port", pause: 0, times: 100 }),

@@ -22,6 +22,7 @@ Object.values(agents).forEach(limitAgeIn)
 const statusesWithoutBody: ReadonlyArray<number> = [204, 205, 304]
 const maxRedirects = 5
 
+/** Returns a response's body as a web stream, decompressed if it is gzip. Null for the statuses 204, 205 and 304. */
 const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
   if (statusesWithoutBody.includes(answer.statusCode!)) {
     answer.resume()
@@ -35,6 +36,10 @@ const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
 const isFollowed = (status: number, method: string): boolean =>
   [307, 308].includes(status) || (method === "GET" && [301, 302, 303].includes(status))
 
+/**
+ * Reads a request body into a buffer, so that a redirect can resend it. A string stays as it is, and no body is
+ * undefined.
+ */
 const bytesOf = async (body: RequestInit["body"]): Promise<string | Buffer | undefined> =>
   typeof body === "string" || body == null ? body ?? undefined : Buffer.from(await new Response(body).arrayBuffer())
 

@@ -9,6 +9,7 @@ import { networkInterfaces } from "node:os"
 import { limitBody } from "./AnswerLimit.ts"
 import { gzipFetch, proxyEnv } from "./GzipFetch.ts"
 
+/** Whether a host is this machine: `localhost`, a wildcard address, or the address of one of its interfaces. */
 export const isOwnHost = (hostname: string): boolean => {
   const addresses = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
   return ["localhost", "0.0.0.0", "::", ...addresses].includes(hostname.replace(/^\[|\]$/g, ""))

@@ -16,9 +16,11 @@ export const passwordInHeader = (address: URL, init?: RequestInit): [URL, Reques
   return [Object.assign(new URL(address), { username: "", password: "" }), { ...init, headers }]
 }
 
+/** Sends a request with `fetchNearby`, after moving the URL's credentials into a Basic `authorization` header. */
 const fetchWithPassword: typeof fetch = (address, init) =>
   fetchNearby(...passwordInHeader(new URL(address instanceof Request ? address.url : address), init))
 
+/** Builds an `HttpClient` layer that sends its requests with the given `fetch`. */
 const layerOf = (send: typeof fetch): Layer.Layer<HttpClient.HttpClient> => {
   return Layer.provide(FetchHttpClient.layer, Layer.succeed(FetchHttpClient.Fetch, send))
 }

@@ -9,11 +9,13 @@ import { packageRoot } from "./Folders.ts"
 /** The package's build, `git archive` and the Nix flake write the commit here. A checkout has a placeholder. */
 const recorded = new URL("./commit.txt", import.meta.url)
 
+/** Runs git in lignum's package folder, and returns its trimmed output. Undefined if it fails. */
 const git = (...args: ReadonlyArray<string>): string | undefined => {
   const { status, stdout } = spawnSync("git", ["--no-optional-locks", ...args], { cwd: packageRoot, encoding: "utf8" })
   return status === 0 ? stdout.trim() : undefined
 }
 
+/** Returns the checkout's HEAD commit, with `-dirty` if tracked files differ. Undefined outside a git checkout. */
 const commitOfCheckout = (): string | undefined => {
   // Otherwise git would answer for a project that has installed this package.
   if (!existsSync(join(packageRoot, ".git"))) return undefined

@@ -27,6 +27,7 @@ const logged: SupervisorOptions = {
       : Effect.logError(`the ${name} fails again and again, and will restart: ${failure}`)
 }
 
+/** Wraps a loop as a supervised child. A loop that returns counts as failed, so it restarts. */
 const childOf = <R>(name: string, loop: Effect.Effect<unknown, unknown, R>): Child<R> => ({
   name,
   start: Effect.map(

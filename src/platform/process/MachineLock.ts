@@ -17,6 +17,7 @@ import { usersTemporary } from "./Folders.ts"
 /** Returns the lock, or undefined while another holder has it. */
 export type TryLock = Effect.Effect<FileLock | undefined, WriteFailed>
 
+/** Tries once to take the named file lock in the user's temporary folder. Undefined if another holder has it. */
 const tryLock = (name: string): TryLock =>
   Effect.suspend(() => {
     const file = usersTemporary(`${name}.lock`)

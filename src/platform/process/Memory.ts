@@ -9,6 +9,7 @@ import { runInNewContext } from "node:vm"
 /** The bytes from which the space for new objects stops growing. Node would let that space take 128 MiB. */
 const enoughNewSpace = 24 * 2 ** 20
 
+/** Returns the current size of V8's young generation in bytes, or 0 if V8 does not report it. */
 export const newSpaceBytes = (): number =>
   getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space")?.space_size ?? 0
 

@@ -17,6 +17,7 @@ const minimumLine = 26
 /** The first release with the fix of CVE-2026-111497, a remote code execution in the Brotli decoder. */
 const firstPatched: Version = [26, 12, 1]
 
+/** Splits a version such as "26.12.1" into its major, minor and patch numbers. */
 const parse = (version: string): Version => version.split(".").map((part) => parseInt(part)) as [number, number, number]
 
 const isAtLeast = (version: Version, least: Version): boolean =>
@@ -31,6 +32,7 @@ export const oldNodeRefusal = (version: string): string | undefined =>
     `lignum needs Node ${minimumLine} or newer, and this is Node ${version}. Install it from https://nodejs.org`
   )
 
+/** Whether a version of Node is at least `firstPatched`, and so has the fix of the Brotli decoder. */
 export const isPatchedNode = (version: string): boolean => isAtLeast(parse(version), firstPatched)
 
 /** Says why a version of Node is unsafe, and what to install. Undefined for a version with the fix. */

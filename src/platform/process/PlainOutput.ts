@@ -6,6 +6,7 @@ import { format } from "node:util"
 import { escapeControls, withPlainTexts } from "../errors/PlainText.ts"
 import { isBackedUp } from "./StandardStreams.ts"
 
+/** Runs a program with a console whose `log` and `error` escape control characters. */
 export const withPlainConsole = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Console.consoleWith((console) =>
     Effect.provideService(program, Console.Console, {
@@ -15,6 +16,7 @@ export const withPlainConsole = <A, E, R>(program: Effect.Effect<A, E, R>): Effe
     })
   )
 
+/** Logs like Effect's default logger, with sanitized texts. Drops entries while stdout or stderr is backed up. */
 const plainLogger: Logger.Logger<unknown, void> = Logger.make((entry) => {
   if (isBackedUp(process.stdout) || isBackedUp(process.stderr)) return
   Logger.defaultLogger.log({ ...entry, message: withPlainTexts(entry.message) })

@@ -20,6 +20,7 @@ const keyOf = (specifier: string, context: ResolveHookContext): string | undefin
   return `${parentURL.slice(0, parentURL.lastIndexOf("/"))} ${specifier}`
 }
 
+/** Creates a module resolve hook that caches each result for all importers with the same cache key. */
 const makeResolveHook = (): ResolveHookSync => {
   const known = new Map<string, ResolveFnOutput>()
   return (specifier, context, resolve) => {
@@ -29,6 +30,7 @@ const makeResolveHook = (): ResolveHookSync => {
   }
 }
 
+/** Installs a hook that caches Node's import resolution for the whole process, to speed up loading. */
 export const resolveImportsOnce = (): void => {
   module.registerHooks({ resolve: makeResolveHook() })
 }

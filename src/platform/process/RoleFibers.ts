@@ -13,6 +13,7 @@ export class LoopFailed extends Error {
   }
 }
 
+/** Whether a loop really failed, and was neither just interrupted nor ended for a planned restart. */
 const isFailure = (cause: Cause.Cause<unknown>): boolean => !Cause.hasInterruptsOnly(cause) && !isPlanned(cause)
 
 export class RoleFibers extends Context.Service<RoleFibers, {
@@ -21,6 +22,7 @@ export class RoleFibers extends Context.Service<RoleFibers, {
   /** Fails with the first failure of any loop. */
   readonly failure: Effect.Effect<never, unknown>
 }>()("lignum/RoleFibers") {
+  /** Provides a set of fibers that end with the layer. A loop's failure is wrapped in `LoopFailed` with its name. */
   static readonly layer = Layer.effect(
     RoleFibers,
     Effect.gen(function*() {

@@ -13,6 +13,7 @@ import { innermostReason } from "../errors/InnermostReason.ts"
  */
 const notifyWithin = 6_000
 
+/** Sends a status message with `systemd-notify`, and waits up to 6 seconds. Only warns if that cannot be started. */
 const notify = (message: string): Effect.Effect<void> =>
   Effect.tryPromise(() =>
     once(spawn("systemd-notify", [message], { stdio: "ignore", timeout: notifyWithin, killSignal: "SIGKILL" }), "close")

@@ -9,6 +9,7 @@ export const NodeWarning = Context.Reference<string | undefined>("lignum/NodeWar
   defaultValue: () => unpatchedWarning(process.versions.node)
 })
 
+/** Logs a warning if this Node lacks a security fix, unless `NodeWarning` is turned off. */
 export const warnOfNode: Effect.Effect<void> = Effect.gen(function*() {
   const warning = yield* NodeWarning
   if (warning !== undefined) yield* Effect.logWarning(warning)

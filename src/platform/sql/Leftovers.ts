@@ -19,6 +19,7 @@ const readBytesAt = (file: string, position: number, length: number): Buffer => 
   }
 }
 
+/** Reads the big-endian unsigned 32-bit integer at a byte offset of a file. */
 const numberAt = (file: string, position: number): number => readBytesAt(file, position, 4).readUInt32BE()
 
 const inDatabase = { writeVersion: 18, changeCounter: 24 }

@@ -4,6 +4,7 @@
  */
 import { Clock, Effect, Exit, Metric } from "effect"
 
+/** Returns `count` histogram boundaries that start at `from` and grow by `factor`, to three significant digits. */
 const exponential = (from: number, factor: number, count: number) =>
   Array.from({ length: count }, (_, i) => Number((from * factor ** i).toPrecision(3)))
 
@@ -65,6 +66,7 @@ export const countFromZero: Effect.Effect<void> = Effect.all([
   Metric.update(measures.gasCost, 0n)
 ], { discard: true })
 
+/** Returns the seconds that have passed since a reading of the monotonic clock in nanoseconds. */
 const secondsSince = (nanos: bigint) => Effect.map(Clock.monotonicTimeNanos, (now) => Number(now - nanos) / 1e9)
 
 /** Counts a proof with its time and outcome. */
@@ -94,6 +96,7 @@ export const countTransaction = (kind: string, outcome: string, cost: bigint): E
 export const countMessage = (kind: string, verdict: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(measures.messages, { kind, verdict }), 1)
 
+/** Records an effect's duration in seconds in a histogram, however the effect ends. */
 const measure =
   (histogram: Metric.Histogram<number>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
     Effect.flatMap(
@@ -104,11 +107,13 @@ const measure =
 
 /** Measures how long L1 takes to answer a request. */
 export const measureL1 = measure(measures.l1Requests)
+/** Increments the metric of unanswered L1 requests, labelled with the request's name. */
 export const countL1Failure = (request: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(measures.l1Failures, { request }), 1)
 /** Measures how long the database takes for a request. */
 export const measureDatabase = measure(measures.databaseRequests)
 
+/** Sets a gauge to the seconds that have passed since a block's timestamp. */
 const measureDelay = (gauge: Metric.Gauge<number>) => (timestamp: bigint): Effect.Effect<void> =>
   Effect.flatMap(Clock.currentTimeMillis, (now) => Metric.update(gauge, now / 1_000 - Number(timestamp)))
 

@@ -31,6 +31,7 @@ export interface RetryOptions<E> extends RetryForeverOptions<E> {
   readonly times?: number
 }
 
+/** Converts a duration input to milliseconds. Throws if it is invalid. */
 const millis = (duration: Duration.Input) => Duration.toMillis(Duration.fromInputUnsafe(duration))
 
 /** Returns the backoff in milliseconds after `failures` consecutive failures. */
@@ -65,10 +66,12 @@ export class Attempts<E> {
     this.#report = report
   }
 
+  /** Whether an attempt has failed since the last call of `ended`. */
   get areFailing(): boolean {
     return this.#failing !== undefined
   }
 
+  /** Records a failed attempt. Once the failures have lasted, it raises the alarm, or else warns every 10 minutes. */
   readonly failed = (error: E): Effect.Effect<void> =>
     Effect.gen({ self: this }, function*() {
       const { alarm, reportAfter: after, what } = this.#report
@@ -95,6 +98,10 @@ export class Attempts<E> {
   })
 }
 
+/**
+ * Retries an effect that has failed with `first`, with backoff. Fails with the last error if `while` or `times` ends
+ * that.
+ */
 const attemptAgain = <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOptions<E>, first: E) => {
   const { pause, times = Infinity, while: mayPass = Function.constTrue } = options
   const attempts = new Attempts(options)

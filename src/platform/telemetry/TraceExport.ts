@@ -17,9 +17,11 @@ import { type Span, SpanSink } from "./Traces.ts"
 /** OTLP's number for a span within a process. */
 const internalKind = 1
 
+/** Derives a deterministic span id: the first 16 hexadecimal digits of the parts' SHA-256. */
 const idOf = (...parts: ReadonlyArray<string | number>): string =>
   createHash("sha256").update(parts.join(" ")).digest("hex").slice(0, 16)
 
+/** Converts milliseconds into a decimal string of nanoseconds, as OTLP needs, rounded to microseconds. */
 const nanos = (milliseconds: number): string => `${BigInt(Math.round(milliseconds * 1_000)) * 1_000n}`
 
 /** A span as OTLP writes it. */
@@ -50,6 +52,7 @@ const encode = (operator: Address, host: string) => ({ block, end, facts, stage,
 const variableMatches = (name: string, words: RegExp): Config.Config<boolean> =>
   Config.map(Config.withDefault(Config.String(name), ""), (word) => words.test(word.trim().toLowerCase()))
 
+/** Reads optional HTTP headers from an environment variable of URI-encoded `name=value` pairs. */
 const headersIn = (name: string): Config.Config<Option.Option<Readonly<Record<string, string>>>> =>
   Config.option(Config.Record(Schema.String, Schema.StringFromUriComponent, name, { trim: true }))
 
@@ -63,6 +66,7 @@ const environment = Config.all({
   serviceName: Config.withDefault(Config.String("OTEL_SERVICE_NAME"), "lignum")
 })
 
+/** Appends `/v1/traces` to an OTLP receiver's base URL. */
 const tracesBelow = (url: string) => `${url.replace(/\/+$/, "")}/v1/traces`
 
 /** An HTTP client with a timeout of ten seconds, so that spans do not pile up. */

@@ -15,6 +15,7 @@ export class SteadyTime {
     this.#origin = Math.floor(clock.currentTimeMillisUnsafe()) - this.#uptime()
   }
 
+  /** Creates a steady time that starts at the current wall time of Effect's clock. */
   static readonly make: Effect.Effect<SteadyTime> = Effect.map(Clock.Clock, (clock) => new SteadyTime(clock))
 
   /** Whole milliseconds since 1970. */
@@ -25,6 +26,7 @@ export class SteadyTime {
     return 1_000 * Math.round((this.#clock.currentTimeMillisUnsafe() - this.now()) / 1_000)
   }
 
+  /** Reads the monotonic clock in whole milliseconds. */
   #uptime(): number {
     return Number(this.#clock.monotonicTimeNanosUnsafe() / 1_000_000n)
   }

@@ -76,6 +76,7 @@ export const hashFile = async (file: string, algorithm: "sha256" | "blake2b512" 
   return hash.digest("hex")
 }
 
+/** Runs circom in a worker thread, passes on each line that it prints, and returns whether it succeeded. */
 const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
   Effect.callback<boolean>((resume) => {
     const worker = new Worker(moduleUrl("./CircuitCompilerWorker.ts", import.meta.url), { workerData: task })

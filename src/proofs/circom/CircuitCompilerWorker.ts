@@ -27,9 +27,11 @@ interface CircomPackage {
 const require = createRequire(import.meta.url)
 const { CircomRunner, bindings } = require("circom2") as CircomPackage
 const task = workerData as CompilerTask
+/** Posts an output line or the final result to the parent thread. */
 const say = (message: CompilerMessage) => parentPort!.postMessage(message)
 
 let pending = ""
+/** Buffers circom's output, and sends each complete line to the parent thread without colour codes. */
 const print = (text: string) => {
   const lines = (pending + text).split("\n")
   pending = lines.pop()!
@@ -37,6 +39,9 @@ const print = (text: string) => {
   for (const line of lines) say({ line: stripVTControlCharacters(line) })
 }
 
+/**
+ * Replaces `fs.writeSync` for circom: stdout and stderr go to the parent thread, and other files are written as usual.
+ */
 const writeSync = (
   fd: number,
   bytes: Uint8Array,

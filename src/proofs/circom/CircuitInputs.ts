@@ -9,11 +9,13 @@ import type { AncestryProof, Statement } from "../../domain/Proof.ts"
 import type { AncestryParameters } from "./CircuitParameters.ts"
 import type { CircuitInput, Signal } from "./WitnessCalculator.ts"
 
+/** Returns `count` zeros, to pad a circuit's input. */
 const zeros = (count: number): ReadonlyArray<bigint> => Array.from({ length: count }, () => 0n)
 
 /** The maximum number of dimensions of an input. */
 const maxDimensions = 8
 
+/** Whether a JSON value can be a signal: a decimal or hexadecimal text, a boolean, or a non-negative safe integer. */
 const isNumber = (value: Schema.Json) =>
   typeof value === "string"
     ? /^(0x[0-9a-fA-F]{1,64}|\d{1,78})$/.test(value)

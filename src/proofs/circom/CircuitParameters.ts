@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import path from "node:path"
 
+/** Returns the schema of an integer from `minimum` to `maximum`, both included. */
 const wholeBetween = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
 /** The circuits that settlement needs: one proves a block, one that a block descends from another (ST-2). */

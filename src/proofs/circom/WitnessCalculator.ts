@@ -45,6 +45,7 @@ const faults: Readonly<Record<number, string>> = {
   7: "array access out of bounds"
 }
 
+/** Creates a new instance of circom's witness generator, whose faults throw `WitnessError` with their trace. */
 const instantiate = (circuit: WebAssembly.Module): Exports => {
   let trace = ""
   const message = (): string => {
@@ -90,6 +91,7 @@ export const inputSizes = (circuit: WebAssembly.Module, names: ReadonlyArray<str
   return names.map((name) => sizeOf(wasm, name))
 }
 
+/** Flattens a signal of any dimension into a list of values, in row-major order. */
 const flatten = (
   signal: Signal
 ): ReadonlyArray<bigint> => (typeof signal === "bigint" ? [signal] : signal.flatMap(flatten))

@@ -108,6 +108,9 @@ export const CommandManifest = Schema.Struct({
 )
 export type CommandManifest = typeof CommandManifest.Type
 
+/**
+ * Returns the usual milliseconds of a block's proof, a merge and the final proof, as far as the manifest states them.
+ */
 export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: CommandManifest): ProofTimes => ({
   ...prove && { block: Duration.toMillis(prove) },
   ...merge && { merge: Duration.toMillis(merge) },

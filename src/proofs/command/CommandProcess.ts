@@ -66,6 +66,10 @@ const timeToEnd = "2 seconds"
 /** After this time without `ready`, the log says what the node waits for. */
 const slowStart = "20 seconds"
 
+/**
+ * Converts a command's progress message for display: clamps the fraction between 0 and 1, and shortens the stage's
+ * text.
+ */
 const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress>[0] => ({
   fraction: Math.min(Math.max(progress, 0), 1),
   stage: excerpt(stage)

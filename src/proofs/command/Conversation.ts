@@ -40,6 +40,7 @@ export interface Deadline {
 
 const decodeLine = Schema.decodeUnknownOption(CommandLine)
 
+/** Returns the deadline of a limit that counts from `since`, with the failure message for missing it. */
 const deadlineOf = (since: number, { remark, within }: RequestLimit, fault: string): Deadline => {
   return { at: since + Duration.toMillis(within), reason: `${fault} ${Duration.format(within)}${remark}` }
 }
@@ -61,6 +62,7 @@ export class Conversation {
     this.#heardAt = now
   }
 
+  /** Whether the process has answered `start` with `ready`. */
   get isReady(): boolean {
     return this.#ready !== undefined
   }
@@ -70,6 +72,7 @@ export class Conversation {
     return this.#ready
   }
 
+  /** Whether no request waits for an answer. */
   get isIdle(): boolean {
     return this.#open.size === 0
   }
@@ -126,6 +129,7 @@ export class Conversation {
     return Result.void
   }
 
+  /** Removes an answered request. If it was the oldest, the next request's timeout starts now. */
   #close(id: number, now: number): void {
     const [oldest, next] = this.#open
     if (oldest?.[0] === id && next !== undefined) next[1].turnSince = now
@@ -150,6 +154,7 @@ export class Conversation {
     ].reduce((first, next) => next.at < first.at ? next : first)
   }
 
+  /** Returns the deadline of a manifest timeout that counts from `since`, as a list that is empty if it is not set. */
   #after(since: number, limit: keyof Timeouts, fault: string): ReadonlyArray<Deadline> {
     const within = this.#timeouts[limit]
     return within === undefined ? [] : [deadlineOf(since, { within, remark: manifestRemark(this.#keys, limit) }, fault)]

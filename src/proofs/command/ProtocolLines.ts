@@ -43,6 +43,7 @@ export type Request = typeof Request.Type
 
 const encodeRequest = Schema.encodeSync(Schema.toCodecJson(Request))
 
+/** Serializes the `start` request, which tells the command its role and its number of workers. */
 export const startLine = (role: Role, workers: number): string => {
   return JSON.stringify({ request: "start", protocol: 2, role, workers, purchases: true })
 }
@@ -56,15 +57,18 @@ export interface RequestTerms {
   readonly purchase: string | undefined
 }
 
+/** Serializes a request with its id, deadline and last purchase as one JSON line. */
 export const requestLine = (terms: RequestTerms, request: Request): string =>
   JSON.stringify({ ...terms, ...encodeRequest(request) as object })
 
 /** `unneeded`: no host will ask for this proof again. `interrupted`: one may, so an order at a service should stay. */
 export type CancelReason = "unneeded" | "interrupted"
 
+/** Serializes the message that cancels request `id`. */
 export const cancelLine = (id: number, reason: CancelReason): string =>
   JSON.stringify({ id, request: "cancel", reason })
 
+/** Serializes the acknowledgement that the node has stored the purchase of request `id`. */
 export const storedLine = (id: number): string => JSON.stringify({ id, request: "stored" })
 
 const id = Schema.Int

@@ -25,6 +25,7 @@ export const WhyCancelled = Context.Reference<() => CancelReason>("lignum/WhyCan
   defaultValue: () => () => "unneeded"
 })
 
+/** Returns the end of a timeout message, which names the manifest's setting that allows more time. */
 export const manifestRemark = (keys: string, limit: keyof Timeouts): string => {
   return `; \`timeouts.${limit}\` in ${keys}/manifest.json can allow more`
 }

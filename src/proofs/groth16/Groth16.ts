@@ -56,6 +56,7 @@ const defaultMemoryLimit = 1_000_000_000
  */
 const quietEmulation = { mod: "data:text/javascript," }
 
+/** Prepares a circuit for the workers: compiles its witness generator, and adds the proving key if `provesHere`. */
 const workerCircuit = ({ provingKey, verifyingKey, witnessGenerator }: CircuitKey, provesHere: boolean) =>
   Effect.promise(async (): Promise<WorkerCircuit> => ({
     witnessGenerator: await WebAssembly.compile(Uint8Array.from(witnessGenerator)),
@@ -124,6 +125,7 @@ const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifie
 const toProvingFailed = (subject: string) => (error: { readonly message: string; readonly retry?: boolean }) =>
   new ProvingFailed({ subject, reason: error.message, retry: error.retry ?? false })
 
+/** Starts the prover and verifier threads, and returns the Groth16 proof system. They stop with the scope. */
 const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
   const { externalProver, keys, maxLeaves = defaultMaxLeaves, workerMemoryLimit = defaultMemoryLimit } = options
   const { parameters } = keys.manifest.circuits.ancestry

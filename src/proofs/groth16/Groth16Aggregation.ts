@@ -22,6 +22,7 @@ interface Parts {
   readonly c: HexBytes
 }
 
+/** Splits a bundle into its 256-byte proofs, and each proof into its A and B, and its C. */
 const partsOf = (bytes: HexBytes): ReadonlyArray<Parts> =>
   Array.from({ length: size(bytes) / proofLength }, (_, i) => {
     const start = proofLength * i

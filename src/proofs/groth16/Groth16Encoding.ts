@@ -28,11 +28,13 @@ export class MalformedProof extends Error {
   override readonly name = "MalformedProof"
 }
 
+/** Converts a G1 point from snarkjs' decimal form to affine coordinates. Throws `MalformedProof` unless z is 1. */
 const g1 = ([x, y, z]: G1Decimal): G1 => {
   if (z !== "1") throw new MalformedProof("a point is at infinity")
   return [BigInt(x), BigInt(y)]
 }
 
+/** Converts a G2 point from snarkjs' decimal form to affine coordinates. Throws `MalformedProof` unless z is 1. */
 const g2 = ([x, y, [zReal, zImaginary]]: G2Decimal): G2 => {
   if (zReal !== "1" || zImaginary !== "0") throw new MalformedProof("a point is at infinity")
   return [[BigInt(x[0]), BigInt(x[1])], [BigInt(y[0]), BigInt(y[1])]]

@@ -34,6 +34,7 @@ export type WorkerRequest =
 /** The proof's 256 bytes, the witness file, or why a claim does not hold (undefined when all do). */
 export type WorkerReply = Uint8Array | string | undefined
 
+/** Builds the curve, verifiers and provers, posts `Ready`, and then answers the requests on `port`. */
 const start = async (port: NonNullable<typeof parentPort>, keys: WorkerKeys): Promise<void> => {
   // Its CommonJS build is a single file, and loads in a third of the time.
   const { curves } = createRequire(import.meta.url)("snarkjs") as typeof import("snarkjs")

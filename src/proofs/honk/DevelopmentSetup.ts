@@ -24,6 +24,7 @@ const chunk = 8_192
 const jacobianSize = 96
 const affineSize = pointLength
 
+/** Encodes a number as 32 big-endian bytes. */
 const word = (value: bigint): Buffer => Buffer.from(value.toString(16).padStart(64, "0"), "hex")
 
 /** Writes the points 1, 2, 4, 8, … times the generator of G1, and twice the generator of G2. */

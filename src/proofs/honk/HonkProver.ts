@@ -36,6 +36,7 @@ const fieldBytes = 32
 /** Bytes of heap and buffers above which a witness thread is replaced. */
 const memoryLimit = 500_000_000
 
+/** Encodes public signals as 32 big-endian bytes each, as `bb` reads them. */
 const toBytes = (signals: ReadonlyArray<bigint>): Uint8Array =>
   Buffer.from(signals.map((signal) => signal.toString(16).padStart(2 * fieldBytes, "0")).join(""), "hex")
 
@@ -77,6 +78,7 @@ export interface HonkSettlement {
   readonly checkpointBlock: BlockHash
 }
 
+/** Converts a failure of `bb` into a `NotProved` that may be retried. */
 const failed = (error: BarretenbergFailed) => new NotProved({ reason: error.message, retry: true })
 
 /** Executes programs and proves their witnesses. */

@@ -89,6 +89,7 @@ export const noirSources = async (): Promise<ReadonlyArray<string>> => {
   return Promise.all(names.map((name) => fs.readFile(path.join(sourcesDirectory, name), "utf8")))
 }
 
+/** Compiles Noir sources on a new thread, and returns the program, its errors, or why the compiler failed. */
 const runCompiler = (sources: NoirSources) =>
   Effect.callback<NoirOutcome>((resume) => {
     // The compiler prints its temporary folder. That is kept from this process's output.
@@ -102,6 +103,7 @@ const runCompiler = (sources: NoirSources) =>
     return Effect.promise(() => worker.terminate())
   })
 
+/** Runs a file operation, and converts its error into `NoirCompileFailed`. */
 const attempt = <A>(task: () => Promise<A>) =>
   Effect.tryPromise({
     try: task,

@@ -56,6 +56,7 @@ const bugMessages: Readonly<Record<string, string>> = {
 
 const manifest = `[package]\nname = "lignum"\ntype = "bin"\nauthors = [""]\n[dependencies]\n`
 
+/** Compiles the sources in a temporary folder. Compiler warnings of the kind `Bug` are returned as errors. */
 const compileSources = async (sources: NoirSources): Promise<NoirOutcome> => {
   const folder = await mkdtemp(join(tmpdir(), "lignum-noir-"))
   const placesOf = (path: string, start: number | undefined): NoirError["places"] => {

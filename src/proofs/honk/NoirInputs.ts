@@ -21,6 +21,7 @@ const headerFields = [
   "signal_and_time"
 ]
 
+/** Converts a circom signal, or nested arrays of signals, to the decimal strings that noir_js takes. */
 const value = (signal: Signal): NoirValue => typeof signal === "bigint" ? signal.toString() : signal.map(value)
 
 /** Translates the fields of a header to the `Header` of `circuits/noir/header.nr`. */

@@ -15,12 +15,14 @@ export interface Execution {
 
 const programs = new Map<string, ReturnType<typeof loadProgram>>()
 
+/** Returns the function that executes the compiled program at `path`. Each program is loaded once and cached. */
 const load = (path: string) => {
   return programs.getOrInsertComputed(path, () => loadProgram(path))
 }
 
 const post = (message: FromWorker<Uint8Array>) => parentPort!.postMessage(message)
 
+/** Returns the bytes of heap and external buffers that this thread holds. */
 const memory = () => {
   const { external, heapTotal } = process.memoryUsage()
   return external + heapTotal

@@ -55,9 +55,11 @@ export interface Setup {
   readonly inContract: (source: string) => string
 }
 
+/** Splits bytes into 32-byte words, each in hexadecimal without 0x. */
 const words = (bytes: Uint8Array): ReadonlyArray<string> =>
   Array.from({ length: bytes.length / 32 }, (_, i) => bytes.subarray(32 * i, 32 * (i + 1)).toHex())
 
+/** Runs a read of a setup file, and fails with `SetupUnusable` for that file if the read throws. */
 const reading = <A>(file: string, read: () => Promise<A>) =>
   Effect.tryPromise({
     try: read,

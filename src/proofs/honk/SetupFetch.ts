@@ -41,6 +41,7 @@ export interface FetchOptions {
   readonly onProgress: (stage: "downloading" | "checking", fraction: number) => void
 }
 
+/** Returns a file's size in bytes, or 0 if the file is missing or inaccessible. */
 const sizeOf = (file: string) => stat(file).then(({ size }) => size, () => 0)
 
 /** Downloads what is missing of the file. */
@@ -72,6 +73,7 @@ const download = async (
   throw new Error(`the connection ended after ${written} of ${length} bytes: run the command again to continue`)
 }
 
+/** Reads the 32-byte big-endian field element at byte offset `at`. */
 const fieldAt = (bytes: Uint8Array, at: number): bigint => BigInt(`0x${bytes.subarray(at, at + 32).toHex()}`)
 
 /** Unpacks points to x and y, 32 bytes each. */

@@ -45,6 +45,7 @@ export interface UltraHonkOptions extends Barretenberg.BarretenbergOptions {
 const toProvingFailed = (subject: string) => ({ reason, retry }: Pick<NotProved, "reason" | "retry">) =>
   new ProvingFailed({ subject, reason, retry })
 
+/** Loads the keys, finds `bb`, starts the witness threads, and returns the UltraHonk proof system. */
 const make = Effect.fn("UltraHonk.make")(
   function*({ keys: directory, maxLeaves = defaultMaxLeaves, workers, ...options }: UltraHonkOptions) {
     const keys = yield* loadHonkKeys(directory)

@@ -170,6 +170,7 @@ export interface KeyReport {
   }>
 }
 
+/** Fails with `KeysDoNotMatch` unless `found` equals `expected`. `subject` names the compared value. */
 const expectSame = (
   directory: string,
   circuit: CircuitName,

@@ -111,6 +111,7 @@ export const Ceremony = Schema.Struct({
 })
 export type Ceremony = typeof Ceremony.Type
 
+/** Builds the schema of one circuit's manifest entry, given the schema of the circuit's parameters. */
 const circuit = <Parameters extends Schema.Top>(parameters: Parameters) =>
   Schema.Struct({
     parameters,

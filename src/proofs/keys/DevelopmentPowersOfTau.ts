@@ -15,12 +15,14 @@ const scalarSize = 32
 /** Points that are made in one step. */
 const chunk = 1_024
 
+/** Encodes a number as 4 little-endian bytes. */
 const uint32 = (value: number): Buffer => {
   const bytes = Buffer.alloc(4)
   bytes.writeUInt32LE(value)
   return bytes
 }
 
+/** Encodes a number as 8 little-endian bytes. */
 const uint64 = (value: number): Buffer => {
   const bytes = Buffer.alloc(8)
   bytes.writeBigUInt64LE(BigInt(value))
@@ -81,6 +83,7 @@ const drawSections = async (curve: Curve, power: number, entropy: string): Promi
   ]
 }
 
+/** Draws the secrets, and writes powers of tau for phase 2 to `to` in snarkjs' format. Fails if `to` exists. */
 const writeFile = async (
   power: number,
   to: string,

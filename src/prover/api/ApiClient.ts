@@ -33,6 +33,7 @@ export class NodeSilent extends Schema.TaggedError<NodeSilent>()("NodeSilent", {
 /** Timeout for the state, which a node has in memory. It leaves a command time to try a cluster's database instead. */
 const stateSeconds = 10
 
+/** Converts a request's error into `NodeSilent`, with `hangs` set if the connection stayed open without an answer. */
 const silenceAt = (url: string, error: unknown): NodeSilent => {
   const reason = innermostReason(error)
   return new NodeSilent({ url, reason, hangs: reason === new ServerSilent().message })

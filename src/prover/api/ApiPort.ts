@@ -24,6 +24,7 @@ export const starting = new NotReady({
   cure: "Ask again in a few seconds. `/readyz` says what the node waits for."
 })
 
+/** Builds a JSON error response with the given HTTP status. */
 const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
   HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
 
@@ -46,6 +47,7 @@ const explained = new Map([
   })
 ].map((refusal) => [refusal.status, refusal]))
 
+/** Replaces a 404, 413 or 415 response that is not JSON with a JSON error. Other responses are unchanged. */
 const explain = (response: HttpServerResponse.HttpServerResponse) =>
   response.headers["content-type"] === "application/json" ? response : explained.get(response.status) ?? response
 

@@ -31,6 +31,7 @@ import { heartbeatInterval } from "../../platform/net/Silence.ts"
 /** The keep-alive comment, by which a client tells a quiet stream from a dead connection. */
 const comment = new TextEncoder().encode(":\n\n")
 
+/** Builds a server-sent events response, with a keep-alive comment at every heartbeat interval. */
 const eventStream = (events: Stream.Stream<Uint8Array>) =>
   HttpServerResponse.stream(
     Stream.merge(events, Stream.map(Stream.tick(heartbeatInterval), () => comment), { haltStrategy: "left" }),
@@ -61,6 +62,7 @@ const noProofFile = new Unknown({
   cure: "Ask for a proof that a job names."
 })
 
+/** Implements the read-only endpoints: state, events, updates, rewards and jobs. */
 const reading = (log: EventLog) =>
   HttpApiBuilder.group(
     Api,
@@ -103,6 +105,7 @@ const reading = (log: EventLog) =>
     })
   )
 
+/** Implements the endpoints that need the token: operator actions, job inputs and proof files. */
 const acting = (log: EventLog) =>
   HttpApiBuilder.group(
     Api,
@@ -140,6 +143,7 @@ const acting = (log: EventLog) =>
     })
   )
 
+/** Middleware that answers a malformed request with `RequestInvalid`. An unencodable response is a defect. */
 const explained = HttpApiMiddleware.layerSchemaErrorTransform(
   Explained,
   (error) =>
@@ -153,6 +157,7 @@ const explained = HttpApiMiddleware.layerSchemaErrorTransform(
       )
 )
 
+/** Middleware that compares the bearer token in constant time, and fails with `TokenMissing` if it differs. */
 const authorised = (token: Secret) => {
   const right = Buffer.from(Redacted.value(token).toHex())
   return Layer.succeed(Authorised, {
@@ -169,6 +174,7 @@ const authorised = (token: Secret) => {
   })
 }
 
+/** Returns what the health probes report: why the node is still starting, if it is, and its alarms. */
 const healthOf = (log: EventLog, waitsFor: Effect.Effect<string | undefined>) =>
   Effect.zipWith(
     log.state,
@@ -179,6 +185,7 @@ const healthOf = (log: EventLog, waitsFor: Effect.Effect<string | undefined>) =>
         : { starting: why, alarms: state.value.node.alarms }
   )
 
+/** Answers with the node's Prometheus metrics, or with 503 while the node has no state yet. */
 const metrics = (log: EventLog) =>
   Effect.flatMap(
     log.state,

@@ -16,6 +16,7 @@ const shownProofs = 4_096
 
 export const noForest: Forest = { blocks: [], proofs: [], heaviest: [], updates: [] }
 
+/** Reduces a header to what the proof forest shows: number, hash, time in milliseconds, prover gas and fees. */
 const forestBlock = ({ hash, number, proverFees, proverGasUsed, timestamp }: Header): ForestBlock => ({
   number,
   hash,
@@ -35,6 +36,7 @@ export class ForestHistory {
     this.#blocks = [...earlier.at(-1)?.number === header.number - 1 ? earlier : [], forestBlock(header)]
   }
 
+  /** Records proofs by id. They can appear in the forest from the next call of `look`. */
   add(proofs: ReadonlyArray<KeptProof>): void {
     for (const proof of proofs) this.#proofs.set(proof.id, proof)
   }
@@ -71,6 +73,7 @@ export class ForestHistory {
   }
 }
 
+/** Returns the items of `after` whose key does not occur in `before`. */
 const newIn = <A, K>(before: ReadonlyArray<A>, after: ReadonlyArray<A>, keyOf: (item: A) => K): ReadonlyArray<A> => {
   const known = new Set(before.map(keyOf))
   return after.filter((item) => !known.has(keyOf(item)))

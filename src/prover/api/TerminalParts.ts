@@ -5,6 +5,7 @@ import { dim, green, label, yellow } from "../../platform/monitor/Terminal.ts"
 import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import type { NodeState } from "./NodeState.ts"
 
+/** Formats a duration as `MM:SS`. A negative duration gives `00:00`. */
 export const clock = (milliseconds: number): string => {
   const seconds = Math.max(Math.floor(milliseconds / 1000), 0)
   return `${Math.floor(seconds / 60).toString().padStart(2, "0")}:${(seconds % 60).toString().padStart(2, "0")}`

@@ -99,6 +99,7 @@ export const hostText = ({ goneSince, kinds, roles }: ClusterHost): string => {
   return `${kind}: ${roles.join(", ") || "spare"}`
 }
 
+/** Names what a host cannot reach, as in "cannot use A and B". */
 export const lacksText = (lacks: ReadonlyArray<string>): string => `cannot use ${lacks.join(" and ")}`
 
 /** Whether one of these alarms is blocking. The outage of a host whose work others do is only a warning. */
@@ -132,6 +133,7 @@ export const knowsPhase = (node: Pick<Node, "alarms">, settling: Settling, waiti
   return settling.isPhaseUnknown !== true && !lacksL1(node) && (settling.phase !== "idle" || waiting === 0)
 }
 
+/** Describes the reward audit's result: correct as of an L1 block, or impossible or failed, with the reason. */
 export const auditText = ({ agrees, isUnknown, l1Block, reason }: Earnings["audit"]): string => {
   return agrees ? `correct as of L1 block ${l1Block}` : `${isUnknown ? "not possible now" : "failed"}: ${reason}`
 }

@@ -30,6 +30,7 @@ const settledHeights = (views: Stream.Stream<L1View>, heightOf: HeightOf): Strea
     })
   )
 
+/** Wraps each element of a stream in an object with the single key `name`. */
 const named = <Name extends keyof Views>(name: Name, views: Stream.Stream<Views[Name]>): Stream.Stream<Views> => {
   return Stream.map(views, (view) => ({ [name]: view }))
 }

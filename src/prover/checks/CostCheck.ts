@@ -18,6 +18,7 @@ import type { Check } from "./Check.ts"
 export const costCure = (flags: ReadonlyArray<string>): string =>
   `To measure and save it, run ${shellCommand("lignum", "price", ...flags, "--cost-per-hour", "YOUR_COST", "--save")}.`
 
+/** Returns the check that the cost of proving is set. If it is not, the check warns, except on a development chain. */
 export const costCheck = ({ flagging }: Pick<NodeConfig, "flagging">, chainId: number): Check => {
   const check = { subject: "the cost of proving", look: Effect.undefined }
   const cost = flagging?.provingCost ?? 0n

@@ -7,6 +7,7 @@ import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import type { Check } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
+/** Returns the check that remarks if the providers lack the rollup's old logs. It never raises an alarm. */
 export const historyCheck = (contracts: RollupContracts): Check => ({
   subject: "the logs on L1",
   needs: "the contracts",

@@ -16,11 +16,13 @@ import { type SettledRange } from "../roles/watcher/L1View.ts"
  */
 const recentUpdates = 3
 
+/** Returns `NodeIsolated` if the node has no peer and another prover sent one of the last three updates. */
 const isolationOf = (account: Address, peers: number, updates: ReadonlyArray<SettledRange>): Condition | undefined => {
   const other = updates.slice(-recentUpdates).findLast(({ submitter }) => submitter !== account)?.submitter
   return peers > 0 || other === undefined ? undefined : { _tag: "NodeIsolated", other }
 }
 
+/** Watches peers and updates, and raises `NodeIsolated` after two minutes without a peer while others settle. */
 export const watchIsolation = Effect.fnUntraced(function*(
   account: Address
 ): Effect.fn.Return<void, never, Alarms | CheckpointWatcher | ProofExchange> {

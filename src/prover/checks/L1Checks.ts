@@ -30,6 +30,7 @@ import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 type Urls = NodeConfig["l1"]["url"]
 
+/** Builds the `L1Unavailable` condition for a request that L1 did not answer. */
 const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` })
 
 /** Fetches a provider's time from the `Date` header of its answer, in milliseconds since 1970. */
@@ -72,6 +73,7 @@ const answered = <R>(
     ({ reason }) => Effect.succeed(unanswered(reason))
   )
 
+/** Runs an L1 request, and fails with the reason of its error. */
 const ask = <A>(question: () => Promise<A>) =>
   Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
 

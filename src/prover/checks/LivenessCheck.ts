@@ -39,6 +39,9 @@ const worstAncestry = ({ rollup, settling }: Settings, system: string, fork: L1F
   return gasOfUpdate(gas, { blocks: 0, checkpoints: 0, headers }) - gas.update
 }
 
+/**
+ * Collects the inputs of the liveness model: the rollup's parameters, the gas costs at `fork`, and the node's limits.
+ */
 const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts, fork: L1Fork): LivenessTerms => {
   const preferred = Object.keys(proofSystems).find((name) => proofSystems[name]!.id === 1) ?? "groth16"
   const { block, update } = repricedGas({ proofSystems, rollup }, fork)
@@ -57,6 +60,7 @@ const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts
 export const liveLimitOf = (settings: Settings, contracts: Contracts, fork: L1Fork): LiveLimit =>
   liveUpTo(termsOf(settings, contracts, fork), 3)
 
+/** Describes the base fee up to which these settings keep up, with a note if the node has only one L1 provider. */
 const remarkOf = (terms: LivenessTerms): string => {
   if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
   return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
@@ -78,6 +82,7 @@ const raising = (terms: LivenessTerms, limit: LiveLimit["limitedBy"], baseFee: b
 const deriving = "For a rollup with a settlement fund and a node with two L1 providers, `lignum init` derives the " +
   "limits: let it write another file with --config, and copy the section `settling`."
 
+/** Returns a warning with the limit to raise, or undefined if three such provers keep up at `baseFee`. */
 const cautionOf = (terms: LivenessTerms, baseFee: bigint): Caution | undefined => {
   const limit = liveUpTo(terms, 3)
   if (baseFee <= limit.baseFee) return undefined
@@ -87,8 +92,10 @@ const cautionOf = (terms: LivenessTerms, baseFee: bigint): Caution | undefined =
   }
 }
 
+/** Fetches L1's current gas market and its fork. */
 const readGas = readL1("reading the base fee", (client) => Promise.all([fetchGasMarket(client), readFork(client)]))
 
+/** Returns the check that reports up to which base fee the node keeps up, and warns if L1's is higher. */
 export const livenessCheck = (settings: Settings, contracts: Contracts): Check => ({
   subject: "the highest gas price",
   needs: "L1",

@@ -20,6 +20,7 @@ import { makeGreeter } from "../gossip/libp2p/Handshake.ts"
 import { answerWithin, type Check, lookTwice } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
+/** Fetches one ledger server's genesis. Returns a condition if it is unavailable, foreign or unprovable. */
 const lookAtLedger = (url: string, deployment: Deployment): Effect.Effect<Condition | undefined> =>
   Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
     const { hashing, ref, stateRoot } = yield* (yield* LedgerSource).genesis
@@ -106,6 +107,7 @@ const greetAny = Effect.fnUntraced(
 
 type Gossip = Pick<NonNullable<NodeConfig["gossip"]>, "announce" | "bootstrap" | "listen">
 
+/** Returns `localhost` and the IP addresses of all of this machine's network interfaces. */
 const machineHosts = (): ReadonlyArray<string> => {
   const addresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
   return ["localhost", ...addresses]

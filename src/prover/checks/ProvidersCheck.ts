@@ -33,6 +33,10 @@ const examine = Effect.fnUntraced(function*(upstream: Upstream, { registry }: De
   return [{ upstream, reason, lacksContracts: !isSyncing }]
 })
 
+/**
+ * Turns the providers' faults into one condition: `ProviderFailing` if some work, else `ChainDiffers` or
+ * `L1Unavailable`. Undefined without faults, or if all only lack the contracts.
+ */
 const conditionOf = (findings: ReadonlyArray<Finding>, providers: number, expected: number): Condition | undefined => {
   const [first] = findings
   if (first === undefined) return undefined

@@ -8,6 +8,7 @@ import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
 import { expectKeyFolder } from "./FileChecks.ts"
 
+/** Returns the check that an update with each of the node's keys can span the checkpoint interval. */
 export const reachCheck = ({ proving, rollup, settling }: NodeConfig): Check => ({
   subject: "the distance between checkpoints",
   remark: expectKeyFolder(proving),

@@ -9,6 +9,7 @@ import type { Reply } from "../../chains/l1/providers/Replies.ts"
 import { Upstream } from "../../chains/l1/providers/Upstream.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 
+/** Returns why the relay's reply to `eth_chainId` is a fault, or undefined. Refusing the method is no fault. */
 const faultIn = (reply: Reply, chainId: number): string | undefined => {
   // Some relays only take transactions. Their refusal shows that they are there.
   if (reply._tag === "Failure") return refusesMethod(reply) ? undefined : reply.reason

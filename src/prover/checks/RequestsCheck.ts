@@ -24,6 +24,7 @@ const conditionOf = (byProvider: ReadonlyArray<ReadonlyArray<Refusal>>): Conditi
     }
 }
 
+/** Returns the check that tries every kind of request that the node needs on each L1 provider. */
 export const requestsCheck = (urls: ProviderUrls, asker: Asker): Check => ({
   subject: "the requests to L1",
   needs: "the contracts",

@@ -17,6 +17,7 @@ import type { Check } from "./Check.ts"
 import { attemptCheck } from "./FileChecks.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
+/** Whether the key file is an encrypted keystore with no password file, so the operator must type the password. */
 const needsTyping = (
   { keyFile, passwordFile }: NodeConfig["l1"]
 ): Effect.Effect<boolean, never, FileSystem.FileSystem> => {

@@ -16,15 +16,18 @@ import { expectKeyFolder } from "./FileChecks.ts"
 
 const pathsOf = (folders: ReadonlyArray<KeyFolder>): string => folders.map(({ folder }) => folder).join(" and ")
 
+/** Formats Unix time in seconds as an ISO 8601 date and time. */
 const dateOf = (seconds: bigint): string => new Date(1_000 * Number(seconds)).toISOString()
 
 const withoutExpired = ({ next, now }: TakenKeys): TakenKeys => ({ now, next: next?.isExpired ? undefined : next })
 
+/** Says with which keys the node is ready for the scheduled upgrade. Undefined if no upgrade accepts any. */
 const remarkOf = ({ next }: TakenKeys): string | undefined => {
   if (next === undefined || next.taken.length === 0) return undefined
   return `ready for the upgrade from ${dateOf(next.dueAt)} on, with the keys in ${pathsOf(next.taken)}`
 }
 
+/** Warns if the scheduled upgrade accepts none of the node's keys, or if L1 accepts some neither now nor after it. */
 const cautionOf = ({ next, now }: TakenKeys, folders: ReadonlyArray<KeyFolder>): Caution | undefined => {
   if (next?.taken.length === 0) {
     return { problem: `the upgrade from ${dateOf(next.dueAt)} on takes none of this node's keys`, cure: prepareUpgrade }
@@ -37,6 +40,7 @@ const cautionOf = ({ next, now }: TakenKeys, folders: ReadonlyArray<KeyFolder>):
   }
 }
 
+/** Returns the check that L1's verifiers accept proofs with the node's keys, now and after a scheduled upgrade. */
 export const verifiersCheck = Effect.fnUntraced(function*(
   url: ProviderUrls,
   deployment: Deployment,

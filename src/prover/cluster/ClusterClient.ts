@@ -11,6 +11,7 @@ import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { connecting, RoleHolders } from "./ClusterTransport.ts"
 
+/** An `OutputCheck` that rejects every job's output, because this client must not accept results. */
 const acceptsNothing = Layer.succeed(
   OutputCheck,
   ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this client accepts no results" }))

@@ -20,6 +20,7 @@ export class RoleHolders extends Context.Service<RoleHolders, {
    */
   readonly lost: (service: ServiceName, epoch: number) => Effect.Effect<Holder | undefined>
 }>()("lignum/RoleHolders") {
+  /** Tracks the role leases in the database, and reloads a role's holder when notified of a change. */
   static readonly layer: Layer.Layer<RoleHolders, never, Database | RoleLeases> = Layer.effect(
     RoleHolders,
     Effect.gen(function*() {

@@ -20,6 +20,7 @@ export type Probes = Readonly<Partial<Record<Dependency, Probe | undefined>>>
 
 const answerWithin = "1 minute"
 
+/** Gives a probe a one-minute timeout, after which it returns the condition `silence`. */
 const orSilent = (silence: Condition) => (probe: Probe): Probe =>
   Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
 

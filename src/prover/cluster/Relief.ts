@@ -26,6 +26,7 @@ export const roleNeeds: Readonly<Record<RoleName, Dependencies>> = {
   "reward-auditor": ["L1", "the signer"]
 }
 
+/** Returns the dependencies to which `shows` maps the conditions of a host's alarms. */
 const shownBy = (
   host: string,
   alarms: ReadonlyArray<Alarm>,

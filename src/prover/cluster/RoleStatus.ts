@@ -17,6 +17,7 @@ export class RoleStatus extends Context.Service<RoleStatus, {
   /** The states of all roles: the current ones, then every change. */
   readonly changes: Stream.Stream<ReadonlyArray<ChildStatus>>
 }>()("lignum/RoleStatus") {
+  /** Stores the roles' states in the `role_status` table, and rereads them at each notification. */
   static readonly layer: Layer.Layer<RoleStatus, never, Database> = Layer.effect(
     RoleStatus,
     Effect.gen(function*() {

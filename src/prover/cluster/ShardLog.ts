@@ -6,6 +6,7 @@
  */
 import { Effect, Layer, Logger, LogLevel, References } from "effect"
 
+/** Whether a log entry is one of effect/cluster's warnings about shards, which it repeats at each retry. */
 const isRetry = ({ fiber, logLevel, message }: Logger.Options<unknown>): boolean => {
   if (logLevel !== "Warn") return false
   const { module } = fiber.getRef(References.CurrentLogAnnotations)
@@ -34,6 +35,7 @@ const demoting = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknow
   })
 }
 
+/** Wraps all current loggers so that shard warnings are logged at debug level, unless they have lasted 30 seconds. */
 export const layer: Layer.Layer<never> = Layer.unwrap(
   Effect.map(Logger.CurrentLoggers, (loggers) => Logger.layer(Array.from(loggers, demoting)))
 )

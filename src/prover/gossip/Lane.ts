@@ -40,10 +40,12 @@ export class Lane<A extends { readonly from: PeerId }> {
     return Effect.all(workers, { concurrency: "unbounded" })
   }
 
+  /** Whether a peer occupies fewer workers than the limit `perPeer`. */
   #hasRoom(peer: PeerId): boolean {
     return [...this.#inHand].filter(({ from }) => from === peer).length < this.#options.perPeer
   }
 
+  /** Handles the next message of a peer below its worker limit, if any, and then wakes a worker if more wait. */
   #handleOne(handle: (message: A) => Effect.Effect<void>): Effect.Effect<void> {
     const message = this.inbox.take((peer) => this.#hasRoom(peer))
     // The message was displaced, its sender was disconnected, or its sender has no room now.

@@ -229,10 +229,12 @@ export class PeerScores {
     this.#onCutOff(cutOff)
   }
 
+  /** Returns an account's score as of now, after exponential decay. */
   #decayed({ at, score }: Account): number {
     return score * 2 ** ((at - this.#now()) / this.#options.halfLife)
   }
 
+  /** Refills a peer's allowances of messages, bytes and files for the elapsed time, up to their burst limits. */
   #fill(account: Account): void {
     const { bytes, messages } = this.#options
     const now = this.#now()
@@ -243,6 +245,7 @@ export class PeerScores {
     account.filledAt = now
   }
 
+  /** Returns a peer's account. A new peer gets one with score 0 and full allowances, which may evict others. */
   #account(peer: PeerId): Account {
     const known = this.#accounts.get(peer)
     if (known !== undefined) return known
@@ -265,6 +268,7 @@ export class PeerScores {
     return account
   }
 
+  /** Evicts the quarter of the accounts with the scores nearest to zero and the shortest remaining refusals. */
   #forgetSome(): void {
     const worth = (account: Account) => Math.max(account.refusedUntil - this.#now(), Math.abs(this.#decayed(account)))
     const byWorth = [...this.#accounts].sort(([, left], [, right]) => worth(left) - worth(right))

@@ -75,6 +75,7 @@ export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">
 
 type Peer = Pick<HostView, "can" | "draining">
 
+/** Whether a host takes proving jobs: it is not draining, and has a slot that is not reserved for final proofs. */
 const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(can, []) > 0
 
 /** Whether a job needs a dependency. All need the proving service, and only a block needs a witness file. */
@@ -123,6 +124,7 @@ export interface Room {
   readonly forL1: boolean
 }
 
+/** Returns a host's free workers, and whether it can begin another final proof, given the jobs that it holds. */
 export const roomOf = (can: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): Room => ({
   workers: freeWorkers(can, held),
   forL1: held.filter(isFinalProofJob).length < (can.forUpdates || Infinity)

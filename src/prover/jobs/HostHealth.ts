@@ -34,6 +34,7 @@ export class HostHealth {
   readonly #streaks = new Streaks()
   readonly #reported = new Map<string, Health & { readonly until: number }>()
 
+  /** The failure count and last message of the job class with the most consecutive failures, or `healthy`. */
   get worst(): Health {
     const { failures, lastFailure } = [...this.#reported.values()].sort((a, b) => b.failures - a.failures)[0] ?? healthy
     return { failures, lastFailure }

@@ -48,6 +48,7 @@ export interface HostOutages {
   readonly hearOfService: (isDown: boolean) => Effect.Effect<void>
 }
 
+/** Creates the tracker of this host's outages. It announces each change, and hands waiting jobs to other hosts. */
 export const makeHostOutages = Effect.fnUntraced(function*(
   { announce, host, jobs }: Parts
 ): Effect.fn.Return<HostOutages, never, Scope.Scope> {

@@ -12,6 +12,7 @@ import { ProofJobKind, proofSystemOf } from "./ProofJobs.ts"
 type System = ProofSystem["Service"]
 type Machine = Pick<Capabilities, "sizes" | "cores" | "memory">
 
+/** Returns the most memory that a proof system states for any kind of job at zero prover gas, in MiB, or 0. */
 const statedMemory = ({ memoryFor }: System): number =>
   Math.max(...ProofJobKind.literals.map((kind) => memoryFor?.(kind, 0n) ?? 0))
 

@@ -84,6 +84,7 @@ export const forgetRows = Effect.fnUntraced(
 export const hasEnded = (state: JobState): boolean =>
   state === "done" || state === "cancelled" || state === "quarantined"
 
+/** Returns the SHA-256 of the bytes, in hexadecimal without 0x. */
 export const hashOf = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex")
 
 /**

@@ -17,6 +17,7 @@ interface Classified extends Pick<JobSpec, "kind" | "size"> {
   readonly requires: Pick<JobSpec["requires"], "proofSystem">
 }
 
+/** Returns a job's class: its kind, proof system and size. Only jobs of one class have comparable durations. */
 export const classOf = ({ kind, requires, size }: Classified): string => `${kind} ${requires.proofSystem} ${size}`
 
 /**
@@ -54,6 +55,7 @@ export class JobTimer {
     return Object.fromEntries(Array.from(this.#samples.keys(), (jobClass) => [jobClass, this.#median(jobClass)!]))
   }
 
+  /** Records a finished job's duration in milliseconds, and resets the count of consecutive failures. */
   done(jobClass: string, time: number): void {
     this.#failuresInRow = 0
     this.#add(jobClass, time)
@@ -77,11 +79,13 @@ export class JobTimer {
     this.#finished.clear()
   }
 
+  /** Adds a duration to a class's last seven. Until the class has a finished job, it replaces the earlier estimate. */
   #add(jobClass: string, time: number): void {
     const before = this.#finished.has(jobClass) ? this.#samples.get(jobClass)! : []
     this.#samples.set(jobClass, [...before, Math.max(time, 1)].slice(-remembered))
   }
 
+  /** Returns the lower median of a class's recent durations in milliseconds, or undefined if it has none. */
   #median(jobClass: string): number | undefined {
     const sorted = this.#samples.get(jobClass)?.toSorted((a, b) => a - b)
     return sorted?.[(sorted.length - 1) >> 1]

@@ -20,6 +20,7 @@ interface EndRow {
 /** Stands for a missing output. Every check refuses it. */
 const nothing = new Uint8Array()
 
+/** Converts a job's row to its outcome. Undefined while the job is ready or running. */
 const outcomeOf = ({ attempts, bytes, reason, state }: EndRow): Outcome | undefined => {
   switch (state) {
     case "done":
@@ -48,6 +49,9 @@ export interface Waiting {
   ) => Effect.Effect<A>
 }
 
+/**
+ * Creates the service that waits for jobs to end. It listens for the database's notifications until the scope closes.
+ */
 export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waiting, never, Scope.Scope> =>
   Effect.gen(function*() {
     const { sql } = database

@@ -63,6 +63,7 @@ export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpc
   /** Client for a node in another process. */
   static readonly layerRemote: Layer.Layer<JobsDesk, never, RoleTransport> = connectRole("jobs", JobsRpcs, JobsDesk)
 
+  /** Implements the operator's job commands on this process's job queue, store and proof files. */
   static readonly layer = Layer.effect(
     JobsDesk,
     Effect.gen(function*() {

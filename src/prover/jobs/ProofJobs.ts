@@ -29,6 +29,7 @@ import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 import { rangeText } from "../../domain/BatchWords.ts"
 
+/** Makes an encoder and a decoder between a schema's values and JSON in UTF-8. */
 const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(
   schema: S
 ) => {
@@ -159,6 +160,7 @@ const systemFor = (
     () => `this host has no keys of ${proofSystem}`
   )
 
+/** Builds a job's specification. Size and memory follow from the prover gas, and priority from the kind. */
 const spec = (
   kind: ProofJobKind,
   id: JobId,
@@ -373,6 +375,7 @@ const check = Effect.fnUntraced(
   }
 )
 
+/** Converts a verifier's crash into an `OutputInvalid` with `noVerdict`, which says nothing about the output. */
 const withoutVerdict = (job: JobId, defect: unknown): OutputInvalid => {
   return new OutputInvalid({ job, reason: describeError(defect), noVerdict: true })
 }

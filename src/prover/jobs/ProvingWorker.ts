@@ -90,6 +90,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
    */
   readonly drain: (within: Duration.Input) => Effect.Effect<void>
 }>()("lignum/ProvingWorker") {
+  /** Registers this process as a proving host, and takes, proves and reports jobs until the scope closes. */
   static readonly layer = Layer.effect(
     ProvingWorker,
     Effect.gen(function*() {

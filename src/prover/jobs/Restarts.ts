@@ -78,6 +78,10 @@ export class Restarts {
     }
   )
 
+  /**
+   * Whether to restart the programs: this job or its class has failed, or finished jobs have kept returning, for two
+   * minutes or since before an operator's retry.
+   */
   #isFailing({ attempt, spec }: Lease, now: number): boolean {
     const { failing, repeating } = this.#historyOf(spec)
     const hasLasted = (streak: Streak | undefined, count: number): boolean =>
@@ -94,6 +98,7 @@ export class Restarts {
     }))
   }
 
+  /** Ends the failure streaks of a job and its class. Counts a repeat if this host has finished the job before. */
   #noteSuccess(spec: JobSpec, now: number): void {
     const { failing, repeating } = this.#historyOf(spec)
     for (const key of [spec.id, classOf(spec)]) failing.end(key)

@@ -19,6 +19,7 @@ import type { JobSpec } from "./Jobs.ts"
 import { maxFailures } from "./Quarantine.ts"
 import { Streaks } from "./Streaks.ts"
 
+/** Returns the name under which the proving service's alarm for a job id or a kind of job is tracked. */
 const sourceFor = (work: string): string => `the proving service, for ${work}`
 
 export interface Refused {
@@ -60,6 +61,7 @@ export class ServiceHealth {
     return { refusals: count, isJobAtFault, isDown: hasLasted && ofKind.count > count }
   })
 
+  /** Records that the service has proven a job, and clears the refusals and alarms of that job and its kind. */
   readonly succeeded = Effect.fnUntraced(function*(this: ServiceHealth, { id, kind }: JobSpec, began: number) {
     // A job that succeeds after a refusal shows an outage, which may return.
     if (this.#refusals.of(id) === undefined) this.#upAt = Math.max(this.#upAt, began)

@@ -18,10 +18,15 @@ const remembered = 1_024
 export class Streaks {
   readonly #byKey = new Map<string, Streak>()
 
+  /** Returns a key's consecutive failures and the time of the first, or undefined if it has none. */
   of(key: string): Streak | undefined {
     return this.#byKey.get(key)
   }
 
+  /**
+   * Counts one more failure for a key, and returns its streak. Beyond 1,024 keys, the least recently extended is
+   * evicted.
+   */
   extend(key: string, now: number): Streak {
     const { count, since } = this.of(key) ?? { count: 0, since: now }
     const streak = { count: count + 1, since }
@@ -31,6 +36,7 @@ export class Streaks {
     return streak
   }
 
+  /** Resets a key's count of consecutive failures. */
   end(key: string): void {
     this.#byKey.delete(key)
   }

@@ -64,6 +64,7 @@ const forgetLost = Effect.fnUntraced(function*({ rows, sql }: Transaction) {
   for (const id of lost) rows.delete(id)
 })
 
+/** Stores new jobs as `ready`, with their inputs, in one round trip. An existing job's row is left unchanged. */
 const insert = Effect.fnUntraced(function*(database: Database["Service"], fresh: ReadonlyArray<Request>) {
   const { now, sql } = database
   yield* inOneTrip(database, [

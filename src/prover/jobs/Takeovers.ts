@@ -34,6 +34,7 @@ interface StoredJob extends OpenJob, Pick<OpenRow, "attempts" | "id" | "position
 /** The maximum number of open jobs to read. The planner asks for about as many as the hosts have workers. */
 const maxOpenJobs = 4_096
 
+/** Reads up to 4,096 ready or running jobs, the most urgent first, with holder, age and failures by session. */
 const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const { sql } = database
   const begun =

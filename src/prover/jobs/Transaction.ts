@@ -107,6 +107,7 @@ export class Transaction {
     }
   })
 
+  /** Changes a job's row in memory for `flush` to write, and notes if the job became ready or has ended. */
   change(row: JobRow, to: Change): void {
     Object.assign(row, to)
     this.changed.add(row)

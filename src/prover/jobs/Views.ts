@@ -36,6 +36,7 @@ interface JobRow extends SpecRow {
   readonly submitted_at: number
 }
 
+/** Reads the capabilities of all hosts that are not draining. */
 const routable = (database: Database["Service"]) =>
   Effect.map(hostViews(database), (hosts) => hosts.filter(({ view }) => !view.draining).map(({ view }) => view.can))
 

@@ -47,11 +47,13 @@ const readCommands = Effect.fnUntraced(function*(folders: ReadonlyArray<string>)
   return { found, isWhole }
 })
 
+/** Returns a warning that names the program which a folder starts, with invisible characters escaped. */
 const describe = ({ command, folder }: KeyCommand): string =>
   visible(
     `${folder} starts the program ${shellCommand(...command)}, which can read your keys unless Linux confines it.`
   )
 
+/** Whether any of these proving-key folders has a manifest with a `command`, and so starts a program. */
 export const hasCommand = (folders: ReadonlyArray<string>): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
   Effect.map(readCommands(folders), ({ found }) => found.length > 0)
 

@@ -20,6 +20,7 @@ export const addressesIn = ({ gossip, ledger }: Pick<NodeConfig, "gossip" | "led
   bootstrap: gossip?.bootstrap ?? []
 })
 
+/** Streams the ledger's comma-separated URLs: the current ones, then again whenever the addresses are set. */
 export const ledgerUrls = (addresses: NodeAddresses): Stream.Stream<string> => {
   return Stream.map(SubscriptionRef.changes(addresses), ({ ledger }) => ledger)
 }

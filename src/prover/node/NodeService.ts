@@ -94,12 +94,14 @@ export const setCosts = (costs: Costs) => (price: ProverPrice): Effect.Effect<vo
     costs.reservationPrice = costs.provingCost = price
   })
 
+/** Adds to each host the dependencies that it cannot reach, according to the alarms. */
 const withLacks = (hosts: ReadonlyArray<ClusterHost>, alarms: ReadonlyArray<Alarm>): ReadonlyArray<ClusterHost> =>
   hosts.map((host) => {
     const lacks = lacksOf(host.name, alarms)
     return lacks.length === 0 ? host : { ...host, lacks }
   })
 
+/** Whether more than one of a job's attempts ended as `done`, which would be a defect. */
 const doneTwice = ({ attempts }: Job): boolean => attempts.filter(({ outcome }) => outcome === "done").length > 1
 /** The number of earnings to read at once. */
 const page = 1_000
@@ -115,6 +117,7 @@ export class NodeService extends Context.Service<NodeService, RoleShape<typeof N
     NodeService
   )
 
+  /** Implements the node's RPC service from its roles' states, alarms, jobs and store. Its start time is now. */
   static readonly make = (
     { account, chainId }: Pick<L1["Service"], "account" | "chainId">,
     { changes, hosts }: NodeParts,

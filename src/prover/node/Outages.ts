@@ -9,6 +9,7 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 
 const interval = Duration.seconds(10)
 
+/** Raises or clears the alarms for unreadable rows and for an outage of the database. */
 const checkDatabase: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*() {
   const { observe } = yield* Alarms
   const { trouble, unreadable } = yield* Database

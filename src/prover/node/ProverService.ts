@@ -46,6 +46,7 @@ export interface ProverService<E> {
 /** The service as a node makes it. Only `failure` fails, and the other members stop answering when the scope closes. */
 export interface StartedNode<E> extends Omit<ProverService<never>, "failure">, Pick<ProverService<E>, "failure"> {}
 
+/** Builds a running node's status, alarms, earnings and events from its roles' views. Each getter waits for a value. */
 export const proverService = <E>(
   account: Address,
   views: KeptViews,

@@ -45,6 +45,7 @@ const isSame = (one: Choice, other: Choice): boolean => {
   return one.isPaused === other.isPaused && hasSameRules && idsOf(one).join() === idsOf(other).join()
 }
 
+/** Names a choice's proof systems for a message, with their keys if two configured systems share a name. */
 const nameOf = ({ isPaused, systems }: Choice, all: Systems): string => {
   const hasTwin = (system: System): boolean => all.some((other) => other !== system && other.id === system.id)
   const names = systems.map((each) => hasTwin(each) ? `${each.id} with the keys ${each.verifyingKeys}` : each.id)
@@ -135,6 +136,7 @@ const decide = Effect.fnUntraced(function*(
   return { ...before, parameters, isPaused: !isOfUse }
 })
 
+/** Chooses the initial proof systems, and chooses again at each change of L1's upgrade state until the scope closes. */
 const make = Effect.fnUntraced(function*() {
   const all = yield* allSystems
   const inUse = yield* SubscriptionRef.make(yield* firstChoice(all))

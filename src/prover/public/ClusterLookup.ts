@@ -43,6 +43,7 @@ const firstRow = Effect.fnUntraced(function*<A>(
   return row ?? (yield* new NotAnswered({ message: absent }))
 })
 
+/** Reads the cluster's secret from its database. Fails with `NotAnswered` if no cluster has been started there. */
 export const secretIn = (url: Redacted.Redacted<string>): Lookup<Secret> => {
   const absent = "no cluster has been started on this database"
   return firstRow(url, tableQuery, TableRow, absent).pipe(
@@ -51,6 +52,7 @@ export const secretIn = (url: Redacted.Redacted<string>): Lookup<Secret> => {
   )
 }
 
+/** Reads the address of the host that holds the role `node`. Fails with `NotAnswered` if no host does. */
 export const addressIn = (url: Redacted.Redacted<string>): Lookup<Address> => {
   return firstRow(url, holderQuery, HolderRow, "the cluster has no running control host")
 }

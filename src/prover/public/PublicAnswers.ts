@@ -26,6 +26,7 @@ import {
   type WatcherState
 } from "./PublicRpcs.ts"
 
+/** Summarises a proof without its bytes: id, block range, proof system and each block's prover. */
 const forestProof = ({ id, statement: { from, leaves, to }, system }: Proof): ForestProof => {
   return { id, from: from.number, to: to.number, system, provers: leaves.map(({ prover }) => prover) }
 }
@@ -44,6 +45,9 @@ const auditorState = (views: Views): typeof AuditorState.Type | undefined => {
   return views.audit && earnings && { account: views.audit.own.account, ...earnings }
 }
 
+/**
+ * Hands a proof to the planner, and returns whether it was taken. Fails with `ProofInvalid` if its file does not match.
+ */
 const offer = Effect.fnUntraced(
   function*(clients: Context.Context<NodeClients>, proof: Proof, file?: Uint8Array) {
     const planner = Context.get(clients, TreePlanner)

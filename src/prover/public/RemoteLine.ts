@@ -62,6 +62,7 @@ const notAnswered = (cause: Cause.Cause<unknown>): NotAnswered => {
   })
 }
 
+/** Returns `SecretRefused` if the connection failed because the node has another secret, and otherwise undefined. */
 const refusalIn = (cause: Cause.Cause<unknown>): SecretRefused | undefined => {
   const error = Cause.squash(cause)
   const why = error instanceof RpcClientError.RpcClientError ? error.reason.cause : undefined

@@ -20,6 +20,7 @@ const header = "lignum-deadline"
 export const deadlineOf = (rpc: Rpc.Any): Duration.Duration =>
   Context.get((rpc as Rpc.AnyWithProps).annotations, Deadline)
 
+/** Returns the header that carries a call's deadline in milliseconds, or no header if the deadline is infinite. */
 export const headersFor = (deadline: Duration.Duration): Record<string, string> =>
   Duration.isFinite(deadline) ? { [header]: `${Math.ceil(Duration.toMillis(deadline))}` } : {}
 

@@ -30,11 +30,13 @@ const checkOrEncode = (schema: Schema.Top): Schema.Top =>
 
 const codecFor = checkOrEncode as RpcSerialization.CodecFor
 
+/** Returns the error that a role's clients get when its server stops. */
 const serverGone = (role: ServiceName) =>
   new RpcClientError.RpcClientError({
     reason: new RpcClientError.RpcClientDefect({ message: `the ${role} stopped`, cause: undefined })
   })
 
+/** Makes the in-process transport, which queues a role's requests until the role has a server. */
 const make = Effect.sync(() => {
   const exchanges = new Map<ServiceName, Exchange>()
   const exchange = (role: ServiceName): Exchange => {

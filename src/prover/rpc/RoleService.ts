@@ -96,6 +96,7 @@ const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
 export const isLost = (cause: Cause.Cause<unknown>): boolean =>
   Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
 
+/** Turns the cause of a lost connection or a stopped server into `ServiceLost`. Returns other causes unchanged. */
 const lostOr = (cause: Cause.Cause<unknown>) =>
   isLost(cause)
     ? Cause.fail(new ServiceLost({ reason: Cause.hasInterruptsOnly(cause) ? "it has stopped" : oneLine(cause) }))
@@ -113,9 +114,11 @@ const inTime = (call: Effect.Effect<unknown, unknown>, name: string, deadline: D
     })
     : call
 
+/** Retries a call with backoff for as long as it is lost. Other failures are passed on. */
 const untilAnswered = (service: ServiceName, call: Effect.Effect<unknown, unknown>) =>
   retry(Effect.catchCause(call, (cause) => Effect.failCause(lostOr(cause))), reconnect(service))
 
+/** Makes a stream fail with `ServiceLost` when its server stops or the connection breaks. */
 const untilLost = (stream: Stream.Stream<unknown, unknown>) =>
   stream.pipe(Stream.catchCause((cause) => Stream.failCause(lostOr(cause))))
 

@@ -24,10 +24,12 @@ import {
   type Secret
 } from "../../platform/net/SecureSocket.ts"
 
+/** Returns the ALPN protocol name by which a TLS connection selects a service. */
 const protocolFor = (service: ServiceName): string => {
   return service.startsWith("public-v") ? publicProtocol(Number(service.slice("public-v".length))) : protocolOf(service)
 }
 
+/** Returns the service that an ALPN protocol name selects, or undefined for an unknown name. */
 const serviceOf = (protocol: string): ServiceName | undefined =>
   serviceNames.find((service) => protocolFor(service) === protocol)
 

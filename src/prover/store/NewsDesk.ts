@@ -4,6 +4,10 @@
 import { Effect, PubSub, Stream } from "effect"
 import { type News, type Topic, topics } from "./Database.ts"
 
+/**
+ * Makes an in-process publish-subscribe hub for each topic. A subscription first emits `undefined`, which means that
+ * news may have been missed.
+ */
 export const makeNewsDesk = Effect.gen(function*() {
   const hubs = new Map<Topic, PubSub.PubSub<string | undefined>>()
   for (const topic of topics) hubs.set(topic, yield* PubSub.unbounded<string | undefined>())

@@ -7,12 +7,15 @@ import { Effect, Option } from "effect"
 import { Database } from "./Database.ts"
 import { withoutNews } from "./Rows.ts"
 
+/** Prefixes a text with its SHA-256 checksum in hex and a space. */
 const withSum = (body: string): string => `${createHash("sha256").update(body).digest("hex")} ${body}`
 
+/** Returns a stored note's text without its checksum, or none if the checksum does not match. */
 const checked = (stored: string): Option.Option<string> => {
   return Option.liftPredicate(stored.slice(stored.indexOf(" ") + 1), (body) => withSum(body) === stored)
 }
 
+/** Makes the store's functions that read, write and lock notes, which are named texts with a checksum. */
 export const notes = Effect.gen(function*() {
   const { commit, read, sql, unreadable } = yield* Database
   const writeNote = (name: string, body: string) =>

@@ -61,6 +61,7 @@ interface Id {
   readonly id: string
 }
 
+/** Makes the store's queries for L1 transactions and their variants, costs, expected credits and earnings. */
 export const outgoingTables = Effect.gen(function*() {
   const { commit, dialect, news, now, read, sql } = yield* Database
   const { countCommands, countCredits, countPayment, profitBook } = yield* profitNote

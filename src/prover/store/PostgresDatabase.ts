@@ -77,8 +77,10 @@ const whyNow = (url: Redacted.Redacted<string>) => (error: SqlError.SqlError): s
     : undefined
 }
 
+/** Returns the database's URL with its password masked. */
 const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redacted.value(url))
 
+/** Makes the error `DatabaseUnusable` from a diagnosis, with the URL's password masked. */
 const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) =>
   new DatabaseUnusable({ url: shown(url), ...diagnosis })
 
@@ -86,6 +88,7 @@ const silent = new SqlError.SqlError({
   reason: new SqlError.ConnectionError({ message: `it has said nothing for ${requestTimeout}`, cause: undefined })
 })
 
+/** Runs database work, and dies with a connection error if the server sends nothing for 10 seconds. */
 const unlessSilent = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   unlessStalled((progress) => Effect.provideService(work, OnAnswer, progress), {
     duration: requestTimeout,
@@ -136,6 +139,7 @@ export const queryUntouched = (
     return yield* Effect.forEach(queries, (query) => Effect.map(session.query(query, [], false), ({ rows }) => rows))
   }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))), Effect.scoped)
 
+/** Parses a Postgres notification into its topic and payload. Returns an empty list for an unknown topic. */
 const newsIn = ({ payload }: { readonly payload: string }): ReadonlyArray<News> => {
   const at = payload.indexOf(" ")
   const topic = payload.slice(0, at) as Topic

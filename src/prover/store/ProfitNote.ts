@@ -26,6 +26,7 @@ const encode = Schema.encodeSync(inJson(ProfitBook))
 
 type Changed = Effect.Effect<ProfitBook, SqlError.SqlError>
 
+/** Makes the functions that read the stored profit book, and add gas, bought proofs and credits to it. */
 export const profitNote = Effect.gen(function*() {
   const { commit } = yield* Database
   const { lockNote, note, writeNote } = yield* notes

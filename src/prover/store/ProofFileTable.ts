@@ -22,6 +22,7 @@ export const pruneProofFiles = (
     WHERE id IN (SELECT id FROM proof_files WHERE end_number <= ${upTo} LIMIT ${filesPrunedAtOnce}) RETURNING id`
     .pipe(Effect.map(({ length }) => length))
 
+/** Provides `ProofFiles` from the table `proof_files`, with at most one upload and one download at a time. */
 export const layer: Layer.Layer<never, never, Database> = Layer.effect(
   ProofFiles,
   Effect.map(Database, ({ commit, dialect, read, sql }): ProofFiles => {

@@ -21,6 +21,7 @@ const ProofRow = Schema.Struct({ id: Schema.String, end_number: SqlInteger, body
   )
 )
 
+/** Makes the store's queries that write, read, count and delete proofs and ancestry proofs. */
 export const proofTables = Effect.gen(function*() {
   const { commit, now, read, sql } = yield* Database
   const readProofs = yield* reading("proofs", "id", ProofRow)

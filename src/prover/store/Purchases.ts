@@ -135,8 +135,10 @@ interface PriceRow {
  */
 const refused = (kind: string): string => `refused ${kind}`
 
+/** Returns a purchase's text as JSON for the column `body`, with `null` for no text. */
 const bodyOf = ({ text }: Purchase): string => JSON.stringify(text ?? null)
 
+/** Migrates the purchase tables, and returns the record of bought proofs, which enforces the daily budget. */
 export const openPurchases = Effect.fnUntraced(function*(
   { atLoss, dailyBudget }: BuyingLimits
 ): Effect.fn.Return<PurchaseBook, never, Database> {

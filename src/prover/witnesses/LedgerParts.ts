@@ -13,6 +13,7 @@ import type { FetchParts } from "../../proofs/command/MissingParts.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 
+/** Fetches witness parts from one server, and returns by hash those that match a requested hash. Fails if none does. */
 const askServer = Effect.fnUntraced(function*(
   { name = "the ledger", witnessParts }: Ledger,
   number: BlockNumber,

@@ -48,6 +48,7 @@ export class Prefetcher {
     this.#parts = parts
   }
 
+  /** Returns the path of a block's witness file: the prefetched one if it matches, or else a new download. */
   readonly fetch: FetchWitnessFile = (header, file) =>
     Effect.acquireUseRelease(
       Effect.sync(() => this.#waitingWorkers++),
@@ -66,6 +67,10 @@ export class Prefetcher {
     )
   }
 
+  /**
+   * Waits for a block's prefetched file, and hands it to the caller's scope. Returns undefined if there is none, it
+   * differs, or its download failed.
+   */
   readonly #take = Effect.fnUntraced(function*(
     this: Prefetcher,
     header: Header,
@@ -80,6 +85,7 @@ export class Prefetcher {
     return Option.getOrUndefined(yield* Effect.interruptible(Fiber.join(guess.download.path)))
   }, Effect.uninterruptible)
 
+  /** Drops the prefetches of blocks that are no longer open, and starts at most one for each running proof. */
   readonly #onPlannerView = Effect.fnUntraced(function*(this: Prefetcher, view: Outline): Effect.fn.Return<void> {
     const open = new Set([...view.running, ...waitingBlocks(view)].map(({ to }) => to))
     for (const number of this.#guesses.keys()) if (!open.has(number)) yield* this.#drop(number)
@@ -95,6 +101,7 @@ export class Prefetcher {
     }
   })
 
+  /** Starts a background fiber that reads a block's witness and downloads its file. */
   #begin(number: BlockNumber): Effect.Effect<unknown> {
     const { early, witness } = this.#parts
     const guess: Guess = { scope: Scope.makeUnsafe() }
@@ -113,6 +120,9 @@ export class Prefetcher {
     }).pipe(Effect.forkIn(guess.scope))
   }
 
+  /**
+   * Cancels a block's prefetch and deletes its file. If the download had begun, the next three prefetches are skipped.
+   */
   #drop(number: BlockNumber): Effect.Effect<void> {
     const guess = this.#guesses.get(number)
     this.#guesses.delete(number)

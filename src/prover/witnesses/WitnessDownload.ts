@@ -38,6 +38,7 @@ const mebibyte = 2 ** 20
 /** What a download leaves free, in bytes. The node's database may be on the same disk. */
 const reserve = 64 * mebibyte
 
+/** Fails unless the folder's disk has `size` free bytes beyond a reserve of 64 MiB. */
 const expectRoom = Effect.fnUntraced(function*(folder: string, size: number) {
   const { bavail, bsize } = yield* writing(folder, () => statfs(folder))
   const free = Math.max(0, bavail * bsize - reserve)

@@ -8,6 +8,7 @@ export interface CapRisk {
   readonly cure: string
 }
 
+/** Returns the warning and the remedy for an L2 whose block gas limit exceeds the batch cap. */
 export const blockAboveCap = (gasLimit: number, cap: number): CapRisk => ({
   text: `the chain allows ${gasText(gasLimit)} in a block, and provers are only known to bear ${
     gasText(cap)
@@ -16,6 +17,7 @@ export const blockAboveCap = (gasLimit: number, cap: number): CapRisk => ({
     `Lower the L2's gas limit to ${cap.toLocaleString("en")}.`
 })
 
+/** Returns the warning and the remedy for a `blockGas` that exceeds the batch cap. */
 export const batchAboveCap = (blockGas: number, cap: number): CapRisk => ({
   text: `a user can fill a batch of ${
     gasText(blockGas)

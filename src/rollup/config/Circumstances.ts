@@ -45,6 +45,9 @@ type Proofs = Pick<Facts, "speed" | "system">
 /** The assumed proof system of a file without a proving-key folder, which only a simulation allows. */
 const assumedProofs: Proofs = { system: Result.succeed(builtInSystems.groth16), speed: {} }
 
+/**
+ * Reads the first proof system's limits and speed from its proving-key folder. Assumes Groth16 if the file names none.
+ */
 const readProofs = Effect.fnUntraced(function*({ document: { folder }, stated }: Located): Reading<Proofs> {
   if (stated.proofSystems === undefined) return assumedProofs
   const keys = resolve(folder, expandPath(stated.proofSystems[0].keys, folder))
@@ -61,6 +64,9 @@ export const resolveSource = (
   return Effect.map(reportFaults(document, completeRules(values)), ({ source }) => source)
 }
 
+/**
+ * Reads an L2 node's gas limit, and measures its traffic unless the file states it. Fails if the file has no `source`.
+ */
 const readChain = Effect.fnUntraced(function*(file: Located, deployed: RollupValues | undefined, node: string) {
   const source = yield* resolveSource(file, deployed)
   if (source === undefined) {
@@ -82,6 +88,10 @@ export interface Whereabouts {
   readonly deployment?: DeploymentPlace | "none" | undefined
 }
 
+/**
+ * Reads the deployed values, the L2's traffic if a node is given, and the proof system unless the update size is
+ * deployed already.
+ */
 export const readCircumstances = Effect.fnUntraced(function*(
   file: Located,
   { deployment, node }: Whereabouts = {}

@@ -42,6 +42,7 @@ const Terms = Schema.Struct({
   checkpointInterval: fields.checkpointInterval.schema
 })
 
+/** Returns a function that fills a rollup's values with the base defaults and validates them against a schema. */
 const completeAs = <A extends typeof Rules.Type>(schema: Schema.Codec<A, unknown>) => {
   const check = Schema.decodeUnknownResult(Schema.toType(schema), { errors: "all" })
   return (values: RollupValues): Resolved<A & Pick<RollupTerms, "parameters">> => {

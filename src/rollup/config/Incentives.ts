@@ -24,6 +24,10 @@ type Terms = Pick<TermChange, "blockGas" | "ceiling" | "floor" | "schedule">
 
 const steps = `See "Unsafe incentives" in SECURITY.md.`
 
+/**
+ * Yields the risks that other terms would avoid: unsafe rates in the gas schedule, and a price ceiling that limits no
+ * vote.
+ */
 function* termRisks({ signalMax }: ProtocolParameters, { ceiling, floor, schedule }: Terms): Generator<Risk> {
   for (const problem of rateWarnings(schedule)) {
     yield { subject: "the gas schedule", problem, cure: steps, values: `precompile rates of at most ${rateCap}` }
@@ -45,6 +49,7 @@ function* termRisks({ signalMax }: ProtocolParameters, { ceiling, floor, schedul
   }
 }
 
+/** Yields a risk if the age bonus's cap is more than twice the safe one, because it can pay provers to be late. */
 function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, floor }: Terms): Generator<Risk> {
   const fullPot = floor * BigInt(blockGas)
   const safeCap = safeBonusCap(fullPot)
@@ -80,6 +85,7 @@ function* priceRuleRisks({ ceiling, floor }: Terms, hasBacklog: boolean): Genera
   }
 }
 
+/** Yields the risks of a rollup with a sequencer: no price ceiling, the backlog term, and too high an age bonus. */
 export function* sequencerRisks(parameters: ProtocolParameters, terms: Terms, hasBacklog: boolean): Generator<Risk> {
   yield* priceRuleRisks(terms, hasBacklog)
   yield* bonusRisks(parameters, terms)
@@ -114,6 +120,7 @@ export const draftWarnings = (
 
 type Added = (parameters: ProtocolParameters, before: Terms, after: Terms) => ReadonlyArray<Risk>
 
+/** Returns a function that lists the risks which the new terms have and the old terms lack, compared by subject. */
 const addedAmong = (risksOf: typeof incentiveRisks): Added => (parameters, before, after) => {
   const known = Array.from(risksOf(parameters, before), ({ subject }) => subject)
   return [...risksOf(parameters, after)].filter(({ subject }) => !known.includes(subject))

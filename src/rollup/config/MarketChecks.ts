@@ -36,6 +36,7 @@ export const applyMarket = <File extends MarketFields>(
 
 type Stated = bigint | boolean | number | undefined
 
+/** Formats a value for an error message. A bigint is shown as an exact amount with its unit. */
 const textOf = (value: Stated): string => typeof value === "bigint" ? exactAmount(value) : String(value)
 
 /** The fields of a section that state other values than the rules have. */
@@ -54,6 +55,7 @@ const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<
     .map(([field, stated, deployed]) => `market.${field} is ${textOf(stated)}, and was ${textOf(deployed)}`)
 }
 
+/** Explains how the section `market` contradicts the deployed rules, or returns undefined if it agrees. */
 const changeOf = (section: MarketSection | undefined, rules: MarketRules | undefined): string | undefined => {
   if (section === undefined) {
     return rules && `the rollup was deployed with a settlement fund, which is permanent: remove "market": "none"`

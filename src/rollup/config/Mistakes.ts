@@ -11,6 +11,7 @@ import type { RollupFile } from "./RollupFile.ts"
 /** What a proof can cost, from 100 gwei to half an ether. A price alone says nothing: each rollup has its own gas. */
 const plausibleFees = { least: 10n ** 11n, most: 5n * 10n ** 17n } as const
 
+/** Yields a warning if a full block's fees at the price floor are below 100 gwei or above half an ether. */
 export function* priceWarnings(floor: bigint, blockGas: number, hasSource: boolean): Generator<string> {
   const fees = floor * BigInt(blockGas)
   const block = hasSource ? "batch" : "block"
@@ -19,6 +20,7 @@ export function* priceWarnings(floor: bigint, blockGas: number, hasSource: boole
   if (fees > plausibleFees.most) yield `${pays} ${shortAmount(fees)} from the rollup's account: state a lower price`
 }
 
+/** Yields a warning for each host that `l1.url` names more than once. */
 function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
   for (const host of hostsOf(url)) {
     if (urlsOf(url).filter((each) => hostsOf(each).has(host)).length === 1) continue
@@ -26,6 +28,7 @@ function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
   }
 }
 
+/** Yields a warning if `source.witnesses` is false on a chain that accepts no mock proofs. */
 function* witnessWarnings({ developmentKeys, l1: { chainId }, source }: RollupFile): Generator<string> {
   const takesMocks = isDevelopmentChain(chainId) || (developmentKeys && isPublicTestnet(chainId))
   if (source?.witnesses !== false || takesMocks) return

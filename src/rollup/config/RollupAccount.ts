@@ -7,6 +7,7 @@ import { budgetInFile } from "../../chains/l1/account/GasBudget.ts"
 import { openSigner } from "../../chains/l1/account/Signer.ts"
 import type { RollupFile } from "./RollupFile.ts"
 
+/** Always rejects, in the place of the signing methods that a remote signer lacks. */
 const needsKey = (): Promise<never> =>
   Promise.reject(
     new Error("a remote signer signs no bare hash and no authorization: name `l1.keyFile` instead of `l1.signer`")

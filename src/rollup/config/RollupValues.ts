@@ -29,6 +29,10 @@ const isSection = (value: unknown): value is Readonly<Record<string, unknown>> =
   return Predicate.isObject(value) && Object.getPrototypeOf(value) === Object.prototype
 }
 
+/**
+ * Merges two plain objects recursively, and the first one wins a conflict. Returns `first` if either is no plain
+ * object.
+ */
 const merge = (first: unknown, second: unknown): unknown => {
   if (!isSection(first) || !isSection(second)) return first
   return { ...second, ...Record.map(first, (value, name) => merge(value, second[name])) }

@@ -39,10 +39,14 @@ export interface Wishes {
 /** The wait for which sizes are advised if a team states none, and its own sizes have none. */
 const usualWait = 3_600_000
 
+/** Formats a number as a rounded integer with thousands separators. */
 export const count = (value: number): string => Math.round(value).toLocaleString("en")
+/** Formats a number with at most three significant digits. */
 const rough = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
+/** Formats milliseconds as seconds if they are below two minutes, and otherwise in larger units. */
 const timeText = (time: number): string => time < 120_000 ? `${rough(time / 1_000)} s` : spanText(time)
 
+/** Formats traffic as its mean gas per block and its block time. */
 export const trafficText = (traffic: Traffic): string => {
   return `${gasText(meanGas(traffic))} every ${timeText(traffic.blockTime)}`
 }
@@ -95,10 +99,15 @@ export const explainNoSizes = (
     "`maxBlocks`, `maxBlockGas` or `timeouts.prove` in its manifest"
 }
 
+/** Says how much of the chain's time the largest update covers, and how long that update takes. */
 export const explainPace = ({ updateSpan, updateTime }: Forecast): string => {
   return `the largest update covers ${timeText(updateSpan)} of the chain, and takes ${timeText(updateTime)}`
 }
 
+/**
+ * Yields the problems of a rollup's sizes: a proof that times out, settlement that lags or misses its target, and
+ * batches that fill too fast or are too large.
+ */
 function* problemsOf(
   workload: Workload,
   sizes: Sizes,
@@ -127,6 +136,7 @@ function* problemsOf(
     yield `\`blockGas\` is above the proof system's \`maxBlockGas\` of ${gasText(maxBlockGas)}`
 }
 
+/** Returns the forecast's rows on traffic, batches and L1 gas a day, settlement latency and workers. */
 const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: Forecast): ReadonlyArray<Fact> => {
   const waitText = ({ wait }: Forecast): string => wait === Infinity ? "for ever" : `up to ${spanText(wait)}`
   const limits = `at most ${timeText(sizes.blockTime)} or ${gasText(sizes.blockGas)}`
@@ -161,6 +171,7 @@ function* limitsOf({ speed, traffic }: Workload, { delay }: Forecast, { targetLa
   }
 }
 
+/** Forecasts a rollup's sizes at its traffic and at twice that, and returns the rows, the problems and better sizes. */
 export const reviewSizes = (workload: Workload, sizes: Sizes, wishes: Wishes): SizingReview => {
   const usual = forecast(workload, sizes)
   const busy = forecast(workload, sizes, room)

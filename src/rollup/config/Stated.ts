@@ -23,6 +23,7 @@ export const statesL1Url = (document: Document): boolean => Predicate.hasPropert
 /** The sections that a rollup can do without, but only if its file says "none". */
 export const waivable = ["governor", "market"] as const
 
+/** Whether the file sets a field to "none", in any letter case. */
 export const waives = ({ json }: Document, field: (typeof waivable)[number]): boolean => {
   const value = isObject(json) ? json[field] : undefined
   return Predicate.isString(value) && value.trim().toLowerCase() === "none"

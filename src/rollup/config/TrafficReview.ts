@@ -13,6 +13,7 @@ import { trafficOf } from "./Workload.ts"
 
 const WithSource = Schema.Struct({ source: SourceSection })
 
+/** Returns the traffic's mean gas per millisecond. */
 const gasRate = (traffic: Traffic): number => meanGas(traffic) / traffic.blockTime
 
 /** Whether two values differ by more than the factor for which derived sizes have room. */

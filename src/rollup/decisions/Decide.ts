@@ -161,6 +161,7 @@ const completeHandOver = Effect.fnUntraced(function*(
   })
 })
 
+/** Logs who the governor is, or which account can now accept the role. Sends nothing. */
 const completeRoleChange = Effect.fnUntraced(function*(rollup: RollupFiles): L1Step<void> {
   const { governor, pendingGovernor } = yield* readRegistry(rollup)
   yield* Effect.logInfo(

@@ -40,6 +40,10 @@ export interface Registry {
 /** The maximum number of successor decisions that the search for the registry's counter tries. */
 const maxNamings = 10_000
 
+/**
+ * Reads the checkpoint registry's validators, governor, active state update and pending successor at an L1 block, by
+ * default the newest.
+ */
 export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed, L1Client> =>
   readL1("reading the checkpoint registry", async (client) => {
     const { chainId, registry: address } = rollup.deployment
@@ -101,6 +105,10 @@ export const proposalOf = <Decision extends AnyDecision>(
 /** The state of a proposal on L1. A successor counts as decided once it is pending. */
 export type Progress = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
 
+/**
+ * Whether L1's state already shows the effect of a proposal's decision. `isInStateUpdate` answers that for a switch-off
+ * or a revert.
+ */
 const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isInStateUpdate: boolean): boolean => {
   const { governor, inOffice, named, namings, pendingGovernor, validators } = registry
   switch (decision.kind) {
@@ -186,6 +194,7 @@ export const progressOf = (
     : { is: "void", reason: `the proposal is stale: ${stale}. Propose it again` }
 }
 
+/** Reads from L1 whether a proposal is open, decided or void. */
 export const readProgress = Effect.fnUntraced(function*(
   registry: Registry,
   proposal: AnyProposal,

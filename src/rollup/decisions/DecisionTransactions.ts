@@ -34,9 +34,13 @@ const goalOf = ({ call, isDone, step }: Step) => ({
   missing: (block: bigint) => Effect.map(isDone(block), (done) => done ? undefined : call)
 })
 
+/**
+ * Sends a step's transaction until `isDone` holds on L1, with at most three nonces. Sends nothing if it holds already.
+ */
 export const sendUnlessDone = (sender: Sender, step: Step): Effect.Effect<void, L1StepFailed> =>
   sendFrom(payerOf(sender), goalOf(step))
 
+/** Sends a proposal with its quorum certificate to the registry, unless L1 has the decision already. */
 export const sendDecision = (
   sender: Sender,
   proposal: Proposal,

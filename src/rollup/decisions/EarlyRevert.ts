@@ -30,6 +30,9 @@ export interface Unsettled {
 
 type Step<A> = Effect.fn.Return<A, DecisionRefused | L1StepFailed, L1Client>
 
+/**
+ * Reads the last settled block, the newest checkpoint's number and the state of reverts, at the registry's L1 block.
+ */
 export const readUnsettled = (
   { address, blockNumber, inOffice }: Registry
 ): Effect.Effect<Unsettled, L1StepFailed, L1Client> =>
@@ -141,6 +144,7 @@ export const draftRevert = Effect.fnUntraced(function*(
   return { kind: "revert", stateUpdate: registry.inOffice, tip, generation }
 })
 
+/** Returns the review's lines on what an early revert drops, and when. Fails if L1 would refuse it. */
 export const describeRevert = Effect.fnUntraced(
   function*(join: Pick<JoinFile, "source">, registry: Registry): Step<ReadonlyArray<string>> {
     const unsettled = yield* readUnsettled(registry)

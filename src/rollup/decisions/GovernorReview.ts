@@ -16,6 +16,7 @@ export const describeAccount = async (client: PublicClient, address: Address): P
   return `${address} appears to be ${describeAccountKind(kind)}. Confirm the address with its owners.`
 }
 
+/** Returns the review's lines for an offer of the governor's role, its acceptance or its withdrawal. */
 export const describeRoleChange = async (
   client: PublicClient,
   { governor, pendingGovernor }: Registry,

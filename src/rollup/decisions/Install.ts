@@ -24,6 +24,7 @@ export type Confirm = (question: string, successor: Address) => Effect.Effect<vo
 
 export const notInstalled = "the successor is not installed"
 
+/** The `Confirm` for unattended runs, which refuses every question. */
 export const withoutConsent: Confirm = (question) =>
   Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
 

@@ -16,8 +16,10 @@ const Journal = Schema.Array(Schema.Struct({ ...Created.fields, creation: Bytes3
 
 type Step<A> = Effect.fn.Return<A, ConfigurationUnusable | PlatformError.PlatformError, FileSystem.FileSystem>
 
+/** Returns the path of the `successors.json` in a file's folder. */
 export const journalBeside = (file: string): string => resolve(dirname(file), "successors.json")
 
+/** Reads the contract creations in a `successors.json`, or returns none if the file does not exist. */
 export const readJournal = Effect.fnUntraced(function*(path: string): Step<typeof Journal.Type> {
   const fs = yield* FileSystem.FileSystem
   return (yield* fs.exists(path)) ? yield* readConfigurationFile(Journal, path) : []

@@ -22,6 +22,7 @@ export class DecisionRefused
 /** Creates the error that refuses a decision. */
 export const refuse = (reason: string): DecisionRefused => new DecisionRefused({ reason })
 
+/** Returns the schema of an integer from 0 to `maximum`. */
 const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
 const Count = upTo(Number.MAX_SAFE_INTEGER)
 

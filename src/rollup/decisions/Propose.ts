@@ -64,6 +64,7 @@ import { keysIn, resumePointOf } from "./SuccessorReview.ts"
 import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
 import { type Unit, unitOf } from "../../domain/BatchWords.ts"
 
+/** Drafts the decision that hands the rollup over to the validators listed in `rollup.json`. */
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
 })

@@ -72,6 +72,9 @@ export const findHeader = Effect.fnUntraced(function*(
   )
 })
 
+/**
+ * Returns the review's lines with a block's hash and its header's roots, or with a warning if the header is unknown.
+ */
 const describeBlock = (checkpoint: Checkpoint, header: Header | undefined): ReadonlyArray<string> =>
   header === undefined
     ? [
@@ -125,6 +128,10 @@ const describeBatch = Effect.fnUntraced(function*(
   ]
 })
 
+/**
+ * Returns the review's lines on the block or batch at which a successor resumes, for comparison with the reader's own
+ * chain.
+ */
 export const describeHeader = (
   servers: Servers,
   checkpoint: Checkpoint,
@@ -134,6 +141,7 @@ export const describeHeader = (
     ? Effect.succeed(describeBlock(checkpoint, header))
     : describeBatch(servers, checkpoint, header)
 
+/** Formats prover fees in ether and prover gas as one phrase. */
 const totalsText = ({ fees, gas }: ProverTotals): string => `${exactEther(fees)} of prover fees and ${gas} prover gas`
 
 /**

@@ -50,6 +50,10 @@ export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built" 
   readonly nonce?: number | undefined
 }
 
+/**
+ * Returns the review's lines on which validators leave, stay and join. Fails if the set is unchanged or a proof of
+ * possession is wrong.
+ */
 const describeHandOver = Effect.fnUntraced(function*(
   { deployment, registry, validator }: Reviewer & Review,
   { validators }: DecisionOf<"hand-over">
@@ -102,6 +106,7 @@ export const hasGraveWarning = (review: Lines): boolean => {
   return review.some((line) => marks.some((mark) => line.includes(mark)))
 }
 
+/** Returns the review's lines on what a decision of any kind does, with its warnings. */
 const describe = Effect.fnUntraced(
   function*(review: Reviewer & Review, decision: AnyDecision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     if (isRoleChange(decision)) {
@@ -136,6 +141,10 @@ const describe = Effect.fnUntraced(
   }
 )
 
+/**
+ * Returns the review's lines on how many approvals are needed and until when. Without a governor, also on how many keys
+ * may be lost.
+ */
 const describeApprovals = ({ governor, validators }: Registry, { decision, validUntil }: AnyProposal): Lines => {
   const { length } = validators.publicKeys
   const after = decision.kind === "hand-over" ? decision.validators.length : length

@@ -43,6 +43,7 @@ export const beside = (path: string, name: string): string => resolve(dirname(pa
 /** Returns the path of `join.next.json`. */
 export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.next.json")
 
+/** Reads `join.json` and the `successors.json` beside it, and returns them with the L1 URL and the confirmations. */
 export const openJoin = Effect.fnUntraced(function*(given: string, url: string): FileStep<RollupFiles> {
   const join = yield* joinPathOf(given, url)
   const deployment = yield* readJoinFile(join)
@@ -123,6 +124,7 @@ export const upgradedJoin = (
   return before.validators === undefined ? join : withValidators(join, before.validators)
 }
 
+/** Turns a failure to rewrite the files after an upgrade into an error that says that `join.json` is outdated. */
 const notRecorded = ({ message }: Error): DecisionRefused =>
   refuse(
     `the successor is active, but join.json is still the old one. Run this again once rollup.json fits the successor: ${message}`

@@ -40,6 +40,7 @@ export const governorCallOf = ({ decision, ...proposal }: AnyProposal): Hex => {
   }
 }
 
+/** Returns the fields of a Transaction Builder's file that Safe executes: the chain id and the governor's one call. */
 const executedPart = (proposal: AnyProposal): object => ({
   chainId: `${proposal.chainId}`,
   transactions: [{ to: targetOf(proposal), value: "0", data: governorCallOf(proposal) }]

@@ -45,6 +45,10 @@ const twinsOf = async (
   return sameKeys(verifiers, systemsOf(deployment).filter(({ system }) => system === name))
 }
 
+/**
+ * Drafts the decision that disables a proof system's verifier in the active contract or the pending successor. Fails if
+ * it is unknown or off already.
+ */
 export const draftSwitchOff = Effect.fnUntraced(function*(
   rollup: RollupContracts,
   registry: Registry,
@@ -86,6 +90,10 @@ export const draftSwitchOff = Effect.fnUntraced(function*(
   return { kind: "switch-off", stateUpdate: inOffice, system: id }
 })
 
+/**
+ * Returns the review's lines on which verifier a switch-off disables and how many stay on, with a warning if it is the
+ * last.
+ */
 export const describeSwitchOff = async (
   review: Review,
   { stateUpdate, system }: DecisionOf<"switch-off">

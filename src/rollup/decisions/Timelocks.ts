@@ -28,12 +28,15 @@ const Timelock = Schema.Struct({
 })
 export type Timelock = typeof Timelock.Type
 
+/** Returns the path of the `timelocks.json` beside `join.json`. */
 const pathOf = ({ join }: RollupFiles): string => beside(join, "timelocks.json")
 
+/** Returns the files' paths relative to the folder of `join.json`. */
 const namesOf = ({ join }: RollupFiles, files: ReadonlyArray<string>): ReadonlyArray<string> => {
   return files.map((file) => relative(dirname(join), file))
 }
 
+/** Reads the entries of `timelocks.json`, or returns none if it is missing or damaged. */
 const read = (rollup: RollupFiles): Effect.Effect<ReadonlyArray<Timelock>, never, FileSystem.FileSystem> => {
   return Effect.orElseSucceed(readConfigurationFile(Schema.Array(Timelock), pathOf(rollup)), () => [])
 }

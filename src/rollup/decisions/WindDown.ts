@@ -31,6 +31,9 @@ export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effe
 /** The vault's money that no prover has earned, and the vault's debts to provers, in wei. */
 export type Unearned = Readonly<Record<"fund" | "reserve" | "fees" | "shares" | "debts", bigint>>
 
+/**
+ * Reads the vault's fund, reserve, unallocated fees, redundancy shares and debts, in wei. Fees and debts are netted.
+ */
 export const readUnearned = (rollup: RollupContracts): Effect.Effect<Unearned, L1StepFailed, L1Client> =>
   readL1("reading the vault", async (client) => {
     const vault = vaultGetters(rollup.deployment)

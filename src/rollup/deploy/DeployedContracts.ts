@@ -72,6 +72,7 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
   })
 }
 
+/** Reads the market's rules from the vault and a `StateUpdate` contract. */
 const readRules = (
   { vault }: Deployment,
   stateUpdate: Address
@@ -120,6 +121,10 @@ const changeable = [...successorParameters, "market.leadTime"]
 export const fixedAmong = (differences: string): ReadonlyArray<string> =>
   differences.split("; ").filter((each) => !changeable.some((name) => each.startsWith(`${name} `)))
 
+/**
+ * Returns the kind of decision that can remove a difference between the file and the contracts, or undefined if none
+ * can.
+ */
 const decisionFor = (name: Requirement["name"], reason: string): DeploymentDiffers["decision"] => {
   if (name === "validators") return "hand-over"
   // A rollup can neither add the role nor drop it.

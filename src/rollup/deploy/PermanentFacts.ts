@@ -7,9 +7,14 @@ import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
 
+/** Formats seconds as a readable duration. */
 const span = (seconds: number): string => spanText(1_000 * seconds)
 const percent = (basisPoints: number): string => `${basisPoints / 100} %`
 
+/**
+ * Yields the preview's rows on the highest refunded base fee and a block's minimum pay, or one row that says that gas
+ * is not refunded.
+ */
 function* fundFacts({ parameters, source }: RollupFile): Generator<Fact> {
   if (!hasFund(parameters)) return yield ["gas refunds", "none", `because \`market\` is "none"`]
   const { minPot, refundMaxBaseFee, updateBlocks } = rulesOf(parameters)

@@ -24,6 +24,9 @@ interface Costs {
   readonly isForkAssumed: boolean
 }
 
+/**
+ * Yields the rows on a day's cost: the total, prover fees, L1 gas, top-ups, the cost in a gas spike, and the L1 fork.
+ */
 export function* costFacts(costs: Costs): Generator<Fact> {
   const { cost, costTerms: { fork, price, rules }, gasPrice, inSpike, load } = costs
   const blocks = costs.hasSource ? "batches" : "blocks"

@@ -56,11 +56,16 @@ const forProver = (plan: Plan): bigint => {
   return parameters.bond + BigInt(2 * lowBalanceUpdateCount) * gas * (baseFee + priorityFee) + loss
 }
 
+/** Estimates the wei that the rollup's account and each prover need for the deployment and the first day. */
 export const firstDayOf = (plan: Plan, isMock: boolean): FirstDay => ({
   rollup: roundedUp(forRollup(plan, creationGasOf(plan, isMock))),
   prover: roundedUp(forProver(plan))
 })
 
+/**
+ * Returns the rows on the test ether needed for the first day: in total with two provers, for the rollup, and per
+ * prover.
+ */
 export const firstDayFacts = ({ prover, rollup }: FirstDay, { gasPrice }: Plan): ReadonlyArray<Fact> => [
   [
     "test ether",

@@ -90,6 +90,7 @@ export const loadOf = (plan: Plan): DailyLoad => {
   return { blocks, checkpoints, updates, proverGas: blocks * gas }
 }
 
+/** Extracts the price floor, market rules, checkpoint interval and L1 fork, from which a day's cost follows. */
 export const costTermsOf = (
   { fork = newestFork, terms: { checkpointInterval, parameters, price } }: Plan
 ): CostTerms => {
@@ -109,6 +110,7 @@ function* defaultLimitFacts(plan: Plan): Generator<Fact> {
   yield ["l1.dailyPayments", ether(limit), "by default: no honest day costs more"]
 }
 
+/** Forecasts a rollup's daily cost, settlement latency and redundancy, with the rows and warnings to print. */
 export const forecastRollup = (plan: Plan): RollupForecast => {
   const { account, gasPrice, hasSource, mindsGas, terms, workload } = plan
   const sizing = workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, mindsGas))

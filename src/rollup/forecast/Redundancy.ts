@@ -79,6 +79,10 @@ const shareOf = (basis: RedundancyBasis, provenPart: number, provingCost: bigint
   })
 }
 
+/**
+ * Estimates the wei that proving a day's blocks once costs: from the provers' cost per gas, or else as if the fees left
+ * no profit.
+ */
 const dailyProvingCost = ({ cost, load, parameters, provers }: RedundancyBasis): bigint => {
   if (provers !== undefined) return provers.costPerGas * BigInt(Math.round(load.proverGas))
   const paidOut = Number(cost.proverFees) * (1 - parameters.shares.reserve / 10_000)
@@ -99,6 +103,7 @@ const workersFact = ({ latencyWorkers, workers }: Forecast, share: number, prove
   return ["  for redundancy", expected.toLocaleString("en"), `make the expected redundant proofs${ifAll}${rest}`]
 }
 
+/** Returns the expected share of updates that get a redundant proof, and the forecast's rows on it. */
 export const forecastRedundancy = (basis: RedundancyBasis): RedundancyForecast => {
   const { cost, gasPrice, load, parameters, provers, work } = basis
   const count = provers?.count ?? defaultProverCount

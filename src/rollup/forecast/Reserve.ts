@@ -16,6 +16,7 @@ export const reserveForDays = (plan: Plan, days: number): bigint => {
   return max(roundedUp(ofDays), reserveOf(plan.terms))
 }
 
+/** Returns the forecast's row on the size of the protocol reserve, and on the bounties and age bonus that it pays. */
 export const reserveFact = (terms: RollupTerms): Fact => {
   const { bonusCap, bonusRamp } = terms.parameters
   const bonus = `an age bonus that grows to ${shortAmount(bonusCap)} for a late batch in ${spanText(1_000 * bonusRamp)}`

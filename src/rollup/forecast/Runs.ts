@@ -17,6 +17,7 @@ import { keptTime } from "./Sharing.ts"
 /** The factor by which a fixed lead may raise the gas, so that a short target is met although a leader is absent. */
 const maxGasFactor = 1.5
 
+/** Returns a copy of a workload for each candidate lead time, with the patience that fits that lead. */
 const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
   return leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: patienceWithin(lead) }))
 }

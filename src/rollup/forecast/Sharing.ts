@@ -67,6 +67,7 @@ export const proposeBond = (parameters: ProtocolParameters, dailyFees: bigint): 
   return rulesOf(parameters).leadTime ? max(roundedUp(daysInBond * dailyFees), parameters.bond) : parameters.bond
 }
 
+/** Returns the forecast's row on the bond that each prover deposits. */
 export const bondFact = ({ bond }: ProtocolParameters): Fact => {
   const why = bond > defaultParameters.bond ? ": a week's prover fees, because work follows bonds" : ""
   return ["bond", exactEther(bond), `for each prover${why}. \`parameters.bond\` is permanent`]

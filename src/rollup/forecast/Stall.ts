@@ -17,6 +17,10 @@ function* roundValuesBelow(start: number): Generator<number> {
   }
 }
 
+/**
+ * Returns the remedy for a stall by a costly batch. `blockGas` is a value that prevents the stall, or undefined if none
+ * does.
+ */
 const cureFor = ({ terms: { settleWithin } }: Plan, workload: Workload, blockGas: number | undefined): string => {
   const wait = "raise `parameters.idleFallback`"
   if (blockGas === undefined)
@@ -26,6 +30,10 @@ const cureFor = ({ terms: { settleWithin } }: Plan, workload: Workload, blockGas
   return `"blockGas": ${blockGas} would prevent that, but cannot keep \`settleWithin\`: use faster proofs, or ${wait}`
 }
 
+/**
+ * Returns a warning if the costliest batch stalls settlement until turns begin, with a safer `blockGas` if there is
+ * one.
+ */
 export const stallWarnings = (plan: Plan): ReadonlyArray<string> => {
   const { schedule, terms, workload } = plan
   if (workload === undefined) return []

@@ -17,6 +17,7 @@ import type { RollupTerms } from "../config/RollupTerms.ts"
 /** The number of price raises that reach the default ceiling with the default step. Each takes an epoch. */
 const raises = 3
 
+/** Returns the milliseconds that three price raises take, at one per voting period. */
 const votingTime = ({ signalEpoch }: ProtocolParameters): number => 1_000 * raises * signalEpoch
 
 /**
@@ -105,6 +106,7 @@ export const discoveryTime = (terms: RollupTerms, delays: Duration.Duration): nu
   return toWholeMinutes(untilFlags + votingTime(parameters) + Duration.toMillis(delays))
 }
 
+/** Yields the forecast's rows on when price votes count, and how long they take to raise the price to its ceiling. */
 export function* voteFacts(terms: RollupTerms, delays: Duration.Duration): Generator<Fact> {
   const { leadTime, signalIdle } = rulesOf(terms.parameters)
   const why = leadTime ? ", so that rivals can first settle a held run" : ""

@@ -26,6 +26,10 @@ const sharedCredits = ({ gas, terms, workload }: Plan, blocks: number): number =
   return refundedCredits(terms.parameters, { blocks: Math.round(blocks), credits })
 }
 
+/**
+ * Returns the row with a day's cost at full blocks, `price` and the highest refunded base fee. It says "unknown"
+ * without the L2's gas limit.
+ */
 const worstDay = (plan: Plan, price: bigint): Fact => {
   const { gasPrice, schedule = {}, terms, workload } = plan
   const gasLimit = workload?.traffic.gasLimit
@@ -48,6 +52,10 @@ const worstDay = (plan: Plan, price: bigint): Fact => {
   return ["worst day", ether(total), `with ${blocks}, the ceiling, and refunds at ${gwei(baseFee)}${extra}`]
 }
 
+/**
+ * Yields the forecast's rows on the highest price that votes can reach, a usual day at that price, and the costliest
+ * day.
+ */
 export function* worstDayFacts(plan: Plan): Generator<Fact> {
   const price = highestVote(plan.terms)
   const { total } = dailyCost(loadOf(plan), { ...costTermsOf(plan), price }, plan.gasPrice)

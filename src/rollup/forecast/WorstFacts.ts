@@ -19,6 +19,7 @@ export interface WorstReview {
   readonly warnings: ReadonlyArray<string>
 }
 
+/** Returns a suffix that says at which attempt a proof fits the time limit, if ever. Empty if that is unknown. */
 const limitText = ({ attempt }: WorstProof): string => {
   if (attempt === undefined) return ""
   if (attempt === Infinity) return "; beyond every time limit"
@@ -40,6 +41,10 @@ const whatToLower = ({ batch, block }: WorstCase, blockFits: boolean): string =>
   return block.time < batch.time ? "lower the L2's gas limit and `blockGas`" : "lower the L2's gas limit"
 }
 
+/**
+ * Yields a warning if the costliest batch exceeds the first attempt's timeout, or a proving service's limit of four
+ * hours.
+ */
 function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Generator<string> {
   const { batch, block } = worst
   const { attempt = 1, neededLimit, time } = batch
@@ -60,6 +65,9 @@ function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Genera
   }
 }
 
+/**
+ * Yields a warning if `blockGas` exceeds the cap that follows from witness sizes, but not the proof system's own cap.
+ */
 function* witnessWarnings({ speed, witnessCap = Infinity }: Workload, blockGas: number): Generator<string> {
   // Above the proving-key folder's own cap, the review of the sizes has warned.
   if (blockGas <= witnessCap || blockGas > speed.maxBlockGas) return

@@ -74,6 +74,10 @@ const migrations = Migrator.fromRecord({
   "2_witness_files": Effect.flatMap(SqlClient.SqlClient, (sql) => sql`ALTER TABLE block ADD COLUMN file TEXT`)
 })
 
+/**
+ * Returns synchronous functions that encode a schema's values to JSON text and decode them. Both throw at invalid
+ * input.
+ */
 const json = <S extends Schema.Codec<any, any>>(schema: S) => {
   const codec = Schema.fromJsonString(schema)
   return { encode: Schema.encodeSync(codec), decode: Schema.decodeUnknownSync(codec) }
@@ -83,6 +87,7 @@ const dataJson = json(Schema.Json)
 const fileJson = json(WitnessFileRef)
 const certifiedJson = json(CertifiedCheckpoint)
 
+/** Returns a certificate domain as the text `chainId/registry/epoch`, for the column `domain`. */
 const domainKey = ({ chainId, epoch, registry }: CertificateDomain) => `${chainId}/${registry}/${epoch}`
 /** A pattern for the keys of a registry, with the validators of any epoch. */
 const anyEpoch = ({ chainId, registry }: CertificateDomain) => `${chainId}/${registry}/%`

@@ -45,11 +45,13 @@ export interface WitnessFolder {
   readonly forgetBefore: (number: number) => Effect.Effect<void>
 }
 
+/** Flushes a folder's entries to disk with fsync, so that a rename in it survives a power cut. */
 const syncFolder = async (folder: string): Promise<void> => {
   const handle = await open(folder)
   await handle.sync().finally(() => handle.close())
 }
 
+/** Returns a function that turns an error into `LedgerUnavailable` for a block, with `what` before the cause. */
 const unavailable = (number: BlockNumber, what: string) => (error: unknown): LedgerUnavailable =>
   new LedgerUnavailable({ number, reason: `${what}: ${systemFault(error)?.reason ?? innermostReason(error)}` })
 
@@ -70,6 +72,10 @@ const leavingFree = (path: string, keepFree: number, bytes: WitnessBytes): Witne
  */
 const fastGzip = { evaluate: () => createGzip({ level: 1, chunkSize: 2 ** 20 }) }
 
+/**
+ * Writes a witness durably to a file, gzipped if asked. Returns the size and SHA-256 of the witness, and of the
+ * compressed file.
+ */
 const write = Effect.fnUntraced(function*(
   path: string,
   bytes: WitnessBytes,
@@ -88,6 +94,7 @@ const write = Effect.fnUntraced(function*(
   return { size, sha256: `0x${hash.digest("hex")}`, gzip: file }
 })
 
+/** Lists a folder's entries, or returns none if the folder does not exist. */
 const namesIn = (folder: string): Promise<ReadonlyArray<string>> =>
   readdir(folder).catch((error: NodeJS.ErrnoException) => error.code === "ENOENT" ? [] : Promise.reject(error))
 

@@ -34,6 +34,7 @@ type Routes = Layer.Layer<never, never, HttpRouter.HttpRouter>
 
 const resignAfterMillis = 2 * 60_000
 
+/** Returns the URLs of the validators in the program's `join.json`, except the one with its own key. */
 const otherValidators = ({ key, running }: RelayOptions): ReadonlyArray<string> =>
   (running.stated.validators ?? []).filter(({ publicKey }) => publicKey !== key?.publicKey).map(({ url }) => url)
 
@@ -74,6 +75,7 @@ const announce = Effect.fnUntraced(function*(
 
 const encodeAnnouncements = Schema.encodeSync(SignedAnnouncements)
 
+/** Serves `GET /announcements` with the signed announcements that this server holds. */
 const passOnRoute = (book: AnnouncementBook): Routes =>
   HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
 

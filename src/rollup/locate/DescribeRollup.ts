@@ -7,6 +7,10 @@ import type { Source } from "../sources/Source.ts"
 import type { WatchOptions } from "../watch/Watcher.ts"
 import type { About } from "./About.ts"
 
+/**
+ * Asks the L2 node for its chain id. Returns null if the source is no EVM chain, or the request fails or takes over 2
+ * seconds.
+ */
 const fetchChainId = (source: Source | undefined): Effect.Effect<number | null> =>
   source?.evm === undefined ? Effect.succeed(null) : source.evm(Schema.String, "eth_chainId", [], { once: true }).pipe(
     Effect.map(Number),

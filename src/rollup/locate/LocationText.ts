@@ -21,6 +21,9 @@ interface Circumstances {
   readonly overdue: string | undefined
 }
 
+/**
+ * Returns the sentence on how far a block has come: unbatched, batched, checkpointed, settled, or not after the start.
+ */
 const placeText = ({ batch, batchedHeight, block, settledHeight, stage }: Facts, hasNode: boolean): string => {
   const inBatch = batch === null ? "" : `, in batch ${batch}`
   if (stage === "settled" && !hasNode) return `L1 has settled a block with the number ${block}${inBatch}.`
@@ -37,6 +40,7 @@ const placeText = ({ batch, batchedHeight, block, settledHeight, stage }: Facts,
   return `Block ${block} ${places[stage]}.`
 }
 
+/** Returns the sentence on when an unsettled block should settle, or on why that is unknown. */
 const outlookText = ({ checkpointIn, plannedWait, settledIn, wait }: Facts): string => {
   if (settledIn !== null && settledIn >= 0) return `It should settle in about ${spanText(settledIn)}.`
   if (settledIn !== null) return `At the pace of the last updates, it would have settled ${spanText(-settledIn)} ago.`
@@ -51,6 +55,7 @@ const outlookText = ({ checkpointIn, plannedWait, settledIn, wait }: Facts): str
   return `${checkpoint}L1 shows too few recent updates to tell when it settles.`
 }
 
+/** Returns the sentence on whether L1 has finalized a settled block's update, or on why that is unknown. */
 const finalityText = ({ isFinal }: Facts, { hasFork, hasNode }: Circumstances): string => {
   if (isFinal === true) return "It is final: L1 has finalized the update that settled it."
   if (isFinal === false) return "It is not final yet: L1 must first finalize the update that settled it."
@@ -61,6 +66,7 @@ const finalityText = ({ isFinal }: Facts, { hasFork, hasNode }: Circumstances): 
     : "Whether it is final is unknown, because L1's finalized block cannot be read. Ask again later."
 }
 
+/** Returns the sentences on a block's stage, its finality or expected settlement, and any fork or delay. */
 export const explainLocation = (facts: Facts, circumstances: Circumstances): ReadonlyArray<string> => {
   const { hasFork, hasNode, overdue } = circumstances
   const isSettled = facts.stage === "start" || facts.stage === "settled"

@@ -32,9 +32,14 @@ const maxLocating = 4
 const isBlockTag = Schema.is(Schema.Literals(blockTags))
 const encodeHeader = encoderOf(Header)
 
+/** Returns a JSON response that must not be cached. */
 const answerJson = (json: unknown): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.jsonUnsafe(json, { headers: { "cache-control": "no-store" } })
 
+/**
+ * Returns a function that reads the newest header that L1 can open at a block tag. All visitors share each reading for
+ * `timeToLive` milliseconds.
+ */
 const shareOpenHeaders = Effect.fnUntraced(function*(
   { join, running, url }: WatchOptions,
   timeToLive: number
@@ -48,6 +53,10 @@ const shareOpenHeaders = Effect.fnUntraced(function*(
   return (blockTag) => Effect.flatMap(Effect.forkIn(Cache.get(readings, blockTag), scope), Fiber.join)
 })
 
+/**
+ * Answers `GET /open-header` with the newest header that L1 can open at `blockTag`, by default `finalized`. Answers 503
+ * if the read fails.
+ */
 const answerOpenHeader = ({ url }: WatchOptions, openHeader: OpenHeaders): Answer =>
   Effect.gen(function*() {
     const { blockTag = "finalized" } = yield* HttpServerRequest.ParsedSearchParams
@@ -56,6 +65,10 @@ const answerOpenHeader = ({ url }: WatchOptions, openHeader: OpenHeaders): Answe
     return answerJson({ blockTag, hash: header?.hash ?? null, header: header ? encodeHeader(header) : null })
   }).pipe(Effect.catch(({ message }) => Effect.succeed(refuse(503, withoutSecrets(message, urlsOf(url))))))
 
+/**
+ * Answers `GET /locate` with a block's settlement stage, for at most four visitors at once and within 20 seconds.
+ * Answers 404 unless it is a validator.
+ */
 const answerLocate = (options: WatchOptions, openHeader: OpenHeaders, status: Effect.Effect<Status>): Answer => {
   const { join, own, url } = options
   if (own === undefined) {

@@ -17,6 +17,7 @@ import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
 
+/** Whether a checkpoint names `parent` as its parent, and is from 1 to `maxSpan` blocks after it. */
 const continues = (parent: Checkpoint, child: Checkpoint): boolean =>
   child.parent === parent.id && child.number > parent.number && child.number - parent.number <= maxSpan
 
@@ -102,6 +103,7 @@ export class CertificateJudge {
     })
   }
 
+  /** Whether a checkpoint's certificate is a valid quorum signature of a validator set, by default the known one. */
   #isCertified({ certificate, checkpoint }: CertifiedCheckpoint, set: ValidatorSet = this.#validators): boolean {
     const domain = { ...certificateDomainOf(this.#registry), epoch: set.epoch }
     return Result.isSuccess(verifyCertificate(set, domain, checkpoint, certificate))

@@ -45,6 +45,10 @@ export class DisownedDebts {
     return this.#known.amount
   }
 
+  /**
+   * Returns the vault's debt in wei, minus the debts of the blocks after the newest recovery. Returns 0 without a
+   * recovery.
+   */
   async #read({ active, block, owed }: DebtFacts): Promise<bigint> {
     const resumedAt = await this.#newestRecovery(active, block)
     if (resumedAt === undefined) return 0n
@@ -58,6 +62,7 @@ export class DisownedDebts {
     return older
   }
 
+  /** Returns the block number at which the newest recovery resumed, or undefined if the rollup has had none. */
   async #newestRecovery(active: Address, block: number): Promise<number | undefined> {
     const earlier = await Getters.predecessorsOf(this.#client, this.#deployment, active, block)
     for (const address of [active, ...earlier]) {

@@ -39,6 +39,7 @@ export interface DueOptions {
   readonly registersOnly?: boolean | undefined
 }
 
+/** Returns the transaction that calls the registry's `installSuccessor`. */
 export const installCall = (registry: Address): Transaction => ({
   to: registry,
   data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "installSuccessor" })
@@ -139,10 +140,12 @@ export class DueCalls {
     return this.#triedAt.size === 0 ? Effect.never : Effect.sleep(retryAfter)
   }
 
+  /** Whether the successor that is scheduled on L1 is the one that `--install` gives. */
   #isNamed({ successor }: Rollup): boolean {
     return successor !== null && successor.contract === this.#options.install
   }
 
+  /** Returns a key that changes when L1 schedules or drops our successor, or switches a verifier off meanwhile. */
   #decidedIn(seen: Rollup): string {
     return this.#isNamed(seen) ? `named, with ${seen.switchedOff.length} off` : "not named"
   }
@@ -157,6 +160,10 @@ export class DueCalls {
     ]
   }
 
+  /**
+   * Sends a due revert or installation, and returns false if there is nothing to send. Fails if the successor must not
+   * be installed.
+   */
   readonly #offer = Effect.fnUntraced(
     function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed | NotInstalled> {
       const office = yield* (yield* PostingGetters).officeAt(seen.block.number)

@@ -32,14 +32,17 @@ const lastDay = (readings: Readings, now: number): Readings => {
   return readings.slice(Math.max(before, 0))
 }
 
+/** Appends a reading of all fees paid, and drops outdated readings and any other of the same ten minutes. */
 const withReading = (readings: Readings, at: number, paid: bigint): Readings => [
   ...lastDay(readings, at).filter((reading, index) => index === 0 || periodOf(reading.at) < periodOf(at)),
   { at, paid }
 ]
 
+/** Logs that the fees file is unusable, so the daily limit misses the fees from before a restart. */
 const warn = ({ message }: Error): Effect.Effect<void> =>
   Effect.logWarning(`\`price.dailyLimit\` misses the fees from before a restart: ${message}`)
 
+/** Reads the stored fee readings. Returns none if the file is missing, unreadable, a day old or of another vault. */
 const load = (file: string, vault: Address): Effect.Effect<Readings, never, FileSystem.FileSystem> =>
   Effect.gen(function*() {
     if (!(yield* (yield* FileSystem.FileSystem).exists(file))) return []
@@ -49,6 +52,7 @@ const load = (file: string, vault: Address): Effect.Effect<Readings, never, File
     return stored.vault === vault && stored.readings.some(({ at }) => at > now - day) ? stored.readings : []
   }).pipe(Effect.catch((error) => Effect.as(warn(error), [])))
 
+/** Writes the fee readings to their file. A failure is only a warning. */
 const store = (file: string, content: typeof FeesFile.Type): Effect.Effect<void, never, FileSystem.FileSystem> =>
   Effect.catch(writeJson(file, Schema.encodeSync(FeesFile)(content)), warn)
 

@@ -29,6 +29,7 @@ export interface FeeOptions {
 /** A payment may be lost once, so a poster may sign twice the fees that became due while it ran. */
 const paymentGrant = { perUnit: 2n }
 
+/** Explains that a payment waits because it would exceed what the poster may sign, and what to check. */
 const explainCap = ({ granted, signed }: Allowance): string =>
   `the vault does not show earlier payments: this one would make ${ether(signed)} ` +
   `for fees of ${ether(granted / paymentGrant.perUnit)}. Look up the account in a block explorer. ` +

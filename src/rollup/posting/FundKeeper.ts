@@ -43,6 +43,7 @@ export interface FundOptions {
 
 const step = "paying into the settlement fund"
 
+/** Explains why a deposit is less than is due: the account's balance, or the allowance for its blocks. */
 const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: string): string =>
   `the settlement fund gets ${ether(amount, due)} of the ${ether(due, amount)} that are due, ` + (
     limitedBy === "balance"
@@ -57,6 +58,7 @@ const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: stri
  */
 const maxUnconfirmedRaise = 4n
 
+/** Returns the wei that one block costs the settlement fund at the highest refunded base fee. */
 const costOf = (rules: MarketRules, { checkpointInterval = 1 }: FundOptions): bigint => {
   return blockCost(depositRules(rules, checkpointInterval), rules.refundMaxBaseFee)
 }
@@ -204,6 +206,7 @@ export class FundKeeper {
     })
   }
 
+  /** Logs that a deposit has failed or fallen short, once for each checkpoint. */
   #warn({ id }: Checkpoint, message: string): Effect.Effect<void> {
     if (this.#warned === id) return Effect.void
     this.#warned = id

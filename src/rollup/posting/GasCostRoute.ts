@@ -37,6 +37,7 @@ export const readL2GasCost = Effect.fnUntraced(function*(
   return { ...median, baseFee: onL1.baseFee }
 })
 
+/** Builds the route `GET /l2-gas-cost`, which serves the wei that a unit of L2 gas costs, cached for 5 seconds. */
 export const gasCostRoute = Effect.fnUntraced(function*(
   parts: CostParts
 ): Effect.fn.Return<Layer.Layer<never, never, HttpRouter.HttpRouter>, never, HttpClient.HttpClient> {

@@ -43,6 +43,7 @@ const untilLedgerHas = (
     Effect.asVoid
   )
 
+/** Builds a `CheckpointSource` that streams certified checkpoints from the sequencer's ledger. */
 const make = Effect.fnUntraced(function*(
   interval: number | undefined
 ): Effect.fn.Return<CheckpointSource["Service"], never, LedgerSource | PostingGetters> {

@@ -69,6 +69,7 @@ const prepareDataFolder = Effect.fnUntraced(
     })
 )
 
+/** Starts monitoring the rollup, and returns the HTTP routes of the poster's status page and metrics. */
 const watchRoutes = (
   { account, config, hostNames, join, registersOnly, running, settleWithin, url }: Posted,
   terms?: KnownTerms
@@ -78,6 +79,7 @@ const watchRoutes = (
   return Effect.map(watching, ({ routes }) => routes)
 }
 
+/** Starts posting the checkpoints that the validators sign, and serves status and gas cost. Returns the URL. */
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
   const terms = yield* KnownTerms.follow(
     firstRulesOf(rollup.join),
@@ -93,6 +95,7 @@ const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Ad
   return url
 })
 
+/** Starts posting a sequencer's checkpoints, and serves it price signals, reverts and costs. Returns the URL. */
 const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
   const signals = makePriceSignals(rollup.parameters)
   const reverts = yield* SubscriptionRef.make<ReadonlyArray<Reverted>>([])

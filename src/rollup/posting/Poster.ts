@@ -142,6 +142,7 @@ class Rounds {
     })
   }
 
+  /** Waits until the source reports a new withdrawn checkpoint above L1's head, and marks it for cancellation. */
   #withdrawnElsewhere({ epoch, seen }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
       const { withdrawnElsewhere = () => Effect.never } = yield* CheckpointSource
@@ -152,6 +153,7 @@ class Rounds {
     })
   }
 
+  /** Waits until the source withdraws a checkpoint of the chain, and marks its transactions for cancellation. */
   #withdrawn(chain: Chain): Step<void> {
     return Effect.gen({ self: this }, function*() {
       const { withdrawn = () => Effect.never } = yield* CheckpointSource
@@ -179,6 +181,7 @@ class Rounds {
     })
   }
 
+  /** Whether this poster pays the fees of the registry's head: not if it only registers, and not for genesis. */
   #paysFor({ head }: PosterState): boolean {
     return !this.#options.registersOnly && head !== this.#options.deployment.genesis
   }
@@ -216,6 +219,7 @@ class Rounds {
     )
   }
 
+  /** Waits for the source's certified checkpoints after a head, at most `checkpointsAtOnce`. Fails if it gives none. */
   #waiting(head: CheckpointId): Step<Chain> {
     return Effect.gen({ self: this }, function*() {
       const source = yield* CheckpointSource
@@ -289,6 +293,7 @@ const retrying = {
   reportAfter: 0
 } as const
 
+/** Starts the posting loop and its stall alarm in the scope, and returns the `Poster` service. */
 const make = Effect.fnUntraced(function*(
   settings: PosterSettings
 ): Effect.fn.Return<Poster["Service"], never, Services | Scope.Scope> {

@@ -27,6 +27,7 @@ export const viewWhere = (holds: (seen: Rollup) => boolean): Effect.Effect<Rollu
     Effect.flatMap((found) => Effect.orDie(Effect.fromOption(found)))
   )
 
+/** Returns a key that changes with the signing round and with each L1 reorg. */
 const versionOf = (seen: Rollup): string => `${roundOf(seen)} ${seen.reorganisations}`
 
 /** Waits until other checkpoints or payments may be due than in a state. */

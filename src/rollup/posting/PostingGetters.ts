@@ -41,6 +41,7 @@ export interface HeadAndFees {
   readonly disowned?: bigint
 }
 
+/** Reads the registry's head and epoch and the vault's totals at an L1 block. Throws after a wind-down. */
 export const readHeadAndFees = async (
   client: PublicClient,
   deployment: Deployment,
@@ -65,6 +66,7 @@ export const readHeadAndFees = async (
   return { head: headId, epoch, fund, paid, backed, disowned: await debts.at({ active, backed, block, owed, paid }) }
 }
 
+/** Reads the active contracts' market rules from L1, or undefined if the rollup has no settlement fund. */
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
   const market = await readMarketRules(client, {
     ...deployment,
@@ -85,6 +87,7 @@ export interface Office {
   readonly successionDelay: number
 }
 
+/** Reads the active `StateUpdate` contract, whether a revert is early, and the objections to a successor at a block. */
 const readOffice = async (client: PublicClient, deployment: Deployment, block: number): Promise<Office> => {
   const wanted = Struct.pick(registryGetters(deployment), ["stateUpdate", "successor", "successionDelay"])
   const { stateUpdate, successionDelay, successor } = await readAt(client, block, wanted)
@@ -122,6 +125,7 @@ export class PostingGetters extends Context.Service<PostingGetters, {
     Layer.effect(PostingGetters, L1Client.useSync((l1) => make(l1, deployment)))
 }
 
+/** Builds the poster's contract reads on an L1 client. Each fails with the name of its step. */
 const make = ({ reader, urls }: L1Client["Service"], deployment: Deployment): PostingGetters["Service"] => {
   const step = "reading the registry's head"
   const { record } = registryGetters(deployment)

@@ -33,11 +33,13 @@ export class ProgressTracker {
     this.#txManager = txManager
   }
 
+  /** Records the poster's newest L1 state, and forgets the last failure if the registry's head has moved. */
   saw(state: PosterState): void {
     if (state.head !== this.#state?.head) this.#failure = undefined
     this.#state = state
   }
 
+  /** Records a failure and its time, so that `progress` reports it for a minute. */
   readonly failed = ({ message }: { readonly message: string }): Effect.Effect<void> =>
     Effect.map(uptime, (at) => void (this.#failure = { message, at }))
 
@@ -47,6 +49,7 @@ export class ProgressTracker {
     return Effect.ensuring(Effect.andThen(enter, step), Effect.sync(() => this.#step = undefined))
   }
 
+  /** Returns the registry's head and what the poster waits for now, including a failure of the last minute. */
   readonly progress: Effect.Effect<Progress> = Effect.gen({ self: this }, function*() {
     const head = this.#state?.head
     const sending = yield* this.#txManager.waitsFor

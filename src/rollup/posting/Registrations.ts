@@ -20,6 +20,7 @@ import type { Unit } from "../../domain/BatchWords.ts"
  */
 const absentSignerGas = 4_000n
 
+/** Returns the transaction that registers a certified checkpoint, with its step name for logs. */
 const callFor = (registry: Address, { certificate, checkpoint }: CertifiedCheckpoint, unit: Unit): TxCandidate => {
   const args = [encodeCheckpoint(checkpoint), certificate.signers, certificate.signature] as const
   const data = encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args })
@@ -27,6 +28,7 @@ const callFor = (registry: Address, { certificate, checkpoint }: CertifiedCheckp
   return { step, transaction: { to: registry, data } }
 }
 
+/** Counts the validators that have signed a checkpoint's certificate. */
 const signersOf = ({ certificate }: CertifiedCheckpoint): number => signerIndices(certificate.signers).length
 
 /**

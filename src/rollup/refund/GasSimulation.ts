@@ -48,6 +48,7 @@ class SimulatedChain {
     this.#overrides = Object.fromEntries(simulatedProvers.map((prover) => [prover, { balance: toHex(10n ** 20n) }]))
   }
 
+  /** Queues a simulated block with these calls and the pending state overrides, 12 seconds after the last one. */
   addBlock(calls: ReadonlyArray<SimulatedCall>, gas: number = gasLimits.call): void {
     const time = toHex(this.#start + 12n * BigInt(this.#blocks.length))
     this.#blocks.push({
@@ -97,6 +98,7 @@ const plainBlocks = updates.plain.end - updates.first.end
 
 type Used = Readonly<Record<keyof typeof updates, bigint>>
 
+/** Starts a simulated chain with the made-up rollup deployed, its provers registered and its vault funded. */
 const openChain = async (client: PublicClient, rollup: SimulatedRollup): Promise<SimulatedChain> => {
   const chain = new SimulatedChain(client, (await client.getBlock()).timestamp)
   const { creations, deployment } = rollup.plan
@@ -117,6 +119,7 @@ const runLed = async (client: PublicClient, options: SimulationOptions, system: 
   return BigInt((await chain.run()).at(-1)!.gasUsed)
 }
 
+/** Simulates each of `updates` with no booked leader, and returns the gas that each has used. */
 const runRace = async (client: PublicClient, options: SimulationOptions, system: SystemLimits): Promise<Used> => {
   const rollup = new SimulatedRollup(options, standInFor(system))
   const chain = await openChain(client, rollup)
@@ -133,6 +136,7 @@ interface GasSimulation extends Used {
   readonly usual: bigint
 }
 
+/** Simulates all updates and returns their gas, with that of a usual update under the rollup's booking rule. */
 const runSimulation = async (
   client: PublicClient,
   options: SimulationOptions,
@@ -145,6 +149,7 @@ const runSimulation = async (
   }
 }
 
+/** Runs the gas simulation on the context's L1 provider. An error becomes `DeploymentFailed`. */
 const simulationOn = (
   options: SimulationOptions,
   system: SystemLimits

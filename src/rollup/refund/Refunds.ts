@@ -34,6 +34,7 @@ export interface Refund {
   readonly warning?: string
 }
 
+/** Returns the gas of an update's parts from lignum's table, for a proof system and an L1 fork. */
 const tableOf = (options: RefundOptions, system: SystemLimits, fork: L1Fork): UpdateGas => {
   const rules = rulesOf(options.parameters)
   const gas = expectedGas(system, { ...rules, verifierGas: options.verifierGas }, fork)
@@ -47,6 +48,7 @@ const tableOf = (options: RefundOptions, system: SystemLimits, fork: L1Fork): Up
  */
 const maxDeviation = 5n
 
+/** Whether measured gas is within a factor of `maxDeviation` of the known gas, for three sizes of update. */
 const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
   [{ blocks: 1, headers: 1 }, { blocks: 64, headers: 0 }, { blocks: 64, headers: 2_048 }].every((shape) => {
     const gasOf = (gas: UpdateGas): bigint => gasOfUpdate(gas, { ...shape, checkpoints: shape.blocks })
@@ -92,6 +94,7 @@ export const simulationOf =
     return Effect.orElseSucceed(measuring, () => undefined)
   }
 
+/** Adds a warning to a refund whose update takes more gas than Ethereum allows a transaction. */
 const checkedAgainstCap = (refund: Refund): Refund => {
   const { updateGas } = refund.figures
   const warning = `an update takes ${updateGas} gas, and Ethereum allows a transaction ${gasCap}. ` +
@@ -162,4 +165,5 @@ export const refundsUnder = (options: RefundOptions, present: L1Fork): Effect.Ef
   return Effect.forEach(systems, (system, i) => Effect.map(refundOf(options, system, i === 0, present), checked))
 }
 
+/** Says where a refund's figures come from and for which fork, such as "assumed for Amsterdam". */
 export const explainOrigin = ({ fork, origin }: Refund): string => fork === undefined ? origin : `${origin} for ${fork}`

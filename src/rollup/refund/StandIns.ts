@@ -19,6 +19,7 @@ export interface StandIn {
 
 const repeated = <A>(value: A, length: number): Array<A> => Array.from({ length }, () => value)
 
+/** Returns a multiple of BN254's G2 generator as four coordinates, in the order of the pairing precompile. */
 const inG2 = (scalar: bigint): ReadonlyArray<bigint> => {
   const { x, y } = bn254.G2.Point.BASE.multiplyUnsafe(scalar).toAffine()
   return [x.c1, x.c0, y.c1, y.c0]

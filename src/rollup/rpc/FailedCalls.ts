@@ -13,6 +13,7 @@ export const errorReply = (id: unknown, code: number, message: string): object =
 const storedTagReason = "eth_newFilter takes no `finalized` or `safe`, because a stored filter cannot follow them. " +
   "Poll eth_getLogs instead"
 
+/** Serializes a JSON-RPC id as a map key. Undefined for a notification. */
 const keyOf = (id: unknown): string | undefined => JSON.stringify(id)
 
 /**

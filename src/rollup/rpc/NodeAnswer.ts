@@ -62,11 +62,13 @@ export class NodeAnswer implements Dispatcher.DispatchHandler {
     return this.#end === "complete"
   }
 
+  /** Keeps undici's controller, and aborts the request if it was cancelled before it began. */
   onRequestStart(controller: Dispatcher.DispatchController): void {
     this.#controller = controller
     if (this.#end instanceof Error) controller.abort(this.#end)
   }
 
+  /** Stores the status and the headers that the client may see, and resolves `started`. Ignores 1xx responses. */
   onResponseStart(_: unknown, status: number, headers: Record<string, string | Array<string> | undefined>): void {
     if (status < 200) return
     this.status = status
@@ -74,6 +76,9 @@ export class NodeAnswer implements Dispatcher.DispatchHandler {
     this.#start.resolve(this)
   }
 
+  /**
+   * Passes a chunk to the receiver, or buffers it until there is one. Pauses the node's response if there is no room.
+   */
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     if (this.#receiver === undefined) {
       this.#held.push(chunk)
@@ -137,6 +142,7 @@ export class NodeAnswer implements Dispatcher.DispatchHandler {
     })
   }
 
+  /** Sends the buffered chunks and all later ones to a receiver, followed by the answer's end or error. */
   #deliverTo(receiver: Receiver): void {
     this.#receiver = receiver
     for (const chunk of this.#held.splice(0)) receiver.write(chunk)

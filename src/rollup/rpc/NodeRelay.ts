@@ -80,6 +80,7 @@ export class NodeRelay {
       Effect.mapError((error) => faultOfCall(this.#url.href, method, "reason" in error ? error.reason : error.message))
     )
 
+  /** Starts an HTTP request to the L2 node's URL, and returns the handler that receives its answer. */
   #dispatch(method: string, headers: IncomingHttpHeaders, body: Buffer | string): NodeAnswer {
     const { origin, pathname, search } = this.#url
     const answer = new NodeAnswer()

@@ -50,11 +50,13 @@ const problemOf = ({ height, tag, unmovedFor, unreadFor }: TagState): string | u
     "Check that L1's providers are in sync"
 }
 
+/** Returns the probes' health: not ready, with the reasons, while any tag is unknown or stale. */
 export const healthOf = ({ tags }: RpcState): Health => {
   const problems = tags.flatMap((state) => problemOf(state) ?? [])
   return { starting: problems.length === 0 ? undefined : problems.join(". "), alarms: [] }
 }
 
+/** Defines a Prometheus gauge with one sample for each tag for which `read` gives a value. */
 const gaugeByTag = (help: string, read: (state: TagState) => number | bigint | undefined): Families<RpcState>[string] =>
   gauge(help, ({ tags }) =>
     tags.flatMap((state) => {
@@ -78,6 +80,7 @@ export const rpcFamilies: Families<RpcState> = {
   )
 }
 
+/** Returns the routes of the welcome text, `/metrics` and the health probes. */
 export const monitorRoutes = (state: Effect.Effect<RpcState>): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
   const metrics = Effect.flatMap(state, (now) => formatMetrics({ ...rpcFamilies, ...processFamilies }, now))
   const welcome = "lignum rpc: send JSON-RPC by POST. /readyz and /metrics show the tags' state.\n"

@@ -47,6 +47,7 @@ const findRefusal = (
   return isCompressed ? [415, "lignum rpc cannot read a compressed request. Send it uncompressed"] : undefined
 }
 
+/** Returns the HTTP handler that refuses bad or excess requests, gives GETs to the monitor, and proxies the rest. */
 const makeListener = ({ hostNames, monitor, onOutcome, proxy }: RpcServerParts): RequestListener => {
   let underWay = 0
   const onClose = (): number => underWay--
@@ -64,6 +65,7 @@ const makeListener = ({ hostNames, monitor, onOutcome, proxy }: RpcServerParts):
   }
 }
 
+/** Returns the http:// URL at which a server listens. */
 const urlOf = (server: Server): string => {
   const { address, family, port } = server.address() as AddressInfo
   return `http://${family === "IPv6" ? `[${address}]` : address}:${port}`

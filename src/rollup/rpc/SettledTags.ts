@@ -39,6 +39,7 @@ const reasons = {
     "L1, wait for the next update. After a restart of the L2 at a lower height, restart `lignum rpc`"
 }
 
+/** Returns the error message that says why a tag's block is unknown. */
 const explain = (tag: SettledTag, reason: string): string => `lignum cannot tell which block is ${tag}: ${reason}`
 
 /** Checks that the node's chain has one header's block. Concurrent calls share their requests to the node. */
@@ -118,6 +119,7 @@ export class SettledTags {
     return Result.succeed({ height, confirm })
   }
 
+  /** Returns the tag's cached `BlockCheck`, or a new one if the tag's header has changed. */
   #provideCheck(tag: SettledTag, header: Header): BlockCheck {
     const known = this.#checks.get(tag)
     if (known?.header.hash === header.hash) return known

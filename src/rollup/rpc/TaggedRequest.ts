@@ -42,6 +42,7 @@ const maxTagDepth = 8
 
 type Replace = (tag: SettledTag) => unknown
 
+/** Returns a copy of a JSON value with each `finalized` or `safe` replaced, in any case, down to `maxTagDepth`. */
 const replaceInValue = (value: unknown, replace: Replace, depth: number): unknown => {
   if (typeof value === "string") {
     const tag = settledTags.find((each) => each.length === value.length && each === value.toLowerCase())
@@ -56,6 +57,7 @@ const replaceInValue = (value: unknown, replace: Replace, depth: number): unknow
 const methodsOf = (call: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> =>
   Object.entries(call).filter(([name]) => name.toLowerCase() === "method").map(([, method]) => method)
 
+/** Whether a call's method takes free text, such as a message to sign, in which no tag may be replaced. */
 const takesText = (call: Readonly<Record<string, unknown>>): boolean => {
   const methods = methodsOf(call)
   return methods.length > 0 && methods.every((method) => typeof method === "string" && textMethods.test(method))
@@ -67,8 +69,10 @@ const replaceTags = (call: unknown, replace: Replace): unknown => {
   return Record.map(call, (value, name) => name === "id" ? value : replaceInValue(value, replace, 1))
 }
 
+/** Returns a JSON-RPC message's `id`, or undefined if it has none. */
 export const idOf = (message: unknown): unknown => Predicate.isObject(message) ? message["id"] : undefined
 
+/** Extracts a call's id and block tags, and whether it would store a tag in an `eth_newFilter`. */
 const describeCall = (json: unknown): RpcCall => {
   const tags: Array<SettledTag> = []
   replaceTags(json, (tag) => tags.push(tag))
@@ -79,6 +83,7 @@ const describeCall = (json: unknown): RpcCall => {
 /** Matches every number that is no safe integer. */
 const possibleLongNumber = /[[:,]\s*-?(\d{16}|\d+[.e])/i
 
+/** A reviver for `JSON.parse` that keeps the source text of each number that is no safe integer. */
 const keepDigits = (_: string, value: unknown, { source }: { readonly source?: string }): unknown =>
   typeof value === "number" && !Number.isSafeInteger(value) ? JSON.rawJSON(source!) : value
 

@@ -24,6 +24,7 @@ export interface PresentCost extends SettlementCost {
  */
 export type CostReader = Effect.Effect<PresentCost | undefined>
 
+/** Connects to L1, and returns a reader of an empty block's settlement cost at the current base fee. */
 export const makeCostReader = Effect.fnUntraced(function*(
   { deployment, parameters, settlementGas, url }:
     & RollupContracts

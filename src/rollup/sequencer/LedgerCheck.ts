@@ -76,6 +76,7 @@ interface RegistryState {
   readonly tip: BlockRef
 }
 
+/** Reads the registry's head, revert count and certificate domain, and the last settled block, at L1's newest block. */
 const readRegistry = (deployment: Deployment): Effect.Effect<RegistryState, L1StepFailed, L1Client> =>
   readL1("reading the newest checkpoint", async (client) => {
     const { epoch, floor, generation, headId, record, stateUpdate } = registryGetters(deployment)
@@ -89,6 +90,7 @@ const readRegistry = (deployment: Deployment): Effect.Effect<RegistryState, L1St
     return { ...state, domain, head: { id: state.headId, number: head.number }, tip }
   })
 
+/** Reads the registry's record of a checkpoint at L1's latest block. */
 const readRecord = (deployment: Deployment, id: CheckpointId) =>
   readL1("reading a checkpoint", (client) => readOne(client, "latest", registryGetters(deployment).record(id)))
 
@@ -111,6 +113,7 @@ const fetchCheckpoint = Effect.fnUntraced(
     Effect.mapError(fetching, ({ reason }) => new L1StepFailed({ step: `reading the log of checkpoint ${id}`, reason }))
 )
 
+/** Fails with `LedgerForkedFromL1` unless the ledger has this hash at this block number. */
 const expectBlock = Effect.fnUntraced(function*({ file, tables }: Subject, { hash, number }: BlockRef): Step<void> {
   const own = (yield* tables.headerAt(number))?.hash ?? "missing"
   if (own !== hash) return yield* new LedgerForkedFromL1({ file, number, own, onL1: hash })
@@ -149,6 +152,7 @@ const adoptCheckpoints = Effect.fnUntraced(function*(
   for (const certified of missing) yield* tables.putCheckpoint(domain, certified)
 })
 
+/** Fails if the ledger is behind L1 or forked from it. Otherwise stores L1's checkpoints that continue the ledger's. */
 const compareWithL1 = Effect.fnUntraced(function*(subject: Subject, newest: number): Step<void> {
   const { deployment, file, tables } = subject
   const state = yield* readRegistry(deployment)

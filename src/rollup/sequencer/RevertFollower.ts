@@ -35,6 +35,7 @@ export interface RebuildRefused {
   readonly message: string
 }
 
+/** Returns a key that identifies a revert by its generation, its head and the last settled block. */
 const named = ({ event, tip }: SeenRevert): string => `${event.generation} ${event.head} ${tip.hash}`
 
 /**

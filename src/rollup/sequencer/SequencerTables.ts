@@ -37,6 +37,7 @@ const migrations = Migrator.fromRecord({
   })
 })
 
+/** Returns synchronous functions that encode a schema's values as JSON text, and decode them. */
 const jsonOf = <A>(schema: Schema.Codec<A, any>) => {
   const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
   return { encode: Schema.encodeSync(codec), decode: Schema.decodeUnknownSync(codec) }

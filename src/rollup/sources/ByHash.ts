@@ -19,6 +19,7 @@ const unknownForm =
   /invalid (argument|param)|unsupported method|method.*\bnot (found|exist|available|allowed|supported)/i
 const unknownBlock = /\b(block|header)\b[^:]*not found|unknown block/i
 
+/** Whether a node's error rejects the method or its parameters, and does not report a missing block. */
 const refusesForm = ({ reason }: SourceFault): boolean => unknownForm.test(reason) && !unknownBlock.test(reason)
 
 /** The answer to the first form of a request that the client understands. */
@@ -29,6 +30,7 @@ export const firstUnderstood = <A>(forms: ReadonlyArray<() => Asking<A>>): Askin
 export const otherBlock = (method: string, { height }: BlockId): SourceFault =>
   behind(`${method} answers for another block ${height} than the final one, so a backend or a cache may be stale`)
 
+/** Returns the block hash of an RLP-encoded block, or undefined if it is malformed. */
 const hashOfRaw = (raw: string): Hex | undefined =>
   Result.getOrUndefined(Result.try(() => keccak256(toRlp(fromRlp(raw as Hex)[0] as Hex))))
 

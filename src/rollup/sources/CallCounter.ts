@@ -48,6 +48,7 @@ export const faultOfEvmSchedule = ({ BULK_CALLS = 0, ...rates }: GasSchedule): s
   return `a transaction could avoid its surcharge by passing long inputs to its calls. Give BULK_CALLS the highest rate, ${highest}`
 }
 
+/** Returns a precompile's 20-byte address from its number. */
 export const addressOf = (precompile: number): string => toHex(precompile, { size: 20 })
 
 /** The gas that each successful call adds for its opcode, because BLAKE2F can work for no gas at all. */
@@ -59,6 +60,7 @@ export const maxCallInput = 16 * 2 ** 20
 /** The script's error or result has these words if it has given up. */
 export const bulkMark = "lignum: bulk calls"
 
+/** The precompiles' EIP-7910 names, by their lowercase addresses. */
 export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries(
   precompiles,
   (precompile, name) => [addressOf(precompile), name]

@@ -15,6 +15,7 @@ import { behind, type NamedFinal, pruned, restarted, type Source, type SourceFau
 type Reading<A> = Effect.fn.Return<A, SourceFault>
 
 const Hash = Schema.String.check(Schema.isPattern(/^[0-9a-f]*$/i, { expected: "hexadecimal digits" }))
+/** A string that parses as a date and time. */
 const Time = Schema.String.check(Schema.makeFilter((text: string) => !Number.isNaN(Date.parse(text)) || "a time"))
 const Whole = Schema.Union([Schema.BigIntFromString, Schema.Int])
 
@@ -72,6 +73,7 @@ const explainMissing = Effect.fnUntraced(function*(call: Call, height: number, f
   return yield* isRestart ? restarted(earliest) : fault
 })
 
+/** Fetches the height and hash of the node's newest block. Fails if it has fewer than two blocks. */
 const newestOf = Effect.fnUntraced(function*(call: Call): Reading<{ height: number; hash: string | undefined }> {
   const { latest_block_hash: hash, latest_block_height } = (yield* call(Status, "status", {})).sync_info
   const height = Number(latest_block_height)
@@ -100,6 +102,9 @@ const finalOf = Effect.fnUntraced(function*(call: Call): Reading<NamedFinal | un
   return { height, anchor: { height, hash: wordOf(header.last_block_id.hash) } }
 })
 
+/**
+ * Makes a source that reads a CometBFT node. A block's gas is its transactions' gas, plus `transactionGas` for each.
+ */
 export const cometBftSource = (call: Call, { transactionGas = 0 }: SourceRules): Source => {
   const gasOf = Effect.fnUntraced(function*(height: number, { data_hash = "" }: CometHeader): Reading<bigint> {
     if (wordOf(data_hash) === noTransactions) return 0n

@@ -36,6 +36,7 @@ const requestTimeout = Duration.seconds(30)
 const isRefusal = Schema.is(Schema.Struct({ error: Schema.String, pruned: Schema.optionalKey(Schema.Boolean) }))
 const parseLine = Schema.decodeEffect(Schema.fromJsonString(Schema.Unknown))
 
+/** Starts the command in a shell, logs its standard error, and returns it with a reader of its next output line. */
 const start = Effect.fnUntraced(function*(command: string) {
   const lines = yield* Queue.dropping<string>(1)
   const program = yield* startProgram(["sh", "-c", command], {
@@ -76,6 +77,7 @@ const converse = Effect.fnUntraced(function*(
     )
 })
 
+/** Wraps a request function so that it retries after transient errors. */
 const repeating = (ask: Ask): Ask => {
   const repeats = new Repeats()
   return (answer, request) => repeats.of(ask(answer, request), requestTimeout)

@@ -18,6 +18,7 @@ const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,64}$/i, { e
 
 /** A chain without a state trie may have an empty root. */
 const Hash = Schema.String.check(Schema.isPattern(/^0x([0-9a-f]{64})?$/i, { expected: "a hash of 32 bytes" }))
+/** Normalizes a hash to 32 bytes in lowercase. An empty hash becomes zero. */
 const wordOf = (hash: string): Bytes32 => `0x${hash.slice(2).toLowerCase().padStart(64, "0")}`
 
 const EvmBlock = Schema.NullOr(Schema.Struct({
@@ -45,6 +46,7 @@ const unknownTag = /unknown block|block not found|tag not supported|invalid (arg
 
 type Finality = Pick<SourceRules, "finality">
 
+/** Fetches the final height by `source.finality`, with its anchor: the tag's block, or the head for a depth. */
 const finalOf = (call: Call, { finality = "finalized" }: Finality): Effect.Effect<NamedFinal, SourceFault> =>
   Effect.gen(function*() {
     const [tag, depth] = typeof finality === "number" ? ["latest", finality] : [finality, 0]

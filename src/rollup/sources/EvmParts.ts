@@ -19,6 +19,7 @@ const codePrefix = "0x63"
 const isAbsent = ({ reason }: SourceFault): boolean =>
   /not found|must be 33 bytes/i.test(reason) && !/method/i.test(reason)
 
+/** Fetches the trie node, code or header with a Keccak-256 hash from the node's database. None if it is absent. */
 export const evmPart = Effect.fnUntraced(function*(
   call: Call,
   hash: Bytes32

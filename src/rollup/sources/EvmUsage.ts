@@ -54,8 +54,10 @@ type Count = typeof Counts.Type
 
 /** The result of a script that has given up. */
 const bulk: Count = { [bulkMark]: 1 }
+/** Whether the tracer script gave up on a transaction, because its calls passed too much input. */
 const isBulk = (count: Count): boolean => bulkMark in count
 
+/** Turns the error of a tracer script that has given up into the result `bulk`. */
 const orBulk = (trace: Effect.Effect<Count, SourceFault>): Effect.Effect<Count, SourceFault> => {
   return Effect.catchIf(trace, ({ reason }) => reason.includes(bulkMark), () => Effect.succeed(bulk))
 }
@@ -107,6 +109,7 @@ const countCalls = (
   return Effect.catch(first(once), () => second(call))
 }
 
+/** Fetches the receipts of the given transactions of a block. Fails if one is missing. */
 const receiptsOf = Effect.fnUntraced(
   function*(call: Call, block: Bytes32, hashes: ReadonlySet<string>): Reading<typeof Receipts.Type> {
     if (hashes.size === 0) return []
@@ -117,6 +120,7 @@ const receiptsOf = Effect.fnUntraced(
   }
 )
 
+/** Whether a transaction's prestate trace lists any of these lowercase addresses. */
 const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>): boolean => {
   return Object.keys(accounts).some((address) => addresses.has(address.toLowerCase()))
 }

@@ -32,12 +32,14 @@ const isWithinDepth = (value: Schema.Json, depth: number): boolean => {
   return depth > 0 && Object.values(value).every((member) => isWithinDepth(member, depth - 1))
 }
 
+/** Streams sorted witness parts as the JSON member `,"name":[...]`. */
 const listOf = (name: string, { sorted }: ExternalSort): Text =>
   Stream.mapError(sorted, unstorable).pipe(
     Stream.map((page) => JSON.stringify(page).slice(1, -1)),
     Stream.intersperseAffixes({ start: `,"${name}":[`, middle: ",", end: "]" })
   )
 
+/** Streams one block's JSON entry: its RLP, and its witness with the codes, state and keys sorted. */
 const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder: string): Reading<Text> {
   const lists = yield* Effect.forEach(
     partLists,
@@ -58,6 +60,7 @@ const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder:
   return Stream.flatten(Stream.fromArray(texts))
 }, Stream.unwrap)
 
+/** Joins a stream of text into UTF-8 chunks of about `chunkLength` characters or more. */
 const inChunks = (text: Text): Stream.Stream<Uint8Array, SourceFault> =>
   Stream.mapAccum(text, () => "", (held, next): [string, ReadonlyArray<Buffer>] => {
     return held.length < chunkLength ? [held + next, []] : [next, [Buffer.from(held)]]

@@ -55,6 +55,7 @@ const inMemory = 48e6
 /** The bytes of JSON that the parser may hold. A contract's code has at most 128 KiB, and all headers about 500 KiB. */
 const longestValue = 2 ** 24
 
+/** Returns the `SourceDown` fault for a malformed answer to `debug_executionWitness`. */
 export const wrongWitness = (reason: string): SourceFault =>
   down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
 const decodeAnswer = Schema.decodeUnknownSync(Schema.Struct({ result: WitnessPiece }))
@@ -99,6 +100,7 @@ const methodsByHash = ["debug_executionWitness", "debug_executionWitnessByBlockH
 
 const isNamedHeader = Schema.is(Schema.Struct({ hash: Schema.String }))
 
+/** Returns the hash of a witness's header, given as RLP or as an object with `hash`. Otherwise undefined. */
 const hashOfHeader = (header: Schema.Json): string | undefined =>
   isHex(header) ? keccak256(header) : isNamedHeader(header) ? header.hash.toLowerCase() : undefined
 

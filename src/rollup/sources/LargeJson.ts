@@ -12,6 +12,7 @@ const opening = new Set([..."[{"].map(byteOf))
 const closing = new Set([..."]}"].map(byteOf))
 const separators = new Set([...",:"].map(byteOf))
 
+/** Returns the index of the quote that closes the JSON string at `start`, or one past the buffer if none does. */
 const endOfString = (bytes: Buffer, start: number): number => {
   let at = start + 1
   while (at < bytes.length && bytes[at] !== quote) at += bytes[at] === backslash ? 2 : 1

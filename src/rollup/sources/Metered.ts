@@ -7,6 +7,7 @@ import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import { type GasSchedule, surchargeOf } from "../../domain/source/Surcharge.ts"
 import { down, type Source, SourceFault } from "./Source.ts"
 
+/** Adds the schedule's surcharge to a block's gas. Fails if the node does not count the work that it prices. */
 const charge = Effect.fnUntraced(function*(
   { usage }: Source,
   schedule: GasSchedule,

@@ -11,8 +11,10 @@ import { precompiles } from "./CallCounter.ts"
 
 export const rateCap = 3
 
+/** Whether a counter measures calls of precompiles, so that `rateCap` applies to it. */
 export const countsCalls = (counter: string): boolean => counter === "BULK_CALLS" || Object.hasOwn(precompiles, counter)
 
+/** Returns the schedule with each rate for precompile calls limited to `rateCap`. */
 export const cappedRates = (measured: GasSchedule): GasSchedule => {
   return Record.map(measured, (rate, counter) => countsCalls(counter) ? Math.min(rate, rateCap) : rate)
 }

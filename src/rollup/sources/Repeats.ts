@@ -62,6 +62,9 @@ export class Repeats {
     })
   }
 
+  /**
+   * Whether to retry a fault: an overload, or a node error that is no known refusal and no sign of a wrong `--source`.
+   */
   #isTransient(fault: SourceFault): boolean {
     const { code, reason } = fault
     if (overload.test(reason)) return true

@@ -43,10 +43,12 @@ const maxMisses = 30
  */
 const retries = { times: 2, pause: "200 millis" } as const
 
+/** Returns the `SourceBehind` fault for blocks from a height on that are no ancestors of the node's final block. */
 export const notFinal = (height: number): SourceFault => {
   return behind(`the blocks that it serves from ${height} on do not lead to the block that it names as final`)
 }
 
+/** Starts the chain of ancestors of a reported final block, with the anchor as its only mark. */
 const lineOf = (named: NamedFinal): Line => ({ ...named, marks: [named.anchor], misses: 0 })
 
 export class Finality {
@@ -88,6 +90,7 @@ export class Finality {
     return false
   })
 
+  /** Walks from the anchor down to a block, with retries, and takes a new anchor if the old one is too low or wrong. */
   readonly #link = Effect.fnUntraced(function*(this: Finality, block: BlockId): Reading<Link> {
     for (let retry = 0;; retry++) {
       if (this.#line === undefined || this.#line.height < block.height) {
@@ -115,6 +118,7 @@ export class Finality {
     if (++line.misses >= maxMisses) this.#line = undefined
   }
 
+  /** Follows parent hashes from the nearest mark down to a block. Returns "linking" after `readsPerCall` fetches. */
   readonly #walk = Effect.fnUntraced(function*(this: Finality, line: Line, block: BlockId): Reading<Walk> {
     const { marks } = line
     let wanted = marks.findLast(({ height }) => height >= block.height)!
@@ -174,6 +178,7 @@ export class Finality {
     return "other"
   })
 
+  /** Caches a header by its hash, and returns it. Evicts the older half of the cache when the newer one is full. */
   #keep({ hash, height, parentHash }: Header): Header {
     const header = { hash, height, parentHash }
     const { newer } = this.#headers

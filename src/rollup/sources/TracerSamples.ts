@@ -23,6 +23,7 @@ const selfDestructSample = {
   gas: "0x200000"
 }
 
+/** Returns EVM bytecode that makes a STATICCALL to an address with no gas and no input. */
 const callWithoutGas = (address: string): string => `600060006000600073${address.slice(2)}6000fa50`
 
 /**
@@ -57,6 +58,9 @@ const lacksGasCap = Effect.fnUntraced(function*(call: Call): Effect.fn.Return<bo
   return isGeth && (yield* Effect.isSuccess(call(Schema.String, "eth_estimateGas", [beyondGasCap])))
 })
 
+/**
+ * Runs sample calls on a node, and reports where its tracers differ from geth's and whether it lacks EIP-7825's cap.
+ */
 export const sampleTracers = Effect.fnUntraced(function*(
   call: Call,
   counters: ReadonlyArray<string>

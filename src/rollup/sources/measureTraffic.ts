@@ -14,6 +14,7 @@ const samples = 100
 /** Jitters the sampled heights. Evenly spaced ones could all hit, or all miss, a load that comes every tenth block. */
 const goldenRatio = (1 + Math.sqrt(5)) / 2
 
+/** Measures the mean block time in milliseconds, and the gas of up to 100 of the last `maxSpan` final blocks. */
 const sample = Effect.fnUntraced(
   function*(source: Source, final: number, maxSpan: number): Effect.fn.Return<Traffic, SourceFault> {
     // The time of block 0 is often arbitrary.
@@ -29,6 +30,7 @@ const sample = Effect.fnUntraced(
   }
 )
 
+/** Samples the last day's traffic, or only the newest blocks if that fails. Times out after two minutes. */
 const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<Traffic, SourceFault> {
   const final = yield* source.finalHeight
   const recent = yield* sample(source, final, samples)

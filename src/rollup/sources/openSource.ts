@@ -16,10 +16,12 @@ import type { Source } from "./Source.ts"
 /** Marks a command in the place of a URL. Without a mark, a mistyped URL would go to the shell. */
 const commandMark = /^command:\s*/
 
+/** Returns the error for an unusable `--source`. */
 const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--source", reason })
 
 type Opening = Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope>
 
+/** Opens `--source` as a command, an EVM node or a CometBFT node. Fails if it does not fit the rules. */
 const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string, folder?: string): Opening {
   if (rules.kind === "command" || commandMark.test(node)) {
     const command = node.replace(commandMark, "")

@@ -16,6 +16,7 @@ import { cappedRates } from "../sources/RateCap.ts"
 
 const upgrade = "as docs/rollup/costly-blocks.md describes"
 
+/** Reads the gas schedule of the first proving-key folder. Fails unless all of the rollup's keys accept a schedule. */
 const scheduleOfKeys = Effect.fnUntraced(function*(
   config: string,
   join: JoinFile

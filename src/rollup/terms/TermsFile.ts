@@ -16,8 +16,10 @@ const TermsFile = Schema.Struct({
   changes: TermChanges
 })
 
+/** Returns the path of the `terms.json` in the same folder as a file. */
 export const termsBeside = (path: string): string => resolve(dirname(path), "terms.json")
 
+/** Reads the changes in `terms.json`. Fails if the file belongs to another rollup. */
 export const readTermsFile = Effect.fnUntraced(function*(
   path: string,
   rollup: Identity
@@ -39,6 +41,7 @@ export const readTermsIfAny = Effect.fnUntraced(function*(
 /** Reads the changes anew each time. */
 export type TermsReader = Effect.Effect<TermChanges, { readonly message: string }>
 
+/** Returns an effect that reads `terms.json` anew on each run, and gives no changes if the file is missing. */
 export const termsReader = (path: string, rollup: Identity): Effect.Effect<TermsReader, never, FileSystem.FileSystem> =>
   Effect.map(FileSystem.FileSystem, (fs) => {
     return Effect.provideService(readTermsIfAny(path, rollup), FileSystem.FileSystem, fs)

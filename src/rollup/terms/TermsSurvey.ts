@@ -37,6 +37,7 @@ interface Recent {
   readonly traffic: Traffic
 }
 
+/** Computes the mean batch time, block time and gas per block of some batches. Undefined if they span no time. */
 const recentIn = (batches: ReadonlyArray<Batch>): Recent | undefined => {
   const first = batches[0]
   const last = batches.at(-1)

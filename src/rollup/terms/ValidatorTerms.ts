@@ -39,6 +39,7 @@ export interface ValidatorTerms {
 
 type Asking<A> = Effect.Effect<A, never, HttpClient.HttpClient>
 
+/** Fetches one validator's terms and newest batch number. An error or a 4-second timeout becomes `failure`. */
 const askOne = (url: string): Asking<ValidatorTerms> =>
   askJson(url, "offer", Stated, maxOfferBytes).pipe(
     Effect.timeoutOrElse({ duration: "4 seconds", orElse: () => Effect.fail({ reason: "it took over 4 seconds" }) }),
@@ -51,6 +52,7 @@ const askOne = (url: string): Asking<ValidatorTerms> =>
     }))
   )
 
+/** Asks all validators concurrently for their terms and newest batch number. Each failure is in its result. */
 export const askTerms = (urls: ReadonlyArray<string>): Asking<ReadonlyArray<ValidatorTerms>> => {
   return Effect.forEach(urls, askOne, { concurrency: "unbounded" })
 }

@@ -39,21 +39,26 @@ export interface Claims {
   readonly systems?: ReadonlyArray<string>
 }
 
+/** Returns a function that makes a list of one finding on this topic. */
 const doubtsAbout = (about: Doubt["about"]) => (level: Doubt["level"], text: string): Doubts => [{ about, level, text }]
 const ofCreation = doubtsAbout("creation")
 const ofLine = doubtsAbout("line")
 const ofVerifier = doubtsAbout("verifierCode")
 
+/** Says that a contract's creation transaction was not found, and how to supply it. */
 const notFound = (contract: string): string =>
   `the creation of ${contract} was not found. Put the team's successors.json beside join.json, or use an archive node`
 
+/** Says that another contract has created this one, so its storage cannot be trusted. */
 export const fromFactory = (contract: string): string =>
   `${contract} was created by another contract, which can have written anything into its storage. ` +
   "lignum creates each contract with a transaction of its own"
 
+/** Says that a contract was not created in the blocks where the deployment's file places it. */
 const misplaced = (contract: string, { block }: Deployment): string =>
   `no transaction in the ${maxBlocksPerHint} blocks from block ${block} on created ${contract}`
 
+/** Returns a fault unless a transaction with lignum's code created the contract, or "unchecked" if none was found. */
 const judgeCreation = ({ address, creation, name }: Contract, deployment: Deployment): Doubts => {
   const contract = `${name} (${address})`
   switch (creation) {
@@ -73,6 +78,9 @@ const judgeCreation = ({ address, creation, name }: Contract, deployment: Deploy
   }
 }
 
+/**
+ * Lists the findings against a verifier: unlisted, of doubtful origin, with other or unsafe keys, or accepting junk.
+ */
 const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office, systems = [] }: Claims): Doubts => {
   const { acceptsJunk, address, creation, folder, id, isOn, matches } = verifier
   // The id counts, too: a second entry of the same verifier would survive its switch-off.
@@ -115,6 +123,7 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
   return ofVerifier("warning", `${which} has development keys, whose maker can forge proofs`)
 }
 
+/** Lists the findings against a contract with lignum's code: its creation, its linked addresses and its verifiers. */
 const judgeKnown = (member: KnownMember, claims: Claims): Doubts => {
   const { address, links, name, verifiers } = member
   const { deployment } = claims
@@ -133,11 +142,13 @@ const judgeKnown = (member: KnownMember, claims: Claims): Doubts => {
 
 const foreign = "whose code is not lignum's, and which can declare any block proven"
 
+/** Lists the findings against a contract that is or was active. Foreign code gets a warning. */
 const judgeServed = (member: Member, claims: Claims): Doubts =>
   member.name === "foreign"
     ? ofLine("warning", `bridges go on believing ${member.address}, ${foreign}`)
     : judgeKnown(member, claims)
 
+/** Lists the findings against a scheduled successor: a warning for foreign code, or else a remark and its checks. */
 const judgeNamed = (member: Member, claims: Claims): Doubts => {
   const named = `a decision has named the successor ${member.address}`
   if (member.name === "foreign") return ofLine("warning", `${named}, ${foreign}`)
@@ -161,6 +172,7 @@ const judgeDisowned = (member: Member, claims: Claims): Doubts => {
   })
 }
 
+/** Returns a remark if a successor resumes at a checkpoint without proofs (ST-11), and otherwise nothing. */
 const judgeSkip = (member: Member, skips: string): Doubts => {
   if (member.name === "foreign" || member.resumesAt === undefined) return []
   const { address, resumedRoot, resumesAt } = member

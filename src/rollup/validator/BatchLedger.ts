@@ -25,6 +25,7 @@ export interface LedgerParts {
 
 const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({ message })
 
+/** Returns a function that converts a refusal into `LedgerUnavailable` for a batch number. */
 const unavailable = (number: number) => ({ message }: Refusal): LedgerUnavailable =>
   new LedgerUnavailable({ number: BlockNumber.make(number), reason: message })
 
@@ -40,6 +41,7 @@ const checkServed = (store: BatchStore, number: number): Effect.Effect<void, Ref
     return number < oldest ? refuse(`this ledger begins at batch ${oldest}`) : Effect.void
   })
 
+/** Streams the store's batches or checkpoints from a number on. A refusal becomes `LedgerUnavailable`. */
 const streamOf = <A>(
   from: number,
   chain: Omit<ChainOptions<A, Refusal>, "replacements">

@@ -164,11 +164,13 @@ export class Signer {
     return (firstDifference(pace, store.changes, offer.terms ?? []) ?? Infinity) > store.syncStatus.newest.header.number
   }
 
+  /** Runs `work` once the first view of L1 is there, and refuses if that takes over a second. */
   #onceL1IsRead<A>(work: Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {
     const orElse = () => refuse("it has not read L1 yet")
     return Effect.andThen(Effect.timeoutOrElse(this.#parts.follower.present, { duration: "1 second", orElse }), work)
   }
 
+  /** Signs an offered checkpoint after the L2 node confirms it and the signing record has it. Caches the signature. */
   readonly #sign = Effect.fnUntraced(function*(this: Signer, parent: string, number: number): Step<Signed> {
     const { follower, key, l1: { chainId, registry }, protection } = this.#parts
     const { batches, offer, rollup, round: { signatures } } = yield* this.#currentView

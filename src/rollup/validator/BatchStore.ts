@@ -23,6 +23,7 @@ type Stored<A> = Effect.Effect<A, StoreFault>
 export type Certified = Pick<CertifiedCheckpoint, "certificate" | "checkpoint">
 type Rows = Effect.Effect<ReadonlyArray<{ readonly json: string }>, SqlError.SqlError>
 
+/** Returns the encoder of a JSON column, and a reader that decodes its rows or fails with `LedgerDamaged`. */
 const column = <A, I>(schema: Schema.Codec<A, I>) => {
   const codec = Schema.fromJsonString(schema)
   const decode = Schema.decodeEffect(Schema.Array(codec))
@@ -233,18 +234,22 @@ export class BatchStore {
     return this.#sql`UPDATE batch SET file = NULL, gzip_file = ${json} WHERE number = ${number} AND hash = ${hash}`
   }
 
+  /** Clears the record of a batch's witness file, so that the witness is made again. */
   forgetFile(number: number): Stored<unknown> {
     return this.#sql`UPDATE batch SET file = NULL, gzip_file = NULL WHERE number = ${number}`
   }
 
+  /** Lists the numbers of the batches after `after` that have a witness file, in order. */
   withFileAfter(after: number): Stored<ReadonlyArray<number>> {
     return this.#numbersAfter(after, "NOTNULL")
   }
 
+  /** Lists the numbers of the batches after `after` that lack a witness file, in order. */
   withoutFileAfter(after: number): Stored<ReadonlyArray<number>> {
     return this.#numbersAfter(after, "ISNULL")
   }
 
+  /** Lists the numbers of the batches after `after` without (`ISNULL`) or with (`NOTNULL`) a witness file. */
   #numbersAfter(after: number, file: "ISNULL" | "NOTNULL"): Stored<ReadonlyArray<number>> {
     const sql = this.#sql
     const rows = sql<{ number: number }>`
@@ -252,11 +257,13 @@ export class BatchStore {
     return Effect.map(rows, (all) => all.map(({ number }) => number))
   }
 
+  /** Returns this database's copy of a key's signature count and open gap, or `noTrace` if it has none. */
   traceOf(signatory: string): Stored<SigningTrace> {
     const rows: Rows = this.#sql`SELECT json FROM signing_trace WHERE signatory = ${signatory}`
     return Effect.map(traces.read(rows), ([trace = noTrace]) => trace)
   }
 
+  /** Stores a key's signature count and open gap, which later reveal a lost or outdated signing record. */
   putTrace(signatory: string, trace: SigningTrace): Stored<unknown> {
     return this.#sql`INSERT OR REPLACE INTO signing_trace VALUES (${signatory}, ${traces.encode(trace)})`
   }
@@ -273,6 +280,7 @@ export class BatchStore {
     return Effect.map(rows, ([row]) => row!.answer === 1)
   }
 
+  /** Records whether the operator has accepted the stored terms, or a mirror has learnt them from validators. */
   noteTermsOrigin(origin: "accepted" | "learnt"): Stored<unknown> {
     return this.#sql`INSERT OR REPLACE INTO terms_origin VALUES (0, ${Number(origin === "learnt")})`
   }
@@ -283,6 +291,7 @@ export class BatchStore {
     return Effect.map(rows, ([row]) => row?.number ?? undefined)
   }
 
+  /** Stores a key's last signed batch number and its signing trace in one transaction. */
   noteSigned(signatory: string, number: number | undefined, trace: SigningTrace): Stored<unknown> {
     const last = this.#sql`INSERT OR REPLACE INTO last_signed VALUES (${signatory}, ${number ?? null})`
     return this.#sql.withTransaction(Effect.andThen(last, this.putTrace(signatory, trace)))

@@ -68,6 +68,7 @@ export class BlockReader {
     return yield* forked(`its block ${block.height} does not continue ${last.hash}`)
   })
 
+  /** Returns the block at a height from the prefetched ones, or fetches it along with the next few up to `final`. */
   readonly #at = Effect.fnUntraced(function*(this: BlockReader, height: number, final: number): Reading<SourceBlock> {
     const known = this.#ahead.find((block) => block.height === height)
     if (known !== undefined) return known

@@ -45,6 +45,10 @@ export class CutReader {
     return this.#find(number, ({ last }) => last.stateRoot === stateRoot, blockHash)
   }
 
+  /**
+   * Adds final blocks to batch `number` until `mayEnd` holds and any given hash matches, and returns that cut.
+   * Undefined if none does.
+   */
   readonly #find = Effect.fnUntraced(function*(
     this: CutReader,
     number: number,

@@ -98,6 +98,7 @@ interface History {
 }
 
 const operation = "reading the final multiplier"
+/** Returns the `L1Unavailable` error for a final multiplier that cannot be determined. */
 const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation, reason })
 
 /**
@@ -148,6 +149,7 @@ export class FinalSignal {
     return this.#multiplierIn(timestamp, { epoch: since, multiplier: signalOne })
   }
 
+  /** Returns the multiplier for a batch's timestamp, from a known earlier one and the final raises since then. */
   readonly #multiplierIn = Effect.fnUntraced(function*(
     this: FinalSignal,
     timestamp: bigint,
@@ -164,11 +166,13 @@ export class FinalSignal {
     this.#history = undefined
   }
 
+  /** Returns the multiplier in an epoch: the last raise since `base`, or else `base`, decayed up to that epoch. */
   #after(base: Signal, raises: ReadonlyArray<Signal>, epoch: bigint): bigint {
     const raise = raises.findLast((each) => each.epoch >= base.epoch)
     return multiplierIn(this.#rule, { ...quietSignal, ...raise ?? base, raised: raise !== undefined }, epoch)
   }
 
+  /** Returns the price signal's epoch at an L1 block's time. */
   #epochOf({ timestamp }: L1Time): bigint {
     return epochOf(this.#rule, timestamp)
   }

@@ -45,6 +45,7 @@ export interface NodeHeights {
  */
 const longestGap = 60_000
 
+/** Returns a block's timestamp in milliseconds. */
 const madeAt = ({ timestamp }: Pick<Block, "timestamp">): number => 1_000 * Number(timestamp)
 
 export class FinalTimes {
@@ -114,6 +115,7 @@ export class FinalTimes {
       (SELECT max(height) FROM final_time WHERE height < ${unsettled} AND last < ${now - day})`
   })
 
+  /** Stores the node's head and final heights, and since when the head has grown while the final block stood still. */
   readonly #noteHeights = Effect.fnUntraced(function*(this: FinalTimes, head: Head, final: number): Step<void> {
     const sql = this.#sql
     const before = this.heights ?? (yield* sql<NodeHeights>`SELECT head, final, at, growsSince FROM node_heights`)[0]
@@ -139,10 +141,12 @@ export class FinalTimes {
     }
   )
 
+  /** Fetches the header or block at a height, with its timestamp in seconds. */
   #block(height: number): Effect.Effect<Block, SourceFault> {
     return Effect.map((this.#source.header ?? this.#source.block)(height), inSeconds)
   }
 
+  /** Stores the first and the last time at which a block was the node's newest final one. */
   #note(block: Block, first: number, last: number = first): Effect.Effect<unknown, SqlError.SqlError> {
     const note = { height: block.height, hash: block.hash, made: madeAt(block), first, last }
     return this.#sql`INSERT INTO final_time ${this.#sql.insert(note)}`
@@ -181,6 +185,7 @@ export class FinalTimes {
     return newest
   })
 
+  /** Fetches a block, or returns undefined after any fault but `SourceDown`. */
   #blockIfAny(height: number): Effect.Effect<Block | undefined, SourceFault> {
     return Effect.catchIf(this.#block(height), ({ code }) => code !== "SourceDown", () => Effect.undefined)
   }

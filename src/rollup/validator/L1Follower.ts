@@ -47,6 +47,7 @@ export class L1Follower {
     return rollup
   }).pipe(this.#oneAtATime.withPermit)
 
+  /** Stores L1's checkpoints and audits their certificates on each change of the view. Runs for ever. */
   followCheckpoints(): Effect.Effect<void, StoreFault> {
     return Stream.runForEach(this.#parts.view.changes, () => this.present)
   }

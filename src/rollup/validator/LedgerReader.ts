@@ -31,6 +31,7 @@ interface Cached<A> {
   readonly value: A
 }
 
+/** Whether a cached value exists and was computed from identical inputs. */
 const isCached = <A>(kept: Cached<A> | undefined, inputs: ReadonlyArray<unknown>): kept is Cached<A> =>
   kept !== undefined && kept.inputs.every((input, i) => input === inputs[i])
 

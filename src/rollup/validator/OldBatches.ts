@@ -17,6 +17,7 @@ export interface OldBatches {
 
 const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Batch))
 
+/** Reads the batches from `first` to `last` out of an SQLite file, and skips oversized or undecodable rows. */
 const read = (path: string, first: number, last: number): ReadonlyArray<Batch> =>
   readUntouched(path, (database) => {
     // A view of that name would run a query of the file's author.

@@ -52,6 +52,7 @@ export interface Extras {
  */
 const times = { look: 2_000, compute: 30_000 }
 
+/** Returns a batch's number and the height of its last block. */
 const cutOf = ({ header: { number }, height }: Batch): Cut => ({ number, height })
 
 export class PauseWatch {
@@ -88,6 +89,7 @@ export class PauseWatch {
     return Effect.map(this.extras(rollup), ({ cut }) => cut !== undefined && cut.header.number < batch)
   }
 
+  /** Checks every two seconds whether batches are overdue or a cut is due. Runs for ever. */
   run(): Effect.Effect<never, StoreFault, HttpClient.HttpClient> {
     return Effect.forever(Effect.delay(Effect.suspend(() => this.#poll()), times.look))
   }

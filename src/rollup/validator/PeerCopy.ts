@@ -84,6 +84,10 @@ const canContinueFrom = Effect.fnUntraced(function*(source: Source, batch: Batch
   return (yield* source.block(batch.height + 1)).parentHash === batch.header.transactionsRoot
 })
 
+/**
+ * Downloads a peer's batches up to L1's head, and checks them against that checkpoint and the L2 node. Times out after
+ * two minutes.
+ */
 const copyFrom = Effect.fnUntraced(function*(
   peer: string,
   { source }: CopyParts,

@@ -61,11 +61,13 @@ export const nameOf = ({ chainId, generation, publicKey, registry }: Signatory):
 export const blockOf = ({ blockHash, stateRoot, totalProverFees, totalProverGas }: Checkpoint): string =>
   `hash ${blockHash}, state ${stateRoot}, fees ${totalProverFees}, gas ${totalProverGas}`
 
+/** Fails with `SignedAnother` unless the recorded block is the checkpoint's block. */
 const expectSame = (block: string, checkpoint: Checkpoint): Effect.Effect<void, SignedAnother> =>
   block === blockOf(checkpoint)
     ? Effect.void
     : Effect.fail(new SignedAnother({ number: checkpoint.number, block, noun: "block" }))
 
+/** Opens the signing record's SQLite file with `synchronous = EXTRA`, so that a power loss undoes no commit. */
 export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> => {
   return layerSqlite(file, { synchronous: "EXTRA" })
 }

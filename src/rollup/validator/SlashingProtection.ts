@@ -95,6 +95,7 @@ export class SlashingProtection {
     return self
   })
 
+  /** Whether the signing record has no open gap, so that the validator may sign. */
   get isComplete(): boolean {
     return this.#gap === undefined
   }
@@ -201,6 +202,7 @@ export class SlashingProtection {
     return Effect.map(rows, (all) => all.map(({ number }) => number))
   }
 
+  /** Whether this key has signed exactly this batch, and no finalized revert has released it since. */
   isBoundTo(head: Checkpoint, { header, totals }: Batch, finalGeneration: number): Effect.Effect<boolean, StoreFault> {
     const rows = this.#parts.sql`
       SELECT 1 FROM signed WHERE signatory = ${this.#name} AND number = ${header.number}
@@ -214,10 +216,12 @@ export class SlashingProtection {
     return [...this.#sets.values()].filter((set) => (signers >> seatIn(set) & 1n) === 1n)
   }
 
+  /** Returns the row with the block that this key has signed for a number, or an empty list. */
   #rowOf(number: number): Effect.Effect<ReadonlyArray<{ readonly block: string }>, StoreFault> {
     return this.#parts.sql`SELECT block FROM signed WHERE signatory = ${this.#name} AND number = ${number}`
   }
 
+  /** Whether the signing record has a signature of this key for a batch number. */
   #has(number: number): Effect.Effect<boolean, StoreFault> {
     return Effect.map(this.#rowOf(number), (rows) => rows.length > 0)
   }
@@ -231,6 +235,7 @@ export class SlashingProtection {
       WHERE block = excluded.block OR generation < ${finalGeneration}`
   }
 
+  /** Reads this key's signature count and its open gap, if any, from the signing record. */
   readonly #readRecord = Effect.fnUntraced(function*(this: SlashingProtection): Step<SigningTrace> {
     const { sql } = this.#parts
     const own = sql`signatory = ${this.#name}`
@@ -239,6 +244,7 @@ export class SlashingProtection {
     return { signatures: counted?.signatures ?? 0, ...gap && { gap } }
   })
 
+  /** Stores this key's signature count in the signing record, and returns it. */
   #countTo(signatures: number): Effect.Effect<number, StoreFault> {
     return Effect.as(this.#parts.sql`INSERT OR REPLACE INTO counted VALUES (${this.#name}, ${signatures})`, signatures)
   }

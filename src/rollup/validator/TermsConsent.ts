@@ -18,6 +18,7 @@ export interface TermsConsent {
 
 const refusal: Refusal = { message: "its operator has not accepted the terms that it learnt as a mirror" }
 
+/** Returns the check that blocks signing until the operator accepts learnt terms, and the loop that awaits that. */
 export const openTermsConsent = Effect.fnUntraced(function*(
   store: BatchStore,
   terms: KnownTerms,

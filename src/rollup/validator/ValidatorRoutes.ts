@@ -10,6 +10,7 @@ import { answer, encoderOf, withNumber } from "../../platform/net/JsonAnswers.ts
 import type { BatchStore } from "./BatchStore.ts"
 import type { Validator } from "./Validator.ts"
 
+/** Returns a function that answers a request with an effect's result as JSON, or with its error's message. */
 const answerWith = <A, I>(schema: Schema.Codec<A, I>) => {
   const encode = encoderOf(schema)
   return (question: Effect.Effect<A, { readonly message: string }>) => {
@@ -21,6 +22,7 @@ const answerOffer = answerWith(Offer)
 const answerReport = answerWith(ValidatorReport)
 const answerSigned = answerWith(Signed)
 
+/** Returns the GET routes `/batches`, `/offer`, `/progress` and `/signature`. */
 export const validatorRoutes = (
   store: BatchStore,
   { offer, report, sign }: Pick<Validator["Service"], "offer" | "report" | "sign">

@@ -38,9 +38,11 @@ const recordTables = [
   "TABLE IF NOT EXISTS counted (signatory TEXT PRIMARY KEY, signatures INTEGER NOT NULL)"
 ]
 
+/** Returns a migration that runs `CREATE` for each definition of a table or an index. */
 const create = (tables: ReadonlyArray<string>): Migration =>
   SqlClient.SqlClient.use((sql) => Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`)))
 
+/** Adds a column to a table, unless the table has it already. */
 const addColumn = Effect.fnUntraced(function*(table: string, name: string, type: string) {
   const sql = yield* SqlClient.SqlClient
   const found = yield* sql`SELECT 1 FROM pragma_table_info(${table}) WHERE name = ${name}`
@@ -53,6 +55,7 @@ const sqlCauseOf = (error: unknown): Effect.Effect<never, SqlError.SqlError> => 
   return SqlError.isSqlError(cause) ? Effect.fail(cause) : Effect.die(error)
 }
 
+/** Returns a function that applies the pending migrations to a database, and lists them in `table`. */
 const migrator = (table: string, migrations: Record<string, Migration>): Migrate => (sql) =>
   Migrator.make({})({ loader: Migrator.fromRecord(migrations), table }).pipe(
     Effect.provideService(SqlClient.SqlClient, sql),

@@ -94,6 +94,7 @@ export class WitnessStore {
       return { bytes: folder.read(number), isGzip: file.gzip !== undefined, ranges }
     }).pipe(Effect.mapError(({ message }) => new LedgerUnavailable({ number, reason: message })))
 
+  /** Makes missing witnesses for ever, and wakes up whenever the stored batches change. */
   run(): Effect.Effect<never, StoreFault> {
     const batches = Effect.andThen(this.#wakeup.follow(SubscriptionRef.changes(this.#parts.store.made)), Effect.never)
     return Effect.raceFirst(batches, this.#wakeup.loop(Effect.suspend(() => this.#round())))
@@ -123,6 +124,7 @@ export class WitnessStore {
     return made.includes(false) ? times.pause : 0
   })
 
+  /** Whether a batch is at most `maxBlocks` after the last settled one, so that the next update may need it. */
   #isOfNextUpdate(number: number): boolean {
     return number <= this.#tip + this.#parts.maxBlocks
   }

@@ -25,6 +25,7 @@ const missesIn = (events: Events): ReadonlyArray<Miss> => {
   return misses
 }
 
+/** Returns the number of booked runs, the next led run and the missed runs. Null if provers book none. */
 export const bookedRunsIn = (events: Events, l1State: WatchedState, rules: MarketRules): Summary["bookedRuns"] => {
   const { line, proverCount, provers, tip } = l1State
   if (line === undefined) return null

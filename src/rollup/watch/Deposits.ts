@@ -31,6 +31,7 @@ const pause = 64
  */
 const maxDeposits = (blocks: number): number => 16 + 2 * blocks
 
+/** Returns an event reader that includes the vault's deposits, or only those of known payers during a flood. */
 export const withDeposits = ({ events, payments }: DepositSources): LogSource["events"] => {
   let crowd: BlockRange = { from: 0, to: -1 }
 

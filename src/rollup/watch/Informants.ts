@@ -23,6 +23,7 @@ interface Validator {
   readonly ask: AskReport<HttpClient.HttpClient>
 }
 
+/** Returns a client that fetches a validator's report from `/progress`, named by its host. */
 const remote = (url: string): Validator => ({
   name: new URL(url).host,
   ask: ({ checkpointed, settled }) => {
@@ -30,6 +31,7 @@ const remote = (url: string): Validator => ({
   }
 })
 
+/** Returns a report with `time` milliseconds added to its oldest block's wait. */
 const agedBy = (report: ValidatorReport, time: number): ValidatorReport => ({
   ...report,
   oldest: report.oldest && { ...report.oldest, waited: report.oldest.waited + time }
@@ -52,6 +54,9 @@ export class Informants {
     this.#own = own && { name: "this validator", ask: own }
   }
 
+  /**
+   * Fetches all validators' reports on the unsettled blocks, and with a sequencer, how long its next block has waited.
+   */
   readonly ask = Effect.fnUntraced(function*(
     this: Informants,
     l1State: WatchedState,
@@ -74,6 +79,7 @@ export class Informants {
     return { validators, silentLedger, ledgerWait: waited ?? (answers ? 0 : undefined) }
   })
 
+  /** Fetches one validator's report within 5 seconds. Without an answer, returns its last report, aged, as silent. */
   readonly #askValidator = Effect.fnUntraced(function*(
     this: Informants,
     validator: Validator,

@@ -8,6 +8,9 @@ import type { Condition } from "../../domain/Condition.ts"
 
 const Told = Schema.Struct({ alarms: Schema.Array(Schema.Struct({ code: Schema.String })), sourceLag: Schema.Finite })
 
+/**
+ * Fetches a validator's `/status`, and returns `ValidatorBehind` if it has `BatchesLate`. Times out after 5 seconds.
+ */
 const ask = Effect.fnUntraced(
   function*(url: string) {
     const { alarms, sourceLag: lag } = yield* askJson(url, "status", Told)

@@ -49,6 +49,7 @@ interface Pace {
   readonly blocks: number
 }
 
+/** Returns the mean milliseconds and blocks per batch since the last restart, or the planned time if too few exist. */
 export const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): Pace => {
   // The start block may be much older than the first batch.
   const [first, ...later] = recent.slice(Math.max(recent.findLastIndex(({ from }) => from !== undefined), 1))
@@ -58,6 +59,7 @@ export const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): Pace
   return { time, blocks: Math.max((last.height - first.height) / later.length, 1) }
 }
 
+/** Rounds a value up to a multiple of `step`. */
 const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step
 
 /** Estimated times, in milliseconds from now on, and negative if overdue. */

@@ -35,6 +35,7 @@ export interface Told {
   readonly termsChanges?: ReadonlyArray<number> | undefined
 }
 
+/** Returns the largest of the values that are numbers, or null if there is none. */
 const highest = (values: ReadonlyArray<number | null | undefined>): number | null => {
   const known = values.filter((value) => typeof value === "number")
   return known.length === 0 ? null : Math.max(...known)
@@ -76,6 +77,7 @@ const heightsOf = (settling: Settling, validators: ReadonlyArray<Informant>): He
   }
 }
 
+/** Computes each stage's height, and the oldest unsettled block's stage and wait, from L1 and the servers' reports. */
 export const progressOf = (reading: Reading, settling: Settling, told: Told): Progress => {
   const { ledgerWait, plannedWait, termsChanges = [], validators } = told
   const { checkpointedBlock, settledBlock: tip, settledHeight } = settling

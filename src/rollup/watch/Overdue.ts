@@ -54,8 +54,10 @@ const hurtProvers = new Set([
 /** The alarms of a validator that stop no checkpoint. */
 const sparePosters = new Set(["ClientUnsafe", "SourceIdle", "SourceUnfit", "WitnessMissing"])
 
+/** Joins the names with "and". */
 const namesOf = (some: ReadonlyArray<{ readonly name: string }>): string => some.map(({ name }) => name).join(" and ")
 
+/** Yields a cause of the delay for each relevant alarm code of the validators, and one for silent validators. */
 function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldest): Generator<Cause> {
   const matters = (code: string): boolean => stage === "checkpointed" ? hurtProvers.has(code) : !sparePosters.has(code)
   const alarms = validators.filter(({ isSilent }) => !isSilent).flatMap(({ name, report }) => {
@@ -93,13 +95,19 @@ function* minorityCauses({ summary: { progress }, validators }: Evidence): Gener
   }
 }
 
+/**
+ * Whether a lack of money can hold up the oldest block: a nearly empty payer, or after its checkpoint a low fund or
+ * unpaid fees.
+ */
 const stopsBlocks = (condition: Condition, { stage }: Oldest): boolean => {
   if (condition._tag === "PayerRunningOut") return condition.left === null
   return stage === "checkpointed" && (condition._tag === "FundRunningOut" || condition._tag === "FeesUnpaid")
 }
 
+/** Whether L1 has reverted checkpoints, and has settled nothing since. */
 const wasReverted = ({ l1State }: Reading): boolean => l1State.reverts > 0 && l1State.floor === l1State.tip
 
+/** Yields the causes of the delay that L1 shows: lack of money, costly gas, a revert, an upgrade or no provers. */
 function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest): Generator<Cause> {
   const { events, l1: { baseFeeWei } } = reading
   for (const condition of found.filter((each) => stopsBlocks(each, oldest))) {
@@ -138,6 +146,7 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
 const mayNeedBlock = ({ config, summary }: Evidence, { stage }: Oldest): boolean =>
   stage !== "checkpointed" && (summary.progress.quietFor ?? 0) >= pausedAfter(config)
 
+/** Yields the reason why a paused chain's last blocks get no checkpoint, if one applies. */
 function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
   if (!mayNeedBlock(evidence, oldest)) return
   if (awaitsFinality(evidence.validators)) {
@@ -169,12 +178,14 @@ const nextSteps = {
 
 const furtherBlock = "If the poster waits for a further block, the team must send a transaction on the chain."
 
+/** Says where the oldest unsettled block waits, such as "is in batch 3, which waits for a checkpoint". */
 export const placeText = ({ batch, stage }: Oldest): string => {
   if (stage === "unbatched") return "is in no batch yet"
   const waits = stage === "batched" ? "waits for a checkpoint" : "has a checkpoint, and waits for the provers"
   return batch === null ? waits : `is in batch ${batch}, which ${waits}`
 }
 
+/** Lists up to `maxCauses` reasons why the oldest block is not settled, each with its remedy. */
 const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
   const off = evidence.found.find(({ _tag }) => _tag === "VerifiersOff")
   return [
@@ -186,6 +197,10 @@ const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
   ].slice(0, maxCauses)
 }
 
+/**
+ * Returns `SettlementLate` or `SettlementOverdue`, with causes and remedies, if the oldest block exceeds the latency
+ * target.
+ */
 export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): ReadonlyArray<Condition> => {
   const { oldest, plannedWait: planned, wait } = evidence.summary.progress
   if (oldest === null || wait === null || wait <= planned) return []

@@ -80,6 +80,10 @@ export class Reader {
     this.#successor = new SuccessorWatch(client, options.stated)
   }
 
+  /**
+   * Reads the rollup's state, events and paying account at L1's newest block. Reuses the state if that block is
+   * unchanged.
+   */
   readonly read: Effect.Effect<Reading, L1Unavailable> = Effect.gen({ self: this }, function*() {
     const head = yield* ask("eth_getBlockByNumber", async () => decodeHead(await this.#client.getBlock()))
     const l1 = { block: Number(head.number), time: yield* this.#timeAt(head), baseFeeWei: head.baseFeePerGas ?? 0n }
@@ -122,6 +126,7 @@ export class Reader {
     })
   }
 
+  /** Reads the contracts' state at an L1 block. The error says so if the registry has no code there. */
   #l1StateAt({ number }: Head): Effect.Effect<WatchedState, L1Unavailable> {
     const address = this.#join.registry
     const reason = `it has no contract at ${address}: join.json is of another deployment, or the provider is syncing`
@@ -146,6 +151,7 @@ export class Reader {
     return ask("eth_call", () => readParameters(this.#client, { stateUpdate, vault }, rollup.parameters))
   }
 
+  /** Returns L1's validator keys, read once for each epoch. Undefined unless `readsValidators` is set. */
   #validatorsAt({ epoch }: WatchedState, { number }: Head): Effect.Effect<Reading["validatorKeys"], L1Unavailable> {
     if (!this.#options.readsValidators) return Effect.undefined
     if (this.#last?.l1State.epoch === epoch) return Effect.succeed(this.#last.validatorKeys)
@@ -165,6 +171,7 @@ export class Reader {
     })
   }
 
+  /** Fetches the receipt of the newest checkpoint's registration, and keeps its gas cost and sender as a sample. */
   readonly #sampleGas: Effect.Effect<void, L1Unavailable> = ask("eth_getTransactionReceipt", async () => {
     const newest = only(this.#window.events, "CheckpointRegistered").at(-1)
     if (newest === undefined || newest.checkpoint.id === this.#join.genesis) return
@@ -181,6 +188,7 @@ export class Reader {
     return [...new Set(accounts.filter((account) => account !== undefined))]
   }
 
+  /** Finds the account that pays for the rollup among the possible payers, and returns it with its balance. */
   async #readAccount(): Promise<Reading["account"]> {
     const stated = this.#options.payer()
     const posters = this.#registrations.map(({ sender }) => sender)

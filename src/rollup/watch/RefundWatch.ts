@@ -39,6 +39,7 @@ interface Watched {
   readonly config: string | undefined
 }
 
+/** Returns a function that builds the contracts and simulates an update's gas on L1, or gives undefined on failure. */
 const simulationOn =
   ({ join: { chainId, rollup: { parameters } }, url }: Watched): GasSimulation => (facts, verifier) =>
     buildContracts().pipe(
@@ -51,6 +52,7 @@ export type LowRefund = FoundGap & { readonly fork: L1Fork }
 
 type Finding = Effect.Effect<LowRefund | undefined, Error>
 
+/** Returns by how much an update's gas exceeds its refund, with L1's fork, or undefined if no gap is found. */
 export const findLowRefund = (watched: Watched, before?: LowRefund): Finding =>
   Effect.gen(function*() {
     const { client, config, join } = watched

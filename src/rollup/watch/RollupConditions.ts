@@ -26,8 +26,12 @@ const lowDays = { begin: 3, end: 4 }
  */
 const maxCheckpointDelay = Duration.toMillis("1 hour")
 
+/** Whether at least half of the time from the idle clock's start until the provers' turns has passed. */
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
+/**
+ * Yields the conditions for switched-off verifiers, near turns or reverts, late checkpoints and a pending successor.
+ */
 function* progressConditions(
   { l1: { time }, settling, successor }: Summary,
   rollup: RollupConfig
@@ -88,6 +92,10 @@ function* priceConditions(
   yield isCapped ? { _tag: "PriceAtCeiling", ...vote, ceiling } : { _tag: "PriceRaised", ...vote }
 }
 
+/**
+ * Yields the conditions for a low settlement fund, unpaid fees, and a payer that is nearly empty or lasts under
+ * `leastDays`.
+ */
 function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: number): Generator<Condition> {
   const { account, fund, l1: { baseFeeWei }, owedWei } = summary
   // The poster keeps only a few updates' worth in the fund, so a limit in days would always be missed.
@@ -125,9 +133,11 @@ export const conditionsOf = (
  */
 const afterWindDown: ReadonlyArray<ConditionCode> = ["VerifiersOff", "FeesUnpaid", "SuccessorPending"]
 
+/** Whether a condition is to be reported. After a wind-down, only those in `afterWindDown` are. */
 export const stillApplies = ({ settling }: Summary, { _tag }: Condition): boolean =>
   !settling.isWoundDown || afterWindDown.includes(_tag)
 
+/** Returns the verdict's text for a pending successor, which mentions an undone switch-off or a missing verifier. */
 const successorHeadline = (successor: Summary["successor"]): string => {
   if (successor?.revivals !== undefined) return "the named successor would undo a switch-off"
   return successor?.isDisabled ? "the named successor has no verifier" : "a successor is named"
@@ -135,6 +145,7 @@ const successorHeadline = (successor: Summary["successor"]): string => {
 
 const l2Unknown = "no validator reports on the L2"
 
+/** Returns the verdict's short text for each alarm code. */
 const headlinesOf = (
   { l1: { time }, progress, settling: { deadlines, isWoundDown }, successor }: Summary
 ): Readonly<Record<string, string>> => ({

@@ -214,6 +214,7 @@ export interface Status {
   readonly sourceLag?: number | null
 }
 
+/** Serializes a status as JSON, with bigints as decimal strings. */
 export const statusJson = (status: Status): string => {
   return JSON.stringify(status, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 }

@@ -38,6 +38,7 @@ export class SuccessorWatch {
     return readObjections(this.#client, { ...at, active: stateUpdate, successor: successor.contract }, this.#systems())
   }
 
+  /** Lists join.json's proof systems, with the keys that were read from the active contract taking precedence. */
   #systems(): ReadonlyArray<SystemKeys> {
     const systems = new Map(systemsOf(this.#stated()).map((each) => [each.id, each]))
     for (const [id, keys] of this.#active!.keys) {

@@ -73,6 +73,7 @@ const deadlinesOf = (l1State: WatchedState, now: number): Deadlines | null => {
   }
 }
 
+/** Returns the median milliseconds from a checkpoint to its update, over the last five updates. Null if unknown. */
 const usualDelayOf = (events: Events, chain: ReadonlyArray<CheckpointRegistered>): number | null => {
   const delays = only(events, "StateUpdated").slice(-5).flatMap((update) => {
     const last = chain.findLast(({ checkpoint }) => checkpoint.number >= update.to.number)
@@ -81,6 +82,7 @@ const usualDelayOf = (events: Events, chain: ReadonlyArray<CheckpointRegistered>
   return delays.sort((one, other) => one - other)[(delays.length - 1) >> 1] ?? null
 }
 
+/** Computes the state of settlement: its phase, the settled and checkpointed blocks, the lag and the deadlines. */
 const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>, config: RollupConfig): Settling => {
   const { events, l1, settledHeight, l1State } = reading
   const { hasVerifier, head, idleSince, reverts, tip, turn } = l1State
@@ -122,6 +124,7 @@ const pricePaid = (chain: ReadonlyArray<CheckpointRegistered>): bigint | null =>
   return newest === undefined || before === undefined ? null : (newest.fees - before.fees) / (newest.gas - before.gas)
 }
 
+/** Returns the prover gas per day between the oldest and the newest checkpoint. Null if they span no time. */
 const gasPerDayIn = (chain: ReadonlyArray<CheckpointRegistered>): number | null => {
   const newest = chain[0]
   const oldest = chain.at(-1)
@@ -130,6 +133,7 @@ const gasPerDayIn = (chain: ReadonlyArray<CheckpointRegistered>): number | null 
   return Math.round(Number(gas) * day / (timeOf(newest) - timeOf(oldest)))
 }
 
+/** Returns a balance with its daily cost and the days that it lasts, from the wei spent in the window. */
 const runway = (balanceWei: bigint, spent: bigint | null, window: Summary["window"]): Runway => {
   if (window === null || spent === null) return { balanceWei, perDayWei: null, days: null }
   const perDayWei = spent > 0n ? spent * BigInt(day) / BigInt(window.to - window.from) : 0n
@@ -195,6 +199,7 @@ const windowOf = ({ events, eventsUntil: to }: Reading): Summary["window"] => {
   return { from: timeOf(oldest), to, ...skippedBlocks > 0 && { skippedBlocks } }
 }
 
+/** Returns the governor and the pending governor, each null if unset, and the validators' count and quorum. */
 const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedState): Summary["governance"] => ({
   governor: governor === zeroAddress ? null : governor,
   pendingGovernor: pendingGovernor === zeroAddress ? null : pendingGovernor,
@@ -202,6 +207,7 @@ const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedStat
   quorum: quorumOf(validatorCount)
 })
 
+/** Returns the scheduled successor with the objections to it, or null if there is none or it has expired. */
 const pendingSuccessor = ({ l1, objections = noObjections, l1State: { successor } }: Reading): Summary["successor"] => {
   if (successor === null || l1.time > successor.expiresAt) return null
   const { isDisabled, revivals } = objections
@@ -212,6 +218,10 @@ const pendingSuccessor = ({ l1, objections = noObjections, l1State: { successor 
   }
 }
 
+/**
+ * Builds the rollup's summary of settlement, provers, governance and money, from an L1 reading and the servers'
+ * reports.
+ */
 export const summarize = (reading: Reading, config: RollupConfig, told: Told): Summary => {
   const { parameters, price } = config
   const { account, events, l1, l1State } = reading

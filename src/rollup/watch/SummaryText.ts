@@ -23,8 +23,10 @@ export interface Figure {
 
 const unknown = "unknown"
 
+/** Returns the noun for what L1 settles: batches for a rollup with a source, and otherwise blocks. */
 export const unitIn = ({ settling }: Summary): Unit => unitFor(settling.settledHeight)
 
+/** Formats the span from a time in milliseconds to L1's current time, followed by "ago". */
 const ago = ({ l1 }: Summary, at: number): string => `${spanText(l1.time - at)} ago`
 
 /** Completes "in" or "over". Undefined without a window. */
@@ -34,6 +36,7 @@ export const windowText = (summary: Summary): string | undefined => {
   return to === summary.l1.time ? `the last ${spanText(to - from)}` : `${spanText(to - from)} until ${ago(summary, to)}`
 }
 
+/** Says in two sentences how far L1 has settled and how far the checkpoints reach, and when each last moved. */
 export const progressText = (summary: Summary): string => {
   const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock, settledHeight } = summary.settling
   const { one } = unitIn(summary)
@@ -54,6 +57,7 @@ export const progressText = (summary: Summary): string => {
 
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
 
+/** Returns the figure "settlement latency": how long the oldest final block has waited, for what, and the target. */
 const waitFigure = ({ progress: { dueIn, isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
   const figure = { name: "settlement latency", alarm: "SettlementOverdue", warning: "SettlementLate" }
   const planned = `the target is ${spanText(plannedWait)}`
@@ -74,6 +78,7 @@ export const wayOf = ({ progress: { heights }, settling }: Summary): ReadonlyArr
     .filter(([, height]) => height !== null || settling.settledHeight !== undefined)
     .map(([step, height]) => [step, height === null ? unknown : height.toLocaleString("en")])
 
+/** Returns a validator's figures: its role, its newest batch and its last signature. Empty for other programs. */
 export const validatorFigures = ({ alarms, sourceLag, validator }: Status): ReadonlyArray<Figure> => {
   if (validator === undefined) return []
   const { isSeated, lastSigned, newestBatch, publicKey } = validator
@@ -100,6 +105,7 @@ export const validatorFigures = ({ alarms, sourceLag, validator }: Status): Read
   ]
 }
 
+/** Returns the figures that say when the provers' turns begin, and when a revert is first possible. */
 const deadlineFigures = ({ bookedRuns, l1: { time }, settling }: Summary): Array<Figure> => {
   const { deadlines, hasLedRuns, holder, phase, reverts, settledHeight } = settling
   const past = reverts === 0 ? "" : `; ${reverts} ${reverts === 1 ? "revert" : "reverts"} so far`
@@ -131,6 +137,7 @@ const deadlineFigures = ({ bookedRuns, l1: { time }, settling }: Summary): Array
   ]
 }
 
+/** Returns the figure for the share of the window's updates that have a redundant proof. */
 const redundancyFigure = (summary: Summary): Figure => {
   const { lastProofAt, proven, share, updates } = summary.redundancy
   const name = "redundant proofs"
@@ -141,6 +148,7 @@ const redundancyFigure = (summary: Summary): Figure => {
   return { name, value: shareText(share), note: `for ${proven} of ${countOf(updates, "update")} in ${window}${newest}` }
 }
 
+/** Returns the figures for the settlement latency, the deadlines, the redundant proofs and any coming terms. */
 export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
   const { termsChangeAt } = summary.progress
   const terms = { name: "new terms", value: `from batch ${termsChangeAt}`, note: "`lignum terms` shows them" }
@@ -152,6 +160,7 @@ export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
   ]
 }
 
+/** Says how long a balance lasts, with a note of its amount and its daily cost. */
 const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): Pick<Figure, "note" | "value"> => {
   const holds = `holds ${ether(balanceWei)}`
   const window = windowText(summary)
@@ -164,6 +173,9 @@ const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): 
   }
 }
 
+/**
+ * Returns the figures for the paying account, the settlement fund, the protocol reserve and the price of prover gas.
+ */
 export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
   const { account, fund, price: { floorWei, multiplier, paidWei }, reserve } = summary
   const payer = account === null
@@ -189,6 +201,7 @@ export const proverName = (address: string, chainId: number): string =>
 
 const shownMisses = 6
 
+/** Yields the figures for the next booked run's leader and deputy, and for the newest missed runs. */
 function* bookingFigures(
   summary: Summary,
   chainId: number,
@@ -239,6 +252,7 @@ export function* roleFigures(summary: Summary, chainId: number): Generator<Figur
   }
 }
 
+/** Says how many provers are registered, and how many have worked in the window. */
 export const proversText = (summary: Summary): string => {
   const window = windowText(summary)
   const { lastUpdateAt } = summary.settling
@@ -251,10 +265,12 @@ export const proversText = (summary: Summary): string => {
   return `${summary.registeredProvers} registered; ${work}${gap}`
 }
 
+/** Returns the column headings of the provers' table. */
 export const proverColumns = (summary: Summary): ReadonlyArray<string> => {
   return ["share", unitIn(summary).many, "earned", "updates", "last update"]
 }
 
+/** Formats a prover's table row in the order of `proverColumns`. All cells say "unknown" without a window. */
 export const proverCells = (summary: Summary, prover: ProverRecord): ReadonlyArray<string> =>
   summary.window === null ? proverColumns(summary).map(() => unknown) : [
     prover.share === null ? "none" : `${Math.round(100 * prover.share)} %`,

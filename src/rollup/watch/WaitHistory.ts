@@ -12,11 +12,13 @@ const length = 96
 const longestStep = day / length
 const firstStep = longestStep / 256
 
+/** Returns the longest known wait, or null if none is known. */
 const longest = (waits: ReadonlyArray<number | null>): number | null => {
   const known = waits.filter((wait) => wait !== null)
   return known.length === 0 ? null : Math.max(...known)
 }
 
+/** Returns the history with a wait recorded at `now`. Starts anew if the clock has jumped back or far ahead. */
 export const withWait = (before: WaitHistory | undefined, now: number, wait: number | null): WaitHistory => {
   const isStale = before === undefined || now < before.from || now >= before.from + 2 * day
   const { from, step, waits } = isStale ? { from: now, step: firstStep, waits: [] } : before

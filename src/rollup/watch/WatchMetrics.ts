@@ -6,15 +6,19 @@ import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 
 type Value = number | bigint | null
 
+/** Defines a gauge that reads the rollup's summary, and has no series until there is one. */
 const ofRollup = (help: string, read: Family<Summary>["read"]): Family<Status> => {
   return gauge(help, ({ rollup }, now) => rollup && read(rollup, now))
 }
 
+/** Converts milliseconds to seconds, and keeps null. */
 const seconds = (milliseconds: number | null): Value => milliseconds === null ? null : milliseconds / 1_000
 
+/** Defines a gauge of the seconds until a deadline: 0 once it has passed, and no series while no block waits. */
 const until = (help: string, name: "turnsAt" | "revertAt"): Family<Status> =>
   ofRollup(help, ({ l1, settling: { deadlines } }) => deadlines && seconds(Math.max(0, deadlines[name] - l1.time)))
 
+/** Defines a gauge with a series for each prover whose value is known. */
 const byProver = (help: string, read: (prover: ProverRecord) => Value): Family<Status> =>
   ofRollup(help, ({ provers }) =>
     provers.flatMap((prover) => {
@@ -22,6 +26,7 @@ const byProver = (help: string, read: (prover: ProverRecord) => Value): Family<S
       return value === null ? [] : [[{ prover: prover.address }, value] as const]
     }))
 
+/** Defines a gauge with a series each for the paying account, the fund and the reserve, where the value is known. */
 const byHolder = (help: string, read: (runway: Runway) => Value): Family<Status> =>
   ofRollup(help, (rollup) =>
     (["account", "fund", "reserve"] as const).flatMap((holder) => {

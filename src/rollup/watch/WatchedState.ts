@@ -65,8 +65,10 @@ export const mostProvers = 64
 /** The verifier ids to probe. A successor numbers its verifiers anew, so the ids in `join.json` may be outdated. */
 const verifierIds = [1, 2, 3, 4]
 
+/** Converts seconds to milliseconds. */
 export const millis = (seconds: bigint | number): number => 1_000 * Number(seconds)
 
+/** Reads the rollup's head, last settled block, deadlines, balances, provers and governance at one L1 block. */
 export const readWatchedState = async (
   client: PublicClient,
   contracts: Contracts & { readonly genesis: CheckpointId },

@@ -10,6 +10,7 @@ export type Events = ReadonlyArray<L1Event>
 
 type Tagged<Tag> = Extract<L1Event, { readonly _tag: Tag }>
 
+/** Returns the events with this tag. */
 export const only = <Tag extends L1Event["_tag"]>(events: Events, tag: Tag): Array<Tagged<Tag>> => {
   return events.filter((event): event is Tagged<Tag> => event._tag === tag)
 }
@@ -19,12 +20,15 @@ export const sinceUpgrade = (events: Events): Events => {
   return events.slice(events.findLastIndex(({ _tag }) => _tag === "SuccessorInstalled") + 1)
 }
 
+/** Sums the events' amounts. */
 export const total = (events: ReadonlyArray<{ readonly amount: bigint }>): bigint => {
   return events.reduce((sum, { amount }) => sum + amount, 0n)
 }
 
+/** Returns the time of an event's L1 block, in milliseconds since 1970. */
 export const timeOf = ({ at }: L1Event): number => millis(at.timestamp)
 
+/** Returns the last event's time in milliseconds since 1970, or null if there is no event. */
 export const lastTimeOf = (events: Events): number | null => events.length === 0 ? null : timeOf(events.at(-1)!)
 
 /** The provers that are registered or have worked, the busiest first, and at most `mostProvers` of them. */

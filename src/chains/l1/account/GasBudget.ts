@@ -66,6 +66,7 @@ export const budgetInFile = Effect.fnUntraced(function*(daily: bigint, path: str
   } satisfies GasBudget as GasBudget
 })
 
+/** Returns a predicate for the budget entry that has the slot's account and nonce. */
 const isIn = (slot: Slot) => ({ account, nonce }: Entry) => account === slot.account && nonce === slot.nonce
 
 /**

@@ -31,6 +31,7 @@ export interface UpdateOnL1 {
   readonly turn: UpdatedInTurn | undefined
 }
 
+/** Finds the update that settled an L2 block among the events, with its checkpoint and turn. Undefined if none did. */
 const updateAmong = (events: ReadonlyArray<L1Event>, block: number): UpdateOnL1 | undefined => {
   const update = events.filter((event) => event._tag === "StateUpdated")
     .find(({ from, to }) => from.number < block && block <= to.number)

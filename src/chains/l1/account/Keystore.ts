@@ -18,6 +18,7 @@ export class KeystoreLocked extends Schema.TaggedError<KeystoreLocked>()("Keysto
   }
 }
 
+/** Returns the schema of a string that matches a pattern of hex digits. */
 const digits = (pattern: RegExp) => Schema.String.check(Schema.isPattern(pattern))
 const Salt = digits(/^([0-9a-f]{2})+$/i)
 const Hex16 = digits(/^[0-9a-f]{32}$/i)
@@ -26,6 +27,7 @@ const Hex32 = digits(/^[0-9a-f]{64}$/i)
 /** The maximum memory that deriving a key from a password may take, in bytes. Typical files take 256 MiB. */
 const maxMemory = 2 ** 30
 
+/** The schema of a keystore's scrypt parameters. `n` must be a power of two, and the memory needed less than 1 GiB. */
 const Scrypt = Schema.Struct({
   n: Schema.Int.check(Schema.makeFilter((n: number) => n > 1 && Number.isInteger(Math.log2(n)))),
   r: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 64 })),
@@ -68,6 +70,7 @@ const parseKeystore = (text: string): Result.Result<unknown, string> =>
 
 const fromHex = (text: string) => Buffer.from(text, "hex")
 
+/** Derives a 32-byte key from a password with scrypt: natively, or in JavaScript if OpenSSL refuses the parameters. */
 const deriveScryptKey = ({ n, p, r, salt }: typeof Scrypt.Type, password: string): Promise<Uint8Array> =>
   // OpenSSL refuses parameters that eth-account writes: it wants n < 2^(16 r).
   Math.log2(n) < 16 * r
@@ -82,6 +85,7 @@ const deriveScryptKey = ({ n, p, r, salt }: typeof Scrypt.Type, password: string
     )
     : scryptAsync(password, fromHex(salt), { N: n, r, p, dkLen: 32, maxmem: 2 * maxMemory })
 
+/** Returns a keystore's MAC as hex without `0x`: keccak256 of the derived key's second 16 bytes and the ciphertext. */
 const macOf = (stretched: Uint8Array, ciphertext: Uint8Array): string =>
   keccak256(Buffer.concat([stretched.subarray(16, 32), ciphertext])).slice(2)
 

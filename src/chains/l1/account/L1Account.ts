@@ -53,6 +53,7 @@ export class L1Account extends Context.Service<L1Account, {
   readonly receipt: (hash: TransactionHash) => Step<Pick<Receipt, "cost" | "gasUsed" | "succeeded">>
   readonly withLock: (urgent: boolean) => <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }>()("lignum/L1Account") {
+  /** Provides the service for a signer's account, over the `L1Client`. */
   static readonly layer = (signer: LocalAccount): Layer.Layer<L1Account, never, L1Client> =>
     Layer.effect(L1Account, L1Client.useSync((l1) => make(l1, signer)))
 }
@@ -63,6 +64,7 @@ export const fetchGasMarket = async (client: PublicClient): Promise<GasMarket & 
   return { baseFee: block.baseFeePerGas ?? 0n, priorityFee, blockGasLimit: block.gasLimit }
 }
 
+/** Builds the `L1Account` service, which reads L1 and sends through the viem client, and signs with `signer`. */
 const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccount): L1Account["Service"] => {
   const address = toAddress(signer.address)
   const at = (block: number | "latest" | "pending") =>

@@ -39,6 +39,7 @@ interface Wait {
   readonly isOver: boolean
 }
 
+/** Returns the record of a wait that starts now, for a call that the pending block has just refused. */
 const firstWait = (call: Call, now: number): Wait => ({
   since: now,
   last: now,

@@ -71,6 +71,10 @@ export class Relay {
     this.#mempool = mempool
   }
 
+  /**
+   * Checks whether the providers have a transaction, or the relay accepted it within a minute and no public transaction
+   * has taken its nonce.
+   */
   readonly knows: Mempool["knows"] = (hash) =>
     Effect.gen({ self: this }, function*() {
       if (yield* this.#mempool.knows(hash)) return true
@@ -82,6 +86,10 @@ export class Relay {
       return (yield* this.#mempool.pendingNonce) <= flight.nonce
     })
 
+  /**
+   * Sends a transaction to the relay. Uses the public mempool for a cancellation, a nonce that is already public, or
+   * once the relay's time is up.
+   */
   readonly send: Mempool["send"] = (transaction) =>
     Effect.flatMap(uptime, (now) => {
       const { nonce } = transaction
@@ -105,6 +113,7 @@ export class Relay {
     this.#flight = { nonce, since: now, acceptedAt: new Map(), isPublic: false }
   }
 
+  /** Posts a transaction to the relay with `eth_sendRawTransaction`, and returns the reply, also if it is an error. */
   #sendToRelay({ raw }: SignedTransaction): Effect.Effect<Reply> {
     return this.#relay.send({ method: "eth_sendRawTransaction", params: [raw] })
   }
@@ -121,6 +130,10 @@ export class Relay {
     })
   }
 
+  /**
+   * Sends a transaction to the relay, and records its acceptance. Fails if the relay does, but after 36 seconds of
+   * failures sends it publicly.
+   */
   #sendPrivately(transaction: SignedTransaction, flight: PendingNonce, now: number): Sent {
     return Effect.flatMap(this.#sendToRelay(transaction), (reply): Sent => {
       const reason = reply._tag === "Result" ? undefined : reply._tag === "Failure" ? reply.reason : reply.error.reason

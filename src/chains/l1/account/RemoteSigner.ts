@@ -58,8 +58,10 @@ const explainDifference = (
     : `it signed another transaction, with another ${differing.join(", ")}`
 }
 
+/** Returns the `SignatureMissing` error for a signer that has answered, but with something unusable. */
 const refuse = (reason: string) => new SignatureMissing({ reason, answered: true })
 
+/** Sends a JSON-RPC request to the remote signer. Rejects with `SignatureMissing` on an error, or after 10 seconds. */
 const request = (url: string, method: string, params: ReadonlyArray<unknown>): Promise<unknown> =>
   postRpc(url, { method, params }, { signal: AbortSignal.timeout(timeout) }).catch(
     ({ code, reason }: ProviderError) => {

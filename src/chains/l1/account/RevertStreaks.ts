@@ -37,6 +37,7 @@ export interface RevertStreak {
  */
 const pauseLength = 9 * 60_000
 
+/** Returns the key under which a transaction's reverts are counted: its target address and function selector. */
 const kindOf = ({ transaction: { data, to } }: TxCandidate): string => `${to} ${data.slice(0, 10)}`
 
 /** Tracks each kind of transaction's reverts, widens its gas limit, and pauses it after three in a row. */
@@ -44,6 +45,7 @@ export class RevertStreaks {
   #lessons: GasMargins = {}
   readonly #rows = new Map<string, RevertStreak>()
 
+  /** Returns the margin of the gas limit over the estimate, as learned from earlier transactions of this kind. */
   marginFor(candidate: TxCandidate, now: number): Margin {
     return marginFor(this.#lessons, kindOf(candidate), now)
   }
@@ -78,11 +80,17 @@ export class RevertStreaks {
     return [...reverted.values()][0]
   })
 
+  /**
+   * Returns the consecutive reverts of this kind of transaction. Undefined if there are none in the candidate's race.
+   */
   #streakOf(candidate: TxCandidate): RevertStreak | undefined {
     const row = this.#rows.get(kindOf(candidate))
     return row?.race === candidate.race ? row : undefined
   }
 
+  /**
+   * Returns an error that says until when this kind of transaction pauses after reverts, or undefined if it does not.
+   */
   #pauseOf(candidate: TxCandidate, now: number): L1StepFailed | undefined {
     const row = this.#streakOf(candidate)
     const end = row && pauseEnd(row.reverts, row.at, now, pauseLength)
@@ -91,6 +99,10 @@ export class RevertStreaks {
     return new L1StepFailed({ step: candidate.step, reason })
   }
 
+  /**
+   * Updates the gas margin, the revert streak and the `PostingPaused` alarm from a receipt. Returns the streak, or
+   * undefined after a success.
+   */
   readonly #recordAttempt = Effect.fnUntraced(
     function*(this: RevertStreaks, candidate: TxCandidate, attempt: Included) {
       const { estimate, gasLimit, succeeded, transaction } = attempt

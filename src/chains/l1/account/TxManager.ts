@@ -105,6 +105,7 @@ export class TxManager extends Context.Service<TxManager, {
   /** In milliseconds. */
   readonly replaceAfter: number
 }>()("lignum/TxManager") {
+  /** Provides a transaction manager that sends from the `L1Account` within these limits. */
   static readonly layer = (limits: TxLimits): Layer.Layer<TxManager, never, L1Account> =>
     Layer.effect(
       TxManager,
@@ -159,10 +160,16 @@ class Manager {
     this.replaceAfter = replaceAfter
   }
 
+  /** Describes the lock or transaction that the manager is waiting for. Undefined while it sends nothing. */
   readonly waitsFor: Effect.Effect<string | undefined> = Effect.sync(() => this.#describe?.())
 
+  /** Describes the first reverted transaction of the last send. Undefined if none reverted. */
   readonly lastRevert: Effect.Effect<string | undefined> = Effect.sync(() => this.#reverted?.reason)
 
+  /**
+   * Sends transactions with consecutive nonces under the account's lock, and fee-bumps them until the first nonce is
+   * used. Skips those paused after reverts.
+   */
   readonly offer = (nonce: number, wanted: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> =>
     Effect.flatMap(this.#reverts.allowedOf(wanted), (candidates) => {
       for (const used of this.#signed.keys()) if (used < nonce) this.#signed.delete(used)
@@ -177,6 +184,9 @@ class Manager {
       return this.#withLock(this.#offer(nonce, revocable))
     })
 
+  /**
+   * Replaces up to 16 of the account's pending transactions by empty ones, and waits until L1 has used their nonces.
+   */
   readonly cancel = (step: string): Effect.Effect<void, L1StepFailed> =>
     this.#withLock(Effect.gen({ self: this }, function*() {
       let next = yield* this.#readNonce(step, "latest")
@@ -189,6 +199,10 @@ class Manager {
       }
     }))
 
+  /**
+   * Waits until the account's pending transactions are included or dropped. Gives up with a warning after
+   * `replaceAfter`.
+   */
   readonly awaitPending: Effect.Effect<void, L1StepFailed> = Effect.gen({ self: this }, function*() {
     const count = (block: "latest" | "pending") => this.#readNonce("looking for pending transactions", block)
     const end = yield* count("pending")
@@ -204,6 +218,10 @@ class Manager {
     yield* Effect.logWarning(`L1 has not included ${transaction}, which may still change what this command reports`)
   })
 
+  /**
+   * Sends the transactions that a goal needs and waits for the confirmations, again after a reorg. Returns the block
+   * that shows the goal, and the value paid.
+   */
   readonly send = <E, R>(goal: Goal<E, R>): Effect.Effect<Reached, E | L1StepFailed, R> =>
     Effect.gen({ self: this }, function*() {
       const offered = new Map<number, Sent>()
@@ -215,6 +233,9 @@ class Manager {
       }
     }).pipe(waitingFor(`L1: ${goal.step}`))
 
+  /**
+   * Returns an empty transaction to the account itself, which must outbid what this manager has signed with the nonce.
+   */
   #cancellation(step: string, nonce: number): TxCandidate {
     return {
       step,
@@ -224,6 +245,7 @@ class Manager {
     }
   }
 
+  /** Runs `work` under the account's lock, with low priority, and reports the wait for the lock in `waitsFor`. */
   #withLock<A>(work: Effect.Effect<A, L1StepFailed>): Effect.Effect<A, L1StepFailed> {
     const describe = (): string => `the lock of the account ${this.#account.address}, which another program may hold`
     return Effect.sync(() => this.#describe = describe).pipe(
@@ -232,6 +254,7 @@ class Manager {
     )
   }
 
+  /** Reads the account's next nonce as of the latest or pending block, with retries. */
   #readNonce(step: string, block: "latest" | "pending"): Effect.Effect<number, L1StepFailed> {
     return retry(withStepName(step, this.#account.nonceAt(block)), readRetryPolicy)
   }
@@ -328,7 +351,10 @@ class Manager {
     })
   }
 
-  /** Waits until a block has its confirmations. Returns false if a reorg has replaced it. */
+  /**
+   * Waits until a block has its confirmations, or until a development chain stops making blocks. Returns false if a
+   * reorg has replaced the block.
+   */
   #confirm(step: string, block: number, hash: string): Effect.Effect<boolean, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const isDevelopment = isDevelopmentChain(this.#account.chainId)

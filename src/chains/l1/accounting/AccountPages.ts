@@ -61,6 +61,7 @@ export interface EventSelection {
   readonly isWanted: (event: L1Event) => boolean
 }
 
+/** Returns the log filter for the vault's `Claimed` events of one prover. */
 const claimsFilter = ({ deployment }: History, prover: Address): LogFilter => {
   return { address: [deployment.vault], topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
 }

@@ -15,10 +15,12 @@ export class Gaps {
   #unproven: { readonly from: number; readonly to: number } | undefined
   #withoutStates: BlockRange | undefined
 
+  /** Records a sentence about something that the statement lacks. A repeated sentence is kept once. */
   note(sentence: string): void {
     this.#others.add(sentence)
   }
 
+  /** Records a page's skipped blocks, and extends the range of blocks whose credits could not be verified. */
   notePage({ events, unproven }: AccountPage): void {
     for (const { _tag, at } of events) if (_tag === "LogsSkipped") this.skippedBlocks.push(at.block)
     for (const { from, to } of unproven) this.#unproven = { from: this.#unproven?.from ?? from, to }

@@ -17,6 +17,7 @@ export interface Owner {
   readonly payer: Address
 }
 
+/** Returns the prover's address and the gas payer's address, or one address if they are the same. */
 export const accountsOf = ({ payer, prover }: Owner): ReadonlyArray<Address> => [...new Set([prover, payer])]
 
 /**
@@ -35,6 +36,10 @@ export const requestOrUndefined = <A>(what: string, request: () => Promise<A>): 
 /** The maximum number of blocks from a deployment's first contract to its last. */
 const deploymentBlocks = 120
 
+/**
+ * Checks whether the vault and the prover registry exist at an L1 block. Reads their code only within 120 blocks of the
+ * deployment.
+ */
 const isDeployedAt = async ({ client, deployment, latest }: History, block: number): Promise<boolean> => {
   if (block < deployment.block) return false
   if (block > deployment.block + deploymentBlocks || block === latest.number) return true

@@ -22,6 +22,7 @@ import { bondEntry, gasEntry } from "./Unlogged.ts"
 
 type Entries = ReadonlyArray<StatementEntry>
 
+/** Returns an event's timestamp, L1 block and transaction hash, as the fields of a statement entry. */
 const positionOf = ({ at }: L1Event) => ({ time: at.timestamp, l1Block: at.block, transaction: at.transaction })
 
 /**

@@ -37,6 +37,7 @@ const maxSearchRequests = 600
 /** The logs are read on to L1's newest block if that adds at most this number of blocks, or the period's own length. */
 const maxExtraBlocks = 50_000
 
+/** Whether a log is the vault's `PayoutChanged` event. */
 const isChange = ({ topics }: Log): boolean => topics[0] === changeTopic
 
 /** Returns the payee that a `PayoutChanged` log sets. The vault stores the zero address for the prover itself. */

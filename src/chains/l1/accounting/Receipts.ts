@@ -30,6 +30,10 @@ const purposes: ReadonlyArray<readonly [purpose: string, topics: ReadonlyArray<H
   ["registration", topicsOf(["ProverRegistered", "ProverLeft", "BondReturned"])]
 ]
 
+/**
+ * Returns a label for what a transaction did, such as "update" or "claim", from its logs. Otherwise "reverted",
+ * "cancellation" or "other".
+ */
 const purposeOf = ({ from, logs, status, to }: TransactionReceipt): string => {
   if (status !== "success") return "reverted"
   const topics = new Set(logs.map((log) => log.topics[0]))
@@ -37,6 +41,7 @@ const purposeOf = ({ from, logs, status, to }: TransactionReceipt): string => {
   return found?.[0] ?? (to === from ? "cancellation" : "other")
 }
 
+/** Returns the wei that a transaction paid for execution gas and blob gas. */
 const gasCostOf = ({ blobGasPrice = 0n, blobGasUsed = 0n, ...receipt }: TransactionReceipt): bigint =>
   receipt.gasUsed * receipt.effectiveGasPrice + (blobGasUsed ?? 0n) * (blobGasPrice ?? 0n)
 
@@ -62,6 +67,10 @@ export const readPayment = ({ client }: History, hash: Hash): Effect.Effect<Paym
     return { sender: toAddress(receipt.from), hasSucceeded, gasCost: gasCostOf(receipt), purpose: purposeOf(receipt) }
   })
 
+/**
+ * Reads the cost and purpose of transactions from their receipts, four at a time. A hash without a receipt maps to
+ * undefined.
+ */
 export const readPayments = (
   history: History,
   transactions: Iterable<TransactionHash>

@@ -33,6 +33,10 @@ export interface StatementSink {
 
 const withoutArchive = "the provider keeps no state of that time, so pass an archive with --l1"
 
+/**
+ * Reads the owner's holdings after an L1 block, and the balances of account, vault, bond and debts. An unreadable
+ * balance is null.
+ */
 const balancesAt = Effect.fnUntraced(function*(history: History, owner: Owner, block: number) {
   const holdings = yield* holdingsAt(history, owner, block)
   const deposits = holdings ?? (yield* depositsAt(history, owner.prover, block))
@@ -46,6 +50,7 @@ const balancesAt = Effect.fnUntraced(function*(history: History, owner: Owner, b
   return { holdings, balances }
 })
 
+/** Returns a page without events and with zero credit, for blocks before the deployment. */
 const emptyPage = (range: BlockRange): AccountPage => {
   const events: ReadonlyArray<L1Event> = []
   return { ...range, events, unproven: [], creditBefore: 0n, creditAfter: 0n }

@@ -24,6 +24,7 @@ export interface Stretch extends BlockRange {
   readonly after: Holdings
 }
 
+/** Returns the statement entry that deducts a transaction's gas cost from the account, labelled with its purpose. */
 export const gasEntry = (position: Position, { gasCost, purpose }: Payment): StatementEntry => {
   return { ...position, type: "gas", kind: purpose, change: { ...nothing, account: -gasCost } }
 }
@@ -77,6 +78,7 @@ export class Unlogged {
     })
   }
 
+  /** Records as a gap that the provider lacks a stretch's blocks or states, and returns the entries already known. */
   #noteUnreadable({ entries, from, to }: Stretch): Effect.Effect<Entries> {
     this.#gaps.note(
       `some transactions of L1 blocks ${from} to ${to}: the provider does not give those blocks or states`

@@ -162,8 +162,10 @@ const GeneratedOutput = Schema.fromJsonString(Schema.Struct({
   )
 }))
 
+/** Returns a `ContractsDoNotCompile` error with this output. */
 const failed = (output: string) => new ContractsDoNotCompile({ output })
 
+/** Runs a promise, and turns its rejection into a `ContractsDoNotCompile`. */
 const attempt = <A>(task: () => Promise<A>): Effect.Effect<A, ContractsDoNotCompile> =>
   Effect.tryPromise({ try: task, catch: (error) => failed(String(error)) })
 
@@ -195,6 +197,7 @@ const startCompiler = Effect.acquireRelease(
   (compiler) => Effect.promise(() => compiler.terminate())
 )
 
+/** Posts a standard JSON input to the solc worker, and returns its output. Fails if the worker exits first. */
 const requestCompilation = (compiler: Worker, input: string) =>
   Effect.tryPromise({
     try: async (signal) => {
@@ -221,6 +224,7 @@ export const runCompiler = Effect.fnUntraced(function*(input: string): Effect.fn
   return output
 })
 
+/** Compiles the contract that has its file's name, and returns its ABI and creation code. Fails with solc's errors. */
 const compileOne = Effect.fnUntraced(function*(sources: Sources, file: string) {
   const output = yield* Schema.decodeUnknownEffect(Schema.fromJsonString(CompilerOutput))(
     yield* runCompiler(standardInput(sources, [file]))

@@ -126,6 +126,7 @@ export class CreationSearch {
     return this.#found.get(address)
   }
 
+  /** Fetches a block, and caches the contracts that its transactions create and its number of transactions. */
   async #read(block: number): Promise<void> {
     const { transactions } = await this.#client.getBlock({ blockNumber: BigInt(block), includeTransactions: true })
     for (const { from, input, nonce } of transactions.filter(({ to }) => to === null)) {

@@ -17,6 +17,10 @@ const releases = [
   ["WorkVerifier", "DevelopmentOnly"]
 ]
 
+/**
+ * Reads a contract's earlier source from `contracts/src/earlier`, and returns it with the path of the file that it
+ * replaces.
+ */
 const earlierText = (name: string): [file: string, text: string] => {
   return [`contracts/src/${name}.sol`, readFileSync(join(packageRoot, "contracts/src/earlier", `${name}.txt`), "utf8")]
 }

@@ -22,6 +22,10 @@ export type AccountKind =
   | { readonly is: "unused" | "key" | "contract" }
   | { readonly is: "safe"; readonly threshold: number; readonly owners: number; readonly nonce: number }
 
+/**
+ * Reads whether an address is unused, a single key, a Safe or another contract. For a Safe, also reads its threshold,
+ * owner count and nonce.
+ */
 export const readAccountKind = async (client: PublicClient, address: Address): Promise<AccountKind> => {
   const code = await client.getCode({ address })
   // Ether shows no owner: a test payment also arrives at a Safe that exists only on another chain.
@@ -41,6 +45,7 @@ export const readAccountKind = async (client: PublicClient, address: Address): P
   return { is: "safe", threshold: Number(threshold.result), owners: owners.result.length, nonce: Number(nonce.result) }
 }
 
+/** Returns a phrase for a kind of account, such as "a single key" or "a Safe that needs 2 of 3 owners". */
 export const describeAccountKind = (kind: AccountKind): string => {
   if (kind.is === "safe") return `a Safe that needs ${kind.threshold} of ${kind.owners} owners`
   if (kind.is === "unused") return "an address at which nothing is deployed, and which has never sent a transaction"
@@ -60,6 +65,7 @@ export const unusedWarning = (address: Address): string =>
 /** Returns how many keys of a validator set may be lost before no quorum is left. */
 export const spareKeys = (validators: number): number => validators - quorumOf(validators)
 
+/** Returns a sentence that says how many validators must sign, and how many keys may be lost. */
 export const spareKeysText = (validators: number): string => {
   const spare = spareKeys(validators)
   const lost = spare === 0 ? "no key" : spare === 1 ? "1 key" : `${spare} keys`
@@ -77,9 +83,14 @@ export interface Governance {
   readonly validatorCount: number
 }
 
+/** Reads the governor, the pending governor and the number of validators from the registry, as of the latest block. */
 export const readGovernance = (client: PublicClient, contracts: Pick<Deployment, "registry">): Promise<Governance> =>
   readAt(client, "latest", Struct.pick(registryGetters(contracts), ["governor", "pendingGovernor", "validatorCount"]))
 
+/**
+ * Reads the governor and describes it: its address, its kind of account and any pending successor, or the validators'
+ * quorum if there is none.
+ */
 export const describeGovernance = async (client: PublicClient, contracts: Deployment): Promise<string> => {
   const { governor, pendingGovernor, validatorCount } = await readGovernance(client, contracts)
   if (governor === zeroAddress) return `none, so the validators decide. ${spareKeysText(validatorCount)}`

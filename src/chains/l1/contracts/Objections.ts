@@ -57,6 +57,7 @@ export const readOrNull = async <A>(
   return values.slice(1) as Array<A | null>
 }
 
+/** Returns the view call that reads a verifier's `verifyingKeysHash`. */
 export const keysGetter = (verifier: Address): Getter<Hex> =>
   gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
 

@@ -60,6 +60,7 @@ export interface ContractLineage {
   readonly isWoundDown: boolean
 }
 
+/** Reads the rollup's past, active and scheduled `StateUpdate` contracts, and whether the rollup is wound down. */
 export const readLineage = async (client: PublicClient, deployment: Deployment): Promise<ContractLineage> => {
   const active = await activeStateUpdate(client, deployment)
   const named = (await readOne(client, "latest", registryGetters(deployment).successor))?.contract

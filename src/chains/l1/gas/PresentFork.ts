@@ -16,6 +16,7 @@ export interface PresentFork {
 
 export const assumedFork: PresentFork = { fork: newestFork, isForkAssumed: true }
 
+/** Fetches L1's latest block, and infers from it which Ethereum fork is active. */
 export const readFork = async (client: PublicClient): Promise<L1Fork> => forkOfBlock(await client.getBlock())
 
 /** Reads L1's current fork. Assumes the newest one if the provider does not answer within 10 seconds. */

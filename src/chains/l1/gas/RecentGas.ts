@@ -69,6 +69,10 @@ export interface RecentUpdate {
   readonly checkpoint: Hash
 }
 
+/**
+ * Fetches the active `StateUpdate` contract's newest updates in a range of L1 blocks, each with its gas used and merge
+ * credits.
+ */
 const updatesIn = async (client: PublicClient, registry: Address, span: LogRange): Promise<Array<RecentUpdate>> => {
   const filter = { address: await activeStateUpdate(client, { registry }), event: updated, strict: true } as const
   const samples = await sampleGasUsed(client, span, (range) => client.getLogs({ ...filter, ...range }))
@@ -88,6 +92,10 @@ export const readRecentUpdates = (
   return recentSpan(client, deployedAt).then((span) => updatesIn(client, registry, span)).catch(() => [])
 }
 
+/**
+ * Fetches the gas used by the newest updates and checkpoints within the last 3,000 L1 blocks. Rejects if the provider
+ * fails.
+ */
 const readGasSamples = async (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> => {
   const span = await recentSpan(client, deployedAt)
   const [updates, checkpoints] = await Promise.all([

@@ -37,6 +37,7 @@ export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
   readonly plannedFork?: L1Fork | undefined
 }
 
+/** The verifiers of lignum's built-in proof systems, as if `rollup.json` had described them. */
 const builtIn: ReadonlyArray<StatedVerifier> = Object.values(builtInSystems).map((system) => ({ system }))
 
 /** Reads the gas that recent updates have used, each with the gas that the rules refund for it. */
@@ -59,6 +60,10 @@ const readReceipts = async (
   }))
 }
 
+/**
+ * Reads a `StateUpdate` contract's enabled verifiers, and matches each by its keys to a built-in or configured proof
+ * system, or else to a generic one.
+ */
 const readVerifiers = async (
   options: GapOptions,
   rules: MarketRules,

@@ -22,6 +22,7 @@ export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing"
   /** A remedy other than using an archive provider. */
   alternative: Schema.optional(Schema.String)
 }) {
+  /** A sentence that says that the provider lacks old logs, and from which block on it has them, if that is known. */
   get finding(): string {
     if (this.oldest === undefined) return "the L1 provider lacks old logs of the rollup"
     const time = new Date(1_000 * Number(this.oldest.timestamp)).toISOString()
@@ -95,6 +96,7 @@ const findFirstBlock = Effect.fnUntraced(function*<E>(
   return first
 })
 
+/** Whether a request failed because no provider keeps the old logs, blocks or state that it needs. */
 const isGone = ({ historyMissing }: L1Unavailable): boolean => historyMissing === true
 
 /** Fetches a block's header. Returns undefined if the providers lack the block. */

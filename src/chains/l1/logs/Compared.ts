@@ -14,10 +14,12 @@ type Page = EventPage<L1Event>
 /** How long to wait for one provider's page. A provider that fails or is slower is left out of the comparison. */
 const providerTimeout = "15 seconds"
 
+/** Groups events by their L1 block number. */
 const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => {
   return Map.groupBy(events, ({ at }) => at.block)
 }
 
+/** Serialises events as JSON, with bigints as strings, so that two providers' lists can be compared. */
 const textOf = (events: ReadonlyArray<L1Event> = []): string => {
   return JSON.stringify(events, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
 }

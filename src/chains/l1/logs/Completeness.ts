@@ -42,6 +42,10 @@ export interface RunningTotals {
 /** The totals after a check, or a text that says what is wrong with the logs. */
 export type Checked = Result.Result<RunningTotals, string>
 
+/**
+ * Returns the running totals with which a check begins at L1 block `from`. An unknown credit starts as a lower bound of
+ * 0.
+ */
 export const startCount = ({ credit, tip }: ContractTotals, from: number): RunningTotals => ({
   tip,
   tipCheckedBefore: from,
@@ -114,6 +118,7 @@ export const afterEvent = (count: RunningTotals, event: L1Event, account: Addres
   }
 }
 
+/** Adds events to the running totals in order. Fails at the first event that shows an earlier one to be missing. */
 export const afterEvents = (
   count: RunningTotals,
   events: ReadonlyArray<L1Event>,

@@ -44,10 +44,12 @@ export const filtersOfKinds = (
   kinds: ReadonlyArray<EventKind> | undefined
 ): ReadonlyArray<LogFilter> => filtersFor(contracts, [topicsOf(kinds)])
 
+/** Returns the parameter of `eth_getLogs`: the filter with the range as hexadecimal `fromBlock` and `toBlock`. */
 export const withRange = (filter: LogFilter, { from, to }: BlockRange) => {
   return { ...filter, fromBlock: numberToHex(from), toBlock: numberToHex(to) }
 }
 
+/** Compares two logs by block number and then by log index, for sorting oldest first. */
 const inL1Order = (one: Log, other: Log): number => {
   return Number(one.blockNumber! - other.blockNumber!) || one.logIndex! - other.logIndex!
 }

@@ -35,6 +35,7 @@ interface FormerTipQuery {
 
 const wanted: ReadonlyArray<EventKind> = ["CheckpointRegistered", "SuccessorInstalled", "StateUpdated"]
 
+/** Whether an event registers the genesis checkpoint, whose parent id is zero. */
 const isGenesis = (event: L1Event): boolean => {
   return event._tag === "CheckpointRegistered" && BigInt(event.checkpoint.parent) === 0n
 }

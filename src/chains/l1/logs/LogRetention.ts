@@ -18,6 +18,7 @@ export type LogSource = Pick<L1["Service"], "deployedAt" | "events">
  */
 const genesisSearch = { pages: 12, blocks: 120 }
 
+/** Returns a function that fetches only the `CheckpointRegistered` events of a range of L1 blocks. */
 export const checkpointsIn = ({ events }: Pick<LogSource, "events">): AskEvents<CheckpointRegistered> => (from, to) =>
   Effect.map(events(from, to, ["CheckpointRegistered"]), (found) => {
     return found.filter((event) => event._tag === "CheckpointRegistered")

@@ -88,6 +88,10 @@ const withoutOversizedBlocks = (events: Events): Events => {
   })
 }
 
+/**
+ * Fetches a block's header, and returns an event position in it with an unknown transaction. Fails if the provider
+ * lacks the block.
+ */
 const fetchPosition = Effect.fnUntraced(
   function*(l1: Port, block: number): Effect.fn.Return<L1Position, L1Unavailable> {
     const header = Option.getOrUndefined(yield* l1.block(block))

@@ -198,4 +198,5 @@ export const newestLogs = async <Log>(
   return failure === undefined ? events : Promise.reject(failure)
 }
 
+/** Whether a list has at least one element. A backward search uses it to stop at the first log. */
 export const hasAny = ({ length }: ReadonlyArray<unknown>): boolean => length > 0

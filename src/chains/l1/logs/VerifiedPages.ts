@@ -95,12 +95,15 @@ const maxHeldEvents = 50_000
 /** The number of blocks between two reads of an archive provider's state, which confirms the pages so far. */
 const blocksPerStateCheck = 1_000
 
+/** Returns the `L1Unavailable` error for logs with a gap or a contradiction, marked `logsUnusable`. */
 export const logsIncomplete = (reason: string): L1Unavailable => {
   return new L1Unavailable({ operation: "eth_getLogs", reason, logsUnusable: true })
 }
 
+/** Returns the totals of a passed check, or fails with a `logsUnusable` error that describes the gap. */
 const orGap = (checked: Checked): Read<RunningTotals> => Effect.mapError(Effect.fromResult(checked), logsIncomplete)
 
+/** Whether a read failed because the provider's logs are incomplete or cannot be true. */
 const isGap = ({ logsUnusable }: L1Unavailable): boolean => logsUnusable === true
 
 /** Reads pages, holds them until they are confirmed, and retries with other providers after a gap. */
@@ -174,6 +177,7 @@ class GapChecker<Source> {
     }).pipe(Effect.tapError(() => Effect.sync(() => this.#keep([]))))
   }
 
+  /** Finds where the scan begins, and returns the L1 block before that point with the initial running totals. */
   #open(source: Source): Read<Pick<HeldPage, "to" | "after">> {
     return Effect.map(this.#question.opening(source), ({ from, tally }) => {
       this.#storedFrom = from + blocksPerStateCheck - 1
@@ -189,6 +193,7 @@ class GapChecker<Source> {
     return isProvable ? Effect.succeed(page) : crossCheckPage(page, together!, alone)
   }
 
+  /** Replaces the pages that wait for confirmation, and recounts their events. */
   #keep(pages: Array<HeldPage>): void {
     this.#held = pages
     this.#heldEvents = pages.reduce((sum, { size }) => sum + size, 0)
@@ -212,6 +217,10 @@ class GapChecker<Source> {
     })
   }
 
+  /**
+   * Reads the contracts' totals after the last block, and about every 1,000 blocks while the provider has old state.
+   * Returns no totals otherwise.
+   */
   #storedAt(block: number): Read<ContractTotals> {
     const { storedAt, to } = this.#question
     if (block === to) return storedAt(block)

@@ -19,6 +19,7 @@ const longestGap = 1_100
 const retryDelaysMs = [0, 100, 250, 500]
 /** With these steps, fewer than one request in ten is refused while the callers want more than the limit. */
 const widened = (gap: number): number => Math.min(1.25 * gap + 100, longestGap)
+/** Returns the gap between requests after an answer: 2% shorter, or 0 if it was below 10 ms. */
 const narrowed = (gap: number): number => gap < 10 ? 0 : 0.98 * gap
 /** Refusals within this time have one cause, and widen the gap once. */
 const sameOverflow = 500
@@ -40,6 +41,7 @@ export class AdaptiveRateLimiter {
   /** Since when the provider has refused every request. */
   #refusingSince: number | undefined
 
+  /** Whether the limiter keeps more than 250 ms between requests, so that another provider should be preferred. */
   get isSlow(): boolean {
     return this.#gap > slowGap
   }
@@ -71,6 +73,7 @@ export class AdaptiveRateLimiter {
     })
   }
 
+  /** Lengthens the gap between requests after a rate-limit refusal, at most once in 500 ms. */
   #widen(now: number): void {
     if (now - this.#widenedAt < sameOverflow) return
     this.#gap = widened(this.#gap)
@@ -85,6 +88,10 @@ export class AdaptiveRateLimiter {
     return now - (this.#refusingSince ?? now) >= patience
   }
 
+  /**
+   * Waits in the queue until the gap, or `silence` milliseconds if longer, has passed since the last request began.
+   * Does not pause if the plan seems spent.
+   */
   #awaitTurn(silence: number, patience: number): Effect.Effect<void> {
     return this.#queue.withPermit(Effect.gen({ self: this }, function*() {
       const now = yield* uptime

@@ -34,12 +34,14 @@ const CreditLogs = Schema.Array(Schema.Struct({
  */
 const maxCreditsPerBlock = 5_000
 
+/** Sums the amounts of `Credited` logs in wei, and leaves out blocks with more than 5,000 of them. */
 const sumOf = (logs: typeof CreditLogs.Type): bigint => {
   const blocks = [...Map.groupBy(logs, ({ blockNumber }) => blockNumber).values()]
   const counted = blocks.filter(({ length }) => length <= maxCreditsPerBlock).flat()
   return counted.reduce((sum, { data }) => sum + BigInt(`0x${data.slice(66)}`), 0n)
 }
 
+/** Returns a reply's result if it passes `isValid`, and otherwise fails with `L1Unavailable`. */
 const decoded = <A>(
   operation: string,
   isValid: (value: unknown) => value is A,
@@ -50,6 +52,7 @@ const decoded = <A>(
   return Effect.fail(new L1Unavailable({ operation, reason }))
 }
 
+/** Creates a reader of the finalized block's number and the account's credits, which asks only this provider. */
 const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): EarningsSource => {
   const topics = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Credited", args: { account } })
 

@@ -17,6 +17,7 @@ export interface Words {
   readonly test: (reason: string) => boolean
 }
 
+/** Returns a matcher for error texts that contain any of these regular expressions, ignoring case and links. */
 export const anyOf = (...phrases: ReadonlyArray<string>): Words => {
   const pattern = new RegExp(phrases.join("|"), "i")
   return { test: (reason) => pattern.test(reason.replace(link, " ")) }

@@ -14,6 +14,9 @@ export const causesOf = (error: unknown): ReadonlyArray<Error> => {
   return error instanceof Error ? [error, ...causesOf(error.cause)] : []
 }
 
+/**
+ * Converts viem's JSON-RPC error to a `ProviderError` with its code and data, and a shortened text without API keys.
+ */
 const fromRpcError = ({ code, data, details, status, url }: RpcRequestError): ProviderError =>
   new ProviderError({
     reason: excerpt(withoutKeysOf(url, String(details))),
@@ -22,6 +25,10 @@ const fromRpcError = ({ code, data, details, status, url }: RpcRequestError): Pr
     data
   })
 
+/**
+ * Converts viem's HTTP error to a `ProviderError`: an HTTP status, an answer that is not JSON, or an unreachable
+ * server.
+ */
 const fromHttpError = ({ cause, status }: HttpRequestError): ProviderError => {
   // The body is left out, because it may repeat the URL with the API key.
   if (status !== undefined) return new ProviderError({ reason: `HTTP status ${status}`, status })

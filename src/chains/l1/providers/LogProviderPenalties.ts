@@ -28,10 +28,12 @@ export interface LogProviders {
 /** How long a provider is suspended, and how long a probation lasts after the last contradiction. */
 const penaltyDuration = Duration.minutes(15)
 
+/** Whether less than 15 minutes have passed since a suspension or probation began. False if `since` is undefined. */
 const isWithinPenalty = (since: number | undefined, now: number): boolean => {
   return since !== undefined && now - since < Duration.toMillis(penaltyDuration)
 }
 
+/** Returns the key under which the alarm about a provider's logs is raised and ended. */
 const sourceOf = ({ name }: Upstream): string => `the logs of ${name}`
 
 export class LogProviderPenalties implements LogProviders {
@@ -73,6 +75,10 @@ export class LogProviderPenalties implements LogProviders {
     )
   }
 
+  /**
+   * Records that the contracts' state contradicts the logs, and starts a probation. After a second reading, suspends
+   * their provider. Returns whether a usable one is left.
+   */
   readonly refuted = (finding: string): Effect.Effect<boolean> =>
     Effect.gen({ self: this }, function*() {
       const now = yield* uptime
@@ -84,6 +90,10 @@ export class LogProviderPenalties implements LogProviders {
       return this.#upstreams.some((upstream) => upstream.isUp && !this.#isSuspended(upstream, now))
     })
 
+  /**
+   * Records that the contracts' state confirms the logs, and lifts the suspensions and alarms of their providers, or of
+   * all if all were suspended.
+   */
   readonly confirmed: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const now = yield* uptime
     // If all were refuted, the fault was probably none of theirs.
@@ -94,10 +104,12 @@ export class LogProviderPenalties implements LogProviders {
     for (const upstream of cleared) yield* (yield* ProvidersWatch)(sourceOf(upstream), undefined)
   })
 
+  /** Whether a provider was suspended for false logs within the last 15 minutes. */
   #isSuspended(upstream: Upstream, now: number): boolean {
     return isWithinPenalty(this.#convicted.get(upstream), now)
   }
 
+  /** Suspends a provider for 15 minutes because the contracts' state refutes its logs, and raises `ProviderFailing`. */
   #suspend(upstream: Upstream, finding: string, now: number): Effect.Effect<void> {
     // The map keeps the order of suspensions.
     this.#convicted.delete(upstream)

@@ -18,13 +18,16 @@ type Send = (request: RpcRequest) => Effect.Effect<Reply>
 /** A refusal that takes longer, in milliseconds, holds up the caller like a timeout. */
 const slowAfter = 4_000
 
+/** Returns the request with each `pending` block tag replaced by `latest`. */
 const atLatest = (request: RpcRequest): RpcRequest => ({
   method: request.method,
   params: paramsOf(request).map((each) => each === "pending" ? "latest" : each)
 })
 
+/** Whether a reply is a revert, a rejection or a result other than `null` and `0x`. */
 const isUseful = (reply: Reply): boolean => reply._tag !== "Failure" && !isEmpty(reply)
 
+/** Marks an answer as being about the latest block in place of the pending one. Returns a failure unchanged. */
 const asSubstitute = (reply: Reply): Reply => reply._tag === "Failure" ? reply : { ...reply, isSubstitute: true }
 
 /** Wraps the requests to one provider, so that a refused request at `pending` is repeated at `latest`. */

@@ -32,12 +32,14 @@ export interface UpstreamReply<R extends Reply = Reply> {
   readonly reply: R
 }
 
+/** Whether a provider replied with a result, a revert or a rejection, and did not fail. */
 export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> =>
   response.reply._tag !== "Failure"
 
 /** Whether an answer is neither empty nor a substitute, so that no other provider can have a better one. */
 const isFinal = ({ reply }: UpstreamReply<Answer>): boolean => !isEmpty(reply) && reply.isSubstitute !== true
 
+/** Returns an answer's result, or fails with `L1Refuses` for a revert or a rejected transaction. */
 export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
   answer._tag === "Result" ? Effect.succeed(answer.value) : Effect.fail(answer.error)
 

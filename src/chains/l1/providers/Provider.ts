@@ -89,6 +89,10 @@ export class SecondProviderMissing extends Schema.TaggedError<SecondProviderMiss
 /** The errors of a request that got no usable answer. None of them means that a call has reverted. */
 export type Unanswered = ProvidersFail | HistoryMissing | ProvidersDisagree | SecondProviderMissing
 
+/**
+ * Whether an error means that the providers gave no usable answer: they failed, lack the history, disagree, or one is
+ * missing.
+ */
 export const isUnanswered = (error: unknown): error is Unanswered =>
   [ProvidersFail, HistoryMissing, ProvidersDisagree, SecondProviderMissing].some((each) => error instanceof each)
 

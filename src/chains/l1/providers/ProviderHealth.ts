@@ -50,6 +50,7 @@ export class Health {
     })
   }
 
+  /** Clears the recorded fault and the backoff of this kind of request. */
   succeed(kind: string): void {
     this.#faults.delete(kind)
   }
@@ -59,6 +60,7 @@ export class Health {
     return this.#faults.get(kind)
   }
 
+  /** Whether this kind of request is still in its backoff after a failure. */
   backsOff(kind: string, now: number): boolean {
     return now < (this.#faults.get(kind)?.retryAt ?? now)
   }
@@ -72,6 +74,7 @@ export class Health {
     return Math.max(0, ...faults.map(({ retryAt, since }) => Math.min(now, retryAt) - since))
   }
 
+  /** Returns the faults of the last 15 minutes, except ordinary ones such as pruned blocks and range limits. */
   #unusual(now: number): ReadonlyArray<Fault> {
     return [...this.#faults.values()].filter(({ isOrdinary, last }) => !isOrdinary && now - last < forgottenAfter)
   }

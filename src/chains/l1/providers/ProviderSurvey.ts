@@ -72,6 +72,10 @@ export class Survey {
       return this.check(this.#upstreams.filter(({ checkedAt, isUp }) => !isUp && checkedAt < since))
     }))
 
+  /**
+   * Whether to check a provider now: after its backoff if it is down, and with several providers after a timeout or
+   * every 60 seconds (12 without new blocks).
+   */
   #isDue(upstream: Upstream, now: number): boolean {
     if (!upstream.isUp) return upstream.awaitsCheck(now)
     if (upstream.hasTimedOut && this.#upstreams.length > 1) return true

@@ -19,10 +19,12 @@ const rhythm = { made: 11, seen: { least: 6_000, most: 18_000 }, blocks: 2 }
 
 const cachedMethods = new Set(["eth_getBalance", "eth_getBlockByNumber", "eth_getTransactionCount"])
 
+/** Whether a request can be cached for a slot: the suggested priority fee, or a balance, nonce or block at `latest`. */
 const isAboutLatest = (request: RpcRequest): boolean =>
   request.method === "eth_maxPriorityFeePerGas" ||
   (cachedMethods.has(request.method) && paramsOf(request).includes("latest"))
 
+/** Returns a request's cache key: its method and parameters as JSON. */
 const keyOf = (request: RpcRequest): string => JSON.stringify([request.method, paramsOf(request)])
 
 interface Slot {
@@ -53,6 +55,7 @@ class SlotCache {
       return Effect.tap(ask(request), (answer) => Effect.sync(() => slot.answers.set(key, answer)))
     })
 
+  /** Starts a new cache for a new latest block, and counts how many blocks in a row have come about one slot apart. */
   #note(block: RpcBlock, now: number): void {
     const last = this.#slot
     if (block.hash === last?.block.hash) return

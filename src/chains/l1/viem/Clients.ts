@@ -31,6 +31,7 @@ export interface Clients {
   readonly each: ReadonlyArray<PublicClient>
 }
 
+/** Creates a viem public client for each transport, with caching and CCIP reads turned off. */
 export const makeClients = (
   chainId: number,
   transports: Readonly<Record<"any" | "all" | "poll" | "byRequest", Transport>> & {
@@ -57,6 +58,10 @@ export const makeClients = (
   }
 }
 
+/**
+ * Returns a short text for a failed request: the provider's reason, the schema that its answer violates, or the error
+ * itself.
+ */
 const shortReason = (error: unknown): string => {
   if (error instanceof BaseError) return reasonOf(error)
   const issue = error instanceof Error ? error.cause : undefined

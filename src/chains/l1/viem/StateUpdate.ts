@@ -35,6 +35,9 @@ export const takesProofs = (
     }
   })
 
+/**
+ * Calls `StateUpdate.turn()` at a block tag. Returns whether provers take turns, and the turn's index, holder and end.
+ */
 const turnAt = (client: PublicClient, address: Address, blockTag: BlockTag): Effect.Effect<Turn, L1Unavailable> =>
   ask("StateUpdate.turn", async () => {
     const [inFallback, index, holder, endsAt] = await client.readContract({
@@ -51,6 +54,9 @@ const turnAt = (client: PublicClient, address: Address, blockTag: BlockTag): Eff
     }
   })
 
+/**
+ * Reads the commitment that a redundant proof of the update ending at block `to` must match. Zero if L1 accepts none.
+ */
 const redundancyClaim = (client: PublicClient, address: Address, to: BlockHash): Effect.Effect<bigint, L1Unavailable> =>
   ask("StateUpdate.boundary", async () => {
     const [, , claim] = await client.readContract({ abi, address, functionName: "boundary", args: [to] })
@@ -107,6 +113,10 @@ export const makeRevision = (client: PublicClient, office: Office): NonNullable<
   })
 }
 
+/**
+ * Builds the members of the `L1` service that read the active `StateUpdate` contract's verifiers, turn and redundancy
+ * commitments.
+ */
 export const makeStateUpdate = (
   client: PublicClient,
   office: Office,

@@ -26,6 +26,7 @@ interface KnownContract {
   readonly bookings?: Address
 }
 
+/** Returns the view calls of all contracts whose values are compared with the state computed from the logs. */
 const gettersOf = (
   options: FactsOptions,
   { address, bookings }: KnownContract,
@@ -63,6 +64,10 @@ class FactsReader {
     this.#active = { address: options.stateUpdate, predecessors: 0 }
   }
 
+  /**
+   * Reads the contracts' stored values as of a block, with the vault's ether, the validator keys and the provers only
+   * if the question asks for them.
+   */
   async read(client: PublicClient, block: bigint, question: FactsQuestion): Promise<Facts> {
     const options = this.#options
     const { predecessors, stored } = await this.#readWithActiveContract(client, block, question)
@@ -112,6 +117,10 @@ class FactsReader {
   }
 }
 
+/**
+ * Builds the members of the `L1` service that read the values that check a view, and the number of reverts. `factsAt`
+ * uses one provider while a second is missing.
+ */
 export const makeFacts = (options: FactsOptions): Required<Pick<L1["Service"], "factsAt" | "generationAt">> => {
   const { client, crossChecked } = options
   const { generation } = Getters.registryGetters(options)

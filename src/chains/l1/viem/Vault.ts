@@ -24,6 +24,10 @@ export interface VaultOptions extends Clients {
   readonly feeSignal: Address
 }
 
+/**
+ * Reads the fee signal's epoch and multiplier as of a block, with the sender's vote, petition, registration and
+ * reputation.
+ */
 const signalAt = (
   client: PublicClient,
   { feeSignal, provers, sender, vault }: VaultOptions,
@@ -44,6 +48,7 @@ const signalAt = (
     return { ...stored, ...own, ...petitioned === null ? {} : { petitioned } }
   })
 
+/** Builds the members of the `L1` service that read credits, debts, the payee, reputations and the fee signal. */
 export const makeVault = (
   options: VaultOptions
 ): Pick<L1["Service"], "creditOf" | "owedAt" | "payee" | "reputationOf" | "totalReputation" | "signal"> => {

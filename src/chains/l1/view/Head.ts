@@ -4,6 +4,7 @@
 import type { Rollup } from "../RollupView.ts"
 import type { Checkpoint } from "../../../domain/Checkpoint.ts"
 
+/** Returns the newest live checkpoint: the last unsettled one, or else the newest settled one. */
 export const headOf = ({ behind, beyond }: Pick<Rollup, "behind" | "beyond">): Checkpoint =>
   beyond.at(-1)?.checkpoint ?? behind
 

@@ -6,6 +6,7 @@ import type { L1Event } from "../logs/Events.ts"
 import type { EventBlock } from "./RecentBlocks.ts"
 import type { Reading } from "./ViewCheck.ts"
 
+/** Returns the `CheckpointRegistered` and `ValidatorSetChanged` events of some blocks. */
 const certifying = (blocks: ReadonlyArray<EventBlock>): ReadonlyArray<L1Event> =>
   blocks
     .flatMap(({ events }) => events)
@@ -21,6 +22,9 @@ export class HeldEvents {
     this.#listener = listener
   }
 
+  /**
+   * Buffers the checkpoint and validator-set events of blocks that have become final, until `release` passes them on.
+   */
   addFinal(blocks: ReadonlyArray<EventBlock>): void {
     this.#final = this.#final.concat(certifying(blocks))
   }

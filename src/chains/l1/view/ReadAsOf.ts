@@ -7,6 +7,7 @@
 import { Effect, Option } from "effect"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
 
+/** Checks whether L1 already has the block after this one. */
 const hasNextBlock = (l1: L1["Service"], { number }: L1Block) => Effect.map(l1.block(number + 1), Option.isSome)
 
 /** Reads state as of a block, and reads it again if L1 may have made the next block meanwhile. */

@@ -82,6 +82,7 @@ export interface Findings {
 
 export const noFindings: Findings = { contradictions: [], balances: [], uncertified: [] }
 
+/** Whether a comparison found no contradiction, no difference in balances and no invalid certificate. */
 export const isClean = ({ balances, contradictions, uncertified }: Findings): boolean => {
   return contradictions.length + balances.length + uncertified.length === 0
 }
@@ -93,10 +94,12 @@ export const explain = ({ balances, contradictions, uncertified }: Findings): st
 
 type Row = readonly [subject: string, stored: unknown, logged: unknown]
 
+/** Whether each checkpoint's parent is the checkpoint before it in the list. */
 const isLinked = (chain: ReadonlyArray<Checkpoint>): boolean => {
   return chain.every(({ parent }, i) => i === 0 || parent === chain[i - 1]!.id)
 }
 
+/** Whether the numbers are strictly increasing. */
 const isRising = (numbers: ReadonlyArray<number>): boolean => {
   return numbers.every((number, i) => i === 0 || number > numbers[i - 1]!)
 }
@@ -121,10 +124,15 @@ const multiplierBy = ({ raise }: RollupState, { decay, epoch }: Facts["signal"])
   return decayedMultiplier(raise.multiplier, epoch - raise.epoch - 1n, decay)
 }
 
+/** Formats a scheduled successor as its address and due time, or "none", for comparisons and messages. */
 const successorText = (successor: RollupState["successor"]): string => {
   return successor === null ? "none" : `${successor.contract} from ${successor.dueAt} on`
 }
 
+/**
+ * Formats the queue of booked runs as its length and its first eight bookings, or "empty", for comparisons and
+ * messages.
+ */
 const lineText = (bookings: ReadonlyArray<Booking>, length: number): string => {
   const first = bookings.slice(0, comparedBookings).map(({ deputy, lastBlock, leader }) =>
     `${leader} and ${deputy} to ${lastBlock}`
@@ -141,6 +149,7 @@ const lineRows = ({ bookings = [] }: RollupState, { line, switchedOn }: Facts): 
     ? []
     : [["the line of bookings", lineText(line.page, line.length), lineText(bookings, bookings.length)]]
 
+/** Lists the values to compare, each as a label, the contracts' value and the value computed from the logs. */
 const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   const { behind, beyond, counts, provers, tip } = state
   const validators = state.validators.at(-1)
@@ -163,6 +172,7 @@ const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   ]
 }
 
+/** Whether the contracts' list equals the one from the logs, in order. True if the contracts' list was not read. */
 const isSameList = (stored: ReadonlyArray<string> | undefined, logged: ReadonlyArray<string> = []): boolean =>
   stored === undefined || stored.join() === logged.join()
 
@@ -175,6 +185,9 @@ const hasTrueSwitchOffs = ({ switchedOff }: RollupState, facts: Facts, earlier: 
   return [...switchedOff, ...wereOn].every((id) => switchedOff.includes(id) !== facts.switchedOn.includes(id))
 }
 
+/**
+ * Returns one sentence for each way in which the state from the logs differs from the contracts or contradicts itself.
+ */
 const contradictionsOf = (state: RollupState, facts: Facts, earlier: Facts | undefined): ReadonlyArray<string> => {
   const differing = rowsOf(state, facts).filter(([, stored, logged]) => stored !== logged)
   const keys = state.validators.at(-1)?.publicKeys

@@ -106,6 +106,10 @@ export class ViewBase {
     return this.#store(base)
   }
 
+  /**
+   * Returns the state from which to read on: `known`, or a snapshot of the contracts, which it remembers and logs if it
+   * is new.
+   */
   #choose(known: Base, origin: Origin): Effect.Effect<Base> {
     return Effect.gen({ self: this }, function*() {
       const before = this.#newest?.state ?? beforeDeployment
@@ -118,11 +122,19 @@ export class ViewBase {
     })
   }
 
+  /**
+   * Whether a base needs no check for pruned logs: its anchor is within 2,000 blocks of the latest, and events were
+   * read to within 40.
+   */
   #isRecent({ anchor, upTo }: Base, { number }: L1Block): boolean {
     if (anchor === null || anchor.number < number - recentHeaders) return false
     return Math.max(upTo, this.#readUpTo) >= number - recentBlocks
   }
 
+  /**
+   * Logs that the view starts from a snapshot of the contracts: as an error after a refutation, as a warning if it
+   * replaces a stored state.
+   */
   #announce({ upTo }: Base, origin: Origin): Effect.Effect<void> {
     const start = `starting from the contracts' state at L1 block ${upTo}`
     if (origin !== "base") {

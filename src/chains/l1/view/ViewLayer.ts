@@ -13,6 +13,7 @@ import type { L1Client } from "../L1Client.ts"
 import { givenOrOwnAlarms } from "../../../platform/telemetry/Alarms.ts"
 import * as ViemL1 from "../ViemL1.ts"
 
+/** Rejects with an error that says that this program has no key. */
 const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
 
 /** Creates an account that has an address and refuses to sign. */

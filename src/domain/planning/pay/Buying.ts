@@ -34,6 +34,7 @@ export const Declined = Schema.TaggedUnion({
 })
 export type Declined = typeof Declined.Type
 
+/** Says why a proof is not bought: its cost, beside its earnings or the rest of the daily budget. */
 export const explainDeclined = (why: Declined): string =>
   why._tag === "TooDear"
     ? `it would cost ${shortAmount(why.cost, why.worth)} to buy, and earns ${shortAmount(why.worth, why.cost)}`
@@ -47,6 +48,10 @@ export interface Funds {
   readonly atLoss: boolean
 }
 
+/**
+ * Declines a proof that costs more than it earns, unless `atLoss`, or than the budget has. Undefined if it may be
+ * bought.
+ */
 export const whyNotBuy = ({ atLoss, left }: Funds, cost: bigint, worth: bigint): Declined | undefined => {
   if (cost > worth && !atLoss) return { _tag: "TooDear", cost, worth }
   return cost > left ? { _tag: "OverBudget", cost, left } : undefined
@@ -82,7 +87,9 @@ export const forgottenAfter = 10 * 60_000
 /** The number of recent prices of a kind that a guess uses. One odd block must not stop all others. */
 const compared = 3
 
+/** Returns the smaller of two amounts. */
 const lower = (one: bigint, other: bigint): bigint => one < other ? one : other
+/** Returns the larger of two amounts. */
 const higher = (one: bigint, other: bigint): bigint => one > other ? one : other
 
 /**
@@ -96,6 +103,7 @@ export const leastCost = ({ asked }: Prices, { block, gas, kind }: Product): big
   return own?.cost ?? (guesses.length === 0 ? 0n : guesses.reduce(lower))
 }
 
+/** Scales an asked price in proportion to a larger block's prover gas. A smaller block keeps the price. */
 const scaledUp = (price: AskedPrice, gas: bigint): bigint =>
   gas > price.gas && price.gas > 0n ? price.cost * gas / price.gas : price.cost
 

@@ -43,6 +43,7 @@ export interface FirstVote extends Pick<MissingVote, "price"> {
   readonly minAge: number
 }
 
+/** Returns up to which block, and from which age, the node proves at a loss to earn its first price vote. */
 export const firstVoteFor = ({ othersNeed, price }: MissingVote, tip: number, updates: UpdateRule): FirstVote => {
   return { price, lastBlock: tip + updates.blocksPerUpdate, minAge: Math.max(updates.patience / 1_000, othersNeed) }
 }

@@ -13,6 +13,7 @@ import { ether } from "../../Ether.ts"
 export const LossAllowance = Schema.Struct({ left: Schema.BigIntFromString, daily: Schema.BigIntFromString })
 export type LossAllowance = typeof LossAllowance.Type
 
+/** Says how much ether is left of the daily allowance for proofs at a loss. */
 export const explainAllowance = ({ daily, left }: LossAllowance): string =>
   `${ether(left)} of ${ether(daily)} is left for proofs at a loss`
 
@@ -35,6 +36,7 @@ export const draw = ({ amount, at }: Drawn, daily: bigint, now: number, loss: bi
   return { amount: max(min(amount, 2n * daily) - refilled, 0n) + loss, at: now }
 }
 
+/** Returns what is left of the daily loss allowance at `now`, after refilling. It is at least 0. */
 export const allowanceAt = (drawn: Drawn, daily: bigint, now: number): LossAllowance => ({
   left: max(daily - draw(drawn, daily, now, 0n).amount, 0n),
   daily

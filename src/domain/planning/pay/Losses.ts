@@ -45,6 +45,7 @@ export class Losses {
     return this.#refused
   }
 
+  /** The wei of the loss allowance that the present decision can still draw, at least 0. */
   get left(): bigint {
     return max(this.#allowed - this.#drawn, 0n)
   }
@@ -73,6 +74,7 @@ export class Losses {
     return needed <= this.left
   }
 
+  /** Draws the part of a block's loss that is not charged yet from the allowance. */
   charge(number: number, loss: bigint): void {
     const { lostOrders = 0n, proof = 0n } = this.#chargeOf(number) ?? {}
     if (loss <= proof) return
@@ -80,6 +82,7 @@ export class Losses {
     this.#charges.set(number, { number, hash: this.#hashAt(number)!, proof: loss, lostOrders })
   }
 
+  /** Deletes the charges of the settled blocks, up to and including `tip`. */
   forget(tip: number): void {
     for (const number of this.#charges.keys()) if (number <= tip) this.#charges.delete(number)
   }

@@ -132,6 +132,7 @@ export const paceOf = (headers: ReadonlyArray<Pick<Header, "timestamp">>): numbe
 
 const million = 1_000_000
 
+/** Multiplies an amount by a fractional count, which is rounded to six decimals. */
 const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.round(count * million)) / BigInt(million)
 
 const freeUpdate: UpdateCost = { blocks: 1, gasCost: 0n, refund: 0n, cover: { gas: 0, baseFee: 0n } }
@@ -181,6 +182,7 @@ const dayAt = (options: OutlookOptions, fees: ReadonlyArray<bigint>): Day => {
   return { blocks: Math.round(blocks), earnings, gas, proving, profit, offersLowTip: paid < update.gasCost }
 }
 
+/** Sums a day's earnings from blocks, merges, updates and redundant proofs, in wei and before costs. */
 export const earnedIn = ({ earnings }: Pick<Day, "earnings">): bigint =>
   Object.values(earnings).reduce((sum, each) => sum + each)
 

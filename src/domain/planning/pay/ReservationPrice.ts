@@ -70,6 +70,7 @@ const coveredTopUp = ({ number, proverFees }: PricedBlock, { fund, minPot = 0n }
   return left >= topUp ? topUp : left > 0n ? left : 0n
 }
 
+/** Splits a block's pot into its shares, with as much top-up and age bonus as the fund and the reserve cover. */
 const splitOf = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PotSplit => {
   const { number, proverFees } = block
   const pot = Wei.make(proverFees + coveredTopUp(block, policy))

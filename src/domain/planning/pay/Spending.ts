@@ -85,6 +85,10 @@ export class Spending {
     this.#likely = likelyCosts(facts.prices)
   }
 
+  /**
+   * Returns why an atom's proof is not bought: too many proofs wait, or it costs too much. Undefined if it may be
+   * bought.
+   */
   whyNotBuy(atom: Atom): Reason | undefined {
     const { blocksPerUpdate, earnings, gap, maxHeaders, maxLeaves, prices, tip, workers } = this.#facts
     // A merge does not name its prover, so its distance counts.
@@ -106,6 +110,7 @@ export class Spending {
     return cost > prices.left ? { _tag: "NotBought", why: { _tag: "OverBudget", cost, left: prices.left } } : undefined
   }
 
+  /** Returns the most to pay for an atom's proof: its earnings, or its quote if later blocks' pay covers the loss. */
   allowanceFor(atom: Atom): Allowance {
     const quote = quoteOf(this.#facts.prices, this.#productOf(atom.kind, atom.to)) ?? 0n
     const cover = this.#coverOf(atom, quote)
@@ -158,6 +163,7 @@ export class Spending {
     return [[step.to, gain > 0n ? gain / BigInt(provers) : gain]]
   }
 
+  /** Returns the remaining cost of settling up to a block, and the number of this node's block proofs up to it. */
   #totalTo(number: number): { readonly cost: bigint; readonly own: number } {
     const { stepAfter, tip } = this.#facts
     const totals = this.#totals
@@ -185,6 +191,7 @@ export class Spending {
     return merges ? proof + (priceOf("merge") ?? block) : proof
   }
 
+  /** Describes a proof for a price lookup. Only a block's proof has prover gas. */
   #productOf(kind: string, block: number): Product {
     return { kind, block, gas: kind === "block" ? this.#facts.earnings.gasOf(block) : 0n }
   }

@@ -61,6 +61,7 @@ export class Claims {
     this.#taskOf = taskOf
   }
 
+  /** Records a peer's claim on an atom. The first claimant becomes the atom's holder. */
   add(peer: Peer, range: Range, since: number, now: number): void {
     const key = atomKey(range)
     const claimed: Claimed = this.#claimed.get(key) ?? { peers: new Set(), since, holder: peer }
@@ -132,6 +133,7 @@ export class Claims {
     }))
   }
 
+  /** Returns all peers with a recorded claim on an atom, even if that claim has expired. */
   claimants(range: Range): Iterable<Peer> {
     return this.#claimed.get(atomKey(range))?.peers ?? []
   }
@@ -161,6 +163,7 @@ export class Claims {
     this.release(peer, range)
   }
 
+  /** Removes a peer's claim on an atom, without charging its credit. */
   release(peer: Peer, range: Range): void {
     const claimed = this.#claimed.get(atomKey(range))
     peer.claims.delete(atomKey(range))
@@ -169,10 +172,12 @@ export class Claims {
     if (claimed?.peers.size === 0) this.#claimed.delete(atomKey(range))
   }
 
+  /** Whether a peer was the first to claim an atom, and still claims it. */
   #holds(peer: Peer, range: Range): boolean {
     return this.#claimed.get(atomKey(range))?.holder === peer
   }
 
+  /** Whether a peer needs more than `similarSpeedRatio` times as long for a block as this node. */
   #isSlow({ prover }: Peer): boolean {
     return this.#paces.paceOf(prover) > similarSpeedRatio * this.#paces.paceOf(this.#me)
   }

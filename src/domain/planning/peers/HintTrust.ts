@@ -55,6 +55,7 @@ export class HintTrust {
     this.trust = { _tag: "Suspended", until: now + first * 2 ** Math.min(this.#suspensions++, maxDoublings) }
   }
 
+  /** Ends a suspension whose time is over. The peer becomes a newcomer with the initial credit. */
   advance(now: number): void {
     if (this.trust._tag !== "Suspended" || now < this.trust.until) return
     this.trust = { _tag: "Newcomer" }

@@ -44,6 +44,7 @@ const evidenceKept = 0.95
 /** How long a peer's measured transit time counts. */
 const transitKept = 3_600_000
 
+/** Returns the median, the lower one for an even count. Undefined for an empty list. */
 const middle = (values: ReadonlyArray<number>): number | undefined =>
   values.toSorted((a, b) => a - b)[(values.length - 1) >> 1]
 
@@ -75,6 +76,7 @@ export class Paces {
     return this.of(prover)[by] ?? this.typical ?? this.guess
   }
 
+  /** Deletes the timings of all provers that fail the predicate. */
   retain(stays: (prover: Address) => boolean): void {
     for (const known of [this.#samples, this.#measured, this.#transits, this.#paces]) {
       for (const prover of known.keys()) if (!stays(prover)) known.delete(prover)
@@ -92,6 +94,7 @@ export class Paces {
     return this.#measured.has(prover)
   }
 
+  /** Returns a prover's median time for a usual block, from its latest samples. The result is cached. */
   of(prover: Address): Pace {
     const known = this.#paces.get(prover)
     if (known !== undefined) return known
@@ -162,12 +165,14 @@ export class Paces {
     if (task !== "merge") this.#add(prover, { duration: 2 * elapsed, gas: task })
   }
 
+  /** Appends a timing to a prover's latest samples, and clears the cached paces. */
   #add(prover: Address, sample: Sample): void {
     this.#samples.set(prover, [...this.#samples.get(prover) ?? [], sample].slice(-paceSamples))
     this.#paces.clear()
     this.#typical = undefined
   }
 
+  /** Updates the size of a merge, in usual blocks, from one merge's duration. Ignores a prover of unknown pace. */
   #merged(prover: Address, duration: number): void {
     const pace = this.of(prover).likely
     if (pace === undefined) return
@@ -175,6 +180,7 @@ export class Paces {
     this.#mergeSize = middle(this.#merges)!
   }
 
+  /** Refits the part of the proving time that grows with gas, from two consecutive proofs of one prover. */
   #compare(before: Sample, after: Sample): void {
     this.#errors = gasParts.map((part, i) => {
       const expected = before.duration * this.sizeOf(after.gas, part) / this.sizeOf(before.gas, part)

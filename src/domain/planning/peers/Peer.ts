@@ -91,11 +91,13 @@ export class Peer {
     return true
   }
 
+  /** Marks the peer as unresponsive if it has been idle since a task of its own was due. */
   missed(dueAt: number): void {
     if (this.availability._tag === "Idle" && this.availability.since <= dueAt)
       this.availability = { _tag: "Unresponsive" }
   }
 
+  /** Records the arrival of the peer's proof: updates its transit time, and ends the state `Unresponsive`. */
   delivered(range: Range, transit: number): void {
     this.#transit = Math.max(transit, transitKept * this.#transit)
     this.#named.delete(atomKey(range))

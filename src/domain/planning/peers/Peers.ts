@@ -118,6 +118,7 @@ export class Peers {
     if (began !== undefined) this.paces.proved(prover, task, now - began)
   }
 
+  /** Credits a peer for a block's proof, records its proving and transit times, and releases its claim. */
   #reward(peer: Peer, range: Range, now: number): void {
     const { claims, paces } = this
     const task = this.#atoms.taskOf(range)
@@ -238,6 +239,7 @@ export class Peers {
     return this.#members
   }
 
+  /** Returns a prover's peer record, and creates it if there is none. */
   #peer(prover: Address): Peer {
     return this.#peers.getOrInsertComputed(prover, () => new Peer(prover, this.#rules))
   }

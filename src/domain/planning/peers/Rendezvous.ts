@@ -43,6 +43,7 @@ interface Place {
   readonly index: number
 }
 
+/** Returns an atom's level in the merge tree, and its index along the chain within that level. */
 const placeOf = (atom: Atom): Place => {
   if (atom.kind === "block") return { level: 0, index: atom.to - 1 }
   const seam = seamOf(atom)
@@ -108,6 +109,7 @@ export class Rendezvous {
     return candidates[scores.indexOf(Math.max(...scores))]!
   }
 
+  /** Assigns each atom of a round to the best-scoring member with capacity left. Returns the members' indices. */
   #match(level: number, round: number): Uint16Array {
     const left = this.members.map(({ capacity }) => capacity)
     const hashes = this.members.map(({ prover }) => this.#hashes.get(prover)!)

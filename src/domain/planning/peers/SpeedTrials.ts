@@ -42,6 +42,7 @@ export type Untimed =
   | { readonly _tag: "Failed" | "Outlasted"; readonly block: number }
   | { readonly _tag: "Hindered"; readonly block: number; readonly reason: Reason }
 
+/** Says why the node cannot measure its speed: its trial block was skipped, failed, or was settled first. */
 export const explainUntimed = (untimed: Untimed, unit: Unit): string => {
   const block = `${unit.one} ${untimed.block}`
   if (untimed._tag === "Hindered") return `${block} is skipped: ${explain(untimed.reason, unit)}`
@@ -72,6 +73,9 @@ export class SpeedTrials {
     this.#leading = leading
   }
 
+  /**
+   * Why this node could not measure its speed. Undefined if no trial has failed or been hindered since its last proof.
+   */
   get untimed(): Untimed | undefined {
     return this.#untimed
   }
@@ -96,6 +100,7 @@ export class SpeedTrials {
     return Math.max(similarSpeedRatio * fastest, this.#leading?.unmetBound(now) ?? 0)
   }
 
+  /** Records that the node has work at `now`. The pause before a trial in a race counts from then. */
   worked(now: number): void {
     this.#workedAt = now
   }
@@ -124,15 +129,18 @@ export class SpeedTrials {
     this.#untimed = { _tag: "Failed", block }
   }
 
+  /** Doubles the backoff between two trials in a race, up to `longestPause`. */
   #lengthenPause(): void {
     this.#pause = Math.min(2 * this.#pause, longestPause)
   }
 
+  /** Whether a trial is due because the node has not shown a leader's speed, and has no recent proof or trial. */
   #mustQualify(now: number): boolean {
     const leading = this.#leading
     return leading?.unmetBound(now) !== undefined && leading.isStale(now) && now >= this.#triedAt + timedEvery
   }
 
+  /** Whether the node seems much slower than the fastest prover, and has been idle for the whole backoff. */
   #isDueInRace({ now, paces }: TrialFacts): boolean {
     const { fastest, own } = paces()
     return own > similarSpeedRatio * fastest && now >= this.#workedAt + this.#pause * fastest

@@ -17,6 +17,7 @@ export interface WaitingBlock {
 const partInDoubt = 0.1
 const proofsInDoubt = 3
 
+/** Returns a key that identifies the provers that get blocks and their order, to compare two assignments. */
 const placesOf = ({ among, order }: Assignment): string => `${among} ${order.slice(0, among).join()}`
 
 export class Assignees {
@@ -39,6 +40,7 @@ export class Assignees {
     this.#timeInDoubt = partInDoubt * this.#targetLag
   }
 
+  /** The order of provers by which L1 currently assigns blocks. */
   get assignment(): Assignment {
     return this.#assignment
   }
@@ -57,6 +59,7 @@ export class Assignees {
     this.#timeInDoubt = Math.min(time, this.#targetLag)
   }
 
+  /** Returns the prover to which L1 assigns a block. Undefined if it has no assignee. */
   of(number: number): Address | undefined {
     return assigneeOf(this.#assignment, number)
   }
@@ -66,6 +69,7 @@ export class Assignees {
     return (this.of(number) ?? prover) !== prover
   }
 
+  /** Whether a block's proof by its own assignee is known. */
   isDelivered(number: number): boolean {
     return this.#delivered.has(number)
   }

@@ -97,7 +97,10 @@ export class LeaderPace {
     return mayBook ? undefined : { pace: pace ?? null, bound: this.#bound }
   }
 
-  /** Notes the node's pace after a proof of its own. A leader that is silent for a moment is still a rival. */
+  /**
+   * Records the node's pace after a proof of its own, if the node counts as too slow or its record is stale. A leader
+   * that is silent for a moment is still a rival.
+   */
   timed(peers: Pick<Peers, "members" | "paces">, bookings: ReadonlyArray<Booking>, now: number): void {
     const pace = peers.paces.of(this.#me).shown
     if (pace === undefined || (this.tooSlow(now) === undefined && !this.isStale(now))) return

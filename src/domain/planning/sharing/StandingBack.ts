@@ -63,12 +63,15 @@ export type Participation = Proving | StandingBack
 
 export const proving: Proving = { _tag: "Proving", losses: { updates: 0, proofs: 0, paid: 0 } }
 
+/** Whether L1 has paid for more than one in `paidOneIn` of the proofs. */
 const isPaid = (paid: number, proofs: number): boolean => paid * paidOneIn > proofs
 
+/** Schedules the next retest `pause` milliseconds from now. */
 const retestAfter = (pause: number, now: number): StandingBack["retest"] => {
   return { pausedAt: now, pause, at: now + pause, replaced: 0 }
 }
 
+/** Adds an update to a proving node's losses. The node stands back once enough of its proofs were replaced. */
 const whileProving = (before: Proving, update: PaidUpdate, now: number): Participation => {
   if (update.proofs === 0) return before
   const { paid, proofs, updates } = before.losses
@@ -80,6 +83,7 @@ const whileProving = (before: Proving, update: PaidUpdate, now: number): Partici
   return { _tag: "StandingBack", losses, waits: [update.waited], wasShared: update.isShared, retest }
 }
 
+/** Updates the retest schedule after an unpaid update. A failed retest doubles the pause, up to 8 hours. */
 const nextRetest = ({ retest, wasShared }: StandingBack, update: PaidUpdate, now: number): StandingBack["retest"] => {
   // Provers have begun to share again.
   if (now < retest.at && update.isShared && !wasShared) return { ...retest, at: retest.pausedAt + pauses.first }
@@ -90,6 +94,7 @@ const nextRetest = ({ retest, wasShared }: StandingBack, update: PaidUpdate, now
     : retestAfter(Math.min(2 * retest.pause, pauses.longest), now)
 }
 
+/** Resumes proving if an update paid this node enough. Otherwise records the update's wait, and updates the retest. */
 const whileStandingBack = (before: StandingBack, update: PaidUpdate, now: number): Participation =>
   isPaid(update.paid, update.proofs) ? proving : {
     ...before,
@@ -98,6 +103,7 @@ const whileStandingBack = (before: StandingBack, update: PaidUpdate, now: number
     retest: nextRetest(before, update, now)
   }
 
+/** Returns whether the node proves or stands back after an update, judged by how many of its proofs L1 paid for. */
 export const afterUpdate = (participation: Participation, update: PaidUpdate, now: number): Participation =>
   participation._tag === "Proving"
     ? whileProving(participation, update, now)

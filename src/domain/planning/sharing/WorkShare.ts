@@ -26,6 +26,7 @@ export class ShareCount {
     this.#latest = [...this.#latest, isOwn].slice(-mostBlocks)
   }
 
+  /** How many of up to 100 latest blocks this node proved first. Undefined until 10 blocks are proven. */
   get counts(): Pick<WorkShare, "blocks" | "proved"> | undefined {
     const blocks = this.#latest.length
     return blocks < leastBlocks ? undefined : { blocks, proved: this.#latest.filter(Boolean).length }
@@ -41,6 +42,7 @@ export class ShareCount {
 export const fasterPace = (share: WorkShare | undefined, keepsUp: boolean): number | undefined =>
   share?.slow?.fastest ?? ((share === undefined ? keepsUp : share.proved > 0) ? undefined : 0)
 
+/** Tells the operator which percentage of the blocks to expect, from the node's part of the latest ones. */
 export const explainShare = ({ blocks, proved }: WorkShare, unit: Unit): string =>
   `expect about ${
     Math.round(100 * proved / blocks)

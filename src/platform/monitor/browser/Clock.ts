@@ -8,6 +8,7 @@ const now = signal(Date.now())
 let counting = 0
 let timer: ReturnType<typeof setTimeout> | undefined
 
+/** Updates the time signal, and schedules the next update for the next full second. Stops while hidden or unused. */
 const tick = (): void => {
   clearTimeout(timer)
   timer = undefined

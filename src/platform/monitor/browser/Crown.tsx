@@ -3,6 +3,7 @@
  */
 import { crowns, speciesOf } from "./Species.ts"
 
+/** Draws the SVG icon of a prover, whose shape and colour follow from its address. */
 export const Crown = ({ prover }: { readonly prover: string }) => {
   const { colour, crown } = speciesOf(prover)
   return (

@@ -16,8 +16,10 @@ const explorers: Readonly<Record<number, string>> = {
   560_048: "https://hoodi.etherscan.io"
 }
 
+/** Returns a prover's name on the devnet, or else its shortened address. */
 export const proverName = (prover: string): string => devnetName(prover, chainId.value) ?? shortAddress(prover)
 
+/** Shows a shortened address or transaction hash. It links to the block explorer, or else expands on a click. */
 export const Hex = ({ kind, value }: { readonly kind: "address" | "prover" | "tx"; readonly value: string }) => {
   const isOpen = useSignal(false)
   const explorer = explorers[chainId.value]

@@ -10,6 +10,7 @@ export interface ManualLink {
   readonly href: string
 }
 
+/** Converts a Markdown heading into its URL fragment: "Led runs" becomes `#led-runs`. */
 const anchorOf = (heading: string): string => `#${heading.toLowerCase().replace(/[^\w -]/g, "").replaceAll(" ", "-")}`
 
 /** Splits a text into plain parts and links. A link leads to the section that the text names. */

@@ -17,6 +17,7 @@ const signs: Readonly<Record<Verdict["level"], string>> = {
   blocked: "M6 6l12 12M18 6L6 18"
 }
 
+/** Shows the page's health verdict as a sentence, with the icon and colour of its level. */
 export const Headline = ({ level, text }: Verdict): VNode => (
   <div class={`verdict ${level}`} role="status">
     <svg viewBox="0 0 24 24" aria-hidden="true">
@@ -44,6 +45,7 @@ interface AlarmListProps {
 const keyOf = (alarm: ShownAlarm, alarms: ReadonlyArray<ShownAlarm>): string =>
   `${alarm.code} ${alarms.filter(({ code }) => code === alarm.code).indexOf(alarm)}`
 
+/** Lists the active alarms, blocking ones first, each with its start time, message, remedy and link to the manual. */
 export const AlarmList = ({ alarms, blocking }: AlarmListProps): VNode => (
   <ul class="alarms">
     {gravestFirst(alarms).map((alarm) => (
@@ -87,8 +89,10 @@ export const Figures = ({ children, date }: FiguresProps): VNode => (
   </FiguresDate.Provider>
 )
 
+/** Shows how long ago the figures were read, and updates each second. */
 const Age = ({ at }: { readonly at: number }): VNode => <p class="note age">as of {spanText(useAge(at))} ago</p>
 
+/** Shows a titled section with the age of its figures, and marks it if those are stale. */
 export const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => {
   const date = useContext(FiguresDate)
   return (

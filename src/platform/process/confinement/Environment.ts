@@ -13,6 +13,7 @@ const usualNames = [
   /^(SP1|RUST|RAYON|CUDA|NVIDIA)_(?!\w*(PRIVATE_KEY|SECRET|PASSWORD|TOKEN|API_KEY))/
 ]
 
+/** Whether an environment variable is on the allowlist that a confined program gets by default. */
 export const isUsualVariable = (name: string): boolean => usualNames.some((pattern) => pattern.test(name))
 
 /** The absolute paths in a value such as that of PATH. */

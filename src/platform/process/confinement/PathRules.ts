@@ -75,6 +75,7 @@ const entriesIn = (folder: string): Paths => {
   }
 }
 
+/** Whether a path lies strictly below a folder. It compares the texts, and resolves no links. */
 const isInside = (path: string, folder: string): boolean => path !== folder && path.startsWith(join(folder, sep))
 
 /** Returns paths that cover a tree, except for the closed paths inside it. */
@@ -95,6 +96,7 @@ const withInstallation = (programs: string): Paths => {
   return [programs, ...parts.map((part) => join(prefix, part))]
 }
 
+/** Lists the folders above an absolute path, from its parent up to the root. */
 const ancestorsOf = (path: string): Paths => path === sep ? [] : [dirname(path), ...ancestorsOf(dirname(path))]
 
 /** The packages that Node finds from a folder, and lignum's own, which a project may have as a link. */

@@ -26,10 +26,14 @@ type Code = ReadonlyArray<bigint>
 const instruction = (operation: number, value: number, skipped = 0): Code => [
   BigInt(operation) | BigInt(skipped) << 24n | BigInt(value) << 32n
 ]
+/** Emits the BPF instruction that loads the 32-bit word at an offset of `seccomp_data` into the accumulator. */
 const load = (offset: number): Code => instruction(0x20, offset)
+/** Emits the BPF instruction that ANDs the accumulator with a mask. */
 const keepBits = (mask: number): Code => instruction(0x54, mask)
+/** Emits BPF code that runs `then` if the accumulator equals `value`, and otherwise skips it. */
 const ifEqual = (value: number, ...then: ReadonlyArray<Code>): Code =>
   [instruction(0x15, value, then.flat().length), ...then].flat()
+/** Emits BPF code that runs `then` if the accumulator is at least `value`, and otherwise skips it. */
 const ifAtLeast = (value: number, then: Code): Code => [...instruction(0x35, value, then.length), ...then]
 const allow = instruction(0x06, 0x7fff0000)
 /** Fails the call with EACCES, "Permission denied". */

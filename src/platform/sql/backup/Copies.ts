@@ -23,6 +23,7 @@ export class BackupFailed extends Schema.TaggedError<BackupFailed>()("BackupFail
 /** A table that only a copy has. It tells a program that its database was restored. */
 export const copyMark = "lignum_backup"
 
+/** Returns the path of the `backups` folder beside a database file. */
 export const backupFolderOf = (file: string): string => join(dirname(file), "backups")
 
 /** Returns the path of the backup of `file` that is made at `time`, in milliseconds since 1970. */

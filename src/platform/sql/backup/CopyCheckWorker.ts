@@ -7,6 +7,7 @@ import { parentPort, workerData } from "node:worker_threads"
 
 const { mark, path } = workerData as { readonly path: string; readonly mark: string }
 
+/** Leaves WAL mode, marks the database as a copy, and returns the result of `quick_check`: "ok" if it is intact. */
 const checkCopy = (): unknown => {
   using copy = new DatabaseSync(path)
   // A copy inherits the mode of write-ahead logs, in which a file alone may be incomplete.

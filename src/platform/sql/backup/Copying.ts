@@ -24,6 +24,7 @@ const pagesPerStep = 500
  */
 const maxStarts = 100
 
+/** Copies an open database to a new file with SQLite's online backup, and flushes each step. Retries a failed start. */
 const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
   await using target = await open(path, "wx", (await stat(file)).mode)
   let hasBegun = false
@@ -42,6 +43,7 @@ const copyPages = async (database: DatabaseSync, file: string, path: string, sig
   }
 }
 
+/** Marks a new backup and checks its integrity in a worker thread. Rejects if it is damaged. */
 const checkCopy = async (path: string, signal: AbortSignal): Promise<void> => {
   const script = moduleUrl("./CopyCheckWorker.ts", import.meta.url)
   await using checker = new Worker(script, { workerData: { path, mark: copyMark } })
@@ -49,6 +51,7 @@ const checkCopy = async (path: string, signal: AbortSignal): Promise<void> => {
   if (finding !== "ok") throw new Error(`its copy is damaged, and so may the file be (${finding})`)
 }
 
+/** Deletes a database's backups, except for `newest` and the latest other one. */
 const deleteOlderCopies = async (file: string, newest: string): Promise<void> => {
   const others = (await listCopies(file)).filter((copy) => copy !== newest)
   for (const copy of others.slice(0, -1)) await rm(copy)

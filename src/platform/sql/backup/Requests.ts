@@ -24,9 +24,12 @@ const pollMillis = 250
 /** The number of polls after which a lock holder that has not picked up the request counts as unresponsive. */
 const maxPolls = 120
 
+/** Returns the path of the file that asks a database's lock holder for a backup. */
 const requestOf = (file: string): string => `${file}.backup-request`
+/** Returns the path of the file in which the lock holder reports a backup's outcome. */
 const replyOf = (file: string): string => `${file}.backup-reply`
 
+/** Runs a step of a backup, and converts any error into `BackupFailed` for `file`. */
 const attempt = <A>(file: string, work: () => A | Promise<A>): Effect.Effect<A, BackupFailed> =>
   Effect.tryPromise({ try: async () => work(), catch: (error) => new BackupFailed({ file, reason: reasonOf(error) }) })
 
@@ -57,6 +60,7 @@ export const answerBackupRequests = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(answerIfAsked, Queue.take(changes))))
 })
 
+/** Opens a database that no process has locked. Throws if the log beside it belongs to another copy. */
 const openUnlocked = (file: string): DatabaseSync => {
   // SQLite would write that log into the file.
   if (hasForeignLog(file))
@@ -64,6 +68,7 @@ const openUnlocked = (file: string): DatabaseSync => {
   return new DatabaseSync(file, { timeout: 5_000 })
 }
 
+/** Backs up an unlocked database in this process, and returns the copy's path. */
 const copyHere = (file: string): Effect.Effect<string, BackupFailed> =>
   Effect.acquireUseRelease(
     attempt(file, () => openUnlocked(file)),

@@ -27,6 +27,7 @@ export const recordName = "ceremony.json"
 const keyName = (circuit: string) => `${circuit}.zkey`
 const largestRecord = 2 ** 20
 const blockBytes = 512
+/** Rounds a size in bytes up to whole tar blocks of 512 bytes. */
 const padded = (bytes: number) => Math.ceil(bytes / blockBytes) * blockBytes
 
 /** The header of an archived file. The same contents always give the same archive. */
@@ -72,6 +73,7 @@ const readHeader = async (handle: fs.FileHandle, at: number, name: string): Prom
   throw new Error(at === 0 ? "it is no ceremony file" : bytesRead < blockBytes ? "it is cut short" : "it is damaged")
 }
 
+/** Reads `ceremony.json` from the archive, and returns it with the next entry's offset. Throws if it is damaged. */
 const readRecord = async (handle: fs.FileHandle) => {
   const bytes = await readHeader(handle, 0, recordName)
   if (bytes > largestRecord) throw new Error(`its ${recordName} is too long`)

@@ -8,6 +8,7 @@ import { type Beacon, Ceremony, Contribution, parametersOf, PowersOfTau, Sha256 
 import { type CircuitName, circuitNames, KeyParameters } from "../../circom/CircuitParameters.ts"
 import { beaconName, type VerifiedContribution } from "../CircuitPhaseTwo.ts"
 
+/** Builds the schema of one circuit's entry in the ceremony record, given the schema of its parameters. */
 const circuit = <Parameters extends Schema.Top>(parameters: Parameters) =>
   Schema.Struct({
     parameters,

@@ -52,11 +52,13 @@ export interface Entry extends Listing, Backoff {
   range: string | undefined
 }
 
+/** Builds an address book entry that is due at once, with no failures and the range of its first address. */
 const entryOf = (stored: StoredEntry): Entry => {
   const range = rangeOf(endpointOf(stored.addresses[0] ?? "")?.host ?? "")
   return { ...stored, range, failures: 0, nextTry: 0 }
 }
 
+/** Returns the entry with the most failed dials, or undefined for an empty list. */
 const worstOf = (entries: ReadonlyArray<Entry>): Entry | undefined => {
   return Array.sortWith(entries, ({ failures }) => failures, Order.Number).at(-1)
 }
@@ -116,10 +118,15 @@ export class AddressBook {
     return this.entries.filter(({ source }) => source !== "local")
   }
 
+  /** Adds entries that were stored before a restart, without checking the limits. Known peers are left unchanged. */
   restore(stored: ReadonlyArray<StoredEntry>): void {
     for (const each of stored) this.#entries.getOrInsertComputed(each.peer, () => entryOf(each))
   }
 
+  /**
+   * Adds an entry within the limits. If its source or range is full, it replaces an entry that has failed, or is
+   * dropped. If the book is full, the largest source loses an entry.
+   */
   #insert(entry: Entry): void {
     const strangers = this.entries.filter(({ peer }) => !this.#isProver(peer))
     const rivals = this.#isProver(entry.peer) ? undefined : rivalsOf(entry, strangers)

@@ -133,16 +133,21 @@ export class Dialer {
     return Effect.forever(Effect.andThen(round, Effect.sleep(this.#options.redial)))
   }
 
+  /**
+   * Returns the address zones that may be dialled for a source: the private ones for mDNS, else the bootstrap peers'.
+   */
   #zonesFor(source: Source): ReadonlySet<Zone> {
     return source === "local" ? localZones : this.#openZones
   }
 
+  /** Whether to dial a peer now: its backoff has ended, and it is neither refused nor connected. */
   #isDue({ nextTry, peer }: BootstrapPeer | Entry, now: number): boolean {
     const { connections, refuses } = this.#ports
     if (nextTry > now) return false
     return peer === undefined || (!refuses(peer) && !connections().some((each) => peerOf(each) === peer))
   }
 
+  /** Describes a candidate for an outgoing connection: whether it is a prover's, its source and its address range. */
   #applicant(peer: PeerId, range: string | undefined): Applicant {
     return { isProver: this.#ports.isProver(peer), source: this.#ports.book.get(peer)?.source ?? "inbound", range }
   }

@@ -43,6 +43,7 @@ const decodeMemory = Schema.decodeOption(Memory)
  */
 const longestPause = Duration.minutes(2)
 
+/** Builds an `AnswerFailed` that blames the peer because `what` has no valid signature. */
 const forged = (what: string) => new AnswerFailed({ reason: `${what} has no valid signature`, fault: "malformed" })
 
 export class PeerExchange {
@@ -58,6 +59,7 @@ export class PeerExchange {
     this.#ports = ports
   }
 
+  /** Restores the stored peers and claims, then keeps asking peers for further ones and storing the changes. */
   run({ isRegistered, recall, remember, signer }: Discovery): Effect.Effect<never> {
     const { book, provers, self } = this.#ports
     const everyRound = (work: Effect.Effect<void>) => {
@@ -107,6 +109,7 @@ export class PeerExchange {
     })
   }
 
+  /** Offers the signed addresses of all connected peers to the address book, with the source `inbound`. */
   #learnConnected(now: number): void {
     const { connections, dialer, records } = this.#ports
     for (const listing of connections().flatMap((it) => records.get(it) ?? [])) dialer.learn(listing, "inbound", now)
@@ -125,6 +128,9 @@ export class PeerExchange {
     })
   }
 
+  /**
+   * Asks a peer for its peers, learns them, and sets the backoff for the next request. Blames it for a faulty answer.
+   */
   #ask(connection: Connection, now: number): Effect.Effect<void> {
     const { reception } = this.#ports
     const peer = peerOf(connection)
@@ -142,6 +148,7 @@ export class PeerExchange {
     )
   }
 
+  /** Adds an answer's prover claims and peer records. Fails with `AnswerFailed` at the first invalid signature. */
   #learn({ claims, records }: PeersAnswer, from: PeerId): Effect.Effect<void, AnswerFailed> {
     const { book, dialer, provers } = this.#ports
     return Effect.gen({ self: this }, function*() {

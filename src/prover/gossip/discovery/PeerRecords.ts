@@ -17,6 +17,10 @@ export interface SignedListing extends Listing {
   readonly record: Uint8Array
 }
 
+/**
+ * Verifies and decodes a signed peer record. Undefined if it is too large or another peer signed it. Rejects if it is
+ * malformed or its signature is invalid.
+ */
 const open = async (record: Uint8Array): Promise<SignedListing | undefined> => {
   if (record.length > maxRecordBytes) return undefined
   const { payload, publicKey } = await RecordEnvelope.openAndCertify(record, PeerRecord.DOMAIN)

@@ -29,6 +29,7 @@ export interface Applicant {
 /** The maximum number of connections to peers that are not provers, for one source and for one address range. */
 export const maxPlaces = { ofSource: 4, ofRange: 3 } as const
 
+/** Whether an applicant stays within the connection limits of its source and address range. Provers do not count. */
 const fits = ({ range, source }: Applicant, taken: ReadonlyArray<Applicant>): boolean => {
   const others = taken.filter(({ isProver }) => !isProver)
   return (isTrusted(source) || others.filter((each) => each.source === source).length < maxPlaces.ofSource) &&

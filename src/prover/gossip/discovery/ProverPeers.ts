@@ -17,14 +17,17 @@ export class ProverPeers {
     this.#isSigned = makeClaimCheck(domain, vouchedKeysOf(domain))
   }
 
+  /** The newest peer claim of each prover, which may include provers that are no longer registered. */
   get claims(): ReadonlyArray<PeerClaim> {
     return [...this.#claims.values()]
   }
 
+  /** Returns a registered prover's claim that this peer is its node, or undefined. */
   claimTo(peer: PeerId): PeerClaim | undefined {
     return this.claims.find((claim) => claim.peer === peer && this.isRegistered(claim.prover))
   }
 
+  /** Whether a currently registered prover has claimed this peer. */
   has(peer: PeerId): boolean {
     return this.claimTo(peer) !== undefined
   }

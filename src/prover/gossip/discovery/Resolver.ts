@@ -8,6 +8,7 @@ import { type Endpoint, isNamed } from "./AddressRule.ts"
 /** Returns no address for a name that cannot be resolved. */
 export type Resolver = (endpoint: Endpoint) => Effect.Effect<ReadonlyArray<string>>
 
+/** Resolves a host name with the system's resolver. Returns no addresses if the lookup fails. */
 const lookUp = ({ host, protocol }: Endpoint): Promise<ReadonlyArray<string>> =>
   lookup(host, { all: true, family: protocol === "dns4" ? 4 : protocol === "dns6" ? 6 : 0 })
     .then((found) => found.map(({ address }) => address), () => [])

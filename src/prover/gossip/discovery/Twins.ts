@@ -26,6 +26,7 @@ export const stampProtocol = "/lignum/stamp/1"
 /** A stamp has the id of a process, the time in milliseconds since 1970, and the signature of both. */
 const layout = { time: 16, signature: 24, length: 88 }
 
+/** Returns the bytes that a stamp's signature covers: the protocol's name, the process id and the time. */
 const signedPart = (stamp: Buffer): Buffer =>
   Buffer.concat([Buffer.from(stampProtocol), stamp.subarray(0, layout.signature)])
 

@@ -69,6 +69,9 @@ class Download {
     this.#search = new Search(order.announcer, fileRequest(order.proof).size, now())
   }
 
+  /**
+   * Follows the search's steps until a peer delivers the file, or returns none if it gives up. May blame the announcer.
+   */
   run(): Effect.Effect<Option.Option<Delivery>> {
     // A request to a dead peer can take long to end, and the proof must not wait for that.
     const withdrawAll = Effect.sync(() => this.#requests.forEach((request) => request.interruptUnsafe()))
@@ -84,6 +87,7 @@ class Download {
     }).pipe(Effect.ensuring(withdrawAll))
   }
 
+  /** Executes a search step: starts or cancels a request, adds further peers, or waits up to 100 ms. */
   #take(step: Exclude<Step, { kind: "giveUp" }>): Effect.Effect<unknown> {
     switch (step.kind) {
       case "ask":
@@ -100,10 +104,12 @@ class Download {
     }
   }
 
+  /** Returns the connected peers that are not refused. */
   #peers(): ReadonlyArray<PeerId> {
     return this.#order.sources.peers().filter((peer) => !this.#order.scores.refuses(peer))
   }
 
+  /** Returns up to six peers other than the announcer, by highest score. Ties are broken at random. */
   #bestOthers(): Effect.Effect<ReadonlyArray<PeerId>> {
     const { announcer, scores } = this.#order
     return Effect.map(Random.shuffle(this.#peers().filter((peer) => peer !== announcer)), (shuffled) => {
@@ -111,6 +117,7 @@ class Download {
     })
   }
 
+  /** Requests the file from one peer, and records the outcome. Blames the peer for any fault but slowness. */
   #ask(peer: PeerId, insists: boolean): Effect.Effect<unknown> {
     const { proof, scores, sources } = this.#order
     const onBytes = (bytes: number) => {
@@ -131,6 +138,9 @@ class Download {
     )
   }
 
+  /**
+   * Records a peer as busy, with the connected holders that it names. Fails if the request insisted on being queued.
+   */
   #onReferral(peer: PeerId, { holders }: Referral, hasInsisted: boolean): Effect.Effect<void, AnswerFailed> {
     if (hasInsisted) {
       this.#willing.delete(peer)
@@ -140,6 +150,9 @@ class Download {
     return Effect.void
   }
 
+  /**
+   * Accepts a file with the announced size and hash, and fails for any other. Empty bytes mean that the peer lacks it.
+   */
   #onFile(peer: PeerId, bytes: Uint8Array): Effect.Effect<void, AnswerFailed> {
     const { sha256, size } = this.#order.proof.files![0]
     if (bytes.length === 0) return Effect.sync(() => this.#search.noteLacking(peer, this.#now()))

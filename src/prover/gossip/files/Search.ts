@@ -51,8 +51,12 @@ const pauses = { ask: 500, widen: 2_000, shareOfAge: 0.4 }
 /** The maximum number of peers that send at once. If they are all slow, this node's own line is probably the cause. */
 const maxSenders = 3
 
+/** Whether a request to this peer is still in progress. */
 const isOpen = ({ state }: Source): boolean => state === "asked" || state === "queued" || state === "sending"
 
+/**
+ * Whether an open request is within its timeout: 2 seconds in a queue, else 5 seconds plus time for the bytes received.
+ */
 const isOnTime = ({ bytes, since, state }: Source, now: number): boolean => {
   return now < since + (state === "queued" ? queueTimeoutMs : timeoutForBytes(bytes))
 }
@@ -139,6 +143,10 @@ export class Search {
     return all.find(hasLastChance) ?? all.find((source) => this.#isDue(source, now))
   }
 
+  /**
+   * Whether to ask a peer now. An unasked one is due, a busy one after a pause or to insist, and one that lacked the
+   * file after a pause if a busy peer refers to it.
+   */
   #isDue(source: Source, now: number): boolean {
     const hasPaused = this.#hasPaused("ask", source.since, now)
     switch (source.state) {
@@ -151,6 +159,10 @@ export class Search {
     }
   }
 
+  /**
+   * Whether to insist on a turn at a peer that referred elsewhere: the search is overdue, or no request is queued and
+   * all its holders have failed.
+   */
   #mustInsist({ holders }: Source, now: number): boolean {
     if (holders === undefined) return false
     if (now >= this.#overdueAt) return true
@@ -164,19 +176,23 @@ export class Search {
     return this.#widenedAt === undefined || (state !== "failed" && this.#hasPaused("widen", this.#widenedAt, now))
   }
 
+  /** Whether the backoff that began at `since` has ended. It grows with the age of the search. */
   #hasPaused(before: "ask" | "widen", since: number, now: number): boolean {
     return now >= since + Math.max(pauses[before], pauses.shareOfAge * (since - this.#startedAt))
   }
 
+  /** Returns the peers that are in the given state. */
   #in(state: State): ReadonlyArray<Source> {
     return [...this.#sources.values()].filter((source) => source.state === state)
   }
 
+  /** Sets a peer's state, and records the time if the state changed. */
   #enter(source: Source, state: State, now: number): void {
     if (source.state !== state) source.since = now
     source.state = state
   }
 
+  /** Returns a peer's record in this search, and adds the peer as `unasked` if it is new. */
   #source(peer: PeerId): Source {
     return this.#sources.getOrInsertComputed(peer, () => ({
       peer,

@@ -104,6 +104,7 @@ export class Uploads {
     return progress.startedAt !== undefined
   }
 
+  /** Counts sent bytes, and extends the upload's turn in proportion. Ignored while the upload waits for its turn. */
   noteSent(upload: Upload, bytes: number, now: number): void {
     const progress = this.#open.get(upload)!
     if (progress.startedAt === undefined) return
@@ -140,6 +141,7 @@ export class Uploads {
     return this.#where(({ startedAt }) => startedAt === undefined)
   }
 
+  /** Returns the open uploads whose progress satisfies `holds`, oldest first. */
   #where(holds: (progress: Progress) => boolean): ReadonlyArray<Upload> {
     return [...this.#open].filter(([, progress]) => holds(progress)).map(([upload]) => upload)
   }

@@ -7,12 +7,14 @@
 import type { MessageStream, SecureConnectionOptions } from "@libp2p/interface"
 import { noise } from "@libp2p/noise"
 
+/** Patches a connection to send each message's buffers in one write, and returns it. */
 const joinWrites = (connection: MessageStream): MessageStream => {
   const send = connection.send.bind(connection)
   connection.send = (parts) => send(parts.subarray())
   return connection
 }
 
+/** The noise encrypter, changed to write each message to the socket in one piece. */
 export const joinedNoise: ReturnType<typeof noise> = (components) => {
   const encrypter = noise()(components)
   const joined = (side: "secureInbound" | "secureOutbound"): PropertyDescriptor => ({

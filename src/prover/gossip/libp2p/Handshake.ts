@@ -25,6 +25,9 @@ const noiseAlone: typeof joinedNoise = (components) => {
   return Object.create(encrypter, { secureOutbound: { value } })
 }
 
+/**
+ * Classifies a failed handshake: nothing accepted the connection, the peer has another id, or no handshake completed.
+ */
 const greetingOf = (error: unknown, isOpen: boolean): Greeting => {
   if (!isOpen) return "closed"
   return /does not match expected|Expected remote peer/.test(String(error)) ? "stranger" : "noHandshake"

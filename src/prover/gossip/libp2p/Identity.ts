@@ -67,6 +67,7 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
     }
   })
 
+/** Reads the peer key from a file. Throws if other users may read the file, or if it contains no key. */
 const read = async (file: string): Promise<PrivateKey> => {
   const bytes = await readFile(file)
   if (isExposed(file, (await stat(file)).mode)) {

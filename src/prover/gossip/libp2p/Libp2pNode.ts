@@ -35,8 +35,12 @@ export const idOf = (peer: { readonly toString: () => string }): PeerId => PeerI
  */
 const meshScore = (score: number) => (score > -20 && score < 0 ? 0 : score)
 
+/** Returns the maximum number of connections: the inbound limit plus twice the outbound target. */
 const connectionLimit = ({ inbound, outbound }: Libp2pGossipOptions): number => inbound + 2 * outbound
 
+/**
+ * Returns the gossipsub service factory for the rollup's topic. It meshes with all peers and uses this node's scores.
+ */
 const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
   const topic = topicOf(options.domain)
   const all = connectionLimit(options)

@@ -24,6 +24,9 @@ interface Findings extends Pick<AuditReport, "claiming" | "profit">, Pick<AuditR
   readonly unaudited?: string | undefined
 }
 
+/**
+ * Merges the findings of the auditor's other loops into a report: claiming, profit, debt and why nothing was compared.
+ */
 const withFindings = (audited: Omit<AuditReport, "claiming">, { owed, unaudited, ...others }: Findings): AuditReport =>
   new AuditReport({
     ...audited,
@@ -32,6 +35,10 @@ const withFindings = (audited: Omit<AuditReport, "claiming">, { owed, unaudited,
     own: { ...audited.own, ...owed !== undefined && { owed } }
   })
 
+/**
+ * Creates `audit`, which checks a view of L1 against the reward rules, `show`, which adds findings, and the stream of
+ * reports.
+ */
 export const makeAudits = Effect.fnUntraced(function*(parameters: ProtocolParameters) {
   const { minPot } = rulesOf(parameters)
   const l1 = yield* L1

@@ -9,6 +9,7 @@ import type { Condition } from "../../../domain/Condition.ts"
 import type { GasAccount } from "../../../domain/settling/Claiming.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
+/** Returns how many updates the gas account can still pay for according to an alarm, or Infinity for other alarms. */
 const updatesBy = (cause: Condition): number =>
   cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
 
@@ -23,6 +24,7 @@ export interface GasAccountReader {
   readonly read: (rollup: Rollup) => Effect.Effect<GasAccount | undefined>
 }
 
+/** Creates a cached reader of the gas account's balance, which learns from the alarms whether the account is low. */
 export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms | L1> = Effect.gen(function*() {
   const alarms = yield* Alarms
   const l1 = yield* L1

@@ -7,6 +7,7 @@ import { afterEvents, type RunningTotals, tallyOf } from "../../../chains/l1/log
 import type { Address } from "../../../domain/Hash.ts"
 import type { Entry, TallyBefore } from "../../public/History.ts"
 
+/** Whether an L1 block lies outside all of the page's ranges whose logs could not be verified. */
 const isProvenIn = ({ unproven }: ProvenPage, block: number): boolean => {
   return !unproven.some(({ from, to }) => from <= block && block <= to)
 }

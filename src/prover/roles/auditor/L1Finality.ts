@@ -19,6 +19,10 @@ const finalizedCacheTtl = "2 minutes"
 /** Returns the newest block that L1 cannot drop, as of a head. It is negative if none is known. */
 type FinalBlock = (head: number) => Effect.Effect<number>
 
+/**
+ * Returns a function that gives the newest irreversible L1 block for a head: the finalized one, at least `replaceable`
+ * blocks deep, or -1 if unknown. On a development chain, depth alone counts.
+ */
 export const makeFinalBlock = Effect.fnUntraced(function*(l1: L1["Service"]): Effect.fn.Return<FinalBlock> {
   if (l1.isDevelopment === true || l1.finalized === undefined) return (head) => Effect.succeed(head - replaceable)
   const finalized = yield* Effect.cachedWithTTL(Effect.orElseSucceed(l1.finalized, () => -1), finalizedCacheTtl)

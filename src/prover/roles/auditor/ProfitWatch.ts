@@ -42,6 +42,7 @@ const countCommands = Effect.gen(function*() {
   yield* store.countCommands({ before, paid })
 })
 
+/** Keeps the profit book up to date with credits and commands' gas, and passes each result to `show`. Runs for ever. */
 export const watchProfit = Effect.fnUntraced(function*(
   show: (profit: Profit) => Effect.Effect<void>
 ): Effect.fn.Return<void, never, L1 | Outbox | RollupView | Store> {

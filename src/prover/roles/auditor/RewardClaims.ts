@@ -29,6 +29,9 @@ const claimInterval = Duration.seconds(2)
 /** How often a claim is offered again that only a low balance calls for. Its gas may be too costly for days. */
 const earlyClaimInterval = Duration.minutes(1)
 
+/**
+ * Creates `run`, the loop that claims credit when that is worth the gas, and `ask`, which requests a claim of any size.
+ */
 export const makeClaims = Effect.fnUntraced(function*(show: (claiming: Claiming) => Effect.Effect<void>) {
   const { claimAtLeast, claimGasShare } = yield* AuditorOptions
   const l1 = yield* L1

@@ -31,6 +31,7 @@ export interface DeedRules {
 /** A balance that covers every payment: a quarter of the vault's maximum. */
 const enough = 2n ** 78n
 
+/** Returns the vault's balances that an update recorded, or balances that cover every payment if it recorded none. */
 const vaultOf = (
   { protocolReserve, settlementFund = 0n, unallocated }: NonNullable<RewardedTransaction["update"]>
 ): VaultFound =>
@@ -98,14 +99,20 @@ const dueOf = (
   })
 }
 
+/** Returns the key by which credits are summed: block, kind and account. */
 const lineOf = ({ account, block, kind }: Omit<CreditLine, "amount">): string => `${block} ${kind} ${account}`
 
+/** Sums the amounts of credits by block, kind and account. */
 const sums = (lines: ReadonlyArray<CreditLine>): ReadonlyMap<string, CreditLine & { readonly sum: bigint }> =>
   lines.reduce(
     (all, line) => all.set(lineOf(line), { ...line, sum: (all.get(lineOf(line))?.sum ?? 0n) + line.amount }),
     new Map()
   )
 
+/**
+ * Returns a difference for each block, kind and account whose credit from the transaction is not what the rules
+ * require.
+ */
 const differencesOf = (
   rules: DeedRules,
   deed: RewardedTransaction,

@@ -23,6 +23,7 @@ type DeedCheck = (
   expected: ReadonlyArray<ExpectedCredit>
 ) => Effect.Effect<ReadonlyArray<Difference>, L1Unavailable>
 
+/** Returns the vault's books with one L1 event applied. An event that moves no balance leaves them unchanged. */
 const afterEvent = (books: Books, event: L1Event): Books => {
   switch (event._tag) {
     case "Funded":

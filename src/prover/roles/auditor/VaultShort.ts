@@ -24,6 +24,7 @@ export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service
   )
 }
 
+/** Returns `VaultShort` with the missing wei if unsettled prover fees exceed the vault's free funds, else undefined. */
 export const vaultShort = (rollup: Pick<Rollup, "behind" | "beyond" | "books" | "tip">): Condition | undefined => {
   const { behind, beyond, books, tip } = rollup
   const newest = beyond.at(-1)?.checkpoint

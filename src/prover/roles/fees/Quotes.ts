@@ -17,6 +17,7 @@ interface QuoteRequest {
   readonly executionGas?: bigint
 }
 
+/** Returns the handler of `quote`, which computes a transaction's fee and fee cap from the newest block's price. */
 export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, prices: PriceFollower) {
   const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))
   const deployedRules = Option.getOrUndefined(yield* Effect.serviceOption(L1))?.deployedRules

@@ -56,6 +56,9 @@ export class ConfirmedEarnings {
     this.#unconfirmed = sources.length < 2 ? "OneProvider" : undefined
   }
 
+  /**
+   * The earnings that providers have confirmed so far, the time of that confirmation, and why others are unconfirmed.
+   */
   get known(): Earnings {
     return { confirmed: this.#read.periods, confirmedAt: this.#confirmedAt, unconfirmed: this.#unconfirmed }
   }

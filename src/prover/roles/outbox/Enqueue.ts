@@ -64,10 +64,12 @@ const priceTransaction = Effect.fnUntraced(function*(sender: OutboxContext, fact
   return yield* failWithHold(sender, weight.subject, bid.failure)
 })
 
+/** Fails with `OutboxBusy` if a transaction of this estimate would be held back now. Signs and stores nothing. */
 export const checkTransactionFees = Effect.fn("Outbox.weigh")(function*(sender: OutboxContext, weight: NamedWeight) {
   yield* priceTransaction(sender, yield* recentAccount(sender), weight)
 })
 
+/** Fails with the hold `AnotherFirst`, because the transaction named `other` must finish before this one. */
 const failBehind = (sender: OutboxContext, { subject }: Intent, other: string) =>
   failWithHold(sender, subject, { _tag: "AnotherFirst", subject: other })
 
@@ -88,6 +90,10 @@ const rejectDuplicate = Effect.fnUntraced(
   }
 )
 
+/**
+ * Prices, signs and stores a transaction for the loop to send. Fails if another is pending, it is a duplicate, L1
+ * refuses its call, or a limit holds it back.
+ */
 export const enqueueTransaction = Effect.fn("Outbox.offer")(function*(sender: OutboxContext, intent: Intent) {
   const { alarms, l1, store } = sender
   const { block, call, expected, expiresAt, firstPay, key, mustPay, subject, worth } = intent

@@ -14,6 +14,7 @@ export const readGasMargins = ({ store }: OutboxContext): Effect.Effect<GasMargi
     return Option.getOrElse(Option.flatMap(note, Schema.decodeUnknownOption(LessonsJson)), () => ({}))
   })
 
+/** Stores the gas margins that were derived from reverts, and replaces the earlier ones. */
 export const putLessons = ({ store }: OutboxContext, lessons: GasMargins): Effect.Effect<void> => {
   return store.putNote(name, Schema.encodeSync(LessonsJson)(lessons))
 }

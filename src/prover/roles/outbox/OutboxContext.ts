@@ -86,6 +86,7 @@ export interface OutboxContext {
   readonly memory: SenderMemory
 }
 
+/** Merges a change into the outbox's state, which notifies its subscribers. */
 export const publish = ({ state }: OutboxContext, change: Partial<OutboxState>): Effect.Effect<void> =>
   SubscriptionRef.update(state, (before) => ({ ...before, ...change }))
 

@@ -23,6 +23,7 @@ const readSpendings = Effect.fnUntraced(function*({ store }: OutboxContext, now:
   return [...recent, ...rows.flat().filter(({ at }) => at < now - day)]
 })
 
+/** Reads and caches the account's balance, nonces and spending, with L1's gas prices and the stored gas margins. */
 export const readAccount = Effect.fnUntraced(
   function*(sender: OutboxContext): Effect.fn.Return<AccountFacts, L1Unavailable> {
     const { l1: { balance, gasMarket, nextNonce, pendingNonce }, memory, view } = sender
@@ -90,6 +91,10 @@ const readPending = Effect.fnUntraced(function*({ l1 }: OutboxContext, { cancell
   return { waiting, call }
 })
 
+/**
+ * Reads who used a stored transaction's nonce, or else whether the mempool has it and its call still succeeds. Adds its
+ * fees and maximum cost.
+ */
 export const readTransactionStatus = Effect.fnUntraced(function*(
   sender: OutboxContext,
   outgoing: Outgoing,

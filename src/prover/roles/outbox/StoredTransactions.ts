@@ -45,6 +45,10 @@ const abandonUnreadable = Effect.fnUntraced(
   }
 )
 
+/**
+ * Runs a read of the store, and repeats it after abandoning an unreadable transaction. Fails with a hold if it is too
+ * early to abandon that one.
+ */
 const retryPastUnreadable = <A>(sender: OutboxContext, read: Effect.Effect<A, TransactionUnreadable>): Stored<A> =>
   Effect.catch(
     read,

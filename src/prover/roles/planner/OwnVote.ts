@@ -16,6 +16,7 @@ export interface OwnVote {
   readonly onView: (view: L1View) => Effect.Effect<void>
 }
 
+/** Makes the tracker that reads from L1 whether this node must still earn its vote on the price. */
 export const makeOwnVote: Effect.Effect<OwnVote, never, L1 | PlannerOptions> = Effect.gen(function*() {
   const l1 = yield* L1
   const options = yield* PlannerOptions

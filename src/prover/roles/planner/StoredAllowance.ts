@@ -34,6 +34,9 @@ export interface StoredAllowance {
   ) => Effect.Effect<void>
 }
 
+/**
+ * Loads from the store how much of the daily loss allowance is used, and returns functions to read it and draw on it.
+ */
 export const openAllowance = Effect.fnUntraced(function*(
   now: () => number
 ): Effect.fn.Return<StoredAllowance, never, Alarms | Store> {

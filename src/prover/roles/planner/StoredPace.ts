@@ -17,6 +17,7 @@ export interface StoredPace {
   readonly keep: (record: PaceRecord | undefined) => Effect.Effect<void>
 }
 
+/** Loads the node's measured proving pace from the store, with a function that stores a changed one. */
 export const openPace: Effect.Effect<StoredPace, never, Store> = Effect.gen(function*() {
   const store = yield* Store
   let stored = Option.getOrUndefined(decode(yield* store.note(name)))

@@ -70,6 +70,7 @@ export class ProofNotStored extends Schema.TaggedError<ProofNotStored>()("ProofN
   }
 }
 
+/** Turns a defect into the error `ProofNotStored`. */
 export const orNotStored = Effect.catchDefect((defect) =>
   Effect.fail(new ProofNotStored({ reason: defect instanceof Error ? defect.message : String(defect) }))
 )
@@ -85,6 +86,7 @@ export const KeptProof = Schema.Struct({
 })
 export type KeptProof = typeof KeptProof.Type
 
+/** Summarises a proof as its id, block range, proof system and the prover of each block. */
 const keptProof = ({ id, statement: { from, leaves, to }, system }: Proof): KeptProof => ({
   id,
   from,
@@ -155,6 +157,7 @@ const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], 
     )
   }))
 
+/** Waits for a stream's first item. A stream that fails or ends without one is a defect. */
 const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> =>
   Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
 

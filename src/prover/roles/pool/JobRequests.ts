@@ -34,6 +34,7 @@ const quarantineTime = 3 * 60_000
 const remembered = 7 * 24 * 3_600_000
 
 const isFailure = ({ outcome }: Attempt): boolean => outcome === "failed" || outcome === "lost"
+/** Counts a job's failed and lost attempts. */
 const failuresOf = ({ attempts }: Job): number => attempts.filter(isFailure).length
 
 export class JobRequests {
@@ -97,11 +98,15 @@ export class JobRequests {
     return `the result of the host ${host} is not valid: ${reason}`
   })
 
+  /** Records when a job was first found in quarantine, and deletes such records that are older than a week. */
   #noteQuarantine(job: JobId, now: number): void {
     for (const [other, since] of this.#quarantined) if (now - since > remembered) this.#quarantined.delete(other)
     this.#quarantined.getOrInsert(job, now)
   }
 
+  /**
+   * Waits for a job's outcome, and rebuilds the job after each failure meanwhile. A deleted job counts as cancelled.
+   */
   #outcomeOf(job: JobId, build: BuildJob): Effect.Effect<Outcome, ProofFailure> {
     const deleted: Outcome = { _tag: "Cancelled", reason: "its job was deleted" }
     const outcome = Effect.orElseSucceed(this.#jobs.outcome(job), () => deleted)

@@ -56,6 +56,7 @@ export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
   idle: Schema.NullOr(Idle)
 }) {}
 
+/** Returns why the pool is idle: it has no host, all hosts are draining, or no job waits. */
 const whyIdle = ({ hosts }: JobsView): Idle =>
   hosts.length === 0
     ? { _tag: "NoHost" }

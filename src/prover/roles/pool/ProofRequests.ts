@@ -34,6 +34,7 @@ export class ProofRequests {
     this.#parts = parts
   }
 
+  /** Returns this node's stored proof of a block, or else has a job prove the block and stores the result. */
   readonly proveBlock = Effect.fnUntraced(function*(this: ProofRequests, block: BlockRef, id: ProofSystemId) {
     const { account, requests, store, systems } = this.#parts
     const system = yield* this.#systemOf(id, `${(yield* currentBlockNoun).one} ${block.number}`)
@@ -48,6 +49,10 @@ export class ProofRequests {
     return yield* this.#keep(output)
   })
 
+  /**
+   * Returns a stored or new proof that `end` is an ancestor of the checkpoint's block. Fails with `BlockReplaced` if
+   * the ledger does not link them.
+   */
   readonly proveAncestry = Effect.fnUntraced(function*(this: ProofRequests, end: BlockRef, checkpoint: BlockRef) {
     const { ledger, requests, store, systems } = this.#parts
     const system = systems[0]!
@@ -71,6 +76,9 @@ export class ProofRequests {
     return proof
   })
 
+  /**
+   * Merges consecutive proofs into one, from left to right. Fails if they have a gap or are of different proof systems.
+   */
   readonly merge = Effect.fnUntraced(function*(this: ProofRequests, parts: ProofJobs.Neighbours) {
     let [merged, ...rest] = parts
     const subject = `the merge of ${(yield* currentBlockNoun).many} ${merged.statement.from.number + 1} to ${
@@ -92,6 +100,7 @@ export class ProofRequests {
     return merged
   })
 
+  /** Verifies a proof and its ancestry proof, and makes from them the final proof that the state update submits. */
   readonly proveForL1 = Effect.fnUntraced(function*(this: ProofRequests, proof: Proof, ancestry?: AncestryProof) {
     const { account, requests, review } = this.#parts
     const submission = { submitter: account, proof, ancestry }
@@ -143,6 +152,7 @@ export class ProofRequests {
     return yield* this.#keep(output)
   })
 
+  /** Decodes a job's output as a proof, stores it and returns it. */
   #keep(output: Uint8Array): Effect.Effect<Proof> {
     return Effect.tap(Effect.orDie(ProofJobs.proofBytes.decode(output)), this.#parts.store.putProof)
   }
@@ -158,11 +168,13 @@ export class ProofRequests {
     }
   )
 
+  /** Cancels the job of a block that the ledger has replaced, and fails with `BlockReplaced`. */
   #replaced(block: BlockRef, job: JobId): Effect.Effect<never, BlockReplaced> {
     const failure = new BlockReplaced({ block })
     return Effect.andThen(this.#parts.jobs.cancel([job], failure.message), Effect.fail(failure))
   }
 
+  /** Finds this node's proof system with an id. Fails without a retry if the node lacks it. */
   #systemOf(id: ProofSystemId, subject: string): Effect.Effect<System, ProvingFailed> {
     const found = this.#parts.systems.find((each) => each.id === id)
     return found === undefined

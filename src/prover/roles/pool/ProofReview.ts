@@ -58,6 +58,7 @@ const objectionTo = (
     })
   )
 
+/** Whether the first proof's block range lies within the second proof's. */
 const isWithin = ({ statement: inner }: Proof, { statement: outer }: Proof): boolean =>
   inner.from.number >= outer.from.number && inner.to.number <= outer.to.number
 
@@ -109,6 +110,7 @@ export class ProofReview {
     )
   )
 
+  /** Restarts a proof system's verifier, unless it has no restart or the backoff since the last one has not passed. */
   readonly #restartVerifier = Effect.fnUntraced(function*(this: ProofReview, { id, restart }: System) {
     const now = yield* uptime
     const last = this.#restarts.get(id)
@@ -128,6 +130,7 @@ export class ProofReview {
     if (failure !== undefined) return yield* failure
   })
 
+  /** Verifies a stored proof. If it is invalid, deletes it, dismisses the related jobs, and returns true. */
   readonly #dropIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: Proof) {
     const { account, jobs, store } = this.#parts
     const { from, leaves, to } = proof.statement

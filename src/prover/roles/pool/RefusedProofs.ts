@@ -62,6 +62,10 @@ export class Refusals {
     return this.#oneAtATime.withPermitsIfAvailable(1)(this.#examine(refusal))
   }
 
+  /**
+   * Verifies the parts of a proof that L1 refused. If they are valid and the refusals last, deletes the final proof's
+   * job, so that it is made again.
+   */
   readonly #examine = Effect.fnUntraced(function*(this: Refusals, { ancestry, pieces, proof }: Refusal) {
     const { account, jobs, systems } = this.#parts
     const system = systems.find(({ id }) => id === proof.system)

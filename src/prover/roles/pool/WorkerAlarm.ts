@@ -35,6 +35,7 @@ export const lackOfWorkers = (view: JobsView, { elsewhere, head, provenTo }: Pla
   return hasWorkers(view) || reliesOnPeers || head.number <= provenTo.number ? undefined : { _tag: "NoWorkers", hosts }
 }
 
+/** Raises `ProverFailing` while this host's worker has failed at least five times in a row. */
 export const watchWorker = Effect.fnUntraced(function*(
   statuses: Stream.Stream<WorkerStatus>
 ): Effect.fn.Return<void, never, Alarms | Jobs> {

@@ -50,6 +50,7 @@ const isTurnCacheValid = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup):
   })
 }
 
+/** Returns the leader's state as of the newest L1 block (ST-12). Undefined if no checkpoint waits or no run is led. */
 const leadIn = (seen: Rollup, { inFallback }: Turn, parameters: ProtocolParameters): Lead | undefined => {
   const { beyond: [oldest], block: { timestamp }, tip, updatedAt } = seen
   const facts = { ...leaderScheduleOf(seen), tip: tip.number, updatedAt, inFallback }
@@ -71,6 +72,7 @@ export class FactReader {
     this.#askTurn = askTurn
   }
 
+  /** Collects the facts for the settler's next decision. Calls `turn()` on L1 only if the cached result is outdated. */
   readonly read = Effect.fnUntraced(function*(
     this: FactReader,
     seen: Rollup,

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { L1, type L1Unavailable } from "../../../chains/l1/L1.ts"
 import type { Address, BlockHash } from "../../../domain/Hash.ts"
 
+/** Whether the vault has no storage for a payee: L1 shows neither an update nor a credit for it. */
 const lacksStorage = Effect.fnUntraced(function*(payee: Address): Effect.fn.Return<boolean, L1Unavailable, L1> {
   const l1 = yield* L1
   const { updates } = yield* l1.reputationOf(payee)
@@ -21,6 +22,9 @@ export class NewPayees {
     return tip === this.#tip && this.#answers.get(payee) === true
   }
 
+  /**
+   * Reads from L1 which payees have no storage in the vault, and caches the answers for `has` until the tip changes.
+   */
   ask(tip: BlockHash, payees: ReadonlyArray<Address>): Effect.Effect<void, L1Unavailable, L1> {
     return Effect.suspend(() => {
       if (tip !== this.#tip) this.#answers.clear()

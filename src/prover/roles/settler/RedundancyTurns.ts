@@ -161,6 +161,7 @@ export class RedundancyTurns {
     }))
   })
 
+  /** Replaces the tracked turns with L1's list, keeps the progress of those already known, and returns them. */
   #follow(turns: ReadonlyArray<RedundancyTurn>): ReadonlyArray<OpenTurn> {
     this.#turns = new Map(turns.map((turn) => {
       const key = `${turn.to.hash} ${turn.opened.at.blockHash}`
@@ -240,6 +241,7 @@ export class RedundancyTurns {
     return { _tag: "TurnUsed", ...blocks, confirmed: false } as const
   })
 
+  /** Merges a turn's proofs, makes the final proof, has L1 estimate its gas, and enqueues the transaction. */
   readonly #offer = Effect.fnUntraced(function*(
     this: RedundancyTurns,
     turn: OpenTurn,

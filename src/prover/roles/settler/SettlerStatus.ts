@@ -22,6 +22,7 @@ export const TurnStatus = Schema.Struct({
 })
 export type TurnStatus = typeof TurnStatus.Type
 
+/** Converts L1's race or turn to the form in the status, with `null` for an absent holder or end. */
 export const turnStatus = ({ endsAt, holder, inFallback }: Turn): TurnStatus => ({
   inFallback,
   holder: Option.getOrNull(holder),

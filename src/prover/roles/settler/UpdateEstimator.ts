@@ -162,6 +162,10 @@ export class UpdateEstimator {
     return true
   })
 
+  /**
+   * Has L1 estimate an update's gas. Returns undefined if it halved the size limit after a refusal, and fails at other
+   * refusals.
+   */
   readonly #dryRun = Effect.fnUntraced(function*(this: UpdateEstimator, { parts, plan, update }: AssembledUpdate) {
     const alarms = yield* Alarms
     const { system } = parts.proof
@@ -207,6 +211,7 @@ export class UpdateEstimator {
     return this.#measured.map(({ plan }) => plan).filter(isPart).sort((one, other) => blocksIn(other) - blocksIn(one))
   }
 
+  /** Returns the recorded gas and size of the update with the same start and end blocks, or undefined. */
   #recall(plan: UpdatePlan): Measured | undefined {
     return this.#measured.find(({ plan: known }) =>
       startBlockHash(known) === startBlockHash(plan) && known.end.hash === plan.end.hash

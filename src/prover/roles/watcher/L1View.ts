@@ -26,6 +26,7 @@ export const SettledRange = Schema.Struct({
 }).annotate({ identifier: "SettledRange" })
 export type SettledRange = typeof SettledRange.Type
 
+/** Summarises an update on L1 as its block range, transaction, submitter, paid provers and time. */
 const settledRange = ({ event: { at, from, submitter, to }, provers }: SeenUpdate): SettledRange => ({
   from: from.number,
   to: to.number,
@@ -43,6 +44,7 @@ const LeafPayments = Schema.Struct({
   ownLeaves: Schema.optional(Schema.Int)
 })
 
+/** Returns an update's block range, the provers that it paid, and for how many blocks it paid this node. */
 const leafPayments = ({ event: { from, to }, ownLeaves, provers }: SeenUpdate): typeof LeafPayments.Type => {
   return { from: from.number, to: to.number, provers, ownLeaves }
 }
@@ -100,6 +102,7 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
 
+/** Converts the rollup's state to the `L1View` that other roles get, with the newest 16 updates. */
 export const viewOf = (
   { behind, beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }: Rollup
 ): L1View =>

@@ -104,6 +104,9 @@ export class Admission {
       if (isReadOnly(error)) this.#closeAll(diagnose(error))
     })
 
+  /**
+   * Opens and checks the first session, at least 200 ms after the last failure. Refuses a pooler that shares sessions.
+   */
   readonly #attempt: Effect.Effect<void, SqlError.SqlError> = Effect.gen({ self: this }, function*() {
     const pause = (this.#lastFailure?.at ?? -Infinity) + attemptEvery - (yield* uptime)
     if (pause > 0) yield* Effect.sleep(pause)
@@ -114,6 +117,10 @@ export class Admission {
     Effect.tapError((error) => Effect.map(uptime, (at) => this.#lastFailure = { error, at }))
   )
 
+  /**
+   * Admits a session and applies lignum's settings. If it is unfit or leads to another server, closes all sessions and
+   * fails.
+   */
   readonly #check = Effect.fnUntraced(
     function*(this: Admission, session: Session): Effect.fn.Return<void, SqlError.SqlError> {
       const inspection = yield* inspect(session, this.#client)
@@ -130,6 +137,7 @@ export class Admission {
     }
   )
 
+  /** Tracks a session as connected until its socket closes. */
   #follow(session: Session): void {
     const socket = socketOf(session)
     if (this.#connected.has(session) || socket.destroyed) return
@@ -137,11 +145,13 @@ export class Admission {
     socket.on("error", () => {}).once("close", () => this.#forget(session))
   }
 
+  /** Removes a session from the connected and the admitted ones, without closing it. */
   #forget(session: Session): void {
     this.#connected.delete(session)
     this.#admitted.delete(session)
   }
 
+  /** Closes all sessions, and fails with a connection error that carries the diagnosis. */
   #refuse(why: Diagnosis): Effect.Effect<never, SqlError.SqlError> {
     this.#closeAll(why)
     return Effect.fail(unfit(why))

@@ -43,6 +43,7 @@ interface Failure {
   readonly isFromServer: boolean
 }
 
+/** Extracts the code and the message from an SQL error's causes, and whether the server sent them. */
 const failureOf = (error: SqlError.SqlError): Failure => {
   const causes = [...causesOf(error.reason.cause)]
   const coded = causes.find((each) => "code" in each && typeof each.code === "string")
@@ -66,12 +67,18 @@ const transientWords = new RegExp(
 
 const lacksTls = ({ text }: Failure): boolean => text === "The server does not support TLS"
 const certificateCodes = /^(?!ERR_SSL_).*(CERT|CRL|UNABLE_TO_|INVALID_(CA|PURPOSE))/
+/** Whether the server's TLS certificate failed verification. */
 const distrustsServer = ({ code }: Failure): boolean => certificateCodes.test(code)
 const failsHandshake = ({ code }: Failure): boolean => /^(ERR_SSL_|EPROTO$)/.test(code)
+/**
+ * Whether the server or pooler refuses this kind of connection, for example by pg_hba.conf or because it requires TLS.
+ */
 const deniesAccess = ({ code, text }: Failure): boolean =>
   (code === "28000" && /pg_hba|certificate|SSL|encrypt/i.test(text)) ||
   (code === protocolViolation && /(SSL|TLS) required|login rejected|insecure/i.test(text))
+/** Whether the SQLSTATE reports a missing privilege or no usable schema. */
 const lacksRight = ({ code }: Failure): boolean => code === "42501" || code === "3F000"
+/** Whether authentication failed, at Postgres or at its pooler. */
 const refusesUser = ({ code, error, text }: Failure): boolean =>
   error.reason._tag === "AuthenticationError" ||
   (code === protocolViolation && /authentication failed|no such user/i.test(text))
@@ -111,10 +118,12 @@ const knownReasons: Readonly<Record<string, string>> = {
   "53300": "the server has too many clients; raise its max_connections, or the user's limit"
 }
 
+/** Returns the known explanation of a failure's code, or else the server's error code or the error's text. */
 const otherReason = ({ code, isFromServer, text }: Failure): string => {
   return knownReasons[code] ?? (isFromServer ? `it answers with error ${code}` : text || code)
 }
 
+/** Whether a failure is transient: a connection error, or an SQLSTATE or pooler message that waiting may end. */
 const mayPass = ({ code, error, isFromServer, text }: Failure): boolean => {
   if (!isFromServer) return error.reason._tag === "ConnectionError"
   return code === protocolViolation ? transientWords.test(text) : transientStates.test(code)

@@ -33,8 +33,12 @@ export interface LibpqUrl {
 
 const urlForm = "it must be a URL like postgres://user:password@host:5432/name"
 
+/** Percent-encodes the characters of a text that match `signs`. */
 const escaped = (text: string, signs: RegExp): string => text.replaceAll(signs, encodeURIComponent)
 
+/**
+ * Rewrites a libpq URL as a WHATWG URL with the same meaning. Returns null if it is malformed or names several hosts.
+ */
 const forTheWeb = (text: string): URL | null => {
   const [whole, user = "", host = "", path = "", query = ""] = parts.exec(text) ?? []
   if (whole === undefined || host.includes(",")) return null

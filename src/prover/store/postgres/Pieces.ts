@@ -40,6 +40,7 @@ const inPieces = Effect.fnUntraced(function*<A, E>(
   return results
 })
 
+/** Whether a value is a byte array of more than 64 KiB, which is uploaded in pieces. */
 const isLarge = (value: unknown): value is Uint8Array => value instanceof Uint8Array && value.length > pieceSize.first
 
 /**
@@ -48,6 +49,7 @@ const isLarge = (value: unknown): value is Uint8Array => value instanceof Uint8A
  */
 const keepPiece = "SELECT set_config('lignum.piece_' || $1::text, encode($2, 'hex'), true) IS NULL"
 
+/** Returns the SQL expression that concatenates the uploaded pieces whose numbers the parameter `numbers` lists. */
 const joinPieces = (numbers: string): string => `(
   SELECT string_agg(decode(current_setting('lignum.piece_' || piece), 'hex'), '' ORDER BY piece)
   FROM unnest(CAST(${numbers}::text AS int[])) AS piece

@@ -66,6 +66,7 @@ const askForRights = `SELECT
  */
 export type Client = "host" | "command" | "reader"
 
+/** Explains which table or schema privilege the user lacks, with the remedy. Returns undefined if none is missing. */
 const missingRight = (rights: typeof Rights.Type, client: Client): string | undefined => {
   const { forbiddenTable, hasTables, mayCreate, schema, user } = rights
   if (forbiddenTable !== null) {

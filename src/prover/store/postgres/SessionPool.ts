@@ -20,6 +20,7 @@ type Session = PgConnection.PgConnection
 /** The maximum number of connections of one process, including one for news and one for the cluster's locks. */
 export const maxConnections = 6
 
+/** Whether an error is a refused connection that may succeed with TLS switched on or off. */
 const isRefusal = <E>(error: E): error is E & SqlError.SqlError => SqlError.isSqlError(error) && refusesTransport(error)
 
 export class Sessions {
@@ -43,6 +44,7 @@ export class Sessions {
     return new Sessions(yield* poolOf(first), second === undefined ? undefined : yield* poolOf(second), client)
   })
 
+  /** Takes a session from the pool, without the admission check. */
   readonly #unchecked: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = this.#negotiate((pool) => pool.get)
 
   /** Takes a session until the scope closes. */
@@ -75,6 +77,9 @@ export class Sessions {
 /** Is called whenever a part of the answer to one of the fiber's statements arrives. */
 export const OnAnswer = Context.Reference<() => void>("lignum/OnAnswer", { defaultValue: () => () => {} })
 
+/**
+ * Adapts a session to an SQL connection that reports incoming data to `OnAnswer` and failed statements to `Admission`.
+ */
 const connectionOf = (
   { admission }: Sessions,
   session: Session,
@@ -99,6 +104,7 @@ const connectionOf = (
   }
 }
 
+/** Pins a session until the scope closes, and returns a connection on it that uploads large values in pieces. */
 const forTransaction = (
   sessions: Sessions,
   session: Session
@@ -115,6 +121,7 @@ const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlEr
     return Effect.fail(new SqlError.SqlError({ reason: new SqlError.UnknownError({ message, cause: undefined }) }))
   })
 
+/** Makes the SQL client that runs its statements and transactions on the pool's admitted sessions. */
 export const clientOf = (sessions: Sessions): Effect.Effect<SqlClient.SqlClient, never, Reactivity.Reactivity> =>
   SqlClient.make({
     driver: "pg",

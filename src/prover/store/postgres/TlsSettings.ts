@@ -43,18 +43,22 @@ class Parameters {
     this.#variables = variables
   }
 
+  /** Returns a parameter's last value in the URL's query, or undefined if it is absent or empty. */
   inUrl(name: string): string | undefined {
     return this.#query.getAll(name).at(-1) || undefined
   }
 
+  /** Returns a parameter from the URL, or else from its environment variable, such as `PGSSLMODE`. */
   get(name: string): string | undefined {
     return this.inUrl(name) ?? (this.#variables[`PG${name.replace("_", "").toUpperCase()}`] || undefined)
   }
 
+  /** Returns the configured path of a TLS file, or else libpq's default in `~/.postgresql`. */
   pathOf(name: keyof typeof defaultFiles): string {
     return this.get(name) ?? join(this.#variables.HOME ?? "/", ".postgresql", defaultFiles[name])
   }
 
+  /** Reads a certificate, key or revocation list from its configured or default path. Fails with the reason. */
   read(name: keyof typeof defaultFiles): Result.Result<Buffer, string> {
     const path = this.pathOf(name)
     return Result.try({
@@ -68,6 +72,10 @@ class Parameters {
   }
 }
 
+/**
+ * Returns the effective `sslmode`, by default `prefer` for a private host and `verify-full` otherwise. Fails at an
+ * unknown or conflicting one.
+ */
 const modeOf = (parameters: Parameters, isPrivate: boolean): Result.Result<Mode, string> => {
   const trustsSystem = parameters.get("sslrootcert") === "system"
   const inUrl = parameters.inUrl("sslmode") ?? (parameters.inUrl("ssl") === "true" ? "require" : undefined)
@@ -92,6 +100,9 @@ const checkHost = (host: string, certificate: Tls.PeerCertificate): Error | unde
   return isIP(host) !== 0 && isNamed ? undefined : Tls.checkServerIdentity(host, certificate)
 }
 
+/**
+ * Returns the TLS options that verify the server under an `sslmode`: trusted CAs, revocation list and host name check.
+ */
 const serverCheck = (parameters: Parameters, mode: Mode): Result.Result<Tls.ConnectionOptions, string> =>
   Result.gen(function*() {
     const named = parameters.get("sslrootcert")
@@ -112,6 +123,10 @@ const serverCheck = (parameters: Parameters, mode: Mode): Result.Result<Tls.Conn
     return { ...strict, ca, crl, ...(mode === "verify-full" ? {} : { checkServerIdentity: () => undefined }) }
   })
 
+/**
+ * Reads the client's certificate and key, or returns no options without a certificate. Fails if other users may read
+ * the key.
+ */
 const clientCertificate = (parameters: Parameters): Result.Result<Tls.SecureContextOptions, string> =>
   Result.gen(function*() {
     const cert = yield* parameters.readIfPresent("sslcert")
@@ -126,6 +141,9 @@ const clientCertificate = (parameters: Parameters): Result.Result<Tls.SecureCont
     return { cert, key, passphrase: parameters.inUrl("sslpassword") }
   })
 
+/**
+ * Combines the server's verification and the client's certificate into TLS options. Fails if their files are unusable.
+ */
 const tlsOptions = (parameters: Parameters, mode: Mode): Result.Result<Tls.ConnectionOptions, string> =>
   Result.gen(function*() {
     const options = { ...yield* serverCheck(parameters, mode), ...yield* clientCertificate(parameters) }
@@ -136,6 +154,7 @@ const tlsOptions = (parameters: Parameters, mode: Mode): Result.Result<Tls.Conne
     return { ...options, secureContext }
   })
 
+/** Returns the URL's last `host` parameter, or else its host name. */
 const hostOf = (url: URL): string => url.searchParams.getAll("host").at(-1) || url.hostname
 
 /** Whether all addresses of the URL's host are in private networks. A name that cannot be resolved is not. */

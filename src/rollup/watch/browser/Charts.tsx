@@ -9,6 +9,7 @@ import { unitIn, wayOf, windowText } from "../SummaryText.ts"
 import type { Summary, WaitHistory } from "../Status.ts"
 import { countText } from "../../../domain/BatchWords.ts"
 
+/** Renders the last block at each stage from the chain's head to settlement on L1. */
 export const Way = (summary: Summary): VNode => (
   <ol class="way" aria-label="The last block at each step of the way to L1">
     {wayOf(summary).map(([step, height]) => (
@@ -93,6 +94,7 @@ export const IdleClock = ({ bookedRuns, l1: { time }, settling: { deadlines } }:
   )
 }
 
+/** Renders a bar chart of the number of unsettled blocks over the window, or nothing without a window. */
 export const Backlog = (summary: Summary): VNode | null => {
   const { backlog, l1: { time }, window } = summary
   if (window === null) return null

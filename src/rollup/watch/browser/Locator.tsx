@@ -6,6 +6,7 @@ import type { VNode } from "preact"
 import { plainText } from "../../../platform/errors/PlainText.ts"
 import { sentence } from "../../../platform/monitor/browser/Readable.ts"
 
+/** Asks the validator's `/locate` about a hash or a block number, and returns its answer or an error as text. */
 const fetchLocation = async (block: string): Promise<string> => {
   try {
     const response = await fetch(`locate?${new URLSearchParams({ block })}`, { signal: AbortSignal.timeout(30_000) })
@@ -17,6 +18,7 @@ const fetchLocation = async (block: string): Promise<string> => {
   }
 }
 
+/** Renders the form in which a visitor enters a hash or a block number, and learns whether it is settled. */
 export const Locator = ({ takesHashes }: { readonly takesHashes: boolean }): VNode => {
   const typed = useSignal("")
   const answer = useSignal("")

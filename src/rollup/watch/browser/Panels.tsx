@@ -17,8 +17,10 @@ interface FigurePanelsProps {
   readonly alarms: ReadonlyArray<ShownAlarm>
 }
 
+/** Returns an alarm's CSS class: "blocked", "warning", or an empty string without an alarm. */
 const levelOf = (alarm: ShownAlarm | undefined): string => !alarm ? "" : isBlocking(alarm) ? "blocked" : "warning"
 
+/** Renders a panel for each figure with its value and notes, and highlights a figure whose alarm is on. */
 export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
   <div class="panels figures">
     {figures.map(({ address, alarm, name, note, value, warning }) => (
@@ -41,6 +43,7 @@ export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
   </div>
 )
 
+/** Renders the provers' panel: a bar of their shares of the blocks, and a table of their work and earnings. */
 export const Provers = (summary: Summary): VNode => (
   <Panel title="Provers">
     <p class="note">{proversText(summary)}</p>

@@ -13,17 +13,20 @@ import type { Status, Summary } from "../Status.ts"
 import { windowText } from "../SummaryText.ts"
 import { Locator } from "./Locator.tsx"
 
+/** Returns the L2's name for the page's heading, such as "EVM chain 10" or "A CometBFT chain". */
 const l2NameOf = ({ l2 }: About): string => {
   if (l2 === null) return "A rollup with its own sequencer"
   if (l2.chainId !== null) return `EVM chain ${l2.chainId}`
   return { evm: "An EVM chain", cometbft: "A CometBFT chain", command: "An existing chain" }[l2.kind]
 }
 
+/** Says what the rollup pays for proofs in a day, or gives its floor price if the traffic is unknown. */
 const feesText = ({ price: { floorWei, gasPerDay, paidWei } }: Summary): string =>
   paidWei === null || gasPerDay === null
     ? `The rollup pays at least ${gwei(floorWei)} for each unit of prover gas.`
     : `At its recent traffic, the rollup pays ${shortAmount(paidWei * BigInt(Math.round(gasPerDay)))} a day for proofs.`
 
+/** Says how many provers have earned anything in the window, and how much on average. */
 const earningsText = (summary: Summary): string => {
   const earnings = summary.provers.map(({ earnedWei }) => earnedWei).filter((earned) => earned > 0n)
   const window = windowText(summary)
@@ -42,6 +45,7 @@ const joinCommandOf = ({ fingerprint, isFingerprintValid }: About): string => {
   return `lignum join '${link.replaceAll("'", "%27")}'`
 }
 
+/** Renders the `lignum join` command with a button that copies it. */
 const JoinCommand = ({ command }: { readonly command: string }): VNode => {
   const code = useRef<HTMLElement>(null)
   const isCopied = useSignal(false)
@@ -58,6 +62,7 @@ const JoinCommand = ({ command }: { readonly command: string }): VNode => {
   )
 }
 
+/** Renders what provers earn, the bond, and the command to join, which is hidden if the fingerprint is wrong. */
 const Joining = ({ about, summary }: { readonly about: About; readonly summary: Summary | null }): VNode => (
   <section class="panel">
     <h2>Prove for this rollup</h2>
@@ -92,6 +97,9 @@ interface WelcomeProps {
   readonly isOld: boolean
 }
 
+/**
+ * Renders the rollup's heading, a warning for a wrong fingerprint, the panel for joining and the transaction locator.
+ */
 export const Welcome = ({ about, isOld, status }: WelcomeProps): VNode => (
   <div class="welcome">
     <h2>{l2NameOf(about)}, settled on {l1NameOf(status.chainId)}</h2>

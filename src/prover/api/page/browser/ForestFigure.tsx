@@ -18,11 +18,13 @@ const last = signal<number | undefined>(undefined)
 /** The largest pointer movement that counts as a tap, in pixels. */
 const tapWidth = 4
 
+/** Selects a block and a proof above it, or only the block if `tree` is undefined. */
 const pickTree = (block: number, tree: Tree | undefined) => {
   const height = tree === undefined ? 0 : treesOver(scene.value!, block).indexOf(tree) + 1
   if (picked.peek()?.block !== block || picked.peek()?.height !== height) picked.value = { block, height }
 }
 
+/** The proof tree that the reader has selected, or undefined if only a block, or nothing, is selected. */
 const pickedTree = computed(() => {
   const pick = picked.value
   return pick === undefined || pick.height === 0 || scene.value === undefined
@@ -30,6 +32,7 @@ const pickedTree = computed(() => {
     : treesOver(scene.value, pick.block)[pick.height - 1]
 })
 
+/** Hook that attaches a `Painter` to a canvas and repaints when the state changes. Returns refs to both. */
 const useForest = () => {
   const canvas = useRef<HTMLCanvasElement>(null)
   const painter = useRef<Painter>(undefined)

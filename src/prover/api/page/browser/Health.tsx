@@ -11,6 +11,10 @@ import { clockTime, sentence } from "../../../../platform/monitor/browser/Readab
 import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 
+/**
+ * The node's health for the headline. It is `blocked` while the node does not answer, and `starting` until it first
+ * does.
+ */
 export const verdict = computed((): Verdict => {
   if (goneSince.value !== null)
     return { level: "blocked", text: `the node has not answered since ${clockTime(goneSince.value)}` }
@@ -75,6 +79,7 @@ const Doubts = ({ known }: { readonly known: NonNullable<State["chain"]> }): VNo
   </ul>
 )
 
+/** Renders the node's verdict, the rollup's progress, the alarms and warnings, and the stopped hosts. */
 export const Health = () => (
   <>
     <Headline {...verdict.value} />

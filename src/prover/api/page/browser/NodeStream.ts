@@ -29,6 +29,7 @@ export const price = section("price")
 export const earnings = section("earnings")
 export const peers = section("peers")
 const forest = section("forest")
+/** The forest's blocks, proofs and updates, arranged for drawing. Undefined until the first state arrives. */
 export const scene = computed(() => forest.value && sceneOf(forest.value))
 
 /** Batches if the rollup has a source, and else blocks. */
@@ -40,6 +41,7 @@ const retryAfter = 2_000
 /** The state with all changes applied. It is published at most once a frame, however many changes come. */
 let newest: NodeState | undefined
 let isPublishing = false
+/** Applies a change to the node's state, and publishes the state within 16 ms, together with later changes. */
 const apply = (change: StateChange): void => {
   newest = afterChange(newest, change)
   if (change.event === "state") goneSince.value = null

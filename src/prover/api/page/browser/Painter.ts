@@ -36,6 +36,7 @@ export class Painter {
   readonly viewport: Viewport
   readonly #canvas: HTMLCanvasElement
   readonly #context: CanvasRenderingContext2D
+  /** The shapes that mark provers on their proofs, as canvas paths. */
   readonly #crowns = crowns.map((path) => new Path2D(path))
   readonly #still = matchMedia("(prefers-reduced-motion: reduce)")
   readonly #dark = matchMedia("(prefers-color-scheme: dark)")
@@ -67,6 +68,7 @@ export class Painter {
     if (this.#frame !== undefined) cancelAnimationFrame(this.#frame)
   }
 
+  /** Sets what to paint, and requests an animation frame. */
   show(view: View): void {
     this.#view = view
     this.#wake()
@@ -77,11 +79,13 @@ export class Painter {
     return this.#view && this.viewport.at(this.#view.scene, x, y)
   }
 
+  /** Reads the palette again and repaints, after a switch between light and dark mode. */
   readonly #recolour = (): void => {
     this.#palette = paletteOf(this.#canvas)
     this.#wake()
   }
 
+  /** Requests an animation frame, unless one is pending. */
   #wake(): void {
     // One frame is enough for everything that has moved until then.
     this.#frame ??= requestAnimationFrame((now) => this.#paint(now))
@@ -94,6 +98,7 @@ export class Painter {
     return to + (from - to) * decayPerSecond ** passed
   }
 
+  /** The full radius of a prover's mark in pixels: 40% of a block's width, and at most 12. */
   get #radius(): number {
     return Math.min(12, this.viewport.scale * 0.4)
   }
@@ -153,6 +158,7 @@ export class Painter {
     context.globalAlpha = 1
   }
 
+  /** Paints the proofs of blocks `first` to `last` as trees, and advances their animation by `passed` seconds. */
   #paintTrees({ chain: { tip }, scene }: View, first: number, last: number, passed: number): void {
     const context = this.#context
     const grown = new Map<string, number>()
@@ -223,6 +229,7 @@ export class Painter {
     if (share > 0.6) context.fillText(blocks, x, y + 0.5)
   }
 
+  /** Paints a prover's mark in its own shape and colour, filled if `isFull` and otherwise outlined. */
   #paintCrown(prover: string, x: number, y: number, radius: number, isFull: boolean): void {
     if (radius < 0.5) return
     const { colour, crown } = speciesOf(prover)

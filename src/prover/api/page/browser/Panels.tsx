@@ -234,6 +234,7 @@ export const PricePanel = () => {
   )
 }
 
+/** Renders one running job: its kind, block, progress bar, stage and host. */
 const Running = ({ block, fraction, host, kind, stage }: NonNullable<State["work"]>["running"][number]) => (
   <li>
     <span>{sentence(kindText(kind, unit.value))} {block}</span>

@@ -27,6 +27,7 @@ const purposes: Readonly<Record<Purpose, string>> = {
 
 const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, each) => total + each, 0n)
 
+/** Shows the profit: credited ether, minus the gas of each purpose and the cost of bought proofs. */
 const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
   const spent = sum([...Object.values(profit.gas), profit.proofs ?? "0"].map(BigInt))
   // All amounts have the unit of the turnover, so that they add up at a glance.
@@ -97,6 +98,7 @@ interface Bar {
   readonly wei: bigint | undefined
 }
 
+/** Returns the profit of each of the last 24 hours or 30 days, oldest first, as the chart's bars. */
 const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
   const { count, label, length } = scales[by]
   const format = new Intl.DateTimeFormat(undefined, { ...label, timeZone: "UTC" })
@@ -112,8 +114,10 @@ const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
   })
 }
 
+/** Returns a bar's period and its profit in ether, or "not counted" before the node began to count. */
 const describe = ({ label, wei }: Bar): string => `${label}: ${wei === undefined ? "not counted" : ether(wei)}`
 
+/** Renders a bar chart of the profit by hour or by day. Pointer and arrow keys select a bar. */
 const History = (props: HistoryProps): VNode => {
   const picked = useSignal(-1)
   const bars = barsOf(props)

@@ -76,6 +76,7 @@ const putFirst = (proofs: Array<Proof>, isFirst: (proof: Proof) => boolean): voi
   if (at > 0) proofs.unshift(...proofs.splice(at, 1))
 }
 
+/** Returns the update that settled a block, or undefined if the scene has none. */
 export const updateOf = ({ updates }: Pick<Scene, "updates">, block: number): Update | undefined =>
   updates.find(({ from, to }) => from < block && block <= to)
 

@@ -6,6 +6,7 @@ import { Crown } from "../../../../platform/monitor/browser/Crown.tsx"
 import { devnetName } from "../../../../domain/DevnetNames.ts"
 import { chainId, Hex, proverName } from "../../../../platform/monitor/browser/Hex.tsx"
 
+/** Returns the label of this node's own prover: its devnet name, or else "this node". */
 const ownName = (prover: string): string => devnetName(prover, chainId.value) ?? "this node"
 
 /** Returns a prover's label: its name on a devnet, its address, or "this node". */

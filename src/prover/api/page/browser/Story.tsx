@@ -11,6 +11,7 @@ import { rangeText } from "../../../../domain/BatchWords.ts"
 
 type Chain = NonNullable<State["chain"]>
 
+/** Says whether a block is settled, proven, proven after a gap, or waiting for a proof. */
 const stateOf = ({ provenTo, tip }: Chain, trees: ReadonlyArray<Tree>, block: number): string => {
   if (block <= tip.number) return "settled on L1"
   if (block <= provenTo.number) return "proven"
@@ -33,6 +34,7 @@ export const Provers = ({ provers }: { readonly provers: ReadonlyArray<string> }
   </>
 )
 
+/** Shows when, by whom and in which transaction an update was settled, and which provers L1 paid. */
 const UpdateStory = (
   { update: { at, l1Block, provers, submitter, transaction } }: { readonly update: Scene["updates"][number] }
 ) => (
@@ -56,12 +58,14 @@ interface StoryProps {
   readonly tree: Tree | undefined
 }
 
+/** Describes a block's fees, and the settlement fund's top-up if they are below the minimum pot. */
 const payText = (fees: bigint): string => {
   const minPot = BigInt(earnings.value?.minPot ?? 0)
   if (fees >= minPot) return `${ether(fees)} in fees`
   return `${ether(fees, minPot)} in fees, which the settlement fund tops up to ${ether(minPot)} while it lasts`
 }
 
+/** Shows when a block was produced, its prover gas and its fees. */
 const Facts = ({ block: { at, fees, proverGas } }: { readonly block: Block }) => (
   <>
     <dt>Produced</dt>
@@ -69,6 +73,7 @@ const Facts = ({ block: { at, fees, proverGas } }: { readonly block: Block }) =>
   </>
 )
 
+/** Shows the provers of the lowest tree, and the sizes of the wider proofs that it was merged into. */
 const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<Tree> }) => (
   <>
     <dt>Proven by</dt>

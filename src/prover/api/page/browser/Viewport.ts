@@ -63,14 +63,17 @@ export class Viewport {
     return this.#canvas.clientWidth / this.#scale
   }
 
+  /** The y coordinate of the row of blocks, in pixels from the canvas's top. */
   get ground(): number {
     return this.#canvas.clientHeight - soil
   }
 
+  /** Returns the x coordinate of a block's right edge, in pixels. */
   x(block: number): number {
     return this.#canvas.clientWidth - (this.last - block) * this.#scale
   }
 
+  /** Returns the y coordinate of a proof's mark, in pixels. A proof of more blocks is drawn higher. */
   y(tree: Pick<Tree, "from" | "to">): number {
     return this.ground - stem - levelOf(tree) * storey
   }
