@@ -2,7 +2,7 @@
  * Gets the team's consent to the payments of `lignum up`, and stores it with its bounds.
  * `domain/launch` decides what to ask, and the amounts.
  */
-import { Effect, Struct } from "effect"
+import { Effect, Predicate, Struct } from "effect"
 import { existsSync } from "node:fs"
 import { keccak256, toHex } from "viem/utils"
 import { exactEther } from "../../domain/Ether.ts"
@@ -13,6 +13,7 @@ import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
 import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
 import { advanceOf, reserveOf } from "../../rollup/config/RollupTerms.ts"
+import { rawFieldsOf } from "../../rollup/config/Stated.ts"
 import { type RollupPlan, startedFile } from "../../rollup/deploy/RollupPlan.ts"
 import { type FirstDay, firstDayOf } from "../../rollup/forecast/FirstDay.ts"
 import { hasMock } from "../configure/keyWarnings.ts"
@@ -63,12 +64,31 @@ const proposeRecord = (plan: PricedPlan, stored: UpRecord | undefined, given: Fl
 }
 
 /**
+ * Returns the permanent values as `up` will deploy them. Unless the file fixes the start, each new plan takes the
+ * newest final block again, so the block that is shown now will not be the start.
+ */
+const listPermanentValues = Effect.fnUntraced(function*(config: string, { preview, rollup, stage }: PricedPlan) {
+  const { source } = rawFieldsOf(yield* readRollupDocument(config))
+  const isFixed = stage !== "new" || ["height", "start"].some((field) => Predicate.hasProperty(source, field))
+  if (isFixed) return preview.permanent
+  const note = `at the deployment. Now that is block ${rollup.file.source?.start?.height}. \`source.height\` fixes it`
+  return preview.permanent?.map((fact): Fact =>
+    fact[0] === "starts at" ? [fact[0], "the newest final block", note] : fact
+  )
+})
+
+/**
  * Prints the deployment's preview and payment limits, and fails unless the user confirms them, and any unused governor
  * address.
  */
-const askAboutValues = Effect.fnUntraced(function*(plan: PricedPlan, record: UpRecord, given: Flags): Step<void> {
+const askAboutValues = Effect.fnUntraced(function*(
+  config: string,
+  plan: PricedPlan,
+  record: UpRecord,
+  given: Flags
+): Step<void> {
   const warnings = [...plan.isMock ? [`${mockDanger}. ${mockCure}`] : [], ...plan.preview.warnings]
-  const preview = { ...plan.preview, warnings }
+  const preview = { ...plan.preview, warnings, permanent: yield* listPermanentValues(config, plan) }
   const limit = record.deployment && exactEther(record.deployment.maxCost)
   const payments: ReadonlyArray<Fact> = [
     ...limit ? [["limit to deploy", limit, "if gas gets more expensive. Above that, `up` waits"] as const] : [],
@@ -99,7 +119,7 @@ export const obtainConsent = Effect.fnUntraced(function*(
   })
   if (question === "values") {
     record = { ...proposeRecord(plan, record, given), values }
-    yield* askAboutValues(plan, record, given)
+    yield* askAboutValues(config, plan, record, given)
   }
   if (question === "bound") {
     const deployment = proposeBound(plan.work, plan.market)

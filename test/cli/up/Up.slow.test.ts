@@ -21,7 +21,9 @@ it.live("it waits for consent, for ether and for its bound, deploys once, and ke
     const { account, fund, l1, team, up } = yield* configuredTeam(withPasswordFile)
     expect(yield* team.run(...up)).toEqual({
       code: 2,
-      text: expect.stringMatching(/anyone can forge[^]*never change[^]*cost to deploy[^]*limit to deploy[^]*add --yes/)
+      text: expect.stringMatching(
+        /anyone can forge[^]*never change[^]*starts at +the newest final block[^]*cost to deploy[^]*limit to deploy[^]*add --yes/
+      )
     })
     expect((yield* team.run(...up, "--port", "0")).text).toMatch(/--port.*validator's URL/)
     const astray = yield* team.start(...up, "--yes", "--host", "127.0.0.2")
