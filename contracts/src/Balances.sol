@@ -159,8 +159,8 @@ abstract contract Balances is IRewardVault, Accounts {
     }
 
     /// @dev RW-9: records a block's unpaid fees as a debt. The sum cannot overflow, because all claims together are
-    /// certified in 128 bits (RW-8). A debt is never replaced. Only a state update that pays a block twice would do
-    /// that.
+    /// certified in 128 bits (RW-8). A debt is never replaced. Only a `StateUpdate` contract that pays a block twice
+    /// would do that.
     function _owe(uint64 number, address prover, uint256 amount) internal {
         if (debtOf[number].amount != 0) return;
         Debts memory debts = _debts;

@@ -213,9 +213,9 @@ contract Bookings is IBookings {
         }
     }
 
-    /// @dev Returns the deputy's time that fits between the lead and a limit. Flags count from `signalIdle` on, and
-    /// bonuses from `targetLag` on. Leader and deputy must not get there by waiting, so the deputy leaves a quarter of
-    /// the room to the others. A limit within the lead cannot be kept anyway.
+    /// @dev Returns the deputy's time that fits between the lead and a limit. Price votes count from `signalIdle` on,
+    /// and bonuses from `targetLag` on. Leader and deputy must not get there by waiting, so the deputy leaves a quarter
+    /// of the room to the others. A limit within the lead cannot be kept anyway.
     function _roomBefore(uint256 limit, uint256 leadTime) private pure returns (uint256) {
         return limit > leadTime ? (limit - leadTime) * 3 / 4 : leadTime;
     }

@@ -41,8 +41,8 @@ abstract contract Boundaries is Verifiers {
         return (proven, proven ? number : known.number, known.claim);
     }
 
-    /// @dev ST-9: takes over a predecessor's open blocks, unless it has no revision. Such a state update calls every
-    /// update's end proven.
+    /// @dev ST-9: takes over a predecessor's open blocks, unless it has no revision. Such a `StateUpdate` contract
+    /// calls every update's end proven.
     function _inheritFrom(IStateUpdate predecessor) internal {
         try predecessor.revision() {
             _predecessor = predecessor;

@@ -174,7 +174,7 @@ contract FeeSignal is IFeeSignal {
         return (own, reputation.totalReputation());
     }
 
-    /// @dev FM-7: reverts unless blocks have waited for `signalIdle`. Provers that flag must leave blocks unsettled,
+    /// @dev FM-7: reverts unless blocks have waited for `signalIdle`. Provers that vote must leave blocks unsettled,
     /// and any other prover can take that work.
     function _requireLate() private view {
         address stateUpdate = IRewardVault(address(reputation)).registry().stateUpdate();

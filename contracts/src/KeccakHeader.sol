@@ -16,7 +16,7 @@ library KeccakHeader {
         ProvenHeader.requireProvenHash(hash(header), registry);
     }
 
-    /// @notice The same check with a fixed state update, for a bridge that has its own governance.
+    /// @notice The same check with a fixed `StateUpdate` contract, for a bridge that has its own governance.
     /// @param header The block's header.
     /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {

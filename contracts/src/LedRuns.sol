@@ -11,8 +11,9 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
 /// @title Led runs (ST-12)
 /// @notice Asks `Bookings` who may settle the next run, and keeps the accounts that provers have named as senders.
-/// @dev The rule has a contract of its own, because the state update is near L1's limit of size. This part gives it the
-/// clock, which starts with the first checkpoint beyond the tip. ST-2 demands that one, so naming others moves nothing.
+/// @dev The rule has a contract of its own, because the `StateUpdate` contract is near L1's limit of size. This part
+/// gives it the clock, which starts with the first checkpoint beyond the tip. ST-2 demands that one, so naming others
+/// moves nothing.
 abstract contract LedRuns is Boundaries {
     /// @dev Whether a prover has authorized a sender. `isNamed` lets it revoke a sender that it had authorized at the
     /// predecessor.
@@ -53,7 +54,7 @@ abstract contract LedRuns is Boundaries {
     function senderOf(address prover) external view returns (address) {
         Sender storage own = _senders[prover];
         if (own.isNamed || address(_predecessor) == address(0)) return own.account;
-        // Neither a wind-down nor a state update of the second revision has senders.
+        // Neither a wind-down nor a `StateUpdate` contract of the second revision has senders.
         try _predecessor.senderOf(prover) returns (address inherited) {
             return inherited;
         } catch {
@@ -74,7 +75,7 @@ abstract contract LedRuns is Boundaries {
         _publish(rule.admit(msg.sender, tipNumber, toNumber, since, updatedAt));
     }
 
-    /// @dev Emits a booking from the state update, whose events are the only ones that nodes read.
+    /// @dev Emits a booking from the `StateUpdate` contract, whose events are the only ones that nodes read.
     function _publish(IBookings.Booking memory booking) private {
         if (booking.leader != address(0)) emit RunBooked(booking.leader, booking.deputy, booking.lastBlock);
     }

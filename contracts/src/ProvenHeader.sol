@@ -49,7 +49,7 @@ library ProvenHeader {
     /// @notice The check of `requireProven` for a bridge that has its own governance. No successor can deceive that
     /// bridge, but it sees no new blocks after an upgrade until its owner moves it to the successor.
     /// @dev A successor believes its predecessor. So move only to one that is active already, and check that the
-    /// registry's `predecessorOf` it is the `StateUpdate` contract that the bridge has trusted.
+    /// registry's `predecessorOf(successor)` is the `StateUpdate` contract that the bridge has trusted.
     /// @param header The block's header.
     /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {
@@ -63,7 +63,7 @@ library ProvenHeader {
         requireProvenHash(blockHash, IStateUpdate(registry.stateUpdate()));
     }
 
-    /// @notice The check of `requireProven` for any kind of header, with a fixed state update.
+    /// @notice The check of `requireProven` for any kind of header, with a fixed `StateUpdate` contract.
     /// @param blockHash The header's hash.
     /// @param stateUpdate The `StateUpdate` contract that the bridge trusts.
     function requireProvenHash(bytes32 blockHash, IStateUpdate stateUpdate) internal view {

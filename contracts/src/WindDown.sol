@@ -9,7 +9,7 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// @title The successor that ends a rollup (ST-10)
 /// @notice Takes no proofs, and credits one account with the vault's money that no prover has earned. Credits and
 /// bonds stay with the provers. Bridges still open the blocks that the predecessor has proven.
-/// @dev To nodes, it is a state update whose verifiers are all switched off (ST-11).
+/// @dev To nodes, it is a `StateUpdate` contract whose verifiers are all switched off (ST-11).
 contract WindDown {
     /// @dev The number of blocks for which a sweep requests a refund. That refund exceeds the fund, and nodes reject an
     /// event with a higher block number.

@@ -9,7 +9,7 @@ import { serversOf } from "../chains/ledger/Heights.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
 import { followLink } from "../chains/link/Follower.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
-import { mockWarning } from "../domain/MockProofs.ts"
+import { mockCure, mockDanger } from "../domain/MockProofs.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { readOpenHeader } from "../rollup/rpc/OpenHeaderFollower.ts"
 import { healthOf } from "../rollup/rpc/RpcMonitor.ts"
@@ -51,7 +51,7 @@ const serve = Effect.fnUntraced(function*({ host, hostNames, l1, port, ...given 
   if (join.source === undefined || join.source.kind === "cometbft") return yield* new CannotServe({ message: notEvm })
   const nodeUrl = URL.parse(given.source)
   if (nodeUrl === null || !/^https?:$/.test(nodeUrl.protocol)) return yield* new CannotServe({ message: notHttp })
-  if (join.mockProofs) yield* Effect.logWarning(mockWarning)
+  if (join.mockProofs) yield* Effect.logWarning(`${mockDanger}. ${mockCure}`)
   if (nodeUrl.username + nodeUrl.password !== "") yield* Effect.logInfo(passwordNote)
 
   const running = yield* RunningJoin.follow(path, join, {

@@ -50,7 +50,7 @@ interface ICheckpointRegistry {
     /// @param dueAt L1 time from which it may become active; zero if it was withdrawn.
     event SuccessorNamed(address indexed successor, uint64 dueAt);
     /// @notice Another `StateUpdate` contract is active (ST-10). The old one moves no tip and pays no block any more.
-    /// @param predecessor The old state update.
+    /// @param predecessor The old `StateUpdate` contract.
     /// @param successor The new one.
     event SuccessorInstalled(address indexed predecessor, address indexed successor);
 

@@ -395,7 +395,7 @@ interface IStateUpdate {
     /// @return number Number of its block.
     function resumeAt() external view returns (bytes32 id, uint64 number);
 
-    /// @notice The revision of the rules. The first state update of lignum does not have this function.
+    /// @notice The revision of the rules. The first `StateUpdate` contract of lignum does not have this function.
     /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3). 3: also has
     /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`. 4: keeps its predecessor's open blocks and
     /// senders (ST-10). 5: has `announceEarlyRevert`. 6: provers book their runs, which no longer rotate.

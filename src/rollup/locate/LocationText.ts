@@ -35,7 +35,7 @@ const placeText = ({ batch, batchedHeight, block, settledHeight, stage }: Facts,
     settled: `is settled on L1${inBatch}`,
     checkpointed,
     batched: `is in batch ${batch}, which waits for a checkpoint`,
-    unbatched: `is in no batch yet. Batches take only final blocks, and reach block ${batchedHeight}`
+    unbatched: `is in no batch yet. Batches take only final L2 blocks, and the newest ends with block ${batchedHeight}`
   }
   return `Block ${block} ${places[stage]}.`
 }
@@ -56,7 +56,8 @@ const outlookText = ({ checkpointIn, plannedWait, settledIn, wait }: Facts): str
 }
 
 /** Returns the sentence on whether L1 has finalized a settled block's update, or on why that is unknown. */
-const finalityText = ({ isFinal }: Facts, { hasFork, hasNode }: Circumstances): string => {
+const finalityText = ({ isFinal, stage }: Facts, { hasFork, hasNode }: Circumstances): string => {
+  if (stage === "start" && isFinal !== null) return isFinal ? "It is final." : "It is not final yet."
   if (isFinal === true) return "It is final: L1 has finalized the update that settled it."
   if (isFinal === false) return "It is not final yet: L1 must first finalize the update that settled it."
   if (!hasNode)

@@ -128,6 +128,10 @@ it.live("an answer has the hash, the settled height, and only the alarms that co
       alarms: [],
       text: ["Block 6 is settled on L1, in batch 2.", "It is final: L1 has finalized the update that settled it."]
     })
+    assert.deepStrictEqual((yield* answer({ height: 0 }, { source })).text, [
+      "Block 0 is not after the rollup's start, whose state L1 took without a proof.",
+      "It is final."
+    ])
     assert.deepStrictEqual((yield* answer({ height: 6 }, { source, ...forkReport })).alarms, ["SourceForked"])
     assert.include((yield* answer({ height: 6 }, {})).text[0], "a block with the number 6")
 
