@@ -10,7 +10,7 @@ import { urlsOf } from "./l1/Providers.ts"
 /** Reads the URLs in an environment variable. Undefined if it is not set. */
 export type Variable = Effect.Effect<string | undefined, ConfigurationUnusable, FileSystem.FileSystem>
 
-/** One URL, or several with commas between them. */
+/** Reads a variable that holds one URL, several with commas between them, or a JSON list. */
 const urlsIn = (name: string): Variable =>
   Effect.flatMap(readUrlVariable(name), (text) => {
     if (text === undefined) return Effect.undefined

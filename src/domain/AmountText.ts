@@ -7,7 +7,7 @@ const decimalsOf = { ETH: 18, gwei: 9, wei: 0 } as const
 
 type Unit = keyof typeof decimalsOf
 
-/** The unit in which an amount has the fewest zeros. */
+/** Returns the unit that suits an amount's size: wei below 10^6 wei, gwei below 10^12 wei, and otherwise ETH. */
 const unitFor = (wei: bigint): Unit => {
   const size = wei < 0n ? -wei : wei
   return size < 10n ** 6n ? "wei" : size < 10n ** 12n ? "gwei" : "ETH"
@@ -40,7 +40,10 @@ export const ether = (wei: bigint, beside: bigint = 0n): string => {
   return formatAmount(wei, wei === 0n ? "ETH" : sharedUnit(wei, beside), 5, "down")
 }
 
-/** Formats a gas price or a limit for it, such as "50.625 gwei". */
+/**
+ * Formats a gas price or a limit for it, such as "50.625 gwei", or in wei if it is below 10^6 wei and not 0. It rounds
+ * down.
+ */
 export const gwei = (wei: bigint, digits = 5): string =>
   formatAmount(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
 

@@ -56,7 +56,10 @@ export const severitiesOf = (code: ConditionCode): ReadonlyArray<Severity> => {
   return varies ? ["warning", "blocking"] : [severity]
 }
 
-/** How long a condition must last before it is an alarm, and how long a report of it holds. */
+/**
+ * Returns how long a condition must last and how many attempts must fail before it is an alarm, and how long a report
+ * of it holds.
+ */
 export const timesOf = (condition: Condition): Record<"after" | "expires", Duration.Input> & { attempts: number } => {
   const { after = 0, attempts = 1, expires = Infinity } = kindOf(condition)
   return { after, attempts, expires }

@@ -1,5 +1,6 @@
 /**
- * Decides when L1 counts as frozen: after five of its block times without a new block. Times are in milliseconds.
+ * Decides when L1 counts as frozen: after five of its block times without a new block, and at least 15 seconds.
+ * Times are in milliseconds.
  *
  * A development chain may make blocks only for transactions, so it has a block time only while its blocks are regular.
  * L1's timestamps are only compared with each other, so this machine's clock may be wrong.

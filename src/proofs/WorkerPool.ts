@@ -75,11 +75,7 @@ interface Thread<Reply> {
 /** Longest wait between two attempts to start a worker, in milliseconds. */
 const longestPause = 30_000
 
-/**
- * Starts the pool and waits until every worker is ready.
- *
- * @throws WorkerLost when a worker cannot start.
- */
+/** Starts the pool and waits until every worker is ready. Fails with `WorkerLost` if a worker cannot start. */
 export const make = <Request, Reply>(
   options: PoolOptions
 ): Effect.Effect<WorkerPool<Request, Reply>, WorkerLost, Scope.Scope> =>

@@ -54,8 +54,8 @@ export const askInOrder = <A, E extends Error, R>(
   })
 
 /**
- * Sends a request to the ledger's servers in their current order until it succeeds, and moves those that failed to the
- * end.
+ * Sends a request to the ledger's servers in their current order until it succeeds. Then moves the servers before the
+ * one that answered to the end, whether they failed or were only slow.
  */
 export const askAny = <A, E extends Error, R>(
   ledger: Ledger,

@@ -45,7 +45,10 @@ export const addressesIn = ({ ledgers, peers, validators }: Listing): ReadonlyAr
 /** Whether a listing has any validator URL, ledger URL or peer address. */
 export const hasAddresses = (listing: Listing): boolean => addressesIn(listing).length > 0
 
-/** Extracts a file's listing. A malformed address is left out, so that it does not spoil the others. */
+/**
+ * Extracts a file's listing, with at most `maxListed` ledger servers and as many peers. A malformed address is left
+ * out, so that it does not spoil the others.
+ */
 export const listingOf = (join: JoinFile): Listing => {
   const { bootstrap, l1, ledger, validators = [] } = publicPart(join)
   const reachable = validators.slice(0, maxValidators).filter(({ url }) => isServerUrl(url))

@@ -18,7 +18,10 @@ const cure =
   "To get the urgent blocks, prove on a faster machine. Further workers do not help with those, because each proof takes as long. " +
   "The node measures its speed again by itself."
 
-/** Returns no check until the node has seen enough proofs. */
+/**
+ * Returns a check that reports the node's share of the work, with a warning if the node is slow. Returns none until the
+ * node has seen enough proofs.
+ */
 export const shareChecksOf = ({ chain, work }: Pick<NodeState, "chain" | "work">): ReadonlyArray<Check> => {
   const share = work?.share
   if (share === undefined) return []
@@ -28,7 +31,10 @@ export const shareChecksOf = ({ chain, work }: Pick<NodeState, "chain" | "work">
   return [{ subject, look: Effect.void, ...finding }]
 }
 
-/** Returns no check if the configured node does not run. */
+/**
+ * Fetches the configured node's state, and returns the check of its share of the work. Returns none if the node does
+ * not answer in time.
+ */
 export const shareChecks = (given: Configuration): Effect.Effect<ReadonlyArray<Check>, never, FileSystem.FileSystem> =>
   published(given).pipe(
     Effect.flatMap((url) => connectApi(url)),

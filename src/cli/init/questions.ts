@@ -86,7 +86,7 @@ export const askForTrust = Effect.fnUntraced(function*(
   return yield* new InitStopped({ reason: `${commands.join("\n")} If you trust it, add ${flags}` })
 })
 
-/** Prompts twice for a new password. Returns undefined for an empty answer. */
+/** Prompts twice for a new password. Returns undefined for an empty answer, or without a terminal. */
 export const askNewPassword = Effect.fnUntraced(function*(file: string): Step<Redacted.Redacted<string> | undefined> {
   const first = yield* ask(Prompt.Hidden({
     message: `New password for ${file} (empty: do not encrypt the key)`,

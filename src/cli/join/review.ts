@@ -45,7 +45,8 @@ const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig
 }, waitingFor("L1 to confirm the rollup's contracts"))
 
 /**
- * Returns a sentence on whether proving pays. It makes no proof, so it states the maximum that the machine may cost.
+ * Returns a sentence on whether proving pays, which says that this is unknown after a failure or 30 seconds. It makes
+ * no proof, so a profit is stated as the maximum that the machine may cost.
  */
 const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
   // Before a rollup's first block, its genesis stands for empty ones.

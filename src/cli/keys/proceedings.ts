@@ -60,7 +60,7 @@ export const proceedings = ({ beacon, contributors }: Ceremony): ReadonlyArray<s
 
 const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(CeremonyRecord)))
 
-/** Prints what a command did, where the ceremony stands, and the next step. */
+/** Prints what a command did, where the ceremony stands, and the next step. With `asJson`, prints only the record. */
 export const report = Effect.fnUntraced(
   function*(record: CeremonyRecord, path: string, asJson: boolean, did: ReadonlyArray<string>) {
     if (asJson) return yield* Console.log(encode(record))

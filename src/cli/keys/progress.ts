@@ -4,7 +4,10 @@
 import type { OnKeyProgress } from "../../proofs/keys/KeyProgress.ts"
 import { plainText } from "../../platform/errors/PlainText.ts"
 
-/** Prints each step on its own line. On a terminal, the latest detail of the step follows on the same line. */
+/**
+ * Returns a callback that prints each step on its own line, unless `quiet`. On a terminal, the latest detail of the
+ * step follows on the same line.
+ */
 export const keyProgress = (quiet: boolean): OnKeyProgress => {
   if (quiet) return () => undefined
   let shown = 0

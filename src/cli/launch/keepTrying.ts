@@ -68,8 +68,8 @@ export const explainFailure = (error: unknown): string => {
 }
 
 /**
- * How a failure is classified. `passing`: retry. `final`: give up. `suspect`: give up if the next attempt fails in the
- * same way.
+ * How a failure is classified. `passing`: retry. `final`: give up. `suspect`: give up if the next failure is `suspect`
+ * too.
  */
 export type Judgement = "final" | "suspect" | "passing"
 
@@ -86,7 +86,7 @@ const backoff = { first: "500 millis", longest: "15 seconds" } as const
 /** An attempt that has run so many milliseconds resets the backoff. */
 const steadyAfter = 300_000
 
-/** Retries `attempt` with backoff until it succeeds, or until `judge` finds a failure final. */
+/** Retries `attempt` with backoff until it succeeds, or until `judge` finds a failure final or two in a row suspect. */
 export const keepTrying = Effect.fnUntraced(function*<A, E, R, R2 = never>(
   attempt: Effect.Effect<A, E, R>,
   { judge = () => Effect.succeed("passing"), waits = new WaitLog(), what }: StepOptions<R2>

@@ -64,8 +64,8 @@ export const judgeAfterConsent = (cause: Cause.Cause<unknown>): Effect.Effect<Ju
   Effect.succeed(Cause.squash(cause) instanceof NoConsent ? "final" : "passing")
 
 /**
- * Classifies a failure before the consent. It is transient while any probe fails.
- *
+ * Classifies a failure before the consent. It is final if the consent is refused or the command needs an answer.
+ * Otherwise it is transient if the error is known to be, or if any probe fails, and suspect if all probes pass.
  * @param isUnattended false if the command will need an answer, so that waiting is pointless
  */
 export const judgeByProbes = <R>(isUnattended: boolean, probes: ReadonlyArray<Probe<R>>) =>

@@ -28,8 +28,9 @@ export const isSmallSample = (blocks: number, blockTime: number): boolean => {
 }
 
 /**
- * Fetches a day's headers up to the newest checkpoint, within `minBlocks` and `maxBlocks`. If there are fewer than
- * `minBlocks`, adds the newer headers that the ledger has. Waits for the first block.
+ * Fetches a day's headers up to the newest checkpoint, within `minBlocks` and `maxBlocks`, or only `minBlocks` if that
+ * fails or takes 30 seconds. If there are fewer than `minBlocks`, adds the newer headers that the ledger has. Omits
+ * batch 1 unless it is the only one. Waits for the first block.
  */
 export const sampleHeaders = Effect.fnUntraced(function*(
   ledger: LedgerSource["Service"],

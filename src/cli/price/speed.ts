@@ -56,7 +56,9 @@ export interface SpeedOptions {
 export interface Speed {
   readonly mergeWork: boolean
   readonly workers: number
-  /** Whether the prover's command has stated them, which overrides `proving.workers`. */
+  /**
+   * Whether the prover's command has stated a number of workers that differs from `proving.workers`, and overrides it.
+   */
   readonly areWorkersOffered: boolean
   /** The milliseconds that one worker needs for a typical block. 0 for a service of unknown speed. */
   readonly workerTime: number

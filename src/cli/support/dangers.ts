@@ -63,7 +63,10 @@ export const confirmUnusedAddress = (
 export const confirmGovernor = (governor: Address, consent: AddressConsent): Effect.Effect<void, NoConsent> =>
   confirmUnusedAddress("Deploy in spite of a `governor` that may not exist?", governor, consent)
 
-/** Asks before L1 pays all rewards to an unused address, because only that address can change the payee again. */
+/**
+ * Asks before L1 pays all rewards to an unused address, because only that address can change the payee again. Asks
+ * nothing if the prover has another payee already.
+ */
 export const confirmEarnings = Effect.fnUntraced(function*(
   { account, deployment }: PaidContracts,
   earnings: Address,

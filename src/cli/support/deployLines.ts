@@ -34,7 +34,7 @@ const livenessFacts = (nodes: LivenessTerms): ReadonlyArray<Fact> => {
   ]
 }
 
-/** Returns a warning if three provers with default settings fall behind, at any base fee or at the present one. */
+/** Returns a warning if three provers with default settings fall behind at every base fee, or at the present one. */
 const lagWarnings = (nodes: LivenessTerms, { baseFee = 0n }: Preview): ReadonlyArray<string> => {
   if (!keepsPace(nodes, 3)) return [explainLiveness(nodes)]
   const lags = (confirmsEarnings: boolean): boolean => liveUpTo({ ...nodes, confirmsEarnings }, 3).baseFee < baseFee

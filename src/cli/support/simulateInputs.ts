@@ -51,7 +51,10 @@ const withFieldOf = (other: Scenario, field: string, scenario: Scenario): Scenar
   return { ...scenario, [name]: inner === undefined ? value : complete({ [inner]: value }, scenario[name]) }
 }
 
-/** Reads the scenario file, and overrides its fields with the flags. */
+/**
+ * Reads the scenario file, or takes the default scenario, and overrides its fields with the flags. If no duration is
+ * stated, fits the default one to the recorded fees.
+ */
 export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   const { fees, scenario: path } = given
   let scenario = path === undefined

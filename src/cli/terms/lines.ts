@@ -30,7 +30,7 @@ export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, sche
   ...schedule && { schedule }
 })
 
-/** Formats when a future batch is due. */
+/** Formats when a future batch is due. Returns "" if the batch exists already, or if the newest batch is unknown. */
 export const dueText = (survey: Survey, batch: number): string => {
   const batches = batch - (survey.newest ?? Infinity)
   return batches > 0 ? `in about ${spanText(batches * batchTimeOf(survey))}` : ""

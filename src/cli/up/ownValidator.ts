@@ -25,8 +25,8 @@ export interface OwnValidator {
 type Listener = Pick<Flags, "host" | "port">
 
 /**
- * Returns the address on which the validator listens. An https:// URL belongs to a proxy on this machine, so the
- * validator then listens on loopback.
+ * Returns the address on which the validator listens: `--host` and `--port`, with defaults from its URL. An https://
+ * URL belongs to a proxy on this machine, so the default is then loopback, port 4600.
  */
 export const listenerOf = (url: string, chosen: Listener): OwnValidator => {
   const { hostname, port, protocol } = new URL(url)

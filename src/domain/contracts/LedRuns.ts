@@ -73,7 +73,8 @@ export interface Attempt {
 }
 
 /**
- * Checks that an update ends within the tip's run, and that its sender's time has come. Returns the bookings after it.
+ * Checks that an update ends within the tip's run, and that its sender's time has come. Neither applies while `leadAt`
+ * finds no lead. Returns the bookings after the update.
  */
 export const requireLead = (
   chain: Chain,

@@ -41,7 +41,7 @@ export class ProtocolParameters extends Schema.Class<ProtocolParameters>("lignum
     crossSystemRedundancy: Schema.Boolean,
     /** Idle time after which a revert of the unsettled checkpoints can be announced (CP-4). */
     proofDeadline: Duration,
-    /** Time from the naming of a successor of the state update until it may be installed (ST-10). */
+    /** Time from the naming of a successor of the `StateUpdate` contract until it may be installed (ST-10). */
     successionDelay: Duration,
     /** Age from which on a checkpointed block earns a bonus (RW-6). */
     targetLag: Duration,

@@ -34,8 +34,8 @@ export const depositBatch = (rules: MarketRules, baseFee: bigint): bigint => {
 }
 
 /**
- * The deposit to make before a checkpoint. It is 0 while the fund holds the advance and the cost of the blocks that
- * wait. Otherwise it pays what is missing, and a batch ahead, so that few checkpoints need a deposit.
+ * The deposit to make before a checkpoint. It is 0 without a fund, and while the fund holds the advance and the cost of
+ * the blocks that wait. Otherwise it pays what is missing, and a batch ahead, so that few checkpoints need a deposit.
  */
 export const depositDue = (rules: MarketRules, { advance, baseFee, fund, waitingBlocks }: FundFacts): bigint => {
   if (rules.refundMaxBaseFee === 0n) return 0n

@@ -217,7 +217,7 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
 
 /**
  * Describes the base fees up to which the rollup is live, with three provers and with one, and up to which settling
- * pays.
+ * pays. If three provers fall behind at every base fee, says only that.
  */
 export const explainLiveness = (terms: LivenessTerms): string => {
   const one = liveUpTo(terms, 1)

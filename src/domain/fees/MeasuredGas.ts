@@ -25,8 +25,8 @@ const median = <A>(all: ReadonlyArray<A>, sizeOf: (one: A) => number): A | undef
 
 /**
  * Scales the gas figures to the median of L1's recent receipts. An update's fixed part and its part for each block keep
- * their ratio.
- * A figure without a sample stays as it is.
+ * their ratio. A checkpoint's figure is the median registration plus Osaka's gas for the payment. A figure without a
+ * sample stays as it is.
  */
 export const measuredGas = (figures: SettlementGas, { checkpoints, updates }: GasSamples): SettlementGas => {
   const registration = median(checkpoints, Number)

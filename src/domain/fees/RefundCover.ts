@@ -32,7 +32,7 @@ export interface Verifier extends Pick<GasTerms, "verifierGas"> {
 
 export interface RefundFacts {
   readonly rules: MarketRules
-  /** Of the state update. Default: the present one. */
+  /** The revision of the `StateUpdate` contract. Default: the present one. */
   readonly revision?: number
   readonly fork: L1Fork
   /** Default: every update ends at the next checkpoint. */

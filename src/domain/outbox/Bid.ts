@@ -31,7 +31,10 @@ export interface SenderLimits {
   readonly minPriorityFeePerGas?: bigint | undefined
   /** The most wei that L1 may take for gas in 24 hours, beyond confirmed earnings. Default: no limit. */
   readonly dailyBudget?: bigint | undefined
-  /** The same for all gas, without an offset by earnings. Default: five times `dailyBudget`. */
+  /**
+   * The same for all gas, without an offset by earnings. It applies only if `dailyBudget` is set. Default: five times
+   * `dailyBudget`.
+   */
   readonly grossDailyBudget?: bigint | undefined
 }
 

@@ -94,7 +94,10 @@ const withHistory = (profit: Profit, now: number, credited: bigint, gas: bigint,
   return { ...profit, hours: add(profit.hours, day / 24, kept.hours), days: add(profit.days, day, kept.days) }
 }
 
-/** Counts what L1 has credited since the book's last totals. A reorganisation makes that amount negative. */
+/**
+ * Counts what L1 has credited since the book's last totals. A reorganisation makes that amount negative. Across a gap
+ * in L1's events, only the growth of the claimable amount counts. Totals of another owner start a new book.
+ */
 export const withTotals = (book: ProfitBook, totals: Totals, now: number): ProfitBook => {
   const { profit, totals: before } = book
   if (before === null) return { ...book, totals }

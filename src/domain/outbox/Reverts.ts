@@ -50,8 +50,8 @@ const recentFor = 60 * 60_000
 const firstPause = 10 * 60_000
 
 /**
- * Returns the gas margin for a kind of transaction. A kind without its own borrows the widest recent one,
- * because a provider that is wrong about one kind is probably wrong about all.
+ * Returns the gas margin for a kind of transaction. A kind without its own borrows the widest margin of those that ran
+ * out of gas in the last hour, because a provider that is wrong about one kind is probably wrong about all.
  */
 export const marginFor = (lessons: GasMargins, kind: string, now: number): Margin => {
   const own = lessons[kind]

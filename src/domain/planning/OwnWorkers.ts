@@ -28,7 +28,8 @@ export interface ProvingHosts {
 }
 
 /**
- * Returns the number of workers to plan with: those of the fast hosts, and those of slow hosts that the backlog needs.
+ * Returns the number of workers to plan with: those of the fast hosts, those of slow hosts that the backlog needs, and
+ * the busy workers of the other slow hosts.
  *
  * @param backlog the blocks from the oldest one without a proof on
  * @param peersRate the blocks that all other provers can prove in a millisecond

@@ -42,7 +42,10 @@ export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun =>
   at: milliseconds(at)
 })
 
-/** The first unsettled run that has a leader. Provers that have left do not count. */
+/**
+ * Returns the first unsettled run that has a leader, or null. If leaders rotate, it checks only the run after the tip.
+ * Provers that have left do not count.
+ */
 export const nextLed = (rules: MarketRules, rota: LeaderSchedule, tip: number): Booking | null => {
   const ends = rules.rotates ? [endOfRun(tip + 1, rules.updateBlocks)] : rota.bookings.map((each) => each.lastBlock)
   for (const lastBlock of ends) {

@@ -27,8 +27,9 @@ export const recordRaceResult = (before: LostRaces | undefined, won: boolean, no
   won ? undefined : { count: (before?.count ?? 0) + 1, at: now }
 
 /**
- * The head starts that a node waits beyond its place, so that it goes after so many provers. Without a settlement
- * fund, head starts are shorter than a block of L1, and waiting would save nothing.
+ * Returns the extra head starts that put a node behind all `provers` after `maxLosses` lost races in a row, until
+ * `yieldTime` has passed. Otherwise returns 0. It is also 0 without a settlement fund, where head starts are shorter
+ * than a block of L1, and waiting would save nothing.
  */
 export const startsYielded = (
   parameters: WithMarket,

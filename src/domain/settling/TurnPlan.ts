@@ -26,7 +26,10 @@ export interface ProvingSpeed {
 /** The part of the window in which proofs must be ready. The rest is for L1. */
 const provingShare = 0.9
 
-/** The most proofs of a turn that a node runs at once: half of its workers, so that the chain goes on, or else four. */
+/**
+ * The most proofs of a turn that a node runs at once: half of its workers, rounded up, so that the chain goes on. The
+ * limit is never below four.
+ */
 const turnQueue = (workers: number): number => Math.max(Math.ceil(workers / 2), 4)
 
 /** What the workers of a turn's holder do. */

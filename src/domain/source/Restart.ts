@@ -92,8 +92,9 @@ export const whyIgnored = (facts: RestartFacts, plan: RestartPlan): string | und
 const largestTotal = 1n << 119n
 
 /**
- * The totals from which a restart goes on: those of L1's checkpoint. L1 has not checked them, so they may be too low or
- * too high for the contracts, whose claims never go back (RW-8).
+ * Returns the totals from which a restart goes on: those of L1's checkpoint, but at least `claimed`. A stated total
+ * from `largestTotal` on counts as 0. L1 has not checked the stated totals, so they may be too low or too high for the
+ * contracts, whose claims never go back (RW-8).
  *
  * @param claimed what L1 counts as claimed, unless it has settled beyond the restart
  */

@@ -72,7 +72,10 @@ export const faultsOf = (issue: SchemaIssue.Issue, path: Path = []): ReadonlyArr
   }
 }
 
-/** Suggests the field that was probably meant: one of the same section, or one of the same name in another section. */
+/**
+ * Suggests the field that was probably meant: one of the same section, or one of the same name in another section. If
+ * there is none, it lists the section's fields.
+ */
 const hintForUnknown = (root: SchemaAST.AST, path: Path): string => {
   const section = path.slice(0, -1).reduce<SchemaAST.AST | undefined>((ast, key) => ast && schemaWithin(ast, key), root)
   const names = section === undefined ? [] : sectionsOf(section).map(([name]) => name)
@@ -107,7 +110,10 @@ export const lineNote = (lines: ParsedJson["lines"], path: Path): string => {
   return line === undefined ? "" : ` (line ${line})`
 }
 
-/** Describes faults, one on each line, and only the first one of each value. */
+/**
+ * Describes up to `maxShown` faults, one on each line, and counts the rest. Only the first fault of each value is
+ * shown.
+ */
 export const describeFaults = (
   root: SchemaAST.AST,
   faults: ReadonlyArray<Fault>,

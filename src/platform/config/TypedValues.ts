@@ -1,7 +1,7 @@
 /**
- * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay
- * strict for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an
- * address, a URL, a peer, a size, gas under another name, or a text that must stay as it is.
+ * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay strict
+ * for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an address, a URL,
+ * a peer, a size, gas under another name, a factor under a name like that of gas, or a text that must stay as it is.
  */
 import { Duration, Redacted, Result, Schema, type SchemaAST } from "effect"
 import { getAddress } from "viem/utils"

@@ -23,7 +23,8 @@ export const textAt = (cells: Cells, [value, timeOfDay]: Places): string => {
 /**
  * Chooses the column, or the pair of date and time columns, that gives the most distinct times.
  *
- * @param candidates the indexes of the columns whose headings match. In a tie, the first wins.
+ * @param candidates the indexes of the columns whose headings match. Only the first four are tried. In a tie, the first
+ * wins.
  */
 export const finestTime = (candidates: ReadonlyArray<number>, rows: ReadonlyArray<Cells>, style: CsvStyle): Places => {
   const few = candidates.slice(0, 4)

@@ -24,7 +24,7 @@ const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, 
 
 /**
  * Returns the folder in which a process without a data folder keeps large files: `TMPDIR` if set, else /var/tmp,
- * because /tmp is often in memory.
+ * because /tmp is often in memory. If /var/tmp is not writable, it returns the system's temporary folder.
  */
 export const temporaryDisk = (): string => {
   if (process.env["TMPDIR"]) return tmpdir()

@@ -42,8 +42,8 @@ const readMark = (folder: string): WithFolder<number> =>
   )
 
 /**
- * Reads a data folder's format from its mark, or else from its database. Returns undefined if that database cannot be
- * read now.
+ * Reads a data folder's format from its mark, or else from its database. A folder with neither has `unmarkedFormat`.
+ * Returns undefined if the database cannot be read now.
  */
 const readFolderFormat = (folder: string, database: string): WithFolder<number | undefined> =>
   Effect.suspend(() => {

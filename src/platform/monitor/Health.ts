@@ -56,7 +56,7 @@ export const counted = (count: number, noun: string): string => count === 1 ? `o
  */
 export const dueTolerance = 12_000
 
-/** Returns for how many milliseconds a batch has been overdue, or undefined if it is not. */
+/** Returns for how many milliseconds a batch has been overdue, or undefined unless that exceeds `dueTolerance`. */
 export const overdueBy = (dueIn: number | undefined): number | undefined =>
   dueIn !== undefined && dueIn < -dueTolerance ? -dueIn : undefined
 

@@ -65,8 +65,8 @@ export const bundlePage = async (page: Page, folder: string): Promise<void> => {
 }
 
 /**
- * Returns the folder with the page's files. Builds them only if a source has changed since the last build, which takes
- * a second.
+ * Returns the folder with the page's files. An installed package has them ready. A checkout builds them, which takes a
+ * second, unless a build of the same sources is cached.
  */
 export const pageFolder = (page: Page): Effect.Effect<string, PageNotBuilt> => Effect.tryPromise({
   try: async () => {

@@ -13,7 +13,7 @@ import { type Address, ListenFailed } from "./SecureSocket.ts"
 const maxRequest = ByteSize.kibibytes(64)
 
 export interface ListenerLimits {
-  /** The maximum number of connections. Further ones are refused. */
+  /** The maximum number of connections. Further ones are refused, unless `evicts` is set. */
   readonly connections: number
   /** Whether a further connection evicts another one, instead of being refused. */
   readonly evicts?: boolean

@@ -22,6 +22,9 @@ const plainLogger: Logger.Logger<unknown, void> = Logger.make((entry) => {
   Logger.defaultLogger.log({ ...entry, message: withPlainTexts(entry.message) })
 })
 
-/** For programs that embed lignum. The commands have a log of their own. */
+/**
+ * Runs a program with a console and a logger that clean their texts of control characters. It is for programs that
+ * embed lignum. The commands have a log of their own.
+ */
 export const withPlainOutput = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   withPlainConsole(Effect.provide(program, Logger.layer([plainLogger, Logger.tracerLogger])))

@@ -9,8 +9,9 @@ import module, { type ResolveFnOutput, type ResolveHookContext, type ResolveHook
 
 /**
  * Returns the cache key of an import: those with the same key resolve to the same file. A relative import depends only
- * on where it points, and a package's name on the importer's folder. An importer with a query gets no key, because
- * other loaders mark their wrappers so.
+ * on where it points, and a package's name on the importer's folder. A `require`, an import with a `type` attribute,
+ * and an importer that is not a file get no key. Neither does an importer with a query, because other loaders mark
+ * their wrappers so.
  */
 const keyOf = (specifier: string, context: ResolveHookContext): string | undefined => {
   const { conditions, importAttributes, parentURL } = context

@@ -144,7 +144,10 @@ export const retryForever: {
  */
 const steadyAfter = Duration.seconds(45)
 
-/** Starts a stream again when it fails. An element ends the failure, and resets pause and count. */
+/**
+ * Starts a stream again when it fails, until `while` or `times` ends that. An element ends the failure, and resets
+ * pause and count.
+ */
 export const retryStream = <A, E, R>(
   stream: Stream.Stream<A, E, R>,
   options: RetryOptions<NoInfer<E>>

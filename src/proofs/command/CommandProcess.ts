@@ -175,8 +175,8 @@ export const startProcess = Effect.fnUntraced(function*(
       send(storedLine(id))
     })
     /**
-     * Records an answer's cost and outcome in the job budget. A failure at the deadline gets a remark about the time
-     * limit, because the next attempt needs more time.
+     * Records an answer's cost and outcome in the job budget. If a request fails at its deadline without any progress,
+     * the reason gets a remark about the time limit, because the next attempt needs more time.
      */
     const conclude = Effect.fnUntraced(function*(last: Answer) {
       if (last.cost !== undefined) yield* purse.correct(undefined, last.cost)

@@ -17,7 +17,7 @@ export class NotProved extends Schema.TaggedError<NotProved>()("NotProved", {
   }
 }
 
-/** Proves one circuit at a time, several beside each other. Nothing that comes out is verified yet. */
+/** Makes proofs of either circuit, up to `capacity` at once. The proofs are not verified yet. */
 export interface CircuitProver {
   /** How many proofs run at once. Further calls queue. */
   readonly capacity: number

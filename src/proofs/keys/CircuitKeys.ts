@@ -196,7 +196,10 @@ const expectSharedPhase1 = (directory: string, { ancestry, block }: CircuitKeys)
       JSON.stringify(ancestry.verifyingKey[point])
     ))
 
-/** Proofs may be forged with these keys: they have no contribution, or the record of their ceremony is invalid. */
+/**
+ * Proofs may be forged with these keys: they have no contribution, both circuits have the same delta, or the record of
+ * their ceremony is invalid.
+ */
 export class KeysUnsafe
   extends Schema.TaggedError<KeysUnsafe>()("KeysUnsafe", { directory: Schema.String, reason: Schema.String })
 {

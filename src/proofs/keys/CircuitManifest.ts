@@ -268,7 +268,10 @@ export const readManifest = Effect.fn("readManifest")(function*(
 const decompress = promisify(brotliDecompress)
 const compress = promisify(brotliCompress)
 
-/** Reads a file that the manifest lists, checks both hashes, and returns its decompressed contents. */
+/**
+ * Reads a file that the manifest lists, checks its hash, and returns its contents. A `.br` file is decompressed, and
+ * the hash of the result is checked too.
+ */
 export const readKeyFile = Effect.fn("readKeyFile")(function*(
   directory: string,
   entry: KeyFile

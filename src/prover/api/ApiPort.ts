@@ -51,7 +51,7 @@ const explained = new Map([
 const explain = (response: HttpServerResponse.HttpServerResponse) =>
   response.headers["content-type"] === "application/json" ? response : explained.get(response.status) ?? response
 
-/** Refuses the requests of other sites, explains all refusals, and adds the security headers. */
+/** Refuses the requests of other sites, explains the router's refusals in JSON, and adds the security headers. */
 const guard = (hostNames: ReadonlyArray<string>) =>
   HttpRouter.middleware((answer) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
@@ -113,8 +113,8 @@ export interface ApiPort {
 }
 
 /**
- * Opens the port until the scope closes. Port 0 picks a free one. Until `serve`, it answers the probes, and tells all
- * other callers that the node is starting.
+ * Opens the port until the scope closes. Port 0 picks a free one. Until `serve`, it answers the probes and `/metrics`,
+ * and tells all other callers that the node is starting.
  *
  * @param alarms say what the start waits for
  */

@@ -42,7 +42,10 @@ const untilStale = <A extends SignOfLife>(sign: A, after: number): Stream.Stream
   return Stream.concat(Stream.succeed(sign), after === Infinity ? Stream.empty : Stream.fromEffect(stale))
 }
 
-/** Makes a poll that sends `request` on demand, unless the last answer is younger than `interval` milliseconds. */
+/**
+ * Makes a poll that sends `request` on demand. It sends nothing while the last answer is younger than `interval`
+ * milliseconds, or while the last attempt still runs or began less than 3 seconds ago.
+ */
 const makePoll = Effect.fnUntraced(function*<A>(
   request: Effect.Effect<A, unknown>,
   interval: number

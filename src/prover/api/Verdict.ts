@@ -42,7 +42,10 @@ export const doubtsOf = ({ freshness, settledHeight, tip }: Chain): ReadonlyArra
   ].filter((doubt) => typeof doubt === "object")
 }
 
-/** Returns the last block that L1 is known to have. The node is still catching up while its head is lower. */
+/**
+ * Returns the block of the last checkpoint that the section lists, or the tip if it lists none. The node is still
+ * catching up while its head is lower.
+ */
 export const newestOnL1 = ({ checkpoints, tip }: Chain): number => checkpoints.at(-1)?.number ?? tip.number
 
 /**

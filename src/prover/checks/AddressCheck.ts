@@ -30,7 +30,8 @@ const changingPort: Caution = {
 }
 
 /**
- * Returns the check that lists the node's advertised addresses, and warns if its public port changes at each start.
+ * Returns the check that lists the node's advertised addresses, or none without `gossip`. The check warns if every
+ * public address gets a new port at each start.
  *
  * @param ips the machine's IP addresses
  */

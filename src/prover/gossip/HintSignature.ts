@@ -17,7 +17,7 @@ import { type Hint, HintMessage, messageVersion, type PeerClaim } from "./Messag
 /** The rollup that hints refer to. */
 export interface HintDomain {
   readonly chainId: bigint
-  /** The state update contract's address. */
+  /** The `StateUpdate` contract's address. */
   readonly stateUpdate: Address
 }
 
@@ -147,8 +147,8 @@ export const HintSigner = Context.Reference<HintSigner | undefined>("lignum/Hint
 const pkcs8 = Buffer.from("302e020100300506032b657004220420", "hex")
 
 /**
- * The key with which a node signs hints. It is derived from the key of its L1 account, so it is the same on all hosts
- * and after each restart.
+ * Derives the key with which a node signs hints from `privateKey`: the key of its L1 account, or its peer key if a
+ * remote signer has the L1 key. So the hint key is the same on all hosts and after each restart.
  */
 const hintKeyOf = (privateKey: Redacted.Redacted<`0x${string}`>) => {
   const seed = createHmac("sha256", hexToBytes(Redacted.value(privateKey))).update("the key for lignum's hints")
@@ -160,7 +160,7 @@ const hintKeyOf = (privateKey: Redacted.Redacted<`0x${string}`>) => {
   }
 }
 
-/** The public hint key of the node that has this L1 key. */
+/** The public hint key that is derived from this secret (see {@link hintKeyOf}). */
 export const publicHintKey = (privateKey: Redacted.Redacted<`0x${string}`>): Bytes32 => hintKeyOf(privateKey).key
 
 /** An account that vouches for a node's hint key. */
@@ -169,7 +169,7 @@ export interface Vouched {
   readonly voucher: HexBytes
 }
 
-/** Whether an account has vouched for the hint key of the node that has this L1 key. */
+/** Whether an account has vouched for the hint key that is derived from this secret. */
 export const isVouched = (
   domain: HintDomain,
   privateKey: Redacted.Redacted<`0x${string}`>,
@@ -179,8 +179,8 @@ export const isVouched = (
 /**
  * Makes the signer of a node's hints.
  *
- * @param privateKey key of the node's L1 account
- * @param vouched the prover that the hints are for. Default: the node's L1 account
+ * @param privateKey the key of the node's L1 account, or its peer key if a remote signer has the L1 key
+ * @param vouched the prover that the hints are for. Default: the account of `privateKey`
  */
 export const makeHintSigner = (
   domain: HintDomain,

@@ -26,7 +26,7 @@ export class Lane<A extends { readonly from: PeerId }> {
     this.#tokens = tokens
   }
 
-  /** Adds a message. If the lane is full, returns the one that was dropped. */
+  /** Adds a message. If the lane is full, or the sender has reached its limit, returns the message that was dropped. */
   put(message: A): A | undefined {
     const displaced = this.inbox.put(message.from, message)
     if (displaced !== message) Queue.offerUnsafe(this.#tokens, undefined)

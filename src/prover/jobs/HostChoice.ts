@@ -182,8 +182,8 @@ const promisingFor = (job: OpenJob, hosts: ReadonlyArray<OtherHost>): ReadonlyAr
   hosts.filter(({ session }) => isWorthATry(job.ownFailures?.get(session)))
 
 /**
- * Whether this host has failed at a job more often than another that could do it. A broken host is always free, so it
- * would use up the job's attempts.
+ * Whether this host has failed at a job at least twice, and more often than another that could do it. A broken host is
+ * always free, so it would use up the job's attempts.
  */
 const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
   const own = job.failures?.get(session) ?? 0

@@ -151,8 +151,9 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       })
 
       /**
-       * Handles a refusal of the proving service: backs off, and then returns the job. The job keeps its slot
-       * meanwhile. Otherwise it would take the other slots, too, and no other job could show that the service is up.
+       * Handles a refusal of the proving service. If the job is at fault, it is quarantined. Otherwise the slot backs
+       * off, unless the host is draining, and then returns the job. The job keeps its slot meanwhile, or it would take
+       * the other slots, too, and no other job could show that the service is up.
        */
       const awaitService = Effect.fnUntraced(function*(lease: Lease, attempt: FailedAttempt, reason: string) {
         const { isDown, isJobAtFault, refusals } = yield* service.refused(attempt, reason)

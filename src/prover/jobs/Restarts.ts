@@ -46,7 +46,10 @@ export class Restarts {
    */
   readonly hearRetry: Effect.Effect<void> = Effect.map(uptime, (now) => void (this.#retriedAt = now))
 
-  /** Runs an attempt, and records whether it succeeded or failed. */
+  /**
+   * Runs an attempt, and records whether it succeeded or failed. A hand-over, and a failure of the ledger or of the
+   * proving service, are not recorded.
+   */
   watch<E extends ProvingFailed | OutputInvalid | JobHandedOver>(
     spec: JobSpec,
     attempt: Effect.Effect<void, E>
@@ -80,7 +83,8 @@ export class Restarts {
 
   /**
    * Whether to restart the programs: this job or its class has failed, or finished jobs have kept returning, for two
-   * minutes or since before an operator's retry.
+   * minutes or since before an operator's retry. It takes three returned jobs, and before a job's first attempt three
+   * failures of its class.
    */
   #isFailing({ attempt, spec }: Lease, now: number): boolean {
     const { failing, repeating } = this.#historyOf(spec)

@@ -38,7 +38,10 @@ export class ServiceHealth {
   #upAt = -Infinity
   #isUp = false
 
-  /** Records a refusal, raises `ProofServiceFailing`, and says whether the job or the service is at fault. */
+  /**
+   * Records a refusal, and says whether the job or the service is at fault. Raises `ProofServiceFailing`, or clears it
+   * if the job is at fault.
+   */
   readonly refused = Effect.fnUntraced(function*(
     this: ServiceHealth,
     attempt: FailedAttempt,

@@ -51,7 +51,7 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
   onProgress: OnProgress,
   work: (onProgress: OnProgress) => Effect.Effect<A, ProvingFailed>
 ): Effect.fn.Return<A, ProvingFailed> {
-  /** After each sign of life, the time until the next one. */
+  /** Receives, at each report of progress, the maximum time until the next one. */
   const signs = yield* Queue.sliding<Duration.Duration>(1)
   // A proof that waits for its turn is not at fault.
   const forTurn = Duration.max(limit, usualTimeLimit)

@@ -73,8 +73,8 @@ const codeOf = (commands: ReadonlyArray<Command>): string =>
   createHash("sha256").update(JSON.stringify(commands)).digest("hex").slice(0, 32)
 
 /**
- * Refuses a command that the node with this data folder has not run before, unless `code` accepts it. Returns the
- * commands that the node may run from now on, if its record lacks any.
+ * Refuses a command that the node with this data folder has not run before, unless `code` accepts it. The first start
+ * accepts all commands. Returns the commands that the node may run from now on, if its record needs an update.
  */
 export const expectAcceptedCommands = Effect.fnUntraced(function*(
   data: string,

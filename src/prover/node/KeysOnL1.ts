@@ -26,7 +26,7 @@ export interface TakenKeys {
   readonly next: NamedSuccessor & { readonly taken: ReadonlyArray<KeyFolder> } | undefined
 }
 
-/** Asks L1 which folders' keys the active state update contract accepts, and which its pending successor does. */
+/** Asks L1 which folders' keys the active `StateUpdate` contract accepts, and which its pending successor does. */
 export const keysOnL1 = (
   url: ProviderUrls,
   deployment: Deployment,

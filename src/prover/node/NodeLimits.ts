@@ -103,12 +103,13 @@ const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: 
 
 export interface FoundLimits {
   readonly limits: NodeLimits
-  /** Whether they follow from the current `join.json`, because the data folder has none stored. */
+  /** Whether they follow from the current `join.json`, because the data folder has no usable ones stored. */
   readonly isDerived: boolean
 }
 
 /**
- * Returns the limits of the node with this data folder.
+ * Returns the limits that this data folder stores. Derives them from `joined` if the folder is new, or if its limits
+ * are left from a development chain. A used folder without stored limits gets the configuration's defaults.
  *
  * @param joined undefined while the rollup is not deployed
  */

@@ -42,7 +42,7 @@ export const l1Port = (
   return ViemL1.layer.pipe(Layer.provide(Layer.succeed(ViemL1.ViemL1Options, options)))
 }
 
-/** Returns the signing domain of hints. It is the first state update contract, also after an upgrade (ST-10). */
+/** Returns the signing domain of hints. It is the first `StateUpdate` contract, also after an upgrade (ST-10). */
 export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => ({
   chainId: BigInt(chainId),
   stateUpdate

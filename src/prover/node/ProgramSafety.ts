@@ -26,7 +26,10 @@ export const surroundingsOf = (config: KeyPlaces): Surroundings => ({
     .filter((path) => typeof path === "string")
 })
 
-/** Finds a key in the node's folders that is not its own key for gas, such as a validator's or the rollup's. */
+/**
+ * Finds a key in the node's folders, such as a validator's or the rollup's. The node's own key for gas and the proving
+ * service's key in `SP1_KEY_FILE` do not count, unless a `rollup.json` there pays with them.
+ */
 const findOtherKey = Effect.fnUntraced(function*({ data, l1 }: KeyPlaces) {
   const own = l1?.keyFile && resolve(l1.keyFile)
   const folders = [".", ...[data, own].flatMap((path) => path === undefined ? [] : [dirname(path)])]

@@ -118,7 +118,7 @@ const decide = Effect.fnUntraced(function*(
     return id in l1.proofSystems && (l1.proofSystems[id]!.verifyingKeys ?? verifyingKeys) === verifyingKeys
   }
   const hasOthers = oneOfEach(all).length < all.length || !all.every(isInFile)
-  // Until the first decision, the file describes the active state update contract.
+  // Until the first decision, the file describes the active `StateUpdate` contract.
   const taken = yield* takenOnL1(l1, all, office, hasOthers || predecessors > 0 || named !== null || before.isPaused)
   const systems = taken.map(({ system }) => system)
   if (Array.isReadonlyArrayNonEmpty(systems)) {

@@ -70,7 +70,10 @@ export const baseDefaults = (values: RollupValues): RollupValues =>
     ...values.source && { source: { signalDelay: defaultSignalDelay } }
   })
 
-/** Returns a new rollup's defaults that depend on no size: a fund, and the rules for the batches of a source. */
+/**
+ * Returns a new rollup's defaults that depend on no size: a fund, and with a source also the rules for batches, a price
+ * that ignores demand, and `settleWithin` if a size is left open.
+ */
 export const newRollupRules = ({ blockGas, blockTime, checkpointInterval, source }: RollupValues): RollupValues => ({
   market: {},
   ...source && {

@@ -23,6 +23,7 @@ const settledADay = ({ source }: JoinFile, oldestUnsettled: number, now: number)
   return (oldestUnsettled - 1) / Math.max(days, 1)
 }
 
+/** Returns the most that an honest day can cost in wei, under the terms of `block` or any later ones. */
 const limitFrom = (join: JoinFile, changes: TermChanges, block: number, now: number): bigint => {
   const { rollup, source } = join
   const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > block)

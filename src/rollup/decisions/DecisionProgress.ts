@@ -41,8 +41,8 @@ export interface Registry {
 const maxNamings = 10_000
 
 /**
- * Reads the checkpoint registry's validators, governor, active state update and pending successor at an L1 block, by
- * default the newest.
+ * Reads the checkpoint registry's validators, governor, active `StateUpdate` contract and pending successor at an L1
+ * block, by default the newest.
  */
 export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed, L1Client> =>
   readL1("reading the checkpoint registry", async (client) => {
@@ -139,7 +139,8 @@ const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registr
 }
 
 /**
- * Whether L1 accepts a decision about this state update. A switch-off may also concern the pending successor (ST-11).
+ * Whether L1 accepts a decision about this `StateUpdate` contract. A switch-off may also concern the pending successor
+ * (ST-11).
  */
 const isOpenTo = (
   { kind, stateUpdate }: Extract<AnyDecision, { stateUpdate: Address }>,
@@ -172,7 +173,7 @@ const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Regist
 /**
  * Decides whether a proposal is open, decided or void.
  *
- * @param isInStateUpdate whether the state update shows the switch-off or the revert
+ * @param isInStateUpdate whether the `StateUpdate` contract shows the switch-off or the revert
  */
 export const progressOf = (
   proposal: AnyProposal,

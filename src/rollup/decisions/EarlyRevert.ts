@@ -87,8 +87,8 @@ const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): s
 }
 
 /**
- * Warns if provers may still settle some of the checkpoints. L1 does not show which batch they fail at, so without
- * `firstUseless` only the time since the last update tells.
+ * Returns a warning if provers may still settle some of the checkpoints. L1 does not show which batch they fail at, so
+ * without `firstUseless` only the time since the last update tells.
  */
 const soundWarning = (
   join: Pick<JoinFile, "rollup" | "settleWithin" | "settling" | "source">,

@@ -42,7 +42,7 @@ export const warnOfSuccessor = Effect.fnUntraced(
   }
 )
 
-/** Logs when and how a successor whose timelock is running can be installed. */
+/** Logs when and how a successor whose timelock is running can be installed. Logs nothing if its verifiers are off. */
 const announce = Effect.fnUntraced(
   function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
     if (isDisabled) return

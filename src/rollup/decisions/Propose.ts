@@ -226,7 +226,7 @@ const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment
   }
 })
 
-/** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
+/** Deploys verifiers and a `StateUpdate` contract as `rollup.json` describes them now, and writes `join.next.json`. */
 export const draftUpgrade = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, resumeAt?: number): L1Step<Decision> {
     const team = yield* withTeamAccount(files)

@@ -1,5 +1,5 @@
 /**
- * Finds the lead time of the state update that an upgrade proposes (ST-12).
+ * Finds the lead time of the `StateUpdate` contract that an upgrade proposes (ST-12).
  */
 import { Effect } from "effect"
 import { deriveShortLead } from "../../domain/source/Sizing.ts"

@@ -1,5 +1,5 @@
 /**
- * Finds the refunds of the state update that an upgrade proposes.
+ * Finds the refunds of the `StateUpdate` contract that an upgrade proposes.
  */
 import { Effect, Option, Schema, Struct } from "effect"
 import { RefundGas } from "../../domain/contracts/MarketRules.ts"

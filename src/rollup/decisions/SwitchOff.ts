@@ -1,5 +1,5 @@
 /**
- * Drafts and describes a switch-off (ST-11), of the active state update or of its pending successor.
+ * Drafts and describes a switch-off (ST-11), of the active `StateUpdate` contract or of its pending successor.
  */
 import { Effect } from "effect"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
@@ -47,7 +47,7 @@ const twinsOf = async (
 
 /**
  * Drafts the decision that disables a proof system's verifier in the active contract or the pending successor. Fails if
- * it is unknown or off already.
+ * it is unknown or off already, or if the active contract has another verifier than `join.json`.
  */
 export const draftSwitchOff = Effect.fnUntraced(function*(
   rollup: RollupContracts,

@@ -10,7 +10,7 @@ import { openRollupAccount } from "../config/RollupAccount.ts"
 import type { DeployOptions } from "../creation/Deploy.ts"
 import { readRollup } from "./ConfiguredRollup.ts"
 
-/** Reads a configuration and the deployer's key. */
+/** Reads a configuration, and the deployer's key unless `opened` gives the account. */
 export const readDeployable = Effect.fnUntraced(function*(path: string, where: Whereabouts = {}, opened?: Payer) {
   const rollup = yield* readRollup(path, where)
   const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1

@@ -26,7 +26,10 @@ interface Verifiable extends Omit<ContractSource, "bytecode"> {
   readonly constructorArguments: string
 }
 
-/** The contract that the constructor of a state update with led runs creates. It has the same compiler settings. */
+/**
+ * The contract that the constructor of a `StateUpdate` contract with led runs creates. It has the same compiler
+ * settings.
+ */
 function* bookingsOf(
   { address, data }: CreatedContract,
   { bytecode, input, name }: ContractSource

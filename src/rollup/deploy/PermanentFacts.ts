@@ -23,7 +23,7 @@ function* fundFacts({ parameters, source }: RollupFile): Generator<Fact> {
   yield ["minimum pay", shortAmount(minPot), `for each ${source === undefined ? "block" : "batch"}, even an empty one`]
 }
 
-/** Yields one preview row for each value that can never change after the deployment. */
+/** Yields the preview's rows on the values that can never change after the deployment. */
 export function* permanentFacts(file: RollupFile): Generator<Fact> {
   const { governor, parameters, source } = file
   const { bond, leaveDelay, redundancyWindow, shares, signalMax, signalQuorum, signalStep, successionDelay } =

@@ -1,8 +1,8 @@
 /**
  * Completes a configured rollup with the market rules that do not follow from its file.
  *
- * Refunds are measured, and the vault keeps the values that followed from the first proof system. So a new state update
- * takes these rules from a measurement, and every later command takes them from L1.
+ * Refunds are measured, and the vault keeps the values that followed from the first proof system. So a new
+ * `StateUpdate` contract takes these rules from a measurement, and every later command takes them from L1.
  */
 import { Effect, Struct } from "effect"
 import { presentFork } from "../../chains/l1/gas/PresentFork.ts"

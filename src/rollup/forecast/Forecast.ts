@@ -59,8 +59,8 @@ export interface RollupForecast {
   readonly redundantShare: number
   readonly facts: ReadonlyArray<Fact>
   /**
-   * Warnings of the daily limits that the cost exceeds, and of batches that exceed the proving timeouts. Warnings about
-   * the sizes are in `sizing`.
+   * Warnings of the daily limits that the cost exceeds, of led runs, and of batches that exceed the witness cap or the
+   * proving timeouts. Warnings about the sizes are in `sizing`.
    */
   readonly warnings: ReadonlyArray<string>
 }

@@ -68,7 +68,9 @@ const crowdFact = (hold: number, busyRun: number): Fact => {
   return ["  many in a row", hold <= busyRun ? "add no more" : `add ${spanText(hold - busyRun)} each`, why]
 }
 
-/** Yields the row on how much gas a longer latency target would save. */
+/**
+ * Yields the row with the lowest daily gas that a longer latency target allows. Yields none unless the lead is fixed.
+ */
 function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fact> {
   if (workload.lead === undefined) return
   const choices = withEachLead(workload).flatMap((each) => Sizing.cheapest(each, day) ?? [])

@@ -8,7 +8,7 @@ import { spanText } from "../../domain/SpanText.ts"
 import { sizesOf } from "../config/Workload.ts"
 import type { Plan } from "./Forecast.ts"
 
-/** Yields the values below `start` that have two significant digits, the largest first. */
+/** Yields the values below `start` that have two significant digits, from the largest down to 10. */
 function* roundValuesBelow(start: number): Generator<number> {
   for (let value = start; value > 10;) {
     const step = 10 ** (String(value - 1).length - 2)

@@ -62,8 +62,8 @@ export function* idleWarnings(
 }
 
 /**
- * Returns the longest safe lead time, in whole minutes. It must be longer than a run takes to complete, so there may be
- * none.
+ * Returns the longest safe lead time, as a number of whole minutes. It must be longer than the rules' `updateInterval`,
+ * so there may be none.
  */
 const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined => {
   const { signalIdle, updateInterval } = rulesOf(terms.parameters)

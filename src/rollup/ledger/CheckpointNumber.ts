@@ -19,7 +19,7 @@ export interface Reverts {
  * Returns the block of the next checkpoint. Checkpoints are of the multiples of the interval. But the registry refuses
  * a reverted checkpoint for ever, and the multiple after it may be out of any proof's reach. Then the next checkpoint
  * is of the first block after the tip that cannot have had one: no multiple, and after those that earlier reverts
- * chose.
+ * chose. With an interval of 1, it is of the block after `floor`.
  *
  * @param newest the block of the newest checkpoint
  */

@@ -99,7 +99,7 @@ export const damaged = (cause: unknown) =>
 /** Decodes what the tables hold. */
 export const decoded = <A>(decode: () => A) => Effect.try({ try: decode, catch: damaged })
 
-/** The tables of an open ledger. Every method is one transaction or one read. */
+/** The tables of an open ledger. Every method that writes is one transaction. */
 export type LedgerTables = Effect.Success<ReturnType<typeof openLedgerTables>>
 
 /** Opens the tables behind the `SqlClient`, and creates them if necessary. */
@@ -143,7 +143,10 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   else if (first.hash !== genesis.hash)
     return yield* new LedgerMismatch({ differences: [`genesis was ${first.hash}, is ${genesis.hash}`] })
 
-  /** Fails unless the chain has the block and the checkpoint that a rebuild starts from. */
+  /**
+   * Fails unless the chain has the block and the checkpoint that a rebuild starts from. The block may differ if the
+   * oldest reverted checkpoint is this ledger's own.
+   */
   const assertKnown = Effect.fnUntraced(function*(domain: CertificateDomain, { head, oldest, tip }: Reverted) {
     const refused = (reason: string) => new RebuildRefused({ tip, head, reason })
     const hash = (yield* headerAt(tip.number))?.hash

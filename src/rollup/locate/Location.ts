@@ -26,7 +26,10 @@ export class CannotLocate extends Schema.TaggedError<CannotLocate>()("CannotLoca
 export interface Location extends Whereabouts {
   /** The hash of the block, if the question was a hash. */
   readonly blockHash: string | null
-  /** Whether L1's finalized block has settled the block. `null` if that could not be checked. */
+  /**
+   * Whether L1's finalized block has settled the block. `null` if that could not be checked, or a validator reports a
+   * fork.
+   */
   readonly isFinal: boolean | null
   /** The chain's last settled block. `null` while L1 can open no batch. */
   readonly settledHeight: number | null

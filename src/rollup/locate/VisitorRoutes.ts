@@ -66,8 +66,8 @@ const answerOpenHeader = ({ url }: WatchOptions, openHeader: OpenHeaders): Answe
   }).pipe(Effect.catch(({ message }) => Effect.succeed(refuse(503, withoutSecrets(message, urlsOf(url))))))
 
 /**
- * Answers `GET /locate` with a block's settlement stage, for at most four visitors at once and within 20 seconds.
- * Answers 404 unless it is a validator.
+ * Answers `GET /locate` with a block's settlement stage, for at most four visitors at once and within 20 seconds. A
+ * server that is not a validator always answers 404.
  */
 const answerLocate = (options: WatchOptions, openHeader: OpenHeaders, status: Effect.Effect<Status>): Answer => {
   const { join, own, url } = options

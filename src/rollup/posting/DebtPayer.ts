@@ -35,8 +35,8 @@ const pause = { first: Duration.toMillis("1 minute"), longest: Duration.toMillis
 type Step<A> = Effect.fn.Return<A, L1StepFailed | L1Unavailable, StateServices | TxManager>
 
 /**
- * Returns the largest `payDebts` call that fits the gas limit. The vault does not tell which blocks are next, and those
- * without a debt cost little.
+ * Returns a `payDebts` call for 256 or 64 blocks if it fits `maxCallGas`, and otherwise for 16. The vault does not tell
+ * which blocks are next, and those without a debt cost little.
  */
 const largestCall = Effect.fnUntraced(function*(vault: Address): Step<Transaction> {
   const account = yield* L1Account

@@ -189,7 +189,7 @@ export class DueCalls {
     }
   )
 
-  /** Logs whether and when the successor will be installed, once for each decision. */
+  /** Logs whether and when the successor of `--install` will be installed, once for each decision. */
   readonly #logInstallPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
     if (install === undefined || this.#told === this.#decidedIn(seen)) return

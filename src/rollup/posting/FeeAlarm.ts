@@ -32,7 +32,10 @@ const lastDay = (readings: Readings, now: number): Readings => {
   return readings.slice(Math.max(before, 0))
 }
 
-/** Appends a reading of all fees paid, and drops outdated readings and any other of the same ten minutes. */
+/**
+ * Appends a reading of all fees paid, and drops outdated readings and others of the same ten minutes. The reading that
+ * the day began with stays.
+ */
 const withReading = (readings: Readings, at: number, paid: bigint): Readings => [
   ...lastDay(readings, at).filter((reading, index) => index === 0 || periodOf(reading.at) < periodOf(at)),
   { at, paid }

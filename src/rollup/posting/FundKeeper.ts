@@ -84,8 +84,8 @@ const successorRules = Effect.fnUntraced(function*(
 })
 
 /**
- * Returns the market rules for deposits, or undefined without a settlement fund. Fails if the vault's rules on L1 are
- * not the configured ones. The refund rules are not compared, because an upgrade may change them.
+ * Returns the market rules for deposits, or undefined without a settlement fund. Fails if `parameters` has a fund, and
+ * the vault's rules on L1 are other ones. The refund rules are not compared, because an upgrade may change them.
  */
 const readRules = Effect.fnUntraced(function*(
   options: FundOptions,

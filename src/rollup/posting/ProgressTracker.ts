@@ -64,7 +64,8 @@ export class ProgressTracker {
   })
 
   /**
-   * Raises `PostingStalled` or `ChainIdle` while the registry's head does not move. Runs for ever.
+   * Raises `PostingStalled` or `ChainIdle` while the registry's head does not move. An idle wait for the L2's finality
+   * raises neither. Runs for ever.
    *
    * @param interval the planned milliseconds between two checkpoints
    */

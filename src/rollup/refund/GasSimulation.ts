@@ -98,7 +98,10 @@ const plainBlocks = updates.plain.end - updates.first.end
 
 type Used = Readonly<Record<keyof typeof updates, bigint>>
 
-/** Starts a simulated chain with the made-up rollup deployed, its provers registered and its vault funded. */
+/**
+ * Starts a simulated chain with the made-up rollup's contracts except `FeeSignal`, its provers registered and its vault
+ * funded.
+ */
 const openChain = async (client: PublicClient, rollup: SimulatedRollup): Promise<SimulatedChain> => {
   const chain = new SimulatedChain(client, (await client.getBlock()).timestamp)
   const { creations, deployment } = rollup.plan

@@ -94,7 +94,10 @@ export const simulationOf =
     return Effect.orElseSucceed(measuring, () => undefined)
   }
 
-/** Adds a warning to a refund whose update takes more gas than Ethereum allows a transaction. */
+/**
+ * Sets the warning of a refund whose update takes more gas than Ethereum allows a transaction. It replaces any earlier
+ * warning.
+ */
 const checkedAgainstCap = (refund: Refund): Refund => {
   const { updateGas } = refund.figures
   const warning = `an update takes ${updateGas} gas, and Ethereum allows a transaction ${gasCap}. ` +

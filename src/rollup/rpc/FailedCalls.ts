@@ -17,7 +17,8 @@ const storedTagReason = "eth_newFilter takes no `finalized` or `safe`, because a
 const keyOf = (id: unknown): string | undefined => JSON.stringify(id)
 
 /**
- * Returns an error for each call with an unknown tag, and the node's reply for each other call.
+ * Returns an error for each call with an unknown or a stored tag, and the node's reply for each other call, or an error
+ * if that reply is missing. Notifications in a batch get no reply.
  *
  * A reply is passed on only if its id is that of a good call, and of no failed call. So a reply for an unsettled block
  * cannot slip through where calls share an id, or where the node changes one.

@@ -1,8 +1,8 @@
 /**
  * Answers a JSON-RPC request from the L2 node, with the tags `finalized` and `safe` replaced by settled blocks.
  *
- * A request without a tag is not even parsed, and every answer is streamed. This path uses `node:http` without Effect,
- * because it runs for each of an indexer's calls.
+ * A request that cannot have a tag is not even parsed, and every answer is streamed unless one of its calls must fail.
+ * This path uses `node:http` without Effect, because it runs for each of an indexer's calls.
  */
 import { Result } from "effect"
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http"

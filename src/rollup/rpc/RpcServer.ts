@@ -22,7 +22,7 @@ const silenceMillis = 300_000
 
 export interface RpcServerParts {
   readonly proxy: RpcProxy
-  /** Answers the requests with `GET`: the probes and the metrics. */
+  /** Answers the requests with `GET` or `HEAD`: the probes and the metrics. */
   readonly monitor: RequestListener
   /** Names beside `localhost` under which clients reach the server. */
   readonly hostNames: ReadonlyArray<string>

@@ -80,7 +80,7 @@ const describeCall = (json: unknown): RpcCall => {
   return { json, id: idOf(json), tags, storesTag }
 }
 
-/** Matches every number that is no safe integer. */
+/** Matches a JSON text that may contain a number that is no safe integer. */
 const possibleLongNumber = /[[:,]\s*-?(\d{16}|\d+[.e])/i
 
 /** A reviver for `JSON.parse` that keeps the source text of each number that is no safe integer. */

@@ -11,7 +11,7 @@ interface Executed {
 }
 
 export type Fitting<Block> =
-  /** `block` is undefined if the rollup makes none of the first `count` inputs. */
+  /** The first `count` inputs fit. `block` is undefined if the rollup makes no block of them. */
   | { readonly _tag: "Fits"; readonly count: number; readonly block: Block | undefined }
   /** The input at this index alone leads to this gas. */
   | { readonly _tag: "InputTooLarge"; readonly index: number; readonly gas: bigint }

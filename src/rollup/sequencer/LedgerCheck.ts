@@ -152,7 +152,10 @@ const adoptCheckpoints = Effect.fnUntraced(function*(
   for (const certified of missing) yield* tables.putCheckpoint(domain, certified)
 })
 
-/** Fails if the ledger is behind L1 or forked from it. Otherwise stores L1's checkpoints that continue the ledger's. */
+/**
+ * Fails if the ledger is behind L1 or forked from it. Otherwise stores L1's checkpoints that continue the ledger's,
+ * unless the ledger has yet to follow a revert.
+ */
 const compareWithL1 = Effect.fnUntraced(function*(subject: Subject, newest: number): Step<void> {
   const { deployment, file, tables } = subject
   const state = yield* readRegistry(deployment)

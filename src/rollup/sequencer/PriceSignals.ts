@@ -14,8 +14,8 @@ import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { retryStream } from "../../platform/telemetry/Retry.ts"
 
 /**
- * Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until
- * {@link PriceSignalReader.follow} has read L1.
+ * Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until {@link
+ * PriceSignalReader.follow} has read L1.
  */
 export interface PriceSignalReader extends PriceSignals {
   /** Reads L1 and the ledger continuously. */

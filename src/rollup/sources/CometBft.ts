@@ -81,8 +81,8 @@ const newestOf = Effect.fnUntraced(function*(call: Call): Reading<{ height: numb
 })
 
 /**
- * Returns the final block, which is the parent of the newest one in `status`. A header lacks its own hash, so this
- * reads it with its commit.
+ * Returns the final block, which is the parent of the newest one in `status`. Returns undefined if `status` has no
+ * hash. A header lacks its own hash, so this reads the newest header with its commit.
  */
 const finalOf = Effect.fnUntraced(function*(call: Call): Reading<NamedFinal | undefined> {
   const newest = yield* newestOf(call)

@@ -19,7 +19,10 @@ export class Overlap {
     this.#limits = limits
   }
 
-  /** Records a successful answer of `bytes`. Raises the width by one, or lowers it to what the limits allow. */
+  /**
+   * Records a successful answer of `bytes`. Raises the width by one, but not beyond what the limits allow. The width is
+   * at least 1.
+   */
   succeed(bytes: number): void {
     this.#size = Math.max(bytes, 0.95 * this.#size)
     this.width = Math.max(1, Math.min(this.width + 1, this.#limits.most, Math.floor(this.#limits.bytes / this.#size)))

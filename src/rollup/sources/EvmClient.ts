@@ -22,8 +22,8 @@ export const haltsOnWitness = (client: string): boolean => {
 }
 
 /**
- * Fetches the node's client version, or returns undefined if the node lacks the method. Fails if the node is down,
- * since it may come back as any client.
+ * Fetches the node's client version, or returns undefined if a running node fails to give it twice. Fails if the node
+ * is down, since it may come back as any client.
  */
 export const fetchClientVersion = (call: Call): Effect.Effect<string | undefined, SourceFault> => {
   const ask = Effect.map(call(Schema.String, "web3_clientVersion", []), (client) => excerpt(client))

@@ -60,7 +60,7 @@ const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder:
   return Stream.flatten(Stream.fromArray(texts))
 }, Stream.unwrap)
 
-/** Joins a stream of text into UTF-8 chunks of about `chunkLength` characters or more. */
+/** Joins a stream of text into UTF-8 chunks of at least `chunkLength` characters. The last chunk may be shorter. */
 const inChunks = (text: Text): Stream.Stream<Uint8Array, SourceFault> =>
   Stream.mapAccum(text, () => "", (held, next): [string, ReadonlyArray<Buffer>] => {
     return held.length < chunkLength ? [held + next, []] : [next, [Buffer.from(held)]]

@@ -105,8 +105,8 @@ const hashOfHeader = (header: Schema.Json): string | undefined =>
   isHex(header) ? keccak256(header) : isNamedHeader(header) ? header.hash.toLowerCase() : undefined
 
 /**
- * Fails if a witness's headers lack the block's parent. A witness has only ancestors, so this cannot tell two children
- * of one parent apart.
+ * Fails if a witness's headers have hashes, and none is that of the block's parent. A witness has only ancestors, so
+ * this cannot tell two children of one parent apart.
  */
 const expectParent = (block: WitnessedBlock, pieces: WitnessPieces): WitnessPieces =>
   Stream.tap(pieces, ({ headers }) => {

@@ -30,8 +30,8 @@ const refusals = [
 ]
 
 /**
- * The errors of an overloaded node, which are always retried. A rate limit may mention the method, and a proxy's error
- * page may have any words.
+ * The errors of an overloaded node, which always count as transient. A rate limit may mention the method, and a proxy's
+ * error page may have any words.
  */
 const overload = /status (429|5\d\d)|too many requests|rate limit/i
 
@@ -45,8 +45,8 @@ export class Repeats {
   #answeredAt = -Infinity
 
   /**
-   * Runs a request with retries. They begin only in the first third of its timeout. A request that fails later, as a
-   * lost one does, gets one retry if the node answers others meanwhile.
+   * Runs a request with retries. They begin only in the first third of its timeout. A request whose first failure comes
+   * later, as a lost one's does, gets one retry if the node has answered another in the last 5 seconds.
    */
   of<A>(request: Effect.Effect<A, SourceFault>, within: Duration.Duration): Effect.Effect<A, SourceFault> {
     return Clock.clockWith((clock) => {

@@ -187,7 +187,10 @@ export class Finality {
   }
 }
 
-/** Fetches a block at or shortly below the final height, and fails if it does not lead to the node's final block. */
+/**
+ * Fetches a block at or below the final height. Fails if a short walk shows that it does not lead to the node's final
+ * block.
+ */
 export const finalBlock = Effect.fnUntraced(function*(source: Source, height: number): Reading<SourceBlock> {
   const block = yield* source.block(height)
   return (yield* new Finality(source).leadsToAnchor(block)) === false ? yield* notFinal(height) : block

@@ -41,8 +41,8 @@ const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail(down("the node is too slow")) }))
 
 /**
- * Samples the L2's block time and gas. If the node cannot count surcharges, the sample lacks them, and the checks of
- * the source report that fault.
+ * Samples the L2's block time and gas. If sampling with a schedule fails, it samples again without surcharges. The
+ * checks of the source report a node that cannot count them.
  */
 export const measureTraffic = (source: Source, schedule?: GasSchedule): Effect.Effect<Traffic, SourceFault> =>
   Effect.catchIf(sampleDay(metered(source, schedule)), () => schedule !== undefined, () => sampleDay(source)).pipe(

@@ -21,8 +21,8 @@ const candidates: ReadonlyArray<StatedSource> = [
 ]
 
 /**
- * Returns the first kind of source as which the node answers. If there is none, it returns `evm`, so that the checks
- * say what the node lacks.
+ * Returns `command` for a node that begins with "command:", and otherwise the first kind of source as which the node
+ * answers. If there is none, it returns `evm`, so that the checks say what the node lacks.
  */
 export const recogniseSource = Effect.fnUntraced(
   function*(

@@ -58,7 +58,10 @@ export const fromFactory = (contract: string): string =>
 const misplaced = (contract: string, { block }: Deployment): string =>
   `no transaction in the ${maxBlocksPerHint} blocks from block ${block} on created ${contract}`
 
-/** Returns a fault unless a transaction with lignum's code created the contract, or "unchecked" if none was found. */
+/**
+ * Returns no finding if a transaction with lignum's code created the contract, "unchecked" if the creation was not
+ * found, and otherwise a fault.
+ */
 const judgeCreation = ({ address, creation, name }: Contract, deployment: Deployment): Doubts => {
   const contract = `${name} (${address})`
   switch (creation) {

@@ -65,8 +65,8 @@ const unlessRefused = <A>(call: Promise<A>): Promise<A | undefined> =>
   call.catch((error: unknown) => findUnansweredCause(error) === undefined ? undefined : Promise.reject(error))
 
 /**
- * Whether the verifier's code on L1 differs in size from what a folder's creation code returns. Immutable values may
- * differ, but the size cannot.
+ * Whether the verifier's code on L1 differs in size from what a folder's creation code returns, now and in earlier
+ * versions. False if the current creation code reverts. Immutable values may differ, but the size cannot.
  */
 const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, address: Address): Promise<boolean> => {
   const sizeOf = async (data: Hex) => (await unlessRefused(client.call({ data })))?.data?.length

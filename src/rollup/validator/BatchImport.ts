@@ -121,8 +121,8 @@ const chooseImportedBatches = Effect.fnUntraced(
 )
 
 /**
- * Imports the old folder's confirmed batches into the store, and retries while L1 or the L2 node fails. Does nothing if
- * the store already has the batch of a current checkpoint.
+ * Imports the old folder's confirmed batches into the store, and retries while L1 or the L2 node fails. Only warns if
+ * none is confirmed. Does nothing if the store already has the batch of a current checkpoint.
  */
 export const importBatches = Effect.fnUntraced(function*(parts: ImportParts): Effect.fn.Return<void, StoreFault> {
   const { follower, old, store, terms } = parts

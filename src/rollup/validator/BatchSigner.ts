@@ -121,8 +121,8 @@ export class Signer {
   }
 
   /**
-   * Runs a loop that, while checkpoints stall, asks the peers which numbers are blocked by signatures of dropped
-   * batches. Offers then skip those numbers.
+   * Runs a loop that asks the peers which numbers are blocked by signatures of dropped batches, while checkpoints stall
+   * or this validator has such a signature itself. Offers then skip those numbers.
    */
   findDetours(): Effect.Effect<never, never, HttpClient.HttpClient> {
     return Effect.gen({ self: this }, function*() {

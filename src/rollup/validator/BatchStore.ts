@@ -110,7 +110,11 @@ export class BatchStore {
     return Effect.map(this.at(number, number + 1), (found) => found.some(isFound))
   }
 
-  /** Stores consecutive batches in the place of all from their first number on. */
+  /**
+   * Stores consecutive batches in the place of all from their first number on. If they neither continue the stored
+   * batches nor begin with a restart, it deletes all older ones. A restart that continues no stored batch, or a
+   * contradicted one, also replaces the unconfirmed batches before it.
+   */
   readonly put = Effect.fnUntraced(function*(
     this: BatchStore,
     chain: readonly [Batch, ...ReadonlyArray<Batch>]
@@ -182,7 +186,10 @@ export class BatchStore {
     return last !== undefined && (yield* this.restore(last.hash))
   })
 
-  /** Restores a replaced batch and its replaced ancestors. Returns whether it had them. */
+  /**
+   * Restores a replaced batch and its replaced ancestors. Returns false unless they lead back to a stored batch or to a
+   * restart.
+   */
   readonly restore = Effect.fnUntraced(
     function*(this: BatchStore, hash: string): Effect.fn.Return<boolean, StoreFault> {
       const sql = this.#sql

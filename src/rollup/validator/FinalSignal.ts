@@ -131,7 +131,10 @@ export class FinalSignal {
     this.#delay = BigInt(Math.ceil(Duration.toSeconds(signalDelay)))
   }
 
-  /** The multiplier of the batch after `parent`. Asks L1 at most once for an epoch, and fails until that is final. */
+  /**
+   * The multiplier of the batch after `parent`. Fails until L1 has finalized the start of the batch's epoch, and from
+   * then on uses cached raises for that epoch.
+   */
   multiplier(parent: Pick<Header, "signalMultiplier" | "timestamp">, timestamp: bigint): Read<bigint> {
     const base = { epoch: epochOf(this.#rule, parent.timestamp - this.#delay), multiplier: parent.signalMultiplier }
     return this.#multiplierIn(timestamp, base)

@@ -127,8 +127,9 @@ export class FinalTimes {
   })
 
   /**
-   * Returns when the first block after the last poll came, or null if none did. Without its timestamp, the new blocks
-   * count as evenly spread.
+   * Returns when the first block after the last poll came, or null if none did. That is `now` if the last poll was
+   * within `longestGap`. Otherwise it goes by the block's timestamp, and without one, the new blocks count as evenly
+   * spread.
    */
   readonly #grownAt = Effect.fnUntraced(
     function*(this: FinalTimes, before: NodeHeights, head: Head, now: number): Step<number | null> {

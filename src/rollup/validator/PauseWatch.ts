@@ -94,7 +94,10 @@ export class PauseWatch {
     return Effect.forever(Effect.delay(Effect.suspend(() => this.#poll()), times.look))
   }
 
-  /** Decides whether batches are overdue, and whether to propose a cut. */
+  /**
+   * Decides whether batches are overdue, and whether to propose a cut. Keeps the last decision while the batch maker is
+   * out of step with the L2 node or L1.
+   */
   readonly #poll = Effect.fnUntraced(function*(this: PauseWatch): Step<void> {
     const { closesBatches, follower, maker, paceAfter, store } = this.#parts
     const rollup = yield* follower.present
@@ -153,7 +156,10 @@ export class PauseWatch {
     })
   }
 
-  /** Computes the batch of a cut, or returns the cached one if the L2 node still confirms it. */
+  /**
+   * Computes the batch of a cut, or returns the cached one if it is less than 30 seconds old, still fits, and the L2
+   * node confirms it.
+   */
   readonly #compute = Effect.fnUntraced(function*(
     this: PauseWatch,
     cut: Cut,

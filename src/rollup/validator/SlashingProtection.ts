@@ -250,8 +250,9 @@ export class SlashingProtection {
   }
 
   /**
-   * Closes the gap whose code the operator has confirmed, only in a file that has that code. So an old code in a backup
-   * deletes no newer evidence.
+   * Closes the signing record's gap if either file has the code that the operator has confirmed, and otherwise only
+   * warns. The trace in `batches.db` is cleared only if it has that code itself. So an old code in a backup deletes no
+   * newer evidence.
    */
   readonly #confirm = Effect.fnUntraced(function*(this: SlashingProtection, code: string): Step<void> {
     const { sql, store } = this.#parts

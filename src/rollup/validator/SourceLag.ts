@@ -17,7 +17,7 @@ export interface LagParts {
   readonly blockTimeAfter: (number: number) => Duration.Duration
 }
 
-/** In milliseconds. */
+/** Measures the validator's lag, in milliseconds. */
 export type LagReading = Effect.Effect<number, SourceFault | StoreFault>
 
 /**

@@ -81,7 +81,10 @@ export class WitnessStore {
     this.#parts = parts
   }
 
-  /** Returns the stored bytes of a batch's witness file, and schedules a check of its hash. */
+  /**
+   * Returns the stored bytes of a batch's witness file. If the batch is unsettled, it schedules a check of the file's
+   * hash.
+   */
   readonly open = (number: BlockNumber): Effect.Effect<StoredBytes, LedgerUnavailable> =>
     Effect.gen({ self: this }, function*() {
       const { folder, maker, store } = this.#parts
@@ -101,7 +104,8 @@ export class WitnessStore {
   }
 
   /**
-   * Makes the witnesses that are missing, suspect or due for a retry. Returns the milliseconds until the next round.
+   * Makes a few of the witnesses that are missing, suspect or due for a retry. Returns the milliseconds until the next
+   * round.
    */
   readonly #round = Effect.fnUntraced(function*(this: WitnessStore): Step<number> {
     const { present, store } = this.#parts

@@ -24,7 +24,7 @@ export const absentAmong = (missed: ReadonlyArray<MissedRun>): ReadonlyArray<Add
   return missed.filter(({ runs }) => runs >= missesInARow).map(({ prover }) => prover)
 }
 
-/** Returns the absent provers of a state update contract whose runs rotate. */
+/** Returns the absent provers of a `StateUpdate` contract whose runs rotate. Returns none in an open race. */
 export const absentLeadersIn = (
   events: Events,
   { proverCount, provers }: WatchedState,

@@ -19,7 +19,8 @@ export interface Leftover {
 type Rules = Pick<RollupConfig, "checkpointInterval" | "parameters">
 
 /**
- * Returns how the backlog has grown. `null` unless it has grown by two updates, and is not shrinking.
+ * Returns how the backlog has grown. `null` unless it is at least two updates above its lowest point, and less than two
+ * below its recent peak.
  *
  * @param updates oldest first
  * @param waiting the blocks with a checkpoint that wait now

@@ -57,7 +57,10 @@ const sparePosters = new Set(["ClientUnsafe", "SourceIdle", "SourceUnfit", "Witn
 /** Joins the names with "and". */
 const namesOf = (some: ReadonlyArray<{ readonly name: string }>): string => some.map(({ name }) => name).join(" and ")
 
-/** Yields a cause of the delay for each relevant alarm code of the validators, and one for silent validators. */
+/**
+ * Yields a cause of the delay for each relevant alarm code of the validators, and one for silent validators. After the
+ * block's checkpoint, silence counts only if all validators are silent.
+ */
 function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldest): Generator<Cause> {
   const matters = (code: string): boolean => stage === "checkpointed" ? hurtProvers.has(code) : !sparePosters.has(code)
   const alarms = validators.filter(({ isSilent }) => !isSilent).flatMap(({ name, report }) => {

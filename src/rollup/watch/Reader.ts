@@ -140,8 +140,8 @@ export class Reader {
   }
 
   /**
-   * Reads the parameters, once for each state update contract. While a successor is pending, the file may already be
-   * the successor's.
+   * Reads the parameters, once for each `StateUpdate` contract. Returns undefined until a successor has been proposed.
+   * While a successor is pending, the file may already be the successor's.
    */
   #parametersAt({ stateUpdate, successor }: WatchedState): Effect.Effect<Reading["parameters"], L1Unavailable> {
     const { rollup, stateUpdate: first, vault } = this.#join

@@ -113,8 +113,8 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
 }
 
 /**
- * Returns the conditions about the contracts' deadlines and the rollup's money. `before` has the conditions of the last
- * summary.
+ * Returns the conditions about the contracts' deadlines, the backlog, the rollup's money and its price. `before` has
+ * the conditions of the last summary.
  */
 export const conditionsOf = (
   summary: Summary,

@@ -1,7 +1,7 @@
 /**
  * Finds the objections to installing the pending successor, for a watcher.
  *
- * A watcher may run through several upgrades with its first `join.json`. So it records each state update contract's
+ * A watcher may run through several upgrades with its first `join.json`. So it records each `StateUpdate` contract's
  * keys while they are on, and uses the file only for a verifier that it has never seen on.
  */
 import type { Hex, PublicClient } from "viem"

@@ -29,7 +29,7 @@ export interface GasSample {
 }
 
 export interface Reading {
-  /** The parameters of the active state update contract, once a successor has been proposed. */
+  /** The parameters of the active `StateUpdate` contract, once a successor has been proposed. */
   readonly parameters?: RollupConfig["parameters"] | undefined
   readonly validatorKeys?: ReadonlyArray<ValidatorKey> | undefined
   readonly l1: Summary["l1"]

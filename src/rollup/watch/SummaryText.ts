@@ -78,7 +78,10 @@ export const wayOf = ({ progress: { heights }, settling }: Summary): ReadonlyArr
     .filter(([, height]) => height !== null || settling.settledHeight !== undefined)
     .map(([step, height]) => [step, height === null ? unknown : height.toLocaleString("en")])
 
-/** Returns a validator's figures: its role, its newest batch and its last signature. Empty for other programs. */
+/**
+ * Returns a validator's figures: its role, its newest batch and, unless it is a mirror, its last signature. Empty for
+ * other programs.
+ */
 export const validatorFigures = ({ alarms, sourceLag, validator }: Status): ReadonlyArray<Figure> => {
   if (validator === undefined) return []
   const { isSeated, lastSigned, newestBatch, publicKey } = validator

@@ -55,7 +55,7 @@ export interface WatchedState extends Governance {
   readonly isWoundDown?: boolean
   /** The first registered provers. */
   readonly provers: ReadonlyArray<Address>
-  /** The first booked runs. Undefined if the state update takes no bookings (ST-12). */
+  /** The first booked runs. Undefined if the `StateUpdate` contract takes no bookings (ST-12), or has no verifier. */
   readonly line: LinePage | undefined
 }
 

@@ -15,7 +15,7 @@ export const only = <Tag extends L1Event["_tag"]>(events: Events, tag: Tag): Arr
   return events.filter((event): event is Tagged<Tag> => event._tag === tag)
 }
 
-/** The events under the rules of the active state update. */
+/** The events under the rules of the active `StateUpdate` contract. */
 export const sinceUpgrade = (events: Events): Events => {
   return events.slice(events.findLastIndex(({ _tag }) => _tag === "SuccessorInstalled") + 1)
 }

@@ -33,10 +33,11 @@ export const explainFeeCap = (cap: bigint, gas: bigint, price: bigint): string =
   `needs ${gwei(price)}. Wait until gas is cheaper, or use a provider with a higher cap (geth's --rpc.txfeecap)`
 
 /**
- * Returns the highest of the providers' caps if all of them refuse a transaction with this gas limit and price.
+ * Returns the highest of the providers' caps if all that answer refuse a transaction with this gas limit and price for
+ * its fee. Otherwise, or if none answers, returns undefined.
  *
  * It offers them one that no block can include, because it transfers more ether than exists. A client compares the fee
- * with its cap before it looks at the balance. Fees far below the usual cap are not worth the request.
+ * with its cap before it looks at the balance. Fees below a tenth of the usual cap are not worth the request.
  */
 export const probeFeeCap = Effect.fnUntraced(function*(
   { chainId, url }: { readonly chainId: number; readonly url: string },

@@ -72,8 +72,8 @@ export class DryRuns {
 
   /**
    * Returns the higher of the pending and the latest estimate, because a parked update that overlaps makes the pending
-   * one too low. Other refusals by the latest block do not count, because a call may become valid only at the time of
-   * the next block.
+   * one too low. Fails if the call runs out of gas in the latest block. Other refusals by that block do not count,
+   * because a call may become valid only at the time of the next block.
    */
   #higherEstimate(call: Call, pending: bigint, atLatest: Gas): Gas {
     this.#waits.delete(call.kind)

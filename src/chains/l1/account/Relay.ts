@@ -119,8 +119,8 @@ export class Relay {
   }
 
   /**
-   * Sends a cancellation to the public mempool, and a copy to the relay. The relay's answer is ignored, because it
-   * refuses a second withdrawal, and that of an expired transaction.
+   * Sends a cancellation to the public mempool, and a copy to the relay unless the nonce was public already. The
+   * relay's answer is ignored, because it refuses a second withdrawal, and the withdrawal of an expired transaction.
    */
   #cancel(cancellation: SignedTransaction, flight: PendingNonce): Sent {
     const withdraw = flight.isPublic ? Effect.void : this.#sendToRelay(cancellation)

@@ -31,7 +31,10 @@ export interface Signer {
   readonly key: Redacted.Redacted<`0x${string}`> | undefined
 }
 
-/** Opens the signing account of a configuration: reads its key file, or connects to its remote signer. */
+/**
+ * Opens the signing account of a configuration: reads its key file, or creates an account for its remote signer without
+ * contacting it. Fails if the configuration sets both, or neither.
+ */
 export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, signer }: SignerConfig) {
   if (signer !== undefined && keyFile !== undefined)
     return yield* new SignerUnclear({

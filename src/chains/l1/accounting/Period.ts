@@ -53,7 +53,10 @@ export interface Period extends Days, BlockRange {}
 
 export const subject = "the books of that period"
 
-/** Adds advice to a `LogsMissing`: the first day for which the providers have all logs. */
+/**
+ * Adds advice to a `LogsMissing`: the first day for which the providers have all logs, or `lignum balance` if no such
+ * day is known.
+ */
 export const withShorterPeriod = ({ latest }: History) => ({ oldest }: LogsMissing): LogsMissing => {
   const first = oldest === undefined ? Infinity : dayOf(oldest.timestamp) + 1
   const alternative = first <= dayOf(latest.timestamp)

@@ -261,7 +261,7 @@ export interface ContractSource {
 
 /**
  * Returns a function that removes this machine's folders from the paths of a rollup's files, because the input gets
- * published.
+ * published. If a source imports a file by its absolute path, all paths stay unchanged.
  */
 const publicNames = (sources: Sources): (name: string) => string => {
   const own = Object.keys(sources).filter((name) => path.isAbsolute(name))

@@ -127,7 +127,8 @@ const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning 
 }
 
 /**
- * Returns a warning if the refund does not cover an update, and fails with `Unchecked` if that cannot be determined.
+ * Returns a warning if the refund does not cover an update, now or under the planned fork. Fails with `Unchecked` if
+ * that cannot be determined, or if the contracts refund no gas.
  *
  * Unlike the alarm, this check also reports receipts that no simulation confirms, such as those of updates with many
  * provers.

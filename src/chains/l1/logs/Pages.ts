@@ -187,7 +187,10 @@ export interface LogRange {
   readonly toBlock: bigint
 }
 
-/** `readNewest` for code that uses viem. It tries the whole range first, and rejects if a single block fails. */
+/**
+ * `readNewest` for code that uses viem. Unless the search limits the width, it tries the whole range first. It rejects
+ * if a single block fails.
+ */
 export const newestLogs = async <Log>(
   logsIn: (range: LogRange) => Promise<ReadonlyArray<Log>>,
   search: BackwardSearch<Log>

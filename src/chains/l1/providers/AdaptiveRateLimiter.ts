@@ -17,7 +17,10 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 const longestGap = 1_100
 /** The minimum pause before each of a request's first attempts. Later attempts get the longest gap. */
 const retryDelaysMs = [0, 100, 250, 500]
-/** With these steps, fewer than one request in ten is refused while the callers want more than the limit. */
+/**
+ * Returns the gap between requests after a refusal: a quarter and 100 ms longer, up to `longestGap`. With these steps,
+ * fewer than one request in ten is refused while the callers want more than the limit.
+ */
 const widened = (gap: number): number => Math.min(1.25 * gap + 100, longestGap)
 /** Returns the gap between requests after an answer: 2% shorter, or 0 if it was below 10 ms. */
 const narrowed = (gap: number): number => gap < 10 ? 0 : 0.98 * gap

@@ -94,7 +94,10 @@ export class ViewBase {
     this.#readUpTo = number
   }
 
-  /** Adopts and stores the base of a confirmed reading, unless it is within 64 blocks of the stored one. */
+  /**
+   * Adopts and stores the base of a confirmed reading. Skips one that continues a checked base by fewer than 64 blocks,
+   * and a first one that lacks the deployment.
+   */
   confirmed(base: Base): Effect.Effect<void> {
     const last = this.#newest
     const gain = base.upTo - (last?.upTo ?? Number.NEGATIVE_INFINITY)

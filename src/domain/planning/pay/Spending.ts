@@ -117,7 +117,10 @@ export class Spending {
     return { worth: cover.size > 0 ? quote : this.#facts.earnings.worthOf(atom), cover }
   }
 
-  /** Whether settlement waits for this block, and only a purchase would end that. */
+  /**
+   * Whether this is the oldest unproven block, is not quarantined, and has waited for the node's patience since its
+   * checkpoint. A peer's claim lengthens that wait by `claimBelievedFor` proof times.
+   */
   #blocksTip({ from, kind, to }: Atom): boolean {
     const { earnings, gap, patience, stepAfter, usualTime } = this.#facts
     if (kind !== "block" || to !== gap) return false

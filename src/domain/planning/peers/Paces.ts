@@ -71,7 +71,10 @@ export class Paces {
     this.guess = guess
   }
 
-  /** Returns a prover's time for a typical block. An unknown prover gets the median of the others. */
+  /**
+   * Returns a prover's time for a typical block. An unknown prover gets the median of the others, or `guess` until a
+   * proof is timed.
+   */
   paceOf(prover: Address, by: keyof Pace = "likely"): number {
     return this.of(prover)[by] ?? this.typical ?? this.guess
   }

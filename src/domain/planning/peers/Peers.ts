@@ -69,7 +69,10 @@ export class Peers {
     this.#changed = true
   }
 
-  /** Forgets the provers that have left the registry. Silence alone must not erase a debt, or a pace. */
+  /**
+   * Forgets the provers that have left the registry, once their hints and claims have ended. Silence alone must not
+   * erase a debt, or a pace.
+   */
   retain(registered: ReadonlySet<Address>, now: number): void {
     for (const [prover, { claims, expiresAt }] of this.#peers) {
       if (!registered.has(prover) && expiresAt <= now && claims.size === 0) this.#peers.delete(prover)

@@ -74,7 +74,7 @@ export class Assignees {
     return this.#delivered.has(number)
   }
 
-  /** Records a proof of a block. */
+  /** Records a block's proof if its assignee made it. A `silent` assignee then becomes `doubted`. */
   deliver(number: number, prover: Address): void {
     if (this.of(number) !== prover || this.#delivered.has(number)) return
     this.#delivered.add(number)
@@ -93,7 +93,7 @@ export class Assignees {
     return seenAt + this.#targetLag
   }
 
-  /** Finds the assignees whose time is over. The blocks come oldest first. */
+  /** Marks the assignees whose time for a block is over as `silent`. The blocks come oldest first. */
   review(blocks: Iterable<WaitingBlock>, now: number): void {
     if (this.#assignment.among === 0) return
     for (const block of blocks) {

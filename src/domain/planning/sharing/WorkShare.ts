@@ -34,10 +34,11 @@ export class ShareCount {
 }
 
 /**
- * The pace of a prover that is clearly faster than this node. It is 0 until the node has shown any pace itself.
+ * Returns the pace of a prover that is clearly faster than this node. If none is known, it returns 0 while the node has
+ * proven none of the latest blocks first, and otherwise undefined.
  *
- * @param keepsUp whether it has proven an even part of the waiting blocks. Without that, new buyers would all wait for
- *   each other.
+ * @param keepsUp whether it has proven an even part of the waiting blocks, which decides until there is a `share`.
+ * Without that, new buyers would all wait for each other.
  */
 export const fasterPace = (share: WorkShare | undefined, keepsUp: boolean): number | undefined =>
   share?.slow?.fastest ?? ((share === undefined ? keepsUp : share.proved > 0) ? undefined : 0)

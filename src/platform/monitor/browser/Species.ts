@@ -1,6 +1,6 @@
 /**
- * Assigns each prover a shape and a colour, together called its species. No two of the first 42 registered provers have
- * both in common.
+ * Assigns each prover a shape and a colour, together called its species. Apart from a devnet's provers, no two of the
+ * first 42 registered provers have both in common.
  */
 import { signal } from "@preact/signals"
 import { devnetIndex } from "../../../domain/DevnetNames.ts"
@@ -38,8 +38,9 @@ const placeOf = (prover: string): number => {
 }
 
 /**
- * Returns the species of a prover, which is the same on all pages. Species go by L1's order, because a hash of the
- * address would often give two of a few provers one colour. Only provers that are not registered go by their address.
+ * Returns the species of a prover, which is the same on all pages. A devnet's provers have fixed species. Other
+ * registered provers go by L1's order, because a hash of the address would often give two of a few provers one colour.
+ * All remaining provers go by their address.
  */
 export const speciesOf = (prover: string): Species => {
   const place = placeOf(prover)

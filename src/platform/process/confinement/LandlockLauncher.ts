@@ -90,7 +90,10 @@ const closeSockets = (): void => {
   expectSuccess("its filter for sockets", libc.prctl(setSeccomp, filterMode, program, 0n, 0n))
 }
 
-/** Confines this thread to the rules' paths, and drops all capabilities. Exits if a system call fails. */
+/**
+ * Confines this thread to the rules' paths, and drops all capabilities. If this Landlock cannot restrict Unix sockets,
+ * it also forbids them, unless `needsSockets` is set. Exits if a system call fails.
+ */
 const restrictTo = ({ needsSockets, ...rules }: PathRules): void => {
   const version = expectSuccess("its first call", libc.syscall(call.createRuleset, null, 0n, askVersion, 0n), 125)
   const known = addedIn.reduce((rights, [since, added]) => version >= since ? rights | added : rights, firstRights)

@@ -78,7 +78,7 @@ const copyHere = (file: string): Effect.Effect<string, BackupFailed> =>
 
 /**
  * Requests a backup from the process that has locked the database, and returns the copy's path. Copies it here if that
- * process ends.
+ * process ends. Fails if the process has not picked up the request after `maxPolls` polls.
  */
 const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, BackupFailed> {
   yield* attempt(file, () => rm(replyOf(file), { force: true }))

@@ -125,7 +125,8 @@ export class AddressBook {
 
   /**
    * Adds an entry within the limits. If its source or range is full, it replaces an entry that has failed, or is
-   * dropped. If the book is full, the largest source loses an entry.
+   * dropped. Otherwise, if the book is full, the largest source loses an entry. A prover's entry is always added, and
+   * is never removed to make room.
    */
   #insert(entry: Entry): void {
     const strangers = this.entries.filter(({ peer }) => !this.#isProver(peer))

@@ -109,7 +109,10 @@ export class Dialer {
     return this.#bootstrap.some((each) => each.peer === peer)
   }
 
-  /** Puts a peer into the address book, with those of its addresses that this node may dial. */
+  /**
+   * Offers a peer to the address book, with those of its addresses that this node may dial. Skips this node, bootstrap
+   * peers, and peers without such an address.
+   */
   learn(listing: Listing, source: Source, now: number): void {
     const addresses = listing.addresses.filter((address) => {
       const endpoint = endpointOf(address)
@@ -173,7 +176,10 @@ export class Dialer {
     }
   }
 
-  /** Closes the outgoing connections that have no place, the newest first. Returns the others. */
+  /**
+   * Closes the outgoing connections that have no place, the newest first, and returns those that have one. Connections
+   * to bootstrap peers are neither closed nor returned.
+   */
   #closeSurplus(): ReadonlyArray<Applicant> {
     const outgoing = this.#ports.connections()
       .filter((connection) => connection.direction === "outbound" && !this.isBootstrap(peerOf(connection)))

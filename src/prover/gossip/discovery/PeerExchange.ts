@@ -91,7 +91,10 @@ export class PeerExchange {
     return this.#running && answerWithPeers(stream, (it) => this.#answer(peer, it), this.#options.fetch, onBytes)
   }
 
-  /** A random choice of the connected peers, provers first. */
+  /**
+   * Records the asker's claim, and answers with up to `maxAnswerPeers` other connected peers, chosen at random with
+   * provers first. Fails if a registered prover's new claim has no valid signature.
+   */
   #answer(asker: PeerId, { claim }: PeersRequest): Effect.Effect<PeersAnswer, AnswerFailed> {
     const { connections, provers, records } = this.#ports
     if (claim !== undefined && !provers.add(claim)) return Effect.fail(forged("its claim"))

@@ -165,8 +165,8 @@ class Download {
   }
 
   /**
-   * Lowers the announcer's score for withholding the file, unless another peer was merely faster, or the announcer has
-   * disconnected.
+   * Lowers the announcer's score for withholding the file, unless the announcer delivered it, another peer was merely
+   * faster, or the announcer has disconnected.
    */
   #judgeAnnouncer(): void {
     const { announcer, scores } = this.#order

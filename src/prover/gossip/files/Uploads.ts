@@ -72,8 +72,9 @@ export class Uploads {
   #delivered: ReadonlyArray<Delivered> = []
 
   /**
-   * The peers to which a request is referred. Empty if this node should send the file itself, which it does for as
-   * many peers as its line serves in a second.
+   * Returns the peers to which a request is referred. Empty if this node should send the file itself, which it does if
+   * the request insists, if no other copy is under way or recent, and for as many peers as its line serves in a second.
+   * The line counts as at least `homeRate`.
    */
   referralFor(asker: PeerId, { id, insists, size }: FileRequest, now: number): ReadonlyArray<PeerId> {
     if (insists) return []

@@ -28,7 +28,10 @@ export const failedStream = (cause: unknown): AnswerFailed => {
   return new AnswerFailed({ reason: cause instanceof Error ? cause.message : String(cause) })
 }
 
-/** Reads until the other side has closed. */
+/**
+ * Reads until the other side has closed. Fails if more than `most` bytes arrive, or if they fall below the minimum rate
+ * after the grace period.
+ */
 const readToEnd = (
   stream: Stream,
   most: number,

@@ -32,8 +32,8 @@ export interface InboundConnection {
 
 /**
  * Chooses the connection to close when all places are taken and a new peer arrives. It is the oldest one that is past
- * its probation and not among the best, who are the preferred peers and then those with merits. Returns undefined if
- * the new one must be refused instead.
+ * its probation and not among the best. The best hold at most three quarters of the places: the preferred peers, and
+ * then those with merits, by score. Returns undefined if the new one must be refused instead.
  *
  * @param isForPreferred whether the new peer is a preferred one. It need not wait for the end of a probation.
  */

@@ -10,7 +10,10 @@ import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParam
 import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
-/** Follows L1, and raises `SettlementFundLow` while the fund cannot pay for a full update at the current base fee. */
+/**
+ * Follows L1, and raises `SettlementFundLow` while the fund cannot pay for a full update at the current base fee. The
+ * alarm is off while `ProofsNotTaken` is active.
+ */
 export const watchFund = Effect.fnUntraced(function*(
   configured: ProtocolParameters
 ): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {

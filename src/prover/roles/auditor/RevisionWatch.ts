@@ -1,5 +1,5 @@
 /**
- * Raises an alarm if the active state update contract, or its pending successor, has rules that this version of lignum
+ * Raises an alarm if the active `StateUpdate` contract, or its pending successor, has rules that this version of lignum
  * lacks.
  */
 import { Effect, Stream } from "effect"

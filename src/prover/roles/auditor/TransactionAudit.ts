@@ -21,7 +21,7 @@ export interface VaultFound {
 
 export interface DeedRules {
   readonly parameters: ProtocolParameters
-  /** The revision of the state update contract. Default: the current one. */
+  /** The revision of the `StateUpdate` contract. Default: the current one. */
   readonly revision?: number
   readonly account: Address
   /** Default: what the transaction's record states, or else enough for every payment. */
@@ -140,7 +140,7 @@ export const auditDeed = (
 ): ReadonlyArray<Difference> => {
   const differences = differencesOf(rules, deed, expected)
   if (differences.length === 0 || deed.update?.first !== 1) return differences
-  // The first interval begins when the state update contract is deployed. No event records that, and the node knows
+  // The first interval begins when the `StateUpdate` contract is deployed. No event records that, and the node knows
   // only an earlier time. So the interval may still have been running (RW-11).
   const earlier = { ...deed, update: { ...deed.update, updatedAt: deed.at.timestamp } }
   return differencesOf(rules, earlier, expected).length === 0 ? [] : differences

@@ -32,7 +32,7 @@ export interface PriceFollower {
   /** The newest block, and since when it pays too little. */
   readonly margin: () => { readonly newest: Header | undefined; readonly low: LowMargin | undefined }
   readonly showFlagging: (state: Flagging) => Effect.Effect<void>
-  /** Whether a successor has replaced the deployed state update (ST-10). */
+  /** Whether a successor has replaced the deployed `StateUpdate` contract (ST-10). */
   readonly isUpgraded: () => boolean
 }
 

@@ -64,7 +64,8 @@ export class ConfirmedEarnings {
   }
 
   /**
-   * Starts a round of confirmation if the budget is getting tight.
+   * Starts a round of confirmation if the budget is getting tight. Does nothing with fewer than two providers, or while
+   * a round is running.
    *
    * @param needed the maximum cost of the next transaction
    * @param waits whether to wait up to ten seconds for the answers

@@ -73,7 +73,10 @@ export const checkTransactionFees = Effect.fn("Outbox.weigh")(function*(sender: 
 const failBehind = (sender: OutboxContext, { subject }: Intent, other: string) =>
   failWithHold(sender, subject, { _tag: "AnotherFirst", subject: other })
 
-/** Fails if the store already has a transaction with the same key. */
+/**
+ * Fails if the store already has a transaction with the same kind and key. If that one's nonce is used but its call has
+ * not succeeded, also abandons it, so that a later offer can pass.
+ */
 const rejectDuplicate = Effect.fnUntraced(
   function*(sender: OutboxContext, { call, key, subject }: Intent, nextNonce: number) {
     const done = failWithHold(sender, subject, { _tag: "Done" })

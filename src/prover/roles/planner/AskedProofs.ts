@@ -81,7 +81,7 @@ export class AskedProofs {
     })
   })
 
-  /** Stops waiting for all requests. `takeOver` resumes or cancels them later. */
+  /** Stops waiting for all requests. `takeOver` later resumes or cancels those for blocks, but not merges. */
   readonly setAside = Effect.fnUntraced(function*(this: AskedProofs) {
     const blocks = [...this.#asked.values()].flatMap((work) => work.kind === "block" ? [work.block] : [])
     this.#leftOver = [...this.#leftOver, ...blocks]

@@ -12,7 +12,10 @@ import { PlannerOptions } from "./PlannerOptions.ts"
 export interface OwnVote {
   /** Returns undefined unless the node must earn its vote. */
   readonly missing: () => MissingVote | undefined
-  /** Asks L1 once for each tip. After a failure, the next view asks again. */
+  /**
+   * Asks L1 once for each tip, if this node votes, may take a loss, and is in the order of assignees. After a failure,
+   * the next view asks again.
+   */
   readonly onView: (view: L1View) => Effect.Effect<void>
 }
 

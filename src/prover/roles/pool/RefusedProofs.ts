@@ -63,8 +63,8 @@ export class Refusals {
   }
 
   /**
-   * Verifies the parts of a proof that L1 refused. If they are valid and the refusals last, deletes the final proof's
-   * job, so that it is made again.
+   * Verifies the parts of a proof that L1 refused. If they are valid, the refusals last, and L1 accepts the system's
+   * keys, restarts the prover and deletes the final proof's job, so that the proof is made again.
    */
   readonly #examine = Effect.fnUntraced(function*(this: Refusals, { ancestry, pieces, proof }: Refusal) {
     const { account, jobs, systems } = this.#parts

@@ -82,7 +82,10 @@ const provingCost = Effect.gen(function*() {
   return fees?.flagging?.costPerGas ?? (yield* (yield* PlannerOptions).reservationPrice)
 })
 
-/** Returns a turn's reward minus the cost of its bought proofs (OC-8). */
+/**
+ * Returns a turn's reward minus the cost of its bought proofs (OC-8). Returns 0 if that cost is unknown, or exceeds the
+ * reward or the remaining budget.
+ */
 const afterPurchases = Effect.fnUntraced(
   function*({ leaves }: Transition, { prove, worth: prize }: TurnPlan, { mergeWork }: ProofSystem["Service"]) {
     const purchases = yield* Purchases

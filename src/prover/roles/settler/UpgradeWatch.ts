@@ -1,6 +1,6 @@
 /**
- * Raises alarms when a successor of the state update contract is pending (ST-10), and when the active contract does not
- * accept this node's proofs (ST-11).
+ * Raises alarms when a successor of the `StateUpdate` contract is pending (ST-10), and when the active contract does
+ * not accept this node's proofs (ST-11).
  */
 import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
@@ -13,7 +13,7 @@ import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { retry, type RetryOptions } from "../../../platform/telemetry/Retry.ts"
 
-/** The upgrade status of the state update contract. */
+/** The upgrade status of the `StateUpdate` contract. */
 export interface UpgradeState extends Pick<RollupState, "predecessors" | "switchedOff"> {
   /** Null once the successor has expired. */
   readonly successor: RollupState["successor"]
@@ -67,7 +67,7 @@ export const onUpgradeStateChange = Effect.fnUntraced(function*(
   )
 })
 
-/** Finds the id under which the active state update contract, or its successor, accepts a system's proofs. */
+/** Finds the id under which the active `StateUpdate` contract, or its successor, accepts a system's proofs. */
 export const idOnL1 = (
   l1: L1["Service"],
   { id: name, verifyingKeys }: ProofSystem["Service"],

@@ -98,7 +98,7 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   leaders: Schema.optionalKey(Assignment),
   /** The booked runs beyond the tip. */
   bookings: Schema.optionalKey(Schema.Array(Booking)),
-  /** The number of state update contracts before the active one (ST-10). */
+  /** The number of `StateUpdate` contracts before the active one (ST-10). */
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
 

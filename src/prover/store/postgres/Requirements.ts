@@ -106,7 +106,7 @@ export interface Inspection {
 
 /**
  * Finds which server a session leads to, and checks the user's rights, the data's format and that the server accepts
- * writes.
+ * writes. A reader skips the check of the format.
  */
 export const inspect = Effect.fnUntraced(function*(
   session: Session,

@@ -73,8 +73,9 @@ class Parameters {
 }
 
 /**
- * Returns the effective `sslmode`, by default `prefer` for a private host and `verify-full` otherwise. Fails at an
- * unknown or conflicting one.
+ * Returns the effective `sslmode`, by default `prefer` for a private host and `verify-full` otherwise.
+ * `sslrootcert=system` raises it to `verify-full`. So does `channel_binding=require`, except from `verify-ca`. Fails at
+ * an unknown or conflicting mode.
  */
 const modeOf = (parameters: Parameters, isPrivate: boolean): Result.Result<Mode, string> => {
   const trustsSystem = parameters.get("sslrootcert") === "system"

@@ -246,7 +246,7 @@ export class Painter {
     context.restore()
   }
 
-  /** Paints the running proofs: this node's with their progress, and other provers' as outlines. */
+  /** Paints this node's running block proofs with their progress, and other provers' running proofs as outlines. */
   #paintSaplings({ account, scene, work }: View, passed: number): void {
     if (work === null) return
     const taken = new Set<number>()
