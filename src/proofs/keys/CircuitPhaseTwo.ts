@@ -74,7 +74,7 @@ export interface VerifiedContribution extends Contribution {
   readonly beacon?: Beacon
 }
 
-/** Collects the contributions that snarkjs lists at the end of a check, latest first. */
+/** Collects the contributions, oldest first. snarkjs lists them at the end of a check, latest first. */
 const listener = () => {
   const contributions: Array<VerifiedContribution> = []
   const amend = (beacon: Partial<Beacon>) => {
