@@ -1,6 +1,7 @@
-import { assert, describe, it } from "@effect/vitest"
-import { Option, Result } from "effect"
+import { assert, describe, expect, it } from "@effect/vitest"
+import { Option, Result, Schema } from "effect"
 import { BlockNumber, ProverGas, Wei } from "../../../src/domain/Amount.ts"
+import { batchUnit } from "../../../src/domain/BatchWords.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
 import { Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
 import {
@@ -8,7 +9,7 @@ import {
   isOver,
   maxEarningsOf,
   piecesOf,
-  type TurnActivity
+  TurnActivity
 } from "../../../src/domain/settling/RedundantProof.ts"
 import { prover, range, ref } from "../builders.ts"
 
@@ -61,6 +62,10 @@ describe("RW-4: a redundancy turn", () => {
         [first, second].map((tag, i) => tag === undefined ? Option.none() : proofOf(i + 1, tag))
       )
     assert.deepStrictEqual(pieces(0, undefined), Result.fail({ _tag: "ProofMissing", ...blocks, block: number(2) }))
+    assert.deepStrictEqual(
+      pieces(undefined, undefined),
+      Result.fail({ _tag: "ProofMissing", ...blocks, block: number(1) })
+    )
     assert.deepStrictEqual(pieces(1, 1), Result.fail({ _tag: "OnlyCopies", ...blocks }))
     assert.deepStrictEqual(pieces(1, 0), Result.succeed([range(0, 1, 1), range(1, 2, 0)]))
   })
@@ -69,5 +74,44 @@ describe("RW-4: a redundancy turn", () => {
     const waits: TurnActivity = { _tag: "ProofMissing", ...blocks, block: number(2) }
     assert.isFalse(isOver(waits))
     assert.match(explainTurn(waits), /blocks 1 to 2 waits: there is no proof of block 2/)
+  })
+})
+
+describe("ND-5: the state of a redundancy turn", () => {
+  const subject = "the redundant proof of blocks 5 to 7"
+  const state = (_tag, fields) => ({ _tag, first: 5, last: 7, ...fields })
+
+  it.each([
+    [state("WindowClosed"), true, `${subject} is not needed: its time is over`],
+    [
+      state("NotClaimable"),
+      true,
+      `${subject} is not needed: L1 takes none, or the update was of other blocks than this ledger has`
+    ],
+    [state("AllOwn"), true, `${subject} would earn nothing: this node proved every block that pays`],
+    [
+      state("OtherSystemNeeded", { system: "groth16" }),
+      true,
+      `${subject} must use another proof system than groth16, and this node has no other`
+    ],
+    [state("Gathering"), false, `gathering proofs for ${subject}`],
+    [
+      state("ProofMissing", { block: 6 }),
+      false,
+      `${subject} waits: there is no proof of block 6, and this node cannot make the missing ones in time`
+    ],
+    [
+      state("OnlyCopies"),
+      false,
+      `${subject} waits: copied leaves earn nothing, and this node can make no proof of its own in time and at a profit`
+    ],
+    [state("TurnUsed", { confirmed: false }), false, `${subject} is on its way`],
+    [state("TurnUsed", { confirmed: true }), false, `${subject} is done`],
+    [{ _tag: "Held", subject: "the proof", hold: { _tag: "Done" } }, false, "the proof waits: it is done already"],
+    [{ _tag: "Failed", error: "L1Unavailable", message: "L1 did not answer" }, false, "L1 did not answer"]
+  ])("$_tag says whether the turn is over, has its own line, and keeps its fields", (activity, over, line) => {
+    expect([isOver(activity), explainTurn(activity)]).toEqual([over, line])
+    expect(explainTurn(activity, batchUnit)).toBe(line.replaceAll("blocks", "batches").replaceAll("block", "batch"))
+    expect(Schema.encodeSync(TurnActivity)(activity)).toEqual(activity)
   })
 })

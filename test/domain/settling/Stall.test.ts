@@ -1,6 +1,6 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { awaitedBy } from "../../../src/domain/settling/WaitReason.ts"
-import { afterWaiting, blocksTheTip, noStall } from "../../../src/domain/settling/Stall.ts"
+import { afterWaiting, blocksTheTip, lateAfter, noStall } from "../../../src/domain/settling/Stall.ts"
 
 const minute = 60_000
 const peer = `0x${"b".repeat(40)}`
@@ -182,6 +182,9 @@ describe("ND-4: a quarantined job blocks the tip", () => {
   const blocking = (kind) => [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((block) => blocksTheTip({ kind, block }, view))
 
   it("of the first block that has no proof", () => assert.deepStrictEqual(blocking("block"), [7]))
+  it("of no block that has left the quarantine", () => {
+    assert.isFalse(blocksTheTip({ kind: "block", block: 7 }, { ...view, quarantined: [3, 9] }))
+  })
   it("of a merge that no other proof replaces", () => assert.deepStrictEqual(blocking("merge"), [5, 6]))
   it("of an update beyond the tip", () => assert.deepStrictEqual(blocking("submission"), [3, 4, 5, 6]))
 })
@@ -196,4 +199,47 @@ it("ND-5: price votes neither pause nor end the wait for a proof", () => {
     raised.push(memory.stalledAt === proof)
   }
   assert.deepStrictEqual([raised.indexOf(true), raised.lastIndexOf(false)], [16, 15])
+})
+
+describe("ND-5: a wait after the proof's step has stalled", () => {
+  const step = (step, progress = 0) => ({ step, progress, allowed: 500 })
+  const proof = step("proof", 3)
+  const stalled = {
+    steps: new Map([["proof", { progress: 3, spent: 600 }], ["failure", { progress: 0, spent: 10 }]]),
+    last: "proof",
+    stalledAt: proof,
+    awayFor: 20
+  }
+
+  it.each([
+    ["keeps the stall, and counts no time away, at the same step", proof, 30, false, proof, 0],
+    ["ends the stall with progress", step("proof", 4), 30, false, undefined, 0],
+    ["ends the stall with a new step", step("transaction"), 30, false, undefined, 0],
+    ["keeps the stall at a known step", step("failure"), 30, false, proof, 50],
+    ["keeps the stall at a first assembly", step("assembly"), 30, false, proof, 50],
+    ["keeps the stall at a first wait in the queue", step("queue"), 30, false, proof, 50],
+    ["keeps the stall during a price vote", step("vote"), 30, true, proof, 50],
+    ["keeps the stall for two minutes away", step("queue"), 119_980, false, proof, 120_000],
+    ["ends the stall after more than two minutes away", step("queue"), 119_981, false, undefined, 0]
+  ])("%s", (_, awaited, elapsed, isAside, stalledAt, awayFor) => {
+    expect(afterWaiting(stalled, awaited, elapsed, isAside)).toMatchObject({ stalledAt, awayFor })
+  })
+
+  it.each([
+    ["counts for the step itself", proof, false, "proof", { proof: 630, failure: 10 }],
+    ["does not count for a step that was left", step("failure"), false, "failure", { proof: 600, failure: 40 }],
+    ["counts for a step that a vote interrupts", step("vote"), true, "proof", { proof: 630, failure: 10, vote: 0 }],
+    ["counts once if a vote waits at the same step", proof, true, "proof", { proof: 630, failure: 10 }]
+  ])("%s", (_, awaited, isAside, last, spent) => {
+    const after = afterWaiting(stalled, awaited, 30, isAside)
+    expect([after.last, Object.fromEntries([...after.steps].map(([name, { spent }]) => [name, spent]))])
+      .toEqual([last, spent])
+  })
+})
+
+it.each([
+  ["the rollup's target lag", 2_400, 40],
+  ["the proofs, the patience and ten minutes for the update, if that is longer", 600, 20]
+])("ND-5: a checkpoint is late after %s", (_, targetLag, minutes) => {
+  expect(lateAfter({ parameters: { targetLag }, patience: 7 * minute }, 3 * minute)).toBe(minutes * minute)
 })
