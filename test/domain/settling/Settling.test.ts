@@ -1,116 +1,33 @@
-import { assert, describe, it } from "@effect/vitest"
-import { Option } from "effect"
-import { BlockNumber } from "../../../src/domain/Amount.ts"
-import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
+/** Tests the settler's next step, its patience and its reverts. Three more files test sizes, races and led runs. */
+import { assert, describe, expect, it } from "@effect/vitest"
 import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { startsBehind } from "../../../src/domain/settling/RaceOrder.ts"
 import {
-  recordAssemblyTime,
   decideSettling,
-  type RollupFacts,
-  type SettlingFacts,
-  type SettlingMemory,
-  type SettlingPolicy,
-  type SettlingStep
+  idleSince,
+  msUntilNextDeadline,
+  type RollupFacts
 } from "../../../src/domain/settling/Settling.ts"
-import type { Turn } from "../../../src/domain/settling/Turn.ts"
-import { checkpoint, prover, range, ref } from "../builders.ts"
-import { nextSettlable } from "../../../src/domain/settling/Patience.ts"
-
-const me = prover(1)
-const other = prover(2)
-const hour = 3_600
-const deadline = defaults.proofDeadline
-const number = BlockNumber.make
-
-const policy: SettlingPolicy = {
+import { checkpoint, range, ref } from "../builders.ts"
+import {
+  type Case,
+  deadline,
+  decide,
+  fresh,
+  history,
+  hour,
+  late,
   me,
-  parameters: defaults,
-  blocksPerUpdate: 3,
-  maxBlocks: 8,
-  patience: 300_000,
-  headStart: 0,
-  races: true,
-  revertsUnproven: true
-}
-
-const race: Turn = {
-  inFallback: false,
-  index: 0,
-  holder: Option.none(),
-  endsAt: Option.some(BigInt(defaults.idleFallback))
-}
-const turnOf = (holder: typeof me | undefined): Turn => ({
-  inFallback: true,
-  index: 0,
-  holder: Option.fromUndefinedOr(holder),
-  endsAt: Option.some(BigInt(defaults.idleFallback + defaults.turnLength))
-})
-
-/** A rollup whose tip is genesis and whose checkpoints were registered at time 0. */
-const rollup = (change: Partial<RollupFacts> = {}): RollupFacts => ({
-  timestamp: 60n,
-  tip: ref(0),
-  open: [2, 4].map((each) => ({ checkpoint: checkpoint(each), registeredAt: 0n })),
-  settled: checkpoint(0),
-  provers: new Set([me]),
-  turn: race,
-  verifierOn: true,
-  updatedAt: 0n,
-  revertDueAt: null,
-  ...change
-})
-
-/** Proofs of so many blocks from the tip on. */
-const proven = (blocks: number) => Array.from({ length: blocks }, (_, i) => range(i, i + 1))
-
-const settlableAtZero = nextSettlable(undefined, { now: 0, tip: 0, reach: 4, fullUpdate: 3 })
-
-interface Case {
-  readonly now?: number
-  readonly rollup?: Partial<RollupFacts>
-  readonly proven?: number
-  readonly policy?: Partial<SettlingPolicy>
-  readonly memory?: SettlingMemory
-}
-
-const fresh: SettlingMemory = { provenAtStart: undefined }
-const decide = (given: Case) => {
-  const facts: SettlingFacts = {
-    now: given.now ?? 0,
-    rollup: rollup(given.rollup),
-    heaviest: proven(given.proven ?? 4)
-  }
-  return decideSettling(given.memory ?? fresh, facts, { ...policy, ...given.policy })
-}
-
-/** One word for a step, with the reason where it waits and the last block where it submits. */
-const word = (step: SettlingStep): string =>
-  step._tag === "Wait" ? step.because._tag : step._tag === "Submit" ? `Submit to ${step.plan.end.number}` : step._tag
-
-/** Decides again and again, at so many seconds each. */
-const history = (seconds: ReadonlyArray<number>, given: (second: number) => Case): ReadonlyArray<string> => {
-  let memory = given(0).memory ?? fresh
-  return seconds.map((second) => {
-    const decision = decide({ ...given(second), now: second * 1_000, memory })
-    memory = decision.memory
-    return word(decision.step)
-  })
-}
+  other,
+  policy,
+  proven,
+  rollup,
+  settlableAtZero,
+  turnOf,
+  word
+} from "./states.ts"
 
 const exclusive = new ProtocolParameters({ ...defaults, designation: "exclusive" })
 const preferred = new ProtocolParameters({ ...defaults, designation: "preferred" })
-const late = { timestamp: BigInt(deadline + 1) }
-
-it("CP-6: after a checkpoint between two multiples, a small update goes as soon as the fund refunds it in full", () => {
-  const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 8, updateInterval: 120 }
-  const sizes = { parameters: new ProtocolParameters({ ...defaults, market }), blocksPerUpdate: 8 }
-  const stepAt = (timestamp: bigint, checkpointInterval: number, blocks = 4) => {
-    return word(decide({ rollup: { timestamp }, proven: blocks, policy: { ...sizes, checkpointInterval } }).step)
-  }
-  assert.deepStrictEqual([stepAt(119n, 8), stepAt(120n, 8)], ["TooFewBlocks", "Submit to 4"])
-  assert.deepStrictEqual([stepAt(120n, 2), stepAt(120n, 8, 3)], ["TooFewBlocks", "TooFewBlocks"])
-})
 
 describe("the next step of a settler", () => {
   const cases: ReadonlyArray<readonly [name: string, given: Case, step: string, atAnyPrice: boolean]> = [
@@ -278,280 +195,97 @@ describe("patience", () => {
   })
 })
 
-describe("the order of a race", () => {
-  const provers = new Set([me, other])
-  const last = startsBehind(me, ref(0).hash, provers) > 0 ? me : other
-  const given: Case = { rollup: { provers }, policy: { me: last, headStart: 2_000 } }
-
-  it("the prover that is drawn last waits for the head starts of all others", () => {
-    const { memory, step } = decide({ ...given, now: 5_000 })
-    const waits = { _tag: "OthersGoFirst", first: number(1), last: number(3), until: 7_000 } as const
-    assert.deepStrictEqual(step, { _tag: "Wait", because: waits })
-    assert.deepStrictEqual(decide({ ...given, now: 6_999, memory }).step, step)
-    assert.strictEqual(word(decide({ ...given, now: 7_000, memory }).step), "Submit to 3")
-  })
-
-  it("the prover that is drawn first submits at once", () => {
-    assert.strictEqual(
-      word(decide({ ...given, policy: { me: last === me ? other : me, headStart: 2_000 } }).step),
-      "Submit to 3"
-    )
-  })
-
-  it("no prover waits in a turn, or when patience has run out", () => {
-    assert.strictEqual(word(decide({ ...given, rollup: { provers, turn: turnOf(last) } }).step), "Submit to 3")
-    const { memory } = decide({ ...given, proven: 2 })
-    assert.strictEqual(word(decide({ ...given, now: 301_000, memory }).step), "Submit to 3")
-  })
+it.each([
+  ["does not run without a checkpoint", [], undefined],
+  ["starts with the last update", [40n, 90n], 50n],
+  ["starts with the oldest checkpoint if that came later", [60n, 90n], 60n]
+])("ST-4: the idle clock %s", (_, times, since) => {
+  expect(idleSince({ open: times.map((registeredAt) => ({ registeredAt })), updatedAt: 50n })).toBe(since)
 })
 
-describe("ST-5: the head start where the final proof is slow", () => {
-  const provers = new Set([me, other])
-  const last = startsBehind(me, ref(0).hash, provers) > 0 ? me : other
-  const ready = { of: "an earlier tip", at: 0 }
-  const after = (...assemblies) => assemblies.reduce(recordAssemblyTime, { ...fresh, ready })
-  const own = { since: 3_000, until: 23_000, wasOvertaken: false }
-  const waits = (memory, { now = 0, policy = {}, turn = race } = {}) => {
-    const { step } = decide({
-      now,
-      memory,
-      rollup: { provers, turn },
-      policy: { me: last, headStart: 3_000, scalesHeadStart: true, ...policy }
-    })
-    return step._tag === "Submit" ? 0 : step.because.until - now
+describe("the whole decision at time 9,000", () => {
+  const now = 9_000
+  const before = { provenAtStart: ref(9).hash, lostRaces: { count: 1, at: 5 }, revertible: { of: "older", at: 7 } }
+  const settlable = (to) => ({ marks: [{ to, at: now }], tip: 0, start: { to: 0, at: now }, since: now })
+  const revertible = (at) => ({ of: checkpoint(2).id, at })
+  const wait = (because) => ({ _tag: "Wait", because })
+  const noProof = { _tag: "NoProof", tip: 0 }
+  const update = {
+    _tag: "Submit",
+    plan: {
+      pieces: proven(3),
+      end: ref(3),
+      checkpoints: [2, 4].map(checkpoint),
+      continuedBy: checkpoint(4),
+      endIsCheckpoint: false
+    },
+    open: rollup().open,
+    terms: { paid: true, bounty: 0n }
   }
-
-  it("grows by twice the node's own time, or that of the rival that overtook it", () => {
-    assert.strictEqual(waits(fresh), 3_000)
-    assert.strictEqual(waits(after(own)), 43_000)
-    assert.strictEqual(waits(after({ ...own, wasOvertaken: true })), 49_000)
-  })
-
-  it("does not learn from a second attempt that finds its proof made", () => {
-    assert.strictEqual(waits(after(own, { since: 24_000, until: 24_001, wasOvertaken: false })), 43_000)
-  })
-
-  it("is bounded by patience, and exact if it is configured", () => {
-    assert.strictEqual(waits(after({ ...own, until: 9_000_000 })), 303_000)
-    assert.strictEqual(waits(after(own), { policy: { scalesHeadStart: false } }), 3_000)
-  })
-
-  it("is two slots of L1 in a rollup with a fund, also without patience, unless it is configured", () => {
-    const parameters = { ...defaults, market: { ...noMarketRules, refundMaxBaseFee: 1n } }
-    const impatient = { ...fresh, settlable: settlableAtZero }
-    const both = (policy) => [waits(fresh, { policy }), waits(impatient, { now: 400_000, policy })]
-    assert.deepStrictEqual(both({ parameters, headStart: undefined }), [24_000, 24_000])
-    assert.deepStrictEqual(both({ parameters, headStart: 1_000 }), [1_000, 0])
-    assert.deepStrictEqual(both({ headStart: undefined }), [3_000, 0])
-  })
-
-  it("outlasts patience, but not the node's turn", () => {
-    const impatient = { ...after(own), settlable: settlableAtZero }
-    assert.strictEqual(waits(impatient, { now: 400_000 }), 40_000)
-    assert.strictEqual(waits(impatient, { now: 400_000, turn: turnOf(last) }), 0)
-  })
-})
-
-describe("FM-7: a node that wants a higher price", () => {
-  const parameters = { ...defaults, market: { ...noMarketRules, signalIdle: 600 } }
-  /** Looks at an L1 time, in hours. The open checkpoints were registered at `since`. */
-  const look = (memory, hours, { change = {}, since = 0, wants = 1_000_000n, own = {} } = {}) => {
-    const open = [2, 4].map((each) => ({ checkpoint: checkpoint(each), registeredAt: BigInt(since * hour) }))
-    const seen = rollup({ timestamp: BigInt(hours * hour), open, ...change })
-    const facts = { now: 1_000 * hours * hour, rollup: seen, heaviest: proven(4), wantsRaiseOf: wants ?? undefined }
-    const { memory: next, step } = decideSettling(memory, facts, { ...policy, parameters, ...own })
-    return { next, does: step.because?._tag ?? step._tag }
-  }
-  const holding = look(fresh, 0).next
-
-  it("holds its update beyond its patience, until it is content", () => {
-    assert.strictEqual(look(holding, 1.75).does, "AwaitsRaise")
-    assert.strictEqual(look(holding, 1.75, { wants: null }).does, "Submit")
-  })
-
-  it("does not hold in its own turn, before a revert, behind an old backlog, or if flags would count too late", () => {
-    assert.strictEqual(look(holding, 1, { change: { turn: turnOf(me) } }).does, "Submit")
-    assert.strictEqual(
-      look(holding, 1, { change: { timestamp: late.timestamp, revertDueAt: late.timestamp + 90n } }).does,
-      "Submit"
-    )
-    const behind = look(fresh, 3)
-    assert.deepStrictEqual([behind.does, look(behind.next, 3.5, { since: 3 }).does], ["Submit", "AwaitsRaise"])
-    assert.strictEqual(
-      look(fresh, 0, { own: { parameters: { ...defaults, market: { ...noMarketRules, signalIdle: 2 * hour } } } }).does,
-      "Submit"
-    )
-  })
-
-  it("gives up after two hours, although a rival's updates reset the idle clock", () => {
-    assert.strictEqual(look(holding, 2, { change: { updatedAt: 7_000n } }).does, "Submit")
-  })
-
-  it("then settles for twelve hours, or for two if the hold brought a raise", () => {
-    const later = (wants, hours) => look(look(holding, 2, { wants }).next, hours, { since: hours, wants }).does
-    assert.deepStrictEqual([13.75, 14].map((hours) => later(1_000_000n, hours)), ["Submit", "AwaitsRaise"])
-    assert.deepStrictEqual([3.75, 4].map((hours) => later(1_250_000n, hours)), ["Submit", "AwaitsRaise"])
-  })
-
-  it("lets others go first again after the hold", () => {
-    const provers = new Set([me, other])
-    const given = {
-      change: { provers },
-      own: { me: startsBehind(me, ref(0).hash, provers) > 0 ? me : other, patience: 9e9, headStart: 9_000 }
-    }
-    const held = look(look(fresh, 0, { ...given, wants: null }).next, 0.5, given).next
-    assert.strictEqual(look(held, 1, { ...given, wants: null }).does, "OthersGoFirst")
-  })
-})
-
-describe("ST-12: led runs", () => {
-  const led = (leader: typeof me, endsAt: bigint) => ({
-    lead: { leader, lastBlock: 2, endsAt },
-    provers: new Set([other])
-  })
-  const asDeputy = (from: bigint) => ({
-    lead: { leader: other, deputy: { prover: me, from }, lastBlock: 2, endsAt: from + 180n }
-  })
-
-  it("a deputy makes the final proof ahead, and sends it when its time comes", () => {
-    const stepAt = (from: bigint) => decide({ rollup: asDeputy(from), policy: { statedAssembly: 20_000 } }).step
-    assert.deepNestedInclude(stepAt(81n), { "because._tag": "AnotherProversRun", "because.until": 81_000 })
-    assert.deepNestedInclude(stepAt(80n), { _tag: "Submit", "waits.until": 80_000 })
-    assert.notProperty(stepAt(60n), "waits")
-  })
-
-  /** The minutes for which the last of so many provers waits in a run that has opened after 27. */
-  const lastWait = (signalIdle, count, memory, leadTime = 24, otherLead = undefined) => {
-    const times = { leadTime: 60 * leadTime, signalIdle: 60 * signalIdle, updateInterval: 960 }
-    const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 2, ...times }
-    const parameters = new ProtocolParameters({ ...defaults, market })
-    const policy = {
-      parameters,
-      patience: 960_000,
-      headStart: undefined,
-      scalesHeadStart: true,
-      statedAssembly: 60_000
-    }
-    const held = { leader: other, deputy: { prover: prover(3), from: 0n }, lastBlock: 2, endsAt: 0n }
-    const lead = otherLead === undefined ? held : otherLead ?? undefined
-    const provers = new Set(Array.from({ length: count - 1 }, (_, i) => prover(2 + i)))
-    return decide({
-      rollup: { lead, provers },
-      policy,
-      memory: { ...fresh, assembly: { of: "", took: 60_000 }, ...memory }
-    }).goesAt / 60_000
-  }
+  const ready = { of: ref(0).hash, at: now }
 
   it.each([
-    ["among 8 provers", 8, {}],
-    ["among 100 provers", 100, {}],
-    ["after a leader has overtaken it late", 4, { assembly: { of: "", took: 480_000 } }],
-    ["after lost races", 4, { lostRaces: { count: 2, at: 0 } }]
-  ])("FM-7: a rival has time for its update before flags count, %s", (_, count, memory) => {
-    assert.isAtMost(27 + lastWait(41, count, memory) + 1.4, 41)
-  })
-
-  it("head starts stay as they are if they fit, and never shrink below one final proof", () => {
-    assert.deepStrictEqual([lastWait(41, 4), lastWait(28, 4)], [9.6, 5.6])
-  })
-
-  describe("FM-7: an operator has taught its only rival to wait, and to yield", () => {
-    const taught = { assembly: { of: "", took: 480_000 }, lostRaces: { count: 2, at: 0 } }
-    /** The final proof, and four slots for its transaction. */
-    const ownUpdate = 1.8
-    /** L1's idle time in minutes, if all of the operator's bonds are drawn before the rival. */
-    const idleTime = (signalIdle, leadTime, bonds, opensAfter) =>
-      lastWait(signalIdle, bonds + 1, taught, leadTime) + opensAfter + ownUpdate
-
-    it.each([
-      ["the derived lead time", 41, 24, 27, 105],
-      ["the shortened one", 28, 17, 19.125, 8]
-    ])(
-      "with %s, the manual has the fewest bonds that make flags count",
-      (_, signalIdle, leadTime, opensAfter, bonds) => {
-        const isLate = (count) => idleTime(signalIdle, leadTime, count, opensAfter) > signalIdle + 1e-4
-        assert.strictEqual(Array.from({ length: 200 }, (_, i) => i + 2).find(isLate), bonds)
-      }
-    )
-
-    it("the wait grows only with the logarithm of the bonds, even if flags count before it ends", () => {
-      assert.closeTo(lastWait(28, 128, taught), 1.4 * (2 + 7), 0.001)
-    })
-
-    it("the limit holds for a run without a leader, and in the open race", () => {
-      for (const lead of [{ leader: undefined, lastBlock: 2, endsAt: 0n }, null]) {
-        assert.isAtMost(16 + lastWait(28, 3, taught, 24, lead) + ownUpdate, 28.001)
-      }
-    })
-
-    it("a rollup whose flags always count keeps the learned head start", () => {
-      assert.closeTo(lastWait(0, 2, { assembly: taught.assembly }, 24, null), 16.4, 0.001)
-    })
-  })
-
-  it("a deputy's head start behind the leader has passed when its time comes", () => {
-    const policy = { headStart: 9 }
-    const { memory } = decide({ rollup: asDeputy(61n), policy })
-    const later = decide({ rollup: asDeputy(60n), policy, memory, now: memory.ready!.at + 9 })
-    assert.deepStrictEqual(
-      [word(decide({ rollup: asDeputy(60n), policy }).step), word(later.step)],
-      ["OthersGoFirst", "Submit to 2"]
-    )
-  })
-
-  it.each<[string, Case, string]>([
-    ["a run without a leader is a race to its end", {
-      rollup: { lead: { leader: undefined, lastBlock: 2, endsAt: 0n } }
-    }, "Submit to 2"],
-    ["a deputy settles even if it does not race", { rollup: asDeputy(60n), policy: { races: false } }, "Submit to 2"],
+    ["to submit notes when the node was ready", {}, update, false, { settlable: settlable(4), ready }],
+    ["without a verifier notes nothing", { rollup: { verifierOn: false } }, wait({ _tag: "VerifierOff" }), false, {}],
     [
-      "the leader settles the rest of its run at once",
-      { rollup: led(me, 61n), policy: { headStart: 9 } },
-      "Submit to 2"
+      "to wait for more blocks notes the proven blocks",
+      { proven: 2 },
+      wait({ _tag: "TooFewBlocks", ready: 2, wanted: 3 }),
+      false,
+      { settlable: settlable(2) }
     ],
-    ["and still goes first after its lead", { rollup: led(me, 60n), policy: { headStart: 9 } }, "Submit to 2"],
-    ["even if it does not race", { rollup: led(me, 61n), policy: { races: false } }, "Submit to 2"],
-    ["the others wait for it", { rollup: led(other, 61n) }, "AnotherProversRun"],
-    ["also without proofs, so that they see no stall", { rollup: led(other, 61n), proven: 0 }, "AnotherProversRun"],
-    ["after the lead they settle no more than the run", { rollup: led(other, 60n) }, "Submit to 2"],
+    ["notes no proofs beyond the newest checkpoint", { proven: 5 }, update, false, { settlable: settlable(4), ready }],
     [
-      "and even the first of them waits",
-      { rollup: { lead: led(other, 60n).lead }, policy: { headStart: 9 } },
-      "OthersGoFirst"
+      "before a revert notes since when the revert is possible",
+      { proven: 0, rollup: late },
+      wait({ _tag: "RevertAhead", checkpoint: 2, because: noProof }),
+      true,
+      { revertible: revertible(now) }
+    ],
+    [
+      "to revert names the oldest checkpoint and the one that remains",
+      {
+        proven: 0,
+        rollup: { ...late, revertDueAt: 5n },
+        policy: { patience: 10 },
+        memory: { revertible: revertible(20) }
+      },
+      { _tag: "Revert", fallback: checkpoint(0), oldest: checkpoint(2) },
+      true,
+      { revertible: revertible(20) }
     ]
-  ])("%s", (_, given, expected) => assert.strictEqual(word(decide(given).step), expected))
-})
-
-it("ST-2: after a short update, the next one ends at the checkpoint again", () => {
-  const parameters = {
-    ...defaults,
-    market: { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 4 }
-  }
-  const open = [{ checkpoint: checkpoint(8), registeredAt: 0n }]
-  const settled = { ...checkpoint(4), parent: checkpoint(0).id }
-  const facts = { now: 0, rollup: rollup({ tip: ref(5), settled, open }), heaviest: proven(9).slice(5) }
-  assert.strictEqual(
-    word(decideSettling(fresh, facts, { ...policy, parameters, blocksPerUpdate: 4 }).step),
-    "Submit to 8"
-  )
-})
-
-describe("ST-12: a leader with a short lead stops waiting for cheaper gas", () => {
-  const market = { ...noMarketRules, refundMaxBaseFee: 1n, updateBlocks: 4, updateInterval: 840, leadTime: 480 }
-  const stopsWaiting = ({ leader = me, rules = {}, lastCheckpoint = 4, proven = 4, ...times }) => {
-    const parameters = new ProtocolParameters({ ...defaults, market: { ...market, ...rules } })
-    const open = [{ checkpoint: checkpoint(lastCheckpoint), registeredAt: 0n }]
-    const lead = { leader, deputy: { prover: prover(3), from: 480n }, lastBlock: 4, endsAt: 540n }
-    return decide({ proven, policy: { parameters }, rollup: { timestamp: 240n, lead, open, ...times } }).atAnyPrice
-  }
+  ])("%s", (_, given, step, atAnyPrice, noted) => {
+    expect(decide({ ...given, now, memory: { ...before, ...given.memory } }))
+      .toEqual({ step, atAnyPrice, memory: { ...before, ...noted } })
+  })
 
   it.each([
-    ["halfway through its lead", {}, true],
-    ["not before that", { timestamp: 239n }, false],
-    ["not in another prover's run", { leader: other }, false],
-    ["not while a block lacks its proof", { proven: 3 }, false],
-    ["not with a long lead", { rules: { updateInterval: 479 } }, false],
-    ["not for a part of the run that the fund refunds in part", { lastCheckpoint: 2 }, false],
-    ["for a part that the fund refunds in full", { lastCheckpoint: 2, updatedAt: -600n }, true]
-  ])("%s", (_, change, expected) => assert.strictEqual(stopsWaiting(change), expected))
+    ["reverts within a minute of a failed assembly", ref(0), 59_999, "AnnounceRevert"],
+    ["assembles again after a minute", ref(0), 60_000, "Submit to 3"],
+    ["ignores a failure at another tip", ref(1), 0, "Submit to 3"]
+  ])("CP-4: %s", (_, tip, ago, step) => {
+    const memory = { revertible: revertible(-400_000), failedAssembly: { of: tip.hash, at: now - ago } }
+    expect(word(decide({ now, rollup: late, memory }).step)).toBe(step)
+  })
+
+  it.each([
+    ["L1's idle time before a first decision", 57n, undefined, 6_000],
+    ["no time if L1's clock is behind", 65n, undefined, now],
+    ["no time after the first decision", 57n, { ...settlableAtZero, tip: 1 }, now]
+  ])("ST-4: backdates proofs from before the start by %s", (_, updatedAt, settlable, since) => {
+    const memory = { provenAtStart: ref(0).hash, settlable }
+    expect(decide({ now, rollup: { updatedAt }, memory }).memory.settlable.since).toBe(since)
+  })
+})
+
+describe("with a patience of 300, the time from 1,000 until a decision can change", () => {
+  it.each([
+    ["is infinite if nothing waits", undefined, {}, Infinity],
+    ["ends with the head start", 1_040, {}, 40],
+    ["ignores a head start that has ended", 1_000, {}, Infinity],
+    ["ends just after the patience for an update", undefined, { settlable: { since: 900 } }, 201],
+    ["ends just after the patience for a revert", undefined, { revertible: { at: 800 } }, 101],
+    ["ignores a patience that has run out", 1_500, { settlable: { since: 699 } }, 500],
+    ["is the shortest of them", 1_500, { settlable: { since: 700 }, revertible: { at: 800 } }, 1]
+  ])("%s", (_, goesAt, memory, time) => expect(msUntilNextDeadline({ goesAt, memory }, 300, 1_000)).toBe(time))
 })
