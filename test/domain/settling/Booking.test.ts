@@ -1,7 +1,8 @@
+import { Schema } from "effect"
 import { expect, it } from "vitest"
 import { expectedBooking, nextBooking } from "../../../src/domain/contracts/Bookings.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
-import { missesAfter, wantsBooking } from "../../../src/domain/settling/Booking.ts"
+import { Miss, missesAfter, restsUntil, wantsBooking } from "../../../src/domain/settling/Booking.ts"
 import { prover } from "../builders.ts"
 
 const [me, bob, carol] = [1, 2, 3].map(prover)
@@ -20,6 +21,11 @@ const usual = {
 it.each([
   ["is registered", {}, true],
   ["has missed one run", { misses: missed(1) }, true],
+  ["has missed two runs", { misses: missed(2) }, false],
+  ["sees another prover miss two runs", { misses: [{ ...missed(2)[0], prover: bob }] }, true],
+  ["was retried before its second miss", { misses: missed(2), retriedAt: 999_999 }, false],
+  ["was retried at its second miss", { misses: missed(2), retriedAt: 1_000_000 }, true],
+  ["has missed two runs at time 0", { misses: [{ ...missed(2)[0], at: 0n }], now: 0n }, false],
   ["is too slow to lead", { tooSlow: { pace: 3_000, bound: 2_000 } }, false],
   ["holds a booking", { bookings: [booked(me, 16)] }, false],
   ["is not registered", { assignment: { order: [bob], among: 1 } }, false]
@@ -71,4 +77,21 @@ it.each([1, 2, 3, 5])("ST-12: a node foresees the bookings that %i leaders earn 
     line = [...ahead, earned]
   }
   expect([expectedBooking(first, 8, 16), expectedBooking([], 8, 16)]).toEqual([undefined, undefined])
+})
+
+it("OC-7: the backoff after a short lead counts in priority times, which are 1.5 update intervals", () => {
+  expect(restsUntil(missed(2)[0], { ...rules, updateInterval: 200 }, 900)).toBe(2_200n)
+})
+
+it("OC-7: a miss records its run and its times, and leaves the misses of other provers alone", () => {
+  const ofBob = { prover: bob, runs: 5, lastBlock: 8, at: 700n }
+  const update = { submitter: carol, toNumber: 20, at: 2_000n, waitingSince: 1_900n }
+  expect(missesAfter([ofBob, ...missed(2)], [booked(me, 16), booked(bob, 24)], update))
+    .toEqual([ofBob, { prover: me, runs: 3, lastBlock: 16, at: 2_000n, waitingSince: 1_900n }])
+})
+
+it("OC-7: a miss is encoded with its times as text, under the name MissedRuns", () => {
+  expect(Schema.encodeSync(Miss)({ ...missed(2)[0], waitingSince: 900n }))
+    .toEqual({ prover: me, runs: 2, lastBlock: 8, at: "1000", waitingSince: "900" })
+  expect(Schema.resolveAnnotations(Miss).identifier).toBe("MissedRuns")
 })

@@ -20,6 +20,8 @@ it.for([
   ["it sends hints", { hinting: new Set([me, rival]) }, false],
   ["it races without gossip", { updates: [won, notItsPlace, missed, notItsPlace] }, false],
   ["it has let its place pass twice", { updates: [won, missed, missed] }, true],
+  ["it has raced again since its misses", { updates: [won, missed, missed, won, missed] }, false],
+  ["it was never heard, and has settled the first block", { updates: [update(rival, true, 0)] }, false],
   ["its hints ended after its update", { wasHeard: true, updates: [update(rival, true, 4)] }, true],
   ["it sent an update after its hints had ended", { wasHeard: true, updates: [won] }, false]
 ])("ST-5: whether a rival is absent: %s", ([, { wasHeard, ...later }, isAbsent]) => {
@@ -27,4 +29,19 @@ it.for([
   const signs = { now: 0, hasGossip: true, tip: 5, registered: [me, rival], hinting: new Set([me]), updates: [] }
   presence.absent(wasHeard ? { ...signs, hinting: new Set([me, rival]) } : signs)
   expect([...presence.absent({ ...signs, now: silence + 1, ...later })]).toEqual(isAbsent ? [rival] : [])
+})
+
+it("ST-5: a prover is absent five minutes after its last hint, and present again once it registers anew", () => {
+  const presence = new Presence()
+  const absentAt = (now, registered, hinting = []) => [
+    ...presence.absent({ now, hasGossip: true, tip: 5, registered, hinting: new Set(hinting), updates: [] })
+  ]
+  expect([
+    absentAt(100_000, [rival]),
+    absentAt(200_000, [rival], [rival]),
+    absentAt(500_000, [rival]),
+    absentAt(500_001, [rival]),
+    absentAt(600_000, []),
+    absentAt(700_000, [rival])
+  ]).toEqual([[], [], [], [rival], [], []])
 })

@@ -1,6 +1,18 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
+import { keccak256 } from "viem/utils"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { BlockHash, toHex32 } from "../../../src/domain/Hash.ts"
-import { startsBehind, markGasBlocked, clearGasBlocked } from "../../../src/domain/settling/RaceOrder.ts"
+import {
+  clearGasBlocked,
+  endsWithCheaperGas,
+  isDrawnBefore,
+  leastHeadStart,
+  markGasBlocked,
+  scaledHeadStart,
+  startsBehind,
+  startsInRun,
+  waitForFaster
+} from "../../../src/domain/settling/RaceOrder.ts"
 import { prover } from "../builders.ts"
 
 const tips = Array.from({ length: 240 }, (_, i) => BlockHash.make(toHex32(BigInt(i))))
@@ -43,4 +55,60 @@ it("a price that keeps crossing the limit restarts the head starts only three ti
   let ready = { of: "tip", at: 0 }
   const begins = [1, 2, 3, 4, 5].map((now) => (ready = clearGasBlocked(markGasBlocked(ready), now)).at)
   assert.deepStrictEqual(begins, [1, 2, 3, 3, 3])
+})
+
+it("ST-5: the lowest hash of the tip and the address goes first, so that all releases draw the same order", () => {
+  const tip = tips[7]
+  const lot = (account) => BigInt(keccak256(tip + account.slice(2)))
+  const [first, second] = provers.toSorted((one, other) => lot(one) < lot(other) ? -1 : 1)
+  expect([first, second].map((one) => startsBehind(one, tip, registered))).toEqual([0, 1])
+  expect([[first, second], [second, first], [first, first]].map((pair) => isDrawnBefore(tip, ...pair)))
+    .toEqual([true, false, false])
+})
+
+describe("ST-12: the head starts of the leader, the deputy and a rival that are each drawn 5 behind", () => {
+  const [leader, deputy, rival] = provers
+  const lead = { leader, deputy: { prover: deputy } }
+
+  it.each([
+    ["without led runs", undefined, undefined, [5, 5, 5]],
+    ["in a run without a leader", { leader: undefined }, undefined, [5, 5, 5]],
+    ["in a run without a deputy", { leader }, undefined, [0, 6, 6]],
+    ["in a run with both", lead, undefined, [0, 1, 7]],
+    ["while the leader is absent", lead, new Set([leader]), [6, 0, 6]],
+    ["while the deputy is absent", lead, new Set([deputy]), [0, 6, 6]]
+  ])("%s", (_, lead, absent, starts) => {
+    expect([leader, deputy, rival].map((one) => startsInRun(lead, one, 5, absent))).toEqual(starts)
+  })
+})
+
+it.each([
+  ["3 seconds by default, and ends with the patience", 0n, undefined, [3_000, 0]],
+  ["two slots with a fund, and outlasts the patience", 1n, undefined, [24_000, 24_000]],
+  ["the operator's setting", 0n, 700, [700, 0]],
+  ["the operator's setting with a fund, too", 1n, 700, [700, 0]],
+  ["zero if the operator says so", 1n, 0, [0, 0]]
+])("ST-5: the shortest head start is %s", (_, refundMaxBaseFee, given, expected) => {
+  const market = { ...noMarketRules, refundMaxBaseFee }
+  expect([false, true].map((isImpatient) => leastHeadStart({ market }, given, isImpatient))).toEqual(expected)
+})
+
+it("ST-5: a head start grows by twice the final proof's time, and at most by the patience", () => {
+  expect([0, 40, 51].map((proofTime) => scaledHeadStart(7, proofTime, 100))).toEqual([7, 87, 107])
+})
+
+it("OC-8: a buyer waits for its patience and four proofs of a faster rival", () => {
+  expect(waitForFaster(30, 1_000)).toBe(1_120)
+})
+
+it("only the holds for lack of money end with cheaper gas", () => {
+  const holds = ["GasTooDear", "AnotherFirst", "BudgetSpent", "RepeatedReverts", "AccountEmpty", "Done"]
+  expect(holds.filter((_tag) => endsWithCheaperGas({ _tag }))).toEqual(["GasTooDear", "BudgetSpent", "AccountEmpty"])
+})
+
+it("the head starts restart once after a hold, and never without one", () => {
+  const ready = { of: "tip", at: 40, restarts: 1 }
+  expect(markGasBlocked(ready)).toEqual({ ...ready, isHeld: true })
+  expect(clearGasBlocked(markGasBlocked(ready), 90)).toEqual({ of: "tip", at: 90, restarts: 2 })
+  expect(clearGasBlocked(ready, 90)).toEqual(ready)
 })

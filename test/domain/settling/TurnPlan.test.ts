@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
 import { expectedRedundantGas } from "../../../src/domain/fees/CallGas.ts"
-import { blocksThatFit, planTurn } from "../../../src/domain/settling/TurnPlan.ts"
+import { blocksThatFit, hasTimeForTurn, planTurn, timeForBlocks } from "../../../src/domain/settling/TurnPlan.ts"
 
 const minute = 60_000
 const host = (workers, minutes) => ({ workers, pace: minutes * minute })
@@ -45,10 +45,29 @@ describe("RW-4: a turn's plan", () => {
       prove: [1],
       worth: 0n
     }],
+    ["copies a block that only pays its cost", [block("copy", 3n, 3n)], 1, { prove: [], worth: 0n }],
+    ["does not prove its own block again", [block("own", 9n)], 1, { prove: [], worth: 9n }],
+    ["proves a paying block without a copy once", [block("none", 9n)], 2, { prove: [0], worth: 8n }],
     ["does not exist if such blocks do not fit", [block("none", 9n), block("none", 9n)], 1, undefined]
   ])("%s", (_, blocks, room, plan) => expect(planTurn(blocks, room)).toEqual(plan))
 })
 
 it("RW-4: the first estimate for a rollup's own verifier counts the contracts' gas for each block", () => {
   expect(expectedRedundantGas("own", 64, undefined) - expectedRedundantGas("own", 1, undefined)).toBe(63n * 8_400n)
+})
+
+it("RW-4: blocks get nine tenths of the window, less the assembly, and never a negative time", () => {
+  expect([1_000, 100].map((left) => timeForBlocks({ hosts: [], assembly: 200 }, left))).toEqual([700, 0])
+})
+
+it.each([
+  ["begins on an idle worker", {}, true],
+  ["does not begin without one", { idle: 0 }, false],
+  ["does not begin while the holder leads a run", { isLeading: true }, false],
+  ["may be a small prover's fourth", { turnProofs: 3 }, true],
+  ["may not be its fifth", { turnProofs: 4 }, false],
+  ["may take the sixth of eleven workers", { workers: 11, turnProofs: 5 }, true],
+  ["may not take the seventh", { workers: 11, turnProofs: 6 }, false]
+])("RW-4: a further proof of a turn %s", (_, load, begins) => {
+  expect(hasTimeForTurn({ workers: 5, idle: 1, turnProofs: 0, isLeading: false, ...load })).toBe(begins)
 })

@@ -1,9 +1,10 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Result } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import {
   type NoUpdate,
   planUpdate,
+  startBlockHash,
   type UpdatePlan,
   type UpdatePolicy
 } from "../../../src/domain/settling/UpdatePlan.ts"
@@ -113,4 +114,59 @@ describe("the update policy", () => {
       7
     )
   })
+})
+
+describe("the update from block 10, where 4 blocks are usual and 9 the maximum", () => {
+  const usual = {
+    checkpoints: [30],
+    overdue: false,
+    completeTo: undefined,
+    countedFrom: undefined,
+    maxHeaders: undefined
+  }
+  const piecesTo = (ends) => ends.map((end, i) => range(ends[i - 1] ?? 10, end))
+  const planned = (ends, change) => {
+    const { checkpoints, completeTo, countedFrom, maxHeaders, overdue } = { ...usual, ...change }
+    const sizes = { blocksPerUpdate: 4, maxBlocks: 9, maxHeaders }
+    return planUpdate(ref(10), checkpoints.map(checkpoint), piecesTo(ends), sizes, overdue, completeTo, countedFrom)
+  }
+
+  it("has its pieces, and the checkpoints up to the one that continues its end", () => {
+    const update = made(planned([12, 14, 15], { checkpoints: [11, 16, 20] }))
+    expect(update).toEqual({
+      pieces: [range(10, 12), range(12, 14)],
+      end: ref(14),
+      checkpoints: [checkpoint(11), checkpoint(16)],
+      continuedBy: checkpoint(16),
+      endIsCheckpoint: false
+    })
+    expect(startBlockHash(update)).toBe(ref(10).hash)
+  })
+
+  it.each([
+    ["ends at the last multiple from the tip", [14, 16, 18, 19], {}, 18],
+    ["ends at a multiple from another block", [12, 14, 16, 18], { countedFrom: 4 }, 16],
+    ["ends at the largest piece if none ends at a multiple", [15, 17, 19], {}, 19],
+    ["ends at a merged piece of the usual size, although that is no multiple", [14], { countedFrom: 1 }, 14],
+    ["ends before the pieces that are still merged", [15, 17, 19], { completeTo: 17 }, 17],
+    ["is short if the next merged piece is too large", [13, 20], { completeTo: 20 }, 13],
+    ["ends at the first multiple if it is overdue and nothing is merged", [11, 14, 18], {
+      overdue: true,
+      completeTo: 10
+    }, 14],
+    ["takes all pieces if it is overdue and none ends at a multiple", [11, 12, 13], { overdue: true }, 13],
+    ["ends where the headers just reach the checkpoint", [14, 18], { checkpoints: [16, 30], maxHeaders: 2 }, 14]
+  ])("%s", (_, ends, change, end) => expect(made(planned(ends, change)).end).toEqual(ref(end)))
+
+  it.each([
+    ["a piece that may still shrink", [13, 20], { completeTo: 19 }, { _tag: "TooFewBlocks", ready: 3, wanted: 4 }],
+    ["the first multiple to be merged", [11, 14, 18], { completeTo: 13 }, { _tag: "NotMerged", block: 14 }],
+    ["a checkpoint of its first piece", [13, 15], { checkpoints: [12] }, { _tag: "NotCheckpointed", block: 13 }],
+    [
+      "a checkpoint near its last piece",
+      [11, 12, 14, 20],
+      { maxHeaders: 15 },
+      { _tag: "CheckpointTooFar", block: 14, checkpoint: 30, most: 15 }
+    ]
+  ])("waits for %s", (_, ends, change, because) => waits(planned(ends, change), because))
 })
