@@ -1,82 +1,109 @@
-import { assert, describe, it } from "@effect/vitest"
-import type { Hold } from "../../../src/domain/outbox/OutboxActivity.ts"
+import { describe, expect, it } from "vitest"
 import {
   countedCost,
-  day,
-  type Outcome,
   overBudget,
   revertBackoff,
   Spending,
+  updatesAt,
   updatesLeft
 } from "../../../src/domain/outbox/Budget.ts"
-import type { OutgoingKind } from "../../../src/domain/outbox/Outgoing.ts"
+import { fromJson } from "./json.ts"
 
 const minute = 60_000
-const spent = (nonce: number, at: number, cost = 10n, outcome: Outcome = "done", kind: OutgoingKind = "update") =>
-  new Spending({ nonce, kind, outcome, cost, at })
-const resumesAt = (hold: Hold | undefined) => hold !== undefined && "resumesAt" in hold ? hold.resumesAt : undefined
+const day = 1_440 * minute
+const now = 400 * day
+const spent = (cost, age, outcome = "done", kind = "update") => ({ kind, outcome, cost, at: now - age })
 
-describe("the budget of 24 hours", () => {
-  const now = 3 * day
-  const spendings = [spent(2, now - minute, 50n), spent(0, now - day - 1, 1_000n), spent(1, now - 60 * minute, 30n)]
+describe("the cost that counts, of a worst cost of 1,000 wei,", () => {
+  it.each([
+    ["is the receipt's above a quarter", "done", 251n, 251n],
+    ["is at least a quarter for a success", "done", 249n, 250n],
+    ["is at least a quarter for a revert", "reverted", 1n, 250n],
+    ["is at least half for a cancellation", "undone", 499n, 500n],
+    ["is the receipt's for a cancellation above half", "undone", 501n, 501n],
+    ["is half for a foreign transaction", "foreign", 0n, 500n]
+  ])("%s", (_, outcome, paid, cost) => expect(countedCost(outcome, paid, 1_000n)).toBe(cost))
+})
 
-  it("counts what was spent in the last 24 hours, and the worst price of the next transaction", () => {
-    assert.isUndefined(overBudget(100n, spendings, 20n, now))
-    assert.deepStrictEqual(overBudget(100n, spendings, 21n, now), {
-      _tag: "BudgetSpent",
-      budget: 100n,
-      spent: 80n,
-      needed: 21n,
-      resumesAt: now - 60 * minute + day
-    })
-  })
+describe("a budget of 100 wei", () => {
+  const eighty = [spent(40n, 10), spent(15n, 30), spent(25n, 20)]
 
-  it("resumes as soon as enough of it has left, and never for what is larger than all of it", () => {
-    assert.strictEqual(resumesAt(overBudget(100n, spendings, 60n, now)), now - minute + day)
-    assert.isUndefined(overBudget(100n, spendings, 60n, now - minute + day))
-    assert.isNull(resumesAt(overBudget(100n, spendings, 101n, now)))
-  })
+  it.each([
+    ["may be used up", eighty, 20n],
+    ["may be used by one transaction", [], 100n],
+    ["forgets a cost after 24 hours", [spent(90n, day)], 100n],
+    ["ignores a cost from a clock that was a day ahead", [spent(90n, -day)], 100n]
+  ])("%s", (_, spendings, needed) => expect(overBudget(100n, spendings, needed, now)).toBeUndefined())
 
-  it("is not spent for a year because the machine's clock was a year ahead", () => {
-    assert.isUndefined(overBudget(100n, [spent(0, now + 365 * day, 100n)], 20n, now))
-    assert.isDefined(overBudget(100n, [spent(0, now + minute, 100n)], 20n, now))
-  })
-
-  it("does not believe that a transaction cost next to nothing", () => {
-    assert.strictEqual(countedCost("done", 40n, 100n), 40n)
-    assert.strictEqual(countedCost("done", 1n, 100n), 25n)
-    assert.strictEqual(countedCost("undone", 1n, 100n), 50n)
+  it.each([
+    ["lacks one wei until the oldest cost expires", eighty, 21n, now - 30 + day],
+    ["resumes when just enough has expired", eighty, 35n, now - 30 + day],
+    ["waits for the second cost if the first is one wei short", eighty, 36n, now - 20 + day],
+    ["waits for all costs if the transaction needs all of it", eighty, 100n, now - 10 + day],
+    ["never resumes for a larger transaction", eighty, 101n, null],
+    ["does not wait for a cost that has expired", [...eighty, spent(500n, day)], 21n, now - 30 + day],
+    ["counts a cost until its last millisecond", [spent(80n, day - 1)], 21n, now + 1],
+    ["counts a cost that is less than a day ahead", [spent(80n, 1 - day)], 21n, now + 2 * day - 1]
+  ])("%s", (_, spendings, needed, resumesAt) => {
+    const hold = { _tag: "BudgetSpent", budget: 100n, spent: 80n, needed, resumesAt }
+    expect(overBudget(100n, spendings, needed, now)).toStrictEqual(hold)
   })
 })
 
-describe("a kind of transaction that L1 reverts", () => {
-  const reverts = (count: number, last: number) =>
-    Array.from({ length: count }, (_, i) => spent(10 + i, last - (count - 1 - i), 1n, "reverted"))
+describe("a kind of transaction", () => {
+  const reverts = (count, age = 5) => Array.from({ length: count }, () => spent(1n, age, "reverted", "claim"))
+  const claim = (outcome, age = 1) => spent(1n, age, outcome, "claim")
+  const paused = (reverts, minutes) => {
+    return { _tag: "RepeatedReverts", kind: "claim", reverts, resumesAt: now - 5 + minutes * minute }
+  }
 
-  it("rests after three reverts in a row, and twice as long after each further one", () => {
-    assert.isUndefined(revertBackoff("update", reverts(2, 0), 1))
-    const rests = [3, 4, 5].map((count) => resumesAt(revertBackoff("update", reverts(count, 0), 1)))
-    assert.deepStrictEqual(rests, [10 * minute, 20 * minute, 40 * minute])
-    assert.isUndefined(revertBackoff("update", reverts(3, 0), 10 * minute))
-  })
-
-  it("rests no longer, and no less, because the machine's clock was a year ahead", () => {
-    const year = 365 * day
-    for (const ahead of [60 * minute, year]) assert.isUndefined(revertBackoff("update", reverts(3, ahead), 1))
-    assert.strictEqual(resumesAt(revertBackoff("update", [spent(9, year), ...reverts(3, 0)], 1)), 10 * minute)
-  })
-
-  it("does not rest because of another kind, nor of what was undone, and begins anew after a success", () => {
-    assert.isUndefined(revertBackoff("claim", reverts(3, 0), 1))
-    const mixed = [...reverts(3, 0), spent(20, 5, 1n, "undone"), spent(21, 6, 1n, "foreign")]
-    assert.strictEqual(resumesAt(revertBackoff("update", mixed, 7)), 10 * minute)
-    assert.isUndefined(revertBackoff("update", [...mixed, spent(22, 8)], 9))
+  it.each([
+    ["is not paused before its first transaction", [], undefined],
+    ["is not paused after two reverts", reverts(2), undefined],
+    ["pauses for ten minutes after the third revert", [...reverts(2, 2 * day), ...reverts(1)], paused(3, 10)],
+    ["pauses twice as long after each further revert", reverts(5), paused(5, 40)],
+    ["pauses for a day at most", reverts(11), paused(11, 1_440)],
+    ["resumes when its pause ends", reverts(3, 10 * minute), undefined],
+    ["resumes after a success", [...reverts(3), claim("done")], undefined],
+    ["counts only the reverts since its last success", [...reverts(2), claim("done"), ...reverts(3)], paused(3, 10)],
+    [
+      "ignores cancellations and foreign transactions",
+      [...reverts(3), claim("undone"), claim("foreign")],
+      paused(3, 10)
+    ],
+    ["ignores another kind's success", [...reverts(3), spent(1n, 1)], paused(3, 10)],
+    ["ignores another kind's revert", [...reverts(2), spent(1n, 1, "reverted")], undefined],
+    ["is not paused by reverts from a clock that was ahead", reverts(3, -60 * minute), undefined],
+    ["is not resumed by an earlier success from such a clock", [claim("done", -day), ...reverts(3)], paused(3, 10)],
+    ["resumes when the operator retries", reverts(3), undefined, now - 5],
+    ["pauses again after a revert since that retry", [...reverts(3, 9), ...reverts(1)], paused(4, 20), now - 6]
+  ])("%s", (_, history, hold, retriedAt = undefined) => {
+    const spendings = history.map((spending, nonce) => ({ ...spending, nonce }))
+    expect(revertBackoff("claim", spendings, now, retriedAt)).toStrictEqual(hold)
+    expect(revertBackoff("claim", spendings.toReversed(), now, retriedAt)).toStrictEqual(hold)
   })
 })
 
-it("a balance lasts for as many updates as the latest ones cost", () => {
-  assert.isUndefined(updatesLeft(100n, [spent(1, 1, 5n, "done", "claim"), spent(2, 2, 5n, "reverted")]))
-  assert.strictEqual(updatesLeft(100n, [spent(1, 1, 10n), spent(2, 2, 30n)]), 5)
-  const cheaperNow = [...Array.from({ length: 10 }, (_, i) => spent(i + 1, i + 1, 10n)), spent(0, 0, 10_000n)]
-  assert.strictEqual(updatesLeft(100n, cheaperNow), 10)
+describe("the number of updates that a balance pays", () => {
+  it.each([
+    ["follows from the base fee and the tip", 7n, 3n, 1_000n, 5],
+    ["is rounded down", 7n, 3n, 999n, 4],
+    ["is the balance in wei if gas is free", 0n, 0n, 999n, 999]
+  ])("%s", (_, baseFee, priorityFee, balance, count) => {
+    expect(updatesAt({ baseFee, priorityFee }, balance, 20n)).toBe(count)
+  })
+
+  const nine = Array.from({ length: 9 }, (_, age) => spent(10n, age))
+
+  it.each([
+    ["is unknown before an update has succeeded", [spent(5n, 1, "done", "claim"), spent(5n, 2, "reverted")], undefined],
+    ["follows from the mean cost of the updates", [spent(10n, 1), spent(50n, 2), spent(900n, 3, "undone")], 6],
+    ["follows from the ten newest updates", [spent(9_000n, 11), ...nine, spent(110n, 10)], 10],
+    ["is the balance in wei if the last update was free", [spent(0n, 1)], 200]
+  ])("%s", (_, spendings, count) => expect(updatesLeft(200n, spendings)).toBe(count))
+})
+
+it.each(["done", "reverted", "undone", "foreign"])("a stored spending with the outcome %s can be read", (outcome) => {
+  const stored = { nonce: 7, kind: "claim", outcome, cost: "8", at: 9 }
+  expect(fromJson(Spending, stored)).toEqual({ ...stored, cost: 8n })
 })

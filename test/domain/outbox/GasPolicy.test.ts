@@ -1,120 +1,158 @@
-import { assert, describe, it } from "@effect/vitest"
+import { describe, expect, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
+import { parseEther, parseGwei } from "viem"
 import {
+  bumpFee,
+  defaultMaxFeePerGas,
+  defaultMaxPriorityFeePerGas,
   explainPrice,
   initialFees,
+  isLossLimit,
   priceLimit,
   replacementOffer,
-  stopLoss,
-  withTipLimit
+  worthLimit
 } from "../../../src/domain/outbox/GasPolicy.ts"
 
-const gwei = (n: number) => BigInt(n) * 10n ** 9n
+const fees = (maxFeePerGas, maxPriorityFeePerGas) => ({ maxFeePerGas, maxPriorityFeePerGas })
+const market = (baseFee, priorityFee) => ({ baseFee, priorityFee })
+const stopLoss = (price) => ({ _tag: "StopLoss", price })
 const Price = Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: 10n ** 12n }))
-const success = <A, E>(result: Result.Result<A, E>): A => {
-  if (Result.isFailure(result)) throw new Error(String(result.failure))
-  return result.success
-}
 
-describe("the price that an update is worth", () => {
-  const policy = { maxFeePerGas: gwei(50), profitableOnly: true }
-  const earned = 500_000n * gwei(3)
+it("the default limits are the manual's 100 gwei and 5 gwei", () => {
+  expect([defaultMaxFeePerGas, defaultMaxPriorityFeePerGas]).toEqual([parseGwei("100"), parseGwei("5")])
+})
 
-  it("is what it earns per gas, until patience runs out", () => {
-    assert.strictEqual(priceLimit(policy, earned, 500_000n, false).price, gwei(3))
-    const refused = initialFees({ baseFee: gwei(4), priorityFee: 0n }, priceLimit(policy, earned, 500_000n, false))
-    assert.match(
-      Result.isFailure(refused) ? explainPrice(refused.failure) : "",
-      /4 gwei is above the 3 gwei that the update can afford: it costs 0\.002 ETH, earns 0\.0015 ETH/
-    )
-    assert.strictEqual(priceLimit(policy, earned, 500_000n, true).price, gwei(3 + 20))
-  })
+describe("the highest gas price of an update", () => {
+  // The update earns 3 gwei for each gas.
+  const gas = 500_000n
+  const earned = parseEther("0.0015")
+  const policy = { maxFeePerGas: parseGwei("50"), profitableOnly: true }
+  const maxLoss = parseEther("0.002")
+  const firstPay = parseEther("0.004")
+  const affords = (price, loss) => {
+    return { _tag: "Earnings", price: parseGwei(price), gas, earned, ...(loss && { maxLoss: parseEther(loss) }) }
+  }
 
-  it("never pays 0.044 ETH to earn 0.0013 ETH, unless the operator says so", () => {
-    const overdue = (settings) =>
-      initialFees(
-        { baseFee: gwei(44), priorityFee: 0n },
-        priceLimit({ ...policy, ...settings }, 13n * 10n ** 14n, 1_000_000n, true)
-      )
-    assert.match(
-      explainPrice(Result.getOrThrow(Result.flip(overdue({})))),
-      /it costs 0\.044 ETH, earns 0\.0013 ETH, and may lose at most 0\.01 ETH \(raise settling\.maxLoss/
-    )
-    const settings = [
-      { maxLoss: 10n ** 17n },
-      { profitableOnly: false },
-      { profitableOnly: false, maxLoss: 10n ** 16n }
-    ]
-    assert.deepStrictEqual(settings.map((each) => Result.isSuccess(overdue(each))), [true, false, false])
-  })
-
-  it("is never more than the stop-loss, and is the stop-loss where earnings do not count", () => {
-    assert.strictEqual(priceLimit(policy, 1_000n * earned, 500_000n, false).price, gwei(50))
-    assert.strictEqual(
-      priceLimit({ ...policy, profitableOnly: false, maxLoss: 10n ** 18n }, 0n, 500_000n, false).price,
-      gwei(50)
-    )
-    assert.deepStrictEqual(priceLimit(policy, 0n, 100_000n, true), stopLoss(gwei(50)))
+  it.each([
+    ["allows no loss until it is overdue", { maxLoss }, false, affords("3")],
+    ["allows no loss for new payees until it is overdue", {}, false, affords("3"), firstPay],
+    ["allows a loss of 0.01 ETH by default", {}, true, affords("23", "0.01")],
+    ["adds the cost of new payees to the default loss", {}, true, affords("31", "0.014"), firstPay],
+    ["allows the operator's loss", { maxLoss }, true, affords("7", "0.002")],
+    ["adds nothing for new payees to the operator's loss", { maxLoss }, true, affords("7", "0.002"), firstPay],
+    ["allows no loss if the operator allows none", { maxLoss: 0n }, true, affords("3", "0")],
+    ["allows the loss at once without profitableOnly", { profitableOnly: false }, false, affords("23", "0.01")],
+    ["is its own just below the stop-loss", { maxFeePerGas: parseGwei("3") + 1n }, false, affords("3")],
+    ["is the stop-loss in a tie", { maxFeePerGas: parseGwei("3") }, false, stopLoss(parseGwei("3"))],
+    ["never exceeds the stop-loss", { maxLoss: parseEther("1") }, true, stopLoss(parseGwei("50"))]
+  ])("%s", (_, change, overdue, bound, payees = undefined) => {
+    expect(priceLimit({ ...policy, ...change }, earned, gas, overdue, payees)).toStrictEqual(bound)
   })
 })
 
-describe("what is offered", () => {
-  it.prop(
-    "never more than the limit, always enough for now, or nothing",
-    [Price, Price, Price],
-    ([baseFee, priorityFee, price]) => {
-      const offered = initialFees({ baseFee, priorityFee }, stopLoss(price))
-      if (baseFee + priorityFee > price) return assert.isTrue(Result.isFailure(offered))
-      const { maxFeePerGas, maxPriorityFeePerGas } = success(offered)
-      assert.isTrue(
-        maxFeePerGas <= price && maxFeePerGas >= baseFee + priorityFee && maxPriorityFeePerGas <= maxFeePerGas
-      )
-    }
-  )
+describe("the highest gas price of a call that must pay", () => {
+  it.each([
+    ["is its worth per gas, rounded down", 69n, { _tag: "Worth", price: 6n, gas: 10n, worth: 69n }],
+    ["is the stop-loss in a tie", 70n, stopLoss(7n)],
+    ["never exceeds the stop-loss", 90n, stopLoss(7n)]
+  ])("%s", (_, worth, bound) => expect(worthLimit({ maxFeePerGas: 7n }, worth, 10n)).toStrictEqual(bound))
+})
 
-  it.prop(
-    "a replacement is at least an eighth dearer in both parts, and never above the limit",
-    [Price, Price, Price, Price, Price],
-    ([max, tip, baseFee, priorityFee, price]) => {
-      const before = { maxFeePerGas: max, maxPriorityFeePerGas: tip < max ? tip : max }
-      const replaced = replacementOffer(before, { baseFee, priorityFee }, stopLoss(price), price)
-      if (Result.isFailure(replaced)) return
-      const { maxFeePerGas, maxPriorityFeePerGas } = replaced.success
-      assert.isTrue(maxFeePerGas <= price && maxPriorityFeePerGas <= maxFeePerGas)
-      assert.isTrue(maxFeePerGas > before.maxFeePerGas && 8n * maxFeePerGas >= 9n * before.maxFeePerGas)
-      assert.isTrue(8n * maxPriorityFeePerGas >= 9n * before.maxPriorityFeePerGas)
-      assert.isTrue(maxFeePerGas >= baseFee + (priorityFee < price / 2n ? priorityFee : price / 2n))
-    }
-  )
+describe("the limit on losses", () => {
+  it.each([
+    ["bounds an update that may make a loss", { _tag: "Earnings", maxLoss: 5n }, true],
+    ["bounds an overdue update that may lose 0 wei", { _tag: "Earnings", maxLoss: 0n }, true],
+    ["does not bound an update that must still pay", { _tag: "Earnings" }, false],
+    ["is not the stop-loss", stopLoss(7n), false]
+  ])("%s", (_, bound, expected) => expect(isLossLimit(bound)).toBe(expected))
+})
 
-  it("says which limit was met", () => {
-    const refused = initialFees({ baseFee: gwei(60), priorityFee: gwei(1) }, stopLoss(gwei(50)))
-    assert.match(
-      Result.isFailure(refused) ? explainPrice(refused.failure) : "",
-      /61 gwei is above the operator's stop-loss of 50 gwei/
-    )
-    const last = replacementOffer(
-      { maxFeePerGas: gwei(45), maxPriorityFeePerGas: gwei(1) },
-      { baseFee: gwei(2), priorityFee: gwei(1) },
-      stopLoss(gwei(50)),
-      gwei(5)
-    )
-    assert.match(Result.isFailure(last) ? explainPrice(last.failure) : "", /50.625 gwei is above/)
+describe("the first fees", () => {
+  it.each([
+    ["leave room for the base fee to double", 208n, fees(207n, 7n)],
+    ["end at the limit", 206n, fees(206n, 7n)],
+    ["may just cover the market", 107n, fees(107n, 7n)],
+    ["are refused if the limit is below the market", 106n, { price: 107n, bound: stopLoss(106n) }]
+  ])("%s", (_, limit, expected) => {
+    expect(Result.merge(initialFees(market(100n, 7n), stopLoss(limit)))).toStrictEqual(expected)
   })
+})
 
-  it("gives block builders no more than the operator allows, also if L1 suggests more", () => {
-    const greedy = { baseFee: gwei(1), priorityFee: gwei(400) }
-    let fees = success(initialFees(withTipLimit(greedy, gwei(4)), stopLoss(gwei(500))))
-    assert.strictEqual(fees.maxPriorityFeePerGas, gwei(2))
-    let replacements = 0
-    for (;; replacements++) {
-      const dearer = replacementOffer(fees, greedy, stopLoss(gwei(500)), gwei(4))
-      if (Result.isFailure(dearer)) {
-        assert.deepStrictEqual(dearer.failure.bound, { _tag: "Tip", price: gwei(4) })
-        break
-      }
-      fees = dearer.success
-    }
-    assert.isTrue(fees.maxPriorityFeePerGas <= gwei(4) && replacements >= 5, `${replacements} replacements`)
+describe("a fee bump", () => {
+  it.each([
+    ["adds an eighth", 800n, 900n],
+    ["rounds up", 801n, 902n],
+    ["raises a fee of 0", 0n, 1n]
+  ])("%s", (_, fee, bumped) => expect(bumpFee(fee)).toBe(bumped))
+})
+
+describe("the replacement of an offer of 400 wei with a tip of 16 wei", () => {
+  const calm = market(100n, 7n)
+
+  it.each([
+    ["raises both fees by an eighth", calm, fees(900n, 80n), fees(450n, 18n)],
+    ["may reach both limits", calm, fees(450n, 18n), fees(450n, 18n)],
+    ["is refused above the price limit", calm, fees(449n, 17n), { price: 450n, bound: stopLoss(449n) }],
+    ["is refused above the tip limit", calm, fees(450n, 17n), { price: 18n, bound: { _tag: "Tip", price: 17n } }],
+    ["follows a higher base fee", market(300n, 7n), fees(900n, 80n), fees(607n, 18n)],
+    ["follows a higher tip", market(100n, 30n), fees(900n, 80n), fees(450n, 30n)],
+    ["follows the tip to half of its limit", market(300n, 500n), fees(900n, 80n), fees(640n, 40n)],
+    ["follows the base fee to the price limit", market(893n, 7n), fees(900n, 80n), fees(900n, 18n)],
+    ["is refused if the market is above it", market(894n, 7n), fees(900n, 80n), { price: 901n, bound: stopLoss(900n) }]
+  ])("%s", (_, prices, { maxFeePerGas, maxPriorityFeePerGas }, expected) => {
+    const offered = replacementOffer(fees(400n, 16n), prices, stopLoss(maxFeePerGas), maxPriorityFeePerGas)
+    expect(Result.merge(offered)).toStrictEqual(expected)
+  })
+})
+
+it("a replacement's tip never exceeds its fee cap", () => {
+  const offered = replacementOffer(fees(8n, 16n), market(1n, 1n), stopLoss(900n), 80n)
+  expect(Result.merge(offered)).toStrictEqual(fees(9n, 9n))
+})
+
+it.prop(
+  "a replacement is at least an eighth higher in both fees, covers the base fee, and obeys the limit",
+  [Price, Price, Price, Price, Price],
+  ([cap, tip, baseFee, priorityFee, limit]) => {
+    const before = fees(cap, tip < cap ? tip : cap)
+    const replaced = replacementOffer(before, market(baseFee, priorityFee), stopLoss(limit), limit)
+    if (Result.isFailure(replaced)) return
+    const { maxFeePerGas, maxPriorityFeePerGas } = replaced.success
+    expect(maxFeePerGas <= limit && maxFeePerGas >= baseFee && maxPriorityFeePerGas <= maxFeePerGas).toBe(true)
+    expect(maxFeePerGas > cap && 8n * maxFeePerGas >= 9n * cap).toBe(true)
+    expect(8n * maxPriorityFeePerGas >= 9n * before.maxPriorityFeePerGas).toBe(true)
+  }
+)
+
+describe("the message about a gas price of 30 gwei", () => {
+  const gas = 1_000_000n
+  const earnings = { _tag: "Earnings", gas, earned: parseEther("0.02") }
+  const afford = "the 20 gwei that the update can afford: it costs 0.03 ETH, earns"
+  const pays = "the 20 gwei at which it still pays: it costs 0.03 ETH, and is worth"
+  const patience = "and may make a loss only once patience runs out"
+
+  it.each([
+    ["names the stop-loss", { _tag: "StopLoss" }, "the operator's stop-loss of 20 gwei (maxFeePerGas)"],
+    [
+      "names the maximum tip",
+      { _tag: "Tip" },
+      "the 20 gwei that the operator gives to block builders at most (maxPriorityFeePerGas)"
+    ],
+    ["names the patience", earnings, `${afford} 0.02 ETH, ${patience}`],
+    [
+      "names the maximum loss",
+      { ...earnings, maxLoss: parseEther("0.001") },
+      `${afford} 0.02 ETH, and may lose at most 0.001 ETH (raise settling.maxLoss to send it)`
+    ],
+    ["names what a call is worth", { _tag: "Worth", gas, worth: parseEther("0.02") }, `${pays} 0.02 ETH`],
+    [
+      "gives tiny earnings in the cost's unit",
+      { ...earnings, earned: parseGwei("5") },
+      `${afford} 0.000000005 ETH, ${patience}`
+    ],
+    ["gives a tiny worth in the cost's unit", { _tag: "Worth", gas, worth: parseGwei("5") }, `${pays} 0.000000005 ETH`]
+  ])("%s", (_, bound, text) => {
+    const tooDear = { price: parseGwei("30"), bound: { ...bound, price: parseGwei("20") } }
+    expect(explainPrice(tooDear)).toBe(`30 gwei is above ${text}`)
   })
 })

@@ -1,507 +1,329 @@
-/** The life of a transaction as a table: what L1 says, and what to do. */
-import { assert, describe, expect, it } from "@effect/vitest"
+/** Tests the next step for a pending transaction. `FirstOffer.test.ts` tests the offer for a new one. */
 import { Result } from "effect"
-import { day, Spending } from "../../../src/domain/outbox/Budget.ts"
-import { gasLimit, maxCallBytes } from "../../../src/domain/outbox/TransactionSize.ts"
-import {
-  type AccountFacts,
-  explainsRefusal,
-  firstOffer,
-  type TransactionStatus,
-  nextStep,
-  type OutboxPolicy,
-  type Step
-} from "../../../src/domain/outbox/NextStep.ts"
-import { Outgoing, type OutgoingKind, Variant } from "../../../src/domain/outbox/Outgoing.ts"
-import { TransactionHash } from "../../../src/domain/Hash.ts"
+import { describe, expect, it } from "vitest"
+import { explainsRefusal, firstOffer, nextStep } from "../../../src/domain/outbox/NextStep.ts"
+import { Outgoing, Variant } from "../../../src/domain/outbox/Outgoing.ts"
+import { account, at, day, fees, gas, now, policy, tooDear } from "./account.ts"
 
-const gwei = 10n ** 9n
-const hashOf = (n: number) => TransactionHash.make(`0x${n.toString(16).padStart(64, "0")}`)
-const variant = (n: number, cancels = false) =>
-  new Variant({ raw: `0x${n.toString(16).padStart(2, "0")}`, hash: hashOf(n), cancels })
-
-const policy: OutboxPolicy = {
-  maxFeePerGas: 50n * gwei,
-  maxPriorityFeePerGas: 4n * gwei,
-  profitableOnly: true,
-  dailyBudget: 10n ** 17n,
-  replaceAfter: 60_000,
-  confirmations: 3
+const subject = "the update to block 3"
+const hashOf = (digit) => `0x${String(digit).repeat(64)}`
+const variant = (digit, cancels = false) => new Variant({ raw: `0x0${digit}`, hash: hashOf(digit), cancels })
+const signed = (change) => {
+  const fields = { kind: "update", key: "k", subject, block: null, nonce: 7, state: "pending" }
+  return { outgoing: new Outgoing({ ...fields, worth: null, expiresAt: null, variants: [variant(1)], ...change }) }
 }
 
-/** An account whose next nonce is 7, long after 1970. */
-const account: AccountFacts = {
-  now: 10 * day,
-  block: { number: 100, timestamp: 864_000n },
-  nextNonce: 7,
-  pendingNonce: 7,
-  market: { baseFee: 10n * gwei, priorityFee: gwei },
-  balance: 10n ** 18n,
-  spendings: []
+const needed = 42_240_000n
+const worst = 48_000_000n
+/** The transaction is stored, and not sent yet. A fee bump takes its fees to 396 and 36 wei. */
+const stored = { ...signed(), fees: fees(352n, 32n), needed, worst, since: now, call: Result.succeed(gas) }
+
+const pending = { waiting: hashOf(1), since: now - 44_999 }
+const late = { waiting: hashOf(1), since: now - 45_000 }
+const lostAndLate = { since: now - 45_000 }
+const replaced = signed({ variants: [variant(1), variant(2)] })
+const cancellation = [variant(1), variant(2, true)]
+const cancelled = signed({ variants: cancellation })
+const useless = { call: Result.fail("AlreadyProven") }
+const refusedFor = (milliseconds) => ({ refused: { reason: "pool full", since: now - milliseconds } })
+const refused = refusedFor(0)
+const inMempool = { pendingNonce: 8 }
+const noBudget = { spendings: [{ cost: policy.dailyBudget, at: now - 5 }] }
+
+const waiting = (held, undone) => ({ _tag: "Waiting", subject, undone, held })
+const wait = (held = null, undone = false) => ({ _tag: "Wait", activity: waiting(held, undone) })
+const send = (held = null, undone = false) => ({ _tag: "Send", activity: waiting(held, undone) })
+const tooSlow = "L1 did not include it for less"
+const tooExpensive = "gas has become too expensive for it"
+const replace = (feeCap, tip, because = tooSlow) => {
+  return { _tag: "Sign", undo: false, because, gas: 120_000n, fees: fees(feeCap, tip) }
+}
+const cancel = (feeCap, tip, because) => ({ _tag: "Sign", undo: true, because, gas: 21_000n, fees: fees(feeCap, tip) })
+const conclude = (outcome, cost, paid) => ({ _tag: "Conclude", outcome, cost, paid })
+const foreign = { _tag: "ForeignTransaction", nonce: 7 }
+const refusal = { _tag: "TransactionRefused", reason: "pool full" }
+const overBudget = (needed) => {
+  return { _tag: "BudgetSpent", budget: 10n ** 9n, spent: 10n ** 9n, needed, resumesAt: now - 5 + day }
 }
 
-const outgoing = (change: Partial<typeof Outgoing.Type> = {}) =>
-  new Outgoing({
-    kind: "update",
-    key: "k",
-    subject: "the update to block 3",
-    block: null,
-    nonce: 7,
-    state: "pending",
-    worth: null,
-    expiresAt: null,
-    variants: [variant(1)],
-    ...change
-  })
-
-/** It was stored, and L1 never heard of it. */
-const flight: TransactionStatus = {
-  outgoing: outgoing(),
-  fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: gwei },
-  needed: 10n ** 16n,
-  worst: 10n ** 16n,
-  since: account.now,
-  included: undefined,
-  foreignIn: undefined,
-  usedBy: undefined,
-  waiting: undefined,
-  call: Result.succeed(400_000n),
-  refused: undefined
+const expectStep = (_, { limits, overdue = false, ...status }, facts, step) => {
+  const next = nextStep({ ...policy, ...limits }, { ...account, ...facts }, { ...stored, ...status }, overdue)
+  expect(next).toStrictEqual(step)
 }
 
-/** A step in a few words. */
-const wordsFor = (step: Step): string => {
-  switch (step._tag) {
-    case "Wait":
-      return step.activity._tag === "Confirming"
-        ? `confirming ${step.activity.depth}`
-        : step.activity.held === null
-        ? "wait"
-        : `wait: ${step.activity.held._tag}`
-    case "Sign":
-      return `${step.undo ? "undo" : "again"} at ${step.fees.maxFeePerGas / gwei}`
-    case "Conclude":
-      return `${step.outcome} for ${step.cost}`
-    case "Send":
-      return "send"
-  }
-}
-
-const included = { hash: hashOf(1), block: 98, succeeded: true, cost: 10n ** 16n, cancels: false }
-const waits = { waiting: hashOf(1), since: account.now - 1_000 }
-const late = { waiting: hashOf(1), since: account.now - 60_000 }
-const refused = { reason: "…", since: account.now }
-const refusedForLong = { reason: "…", since: account.now - 180_000 }
-const undone = { outgoing: outgoing({ variants: [variant(1), variant(2, true)] }) }
-
-const life: ReadonlyArray<
-  readonly [story: string, flight: Partial<TransactionStatus>, account: Partial<AccountFacts>, expected: string]
-> = [
-  ["a crash came between storing and sending", {}, {}, "send"],
-  ["it waits at L1", waits, { pendingNonce: 8 }, "wait"],
-  ["it waits for too long", late, { pendingNonce: 8 }, "again at 23"],
-  ["it waits for too long, and gas has become dearer", late, {
-    pendingNonce: 8,
-    market: { baseFee: 20n * gwei, priorityFee: gwei }
-  }, "again at 41"],
-  ["it waits for too long, and gas is above the stop-loss", late, {
-    pendingNonce: 8,
-    market: { baseFee: 60n * gwei, priorityFee: gwei }
-  }, "wait: GasTooDear"],
-  ["it waits for too long, and the budget is spent", late, {
-    pendingNonce: 8,
-    spendings: [
-      new Spending({ nonce: 6, kind: "update", outcome: "done", cost: 95n * 10n ** 15n, at: account.now - 1 })
-    ]
-  }, "wait: BudgetSpent"],
-  [
-    "it would lose too much at the new base fee, by its earnings at the old one",
-    { ...late, outgoing: outgoing({ worth: 10n ** 15n }) },
-    { pendingNonce: 8, market: { baseFee: 40n * gwei, priorityFee: gwei } },
-    "undo at 50"
-  ],
-  [
-    "a replacement would lose too much, and its own fees still cover the base fee",
-    { ...late, outgoing: outgoing({ worth: 10n ** 15n }), call: Result.succeed(500_000n) },
-    { pendingNonce: 8 },
-    "wait: GasTooDear"
-  ],
-  [
-    "the same replacement may lose what its new payees cost",
-    { ...late, outgoing: outgoing({ worth: 10n ** 15n, firstPay: 10n ** 16n }), call: Result.succeed(500_000n) },
-    { pendingNonce: 8 },
-    "again at 23"
-  ],
-  [
-    "a replacement of an overdue update may make a loss",
-    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei }) },
-    { pendingNonce: 8 },
-    "again at 23"
-  ],
-  [
-    "a replacement of a small update may not",
-    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei, mustPay: true }) },
-    { pendingNonce: 8 },
-    "wait: GasTooDear"
-  ],
-  [
-    "a small update gives way once the base fee has passed its fees",
-    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei, mustPay: true }) },
-    { pendingNonce: 8, market: { baseFee: 40n * gwei, priorityFee: gwei } },
-    "undo at 50"
-  ],
-  ["L1 lost it", { since: account.now - 1_000 }, {}, "send"],
-  ["L1 loses it again and again", { since: account.now - 60_000 }, {}, "again at 23"],
-  [
-    "a dearer one was stored and not sent",
-    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits },
-    { pendingNonce: 8 },
-    "send"
-  ],
-  [
-    "L1 refuses it for the one with its nonce that waits",
-    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused },
-    { pendingNonce: 8 },
-    "again at 23"
-  ],
-  [
-    "L1 refuses a replacement, and no higher one is allowed",
-    {
-      outgoing: outgoing({ variants: [variant(1), variant(2)] }),
-      ...waits,
-      refused,
-      fees: { ...flight.fees, maxFeePerGas: 50n * gwei }
-    },
-    { pendingNonce: 8 },
-    "wait: TransactionRefused"
-  ],
-  [
-    "L1 refuses it, and its fee is below the base fee",
-    { refused },
-    { market: { baseFee: 22n * gwei, priorityFee: gwei } },
-    "again at 45"
-  ],
-  ["L1 refuses it, and the account is empty", { refused }, { balance: 1n }, "wait: AccountEmpty"],
-  ["L1 refuses it, and nothing tells why", { refused }, {}, "wait: TransactionRefused"],
-  ["L1 has refused it for three rounds", { refused: refusedForLong }, {}, "undo at 21"],
-  ["the same, because the account is empty", { refused: refusedForLong }, { balance: 1n }, "wait: AccountEmpty"],
-  ["L1 refuses what undoes it, too", { ...undone, refused: refusedForLong }, {}, "wait: TransactionRefused"],
-  [
-    "it is late, and its last replacements are saved",
-    { ...late, fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: 3n * gwei } },
-    { pendingNonce: 8 },
-    "wait: GasTooDear"
-  ],
-  [
-    "the same, and the base fee has jumped",
-    { ...late, fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: 3n * gwei } },
-    { pendingNonce: 8, market: { baseFee: 22n * gwei, priorityFee: gwei } },
-    "again at 45"
-  ],
-  [
-    "L1 says that undoing it cost nothing",
-    { ...undone, included: { ...included, cost: 0n, cancels: true } },
-    { nextNonce: 8 },
-    "undone for 5000000000000000"
-  ],
-  ["somebody else was faster", { ...waits, call: Result.fail("AlreadyProven") }, { pendingNonce: 8 }, "undo at 23"],
-  ["L1 lost it, and would refuse it now", { call: Result.fail("CheckpointUnknown") }, {}, "wait: TransactionRefused"],
-  ["the same, for too long", { since: account.now - 60_000, call: Result.fail("CheckpointUnknown") }, {}, "undo at 21"],
-  ["its time ran out", { outgoing: outgoing({ expiresAt: 863_999n }), ...waits }, { pendingNonce: 8 }, "undo at 23"],
-  [
-    "its time runs out with this block",
-    { outgoing: outgoing({ expiresAt: 864_000n }), ...waits },
-    { pendingNonce: 8 },
-    "wait"
-  ],
-  ["what undoes it was stored and not sent", { ...undone, ...waits }, { pendingNonce: 8 }, "send"],
-  ["what undoes it waits for too long", { ...undone, ...late, waiting: hashOf(2) }, { pendingNonce: 8 }, "undo at 23"],
-  ["L1 included it", { included }, { nextNonce: 8 }, "done for 10000000000000000"],
-  ["L1 included it, not deep enough", { included: { ...included, block: 99 } }, { nextNonce: 8 }, "confirming 2"],
-  [
-    "L1 reverted it",
-    { included: { ...included, succeeded: false } },
-    { nextNonce: 8 },
-    "reverted for 10000000000000000"
-  ],
-  [
-    "L1 included what undoes it",
-    { ...undone, included: { ...included, cancels: true } },
-    { nextNonce: 8 },
-    "undone for 10000000000000000"
-  ],
-  [
-    "L1 says that it cost nothing",
-    { included: { ...included, cost: 0n } },
-    { nextNonce: 8 },
-    "done for 2500000000000000"
-  ],
-  ["the operator's own transaction waits with its nonce", {}, { pendingNonce: 8 }, "wait: ForeignTransaction"],
-  ["the same, for a long time", { since: 0 }, { pendingNonce: 8 }, "wait: ForeignTransaction"],
-  [
-    "the same, and it has become useless",
-    { call: Result.fail("AlreadyProven") },
-    { pendingNonce: 8 },
-    "wait: ForeignTransaction"
-  ],
-  [
-    "the operator's own transaction used its nonce",
-    { foreignIn: 98 },
-    { nextNonce: 8 },
-    "foreign for 5000000000000000"
-  ],
-  ["the same, not deep enough", { foreignIn: 99 }, { nextNonce: 8 }, "wait: ForeignTransaction"],
-  ["L1 says that its nonce is used, and shows nothing", {}, { nextNonce: 8 }, "wait: NonceUnexplained"],
-  [
-    "the same, for ten minutes: it counts as spent",
-    { since: account.now - 600_000 },
-    { nextNonce: 8 },
-    "foreign for 10000000000000000"
-  ],
-  [
-    "its nonce was used before L1's oldest state: it counts as spent",
-    { usedBy: 98 },
-    { nextNonce: 8 },
-    "foreign for 10000000000000000"
-  ],
-  ["the same, and that state is too young to be final", { usedBy: 99 }, { nextNonce: 8 }, "wait: NonceUnexplained"],
-  ["L1 took back a transaction before it", {}, { nextNonce: 6, pendingNonce: 6 }, "wait: NonceMissing"],
-  [
-    "the same, and nobody sends that one again",
-    { since: 0 },
-    { nextNonce: 6, pendingNonce: 6 },
-    "foreign for 10000000000000000"
-  ],
-  ["the same, and it waits at L1", { since: 0 }, { nextNonce: 6, pendingNonce: 7 }, "wait: NonceMissing"]
-]
-
-describe("ND-3: a transaction on its way", () => {
-  for (const [story, flown, seen, expected] of life) {
-    it(
-      story,
-      () =>
-        assert.strictEqual(wordsFor(nextStep(policy, { ...account, ...seen }, { ...flight, ...flown }, true)), expected)
-    )
-  }
-
-  it("is undone where gas became too dear for a claim or a flag, and waits where it is anything else", () => {
-    const dear = (kind: OutgoingKind) => {
-      const facts = { ...flight, ...late, outgoing: outgoing({ kind, worth: 400_000n * 20n * gwei }) }
-      return wordsFor(nextStep(policy, { ...account, pendingNonce: 8 }, facts, false))
-    }
-    assert.deepStrictEqual((["update", "redundant", "claim", "flag"] as const).map(dear), [
-      "wait: GasTooDear",
-      "wait: GasTooDear",
-      "undo at 23",
-      "undo at 23"
-    ])
-  })
-})
-
-describe("ND-3: a new transaction", () => {
-  const wanted = { kind: "update", gas: 400_000n, worth: null } as const
-  const held = (seen: Partial<AccountFacts>, change: Partial<OutboxPolicy> = {}) => {
-    const offered = firstOffer({ ...policy, ...change }, { ...account, ...seen }, wanted, true)
-    return Result.isFailure(offered) ? offered.failure._tag : undefined
-  }
-
-  it("fits into the budget and the balance at its worst price, or is not signed", () => {
-    const worst = gasLimit(400_000n) * 21n * gwei
-    assert.isUndefined(held({}))
-    assert.isUndefined(held({ balance: worst }, { dailyBudget: worst }))
-    assert.strictEqual(held({}, { dailyBudget: worst - 1n }), "BudgetSpent")
-    assert.strictEqual(held({ balance: worst - 1n }), "AccountEmpty")
-  })
-
-  it("is not signed with more bytes than a mempool takes", () => {
-    const holdAt = (bytes: number) =>
-      Result.getOrUndefined(Result.flip(firstOffer(policy, account, { ...wanted, bytes }, true)))?._tag
-    assert.deepStrictEqual([holdAt(maxCallBytes), holdAt(maxCallBytes + 1)], [undefined, "TransactionTooLarge"])
-  })
-
-  it("waits while the operator's own one is on its way, and while its kind rests", () => {
-    assert.strictEqual(held({ pendingNonce: 9 }), "ForeignTransaction")
-    const spendings = [1, 2, 3].map((nonce) =>
-      new Spending({ nonce, kind: "update", outcome: "reverted", cost: 1n, at: account.now })
-    )
-    assert.strictEqual(held({ spendings }), "RepeatedReverts")
-    assert.isTrue(Result.isSuccess(firstOffer(policy, { ...account, spendings }, { ...wanted, kind: "claim" }, true)))
-  })
-})
-
-describe("ND-3: a low offer", () => {
-  const gas = 1_000_000n
-  const maxLoss = 10n ** 16n
-  const offerAt = (market, worth) =>
-    Result.getOrUndefined(firstOffer(policy, { ...account, market }, { kind: "update", gas, worth }, false))
-  const stepAfter = ({ fees }, market, worth, call = Result.succeed(gas)) => {
-    const late = { ...flight, outgoing: outgoing({ worth }), fees, since: 0, waiting: hashOf(1), call }
-    return nextStep(policy, { ...account, market }, late, false)
-  }
-
-  it("can always be cancelled, and replaced at the suggested tip within `maxLoss`", () => {
-    const prices = [1n, 50n, 1_000n, 2_000n, 15_000n].map((thousandths) => thousandths * gwei / 1_000n)
-    const markets = prices.flatMap((baseFee) => prices.slice(1, 4).map((priorityFee) => ({ baseFee, priorityFee })))
-    const offers = markets.map((market) => ({ market, worth: gas * (market.baseFee * 9n / 8n + 1_000_000n) }))
-      .map((each) => ({ ...each, bid: offerAt(each.market, each.worth) }))
-      .filter(({ bid, market }) => bid.fees.maxPriorityFeePerGas < market.priorityFee)
-    assert.lengthOf(offers, 11)
-    for (const { bid, market, worth } of offers) {
-      const { fees, undo } = stepAfter(bid, market, worth)
-      assert.isTrue(
-        !undo && fees.maxPriorityFeePerGas >= market.priorityFee && gas * fees.maxFeePerGas <= worth + maxLoss
-      )
-      assert.isTrue(stepAfter(bid, market, worth, Result.fail("AlreadyProven")).undo)
-    }
-  })
-
-  it("is replaced after a small rise of the base fee, and waits out a spike", () => {
-    const worth = gas * gwei * 9n / 8n
-    const bid = offerAt({ baseFee: gwei, priorityFee: 2n * gwei }, worth)
-    const stepAt = (times) => stepAfter(bid, { baseFee: times * gwei, priorityFee: 2n * gwei }, worth)._tag
-    assert.deepStrictEqual([2n, 8n].map(stepAt), ["Sign", "Wait"])
-  })
-})
-
-describe("whole steps at their boundaries", () => {
-  const subject = "the update to block 3"
-  const waitFor = (held) => ({ _tag: "Wait", activity: { _tag: "Waiting", subject, undone: false, held } })
-  const at = (baseFee) => ({ market: { baseFee, priorityFee: gwei } })
-  const cheap = { worth: 10n ** 15n, mustPay: true }
-  const secondOffer = { ...waits, outgoing: outgoing({ variants: [variant(1), variant(2)] }), refused }
-  const spentBudget = { spendings: [{ cost: policy.dailyBudget, at: account.now }] }
-  const lateWith = (change) => ({ ...late, outgoing: outgoing(change) })
+describe("ND-3: a transaction with the next nonce", () => {
+  const lessons = { update: { transaction: hashOf(9), outOfGas: true, margin: 360, at: now } }
 
   it.each([
-    ["a foreign transaction", { foreignIn: 98 }, { nextNonce: 8 }, { outcome: "foreign", cost: 5n * 10n ** 15n }],
+    ["is sent after a crash between storing and sending", {}, {}, send()],
+    ["waits in the mempool until replaceAfter", pending, inMempool, wait()],
+    ["is sent again if the mempool has lost it", { since: now - 44_999 }, {}, send()],
+    ["is sent if the mempool has only an older variant", { ...pending, ...replaced }, inMempool, send()],
+    ["is replaced after replaceAfter", late, inMempool, replace(396n, 36n)],
+    ["is replaced if the mempool keeps losing it", lostAndLate, {}, replace(396n, 36n)],
+    ["is replaced at a higher base fee", late, at(300n), replace(632n, 36n)],
     [
-      "an unexplained nonce",
+      "is replaced with a new estimate",
+      { ...late, call: Result.succeed(50_000n) },
       {},
-      { nextNonce: 8 },
-      waitFor({ _tag: "NonceUnexplained", nonce: 7, resumesAt: account.now + 600_000 })
+      { ...replace(396n, 36n), gas: 60_000n }
     ],
-    ["a late offer", late, {}, { undo: false, because: "L1 did not include it for less" }],
-    ["an expired one", lateWith({ expiresAt: 5n }), {}, { undo: true, because: "its time ran out at 5" }],
-    ["a refused replacement", secondOffer, {}, { undo: false, because: "L1 has refused the last offer: …" }],
+    ["is replaced with the gas margin of its kind", late, { lessons }, { ...replace(396n, 36n), gas: 360_000n }],
+    ["is not replaced above the stop-loss", late, at(869n), wait(tooDear(901n, "StopLoss", 900n))],
+    ["is not replaced beyond the budget", late, noBudget, wait(overBudget(47_520_000n))],
+    ["is sent again if it is lost and cannot be replaced", lostAndLate, noBudget, send(overBudget(47_520_000n))],
+    ["saves its last fee bumps", { ...late, fees: fees(352n, 60n) }, {}, wait(tooDear(87n, "Tip", 80n))],
+    ["uses them when the base fee jumps", { ...late, fees: fees(352n, 60n) }, at(321n), replace(674n, 68n)],
+    ["waits for a foreign transaction in the mempool", {}, inMempool, wait(foreign)],
+    ["never replaces a foreign transaction", { since: 0 }, inMempool, wait(foreign)],
+    ["never cancels a foreign transaction", { since: 0, ...useless }, inMempool, wait(foreign)]
+  ])("%s", expectStep)
+})
+
+describe("ND-3: a late transaction with a price limit of its own", () => {
+  const update = (worth, more) => ({ ...late, ...signed({ worth, ...more }) })
+  const overdue = (worth, more) => ({ ...update(worth, more), overdue: true })
+  const worth = 36_000_000n
+  const unprofitable = wait(tooDear(396n, "Earnings", 360n, { gas, earned: worth }))
+  const lossTooHigh = wait(tooDear(396n, "Earnings", 390n, { gas, earned: worth, maxLoss: 3_000_000n }))
+  const notWorth = wait(tooDear(396n, "Worth", 360n, { gas, worth }))
+  const reduced = { mustPay: true }
+  const hugeCall = { call: Result.succeed(10n ** 15n), limits: { maxLoss: undefined } }
+
+  it.each([
+    ["is replaced if it still pays", update(39_600_000n), {}, replace(396n, 36n)],
+    ["makes no loss before it is overdue", update(worth), at(353n), unprofitable],
+    ["may lose maxLoss once it is overdue", overdue(36_600_000n), {}, replace(396n, 36n)],
     [
-      "one that the budget holds",
+      "may also lose what its new payees cost, beyond the default loss",
+      { ...overdue(0n, { firstPay: 10n ** 17n }), ...hugeCall },
+      {},
+      wait(tooDear(396n, "Earnings", 110n, { gas: 10n ** 15n, earned: 0n, maxLoss: 11n * 10n ** 16n }))
+    ],
+    ["waits at its maximum loss while it covers the base fee", overdue(worth), at(352n), lossTooHigh],
+    ["is cancelled at its maximum loss below the base fee", overdue(worth), at(353n), cancel(738n, 36n, tooExpensive)],
+    ["makes no loss if it is a reduced update", overdue(worth, reduced), at(352n), notWorth],
+    [
+      "is cancelled below the base fee if it is reduced and overdue",
+      overdue(worth, reduced),
+      at(353n),
+      cancel(738n, 36n, tooExpensive)
+    ],
+    ["waits below the base fee if it is reduced and not overdue", update(worth, reduced), at(353n), notWorth],
+    [
+      "is sent again if it is reduced and lost, and only the stop-loss holds it",
+      { ...overdue(10n ** 9n, reduced), waiting: undefined },
+      at(869n),
+      send(tooDear(901n, "StopLoss", 900n))
+    ],
+    [
+      "is sent again if it is reduced and lost, and only the maximum tip holds it",
+      { ...overdue(10n ** 9n, reduced), waiting: undefined, fees: fees(352n, 72n) },
+      at(353n),
+      send(tooDear(81n, "Tip", 80n))
+    ],
+    ...["redundant", "announce", "revert"].map((kind) => {
+      return [`waits if its kind is ${kind}`, overdue(worth, { kind }), at(353n), notWorth]
+    }),
+    ...["claim", "flag", "book"].map((kind) => {
+      return [`is cancelled if its kind is ${kind}`, update(worth, { kind }), {}, cancel(396n, 36n, tooExpensive)]
+    }),
+    [
+      "waits if it is a claim that the budget holds",
+      update(10n ** 9n, { kind: "claim" }),
+      noBudget,
+      wait(overBudget(47_520_000n))
+    ],
+    [
+      "is cancelled if it is a claim with only its last fee bumps left",
+      { ...update(10n ** 9n, { kind: "claim" }), fees: fees(352n, 60n) },
+      {},
+      cancel(396n, 68n, tooExpensive)
+    ]
+  ])("%s", expectStep)
+})
+
+describe("ND-3: before it is overdue, a late update", () => {
+  // The update pays up to 185 wei, and may offer 485 wei at a loss.
+  const worth = 18_500_000n
+  const offer = (feeCap, tip) => {
+    return { ...late, ...signed({ worth }), fees: fees(feeCap, tip), limits: { maxLoss: 30_000_000n } }
+  }
+  const waitsAt = (price) => wait(tooDear(price, "Earnings", 185n, { gas, earned: worth }))
+
+  it.each([
+    ["is replaced at a loss if its tip was low", offer(180n, 20n), {}, replace(352n, 32n)],
+    ["waits if its tip was above an eighth of the base fee", offer(179n, 20n), {}, waitsAt(202n)],
+    ["is replaced if it lacks less base fee than a tip", offer(180n, 20n), at(211n), replace(454n, 32n)],
+    ["waits out a higher base fee", offer(180n, 20n), at(212n), waitsAt(203n)],
+    ["waits if its tip is the suggested one by now", offer(180n, 20n), at(152n, 20n), waitsAt(203n)],
+    ["is replaced while the suggested tip is above the low one", offer(260n, 20n), at(255n), replace(485n, 32n)],
+    ["waits once the suggested tip is the low one", offer(260n, 20n), at(256n), waitsAt(293n)]
+  ])("%s", expectStep)
+
+  it("with a low tip can always be cancelled, and replaced at the suggested tip within maxLoss", () => {
+    const limits = { ...policy, maxLoss: 8_000_000n }
+    for (const baseFee of [16n, 17n, 80n, 160n, 247n]) {
+      for (const tip of [32n, 40n]) {
+        const facts = { ...account, ...at(baseFee, tip) }
+        const earned = gas * (baseFee * 9n / 8n)
+        const low = Result.getOrThrow(firstOffer(limits, facts, { kind: "update", gas, worth: earned }, false))
+        const status = { ...stored, ...late, ...signed({ worth: earned }), fees: low.fees }
+        const { fees, undo } = nextStep(limits, facts, status, false)
+        expect(low.fees.maxPriorityFeePerGas).toBeLessThan(tip)
+        expect(!undo && fees.maxPriorityFeePerGas >= tip).toBe(true)
+        expect(gas * fees.maxFeePerGas).toBeLessThanOrEqual(earned + limits.maxLoss)
+        expect(nextStep(limits, facts, { ...status, ...useless }, false).undo).toBe(true)
+      }
+    }
+  })
+})
+
+describe("ND-3: a useless transaction", () => {
+  const expiring = (expiresAt) => ({ ...pending, ...signed({ expiresAt }) })
+
+  it.each([
+    ["is cancelled at once in the mempool", { ...pending, ...useless }, inMempool, cancel(396n, 36n, "AlreadyProven")],
+    [
+      "is cancelled after its last second",
+      expiring(863_999n),
+      inMempool,
+      cancel(396n, 36n, "its time ran out at 863999")
+    ],
+    ["is not cancelled in its last second", expiring(864_000n), inMempool, wait()],
+    [
+      "waits if it is lost, because a reorg may make it useful",
+      useless,
+      {},
+      wait({ ...refusal, reason: "AlreadyProven" })
+    ],
+    [
+      "is cancelled at the present price if it is lost and late",
+      { ...lostAndLate, ...useless },
+      {},
+      cancel(352n, 32n, "AlreadyProven")
+    ],
+    [
+      "is cancelled without a budget, up to its own worst cost",
+      { ...late, ...useless, worst: 8_316_000n },
+      noBudget,
+      cancel(396n, 36n, "AlreadyProven")
+    ],
+    [
+      "waits for the budget beyond that cost",
+      { ...late, ...useless, worst: 8_315_999n },
+      noBudget,
+      wait(overBudget(8_316_000n))
+    ],
+    ["is not cancelled above the stop-loss", { ...late, ...useless }, at(869n), wait(tooDear(901n, "StopLoss", 900n))]
+  ])("%s", expectStep)
+})
+
+describe("ND-3: a cancellation", () => {
+  const sent = { ...cancelled, waiting: hashOf(2) }
+
+  it.each([
+    ["is sent if the mempool has only the call", { ...pending, ...cancelled }, inMempool, send(null, true)],
+    ["waits in the mempool, although the call would fail", { ...sent, ...useless }, inMempool, wait(null, true)],
+    [
+      "is replaced by another one, even if the call is useful again",
+      { ...late, ...sent },
+      inMempool,
+      cancel(396n, 36n, tooSlow)
+    ],
+    [
+      "outbids itself even if the mempool has lost it",
+      { ...lostAndLate, ...cancelled },
+      {},
+      cancel(396n, 36n, tooSlow)
+    ],
+    [
+      "of a claim saves its last fee bumps",
+      { ...late, ...sent, ...signed({ kind: "claim", variants: cancellation }), fees: fees(352n, 60n) },
+      inMempool,
+      wait(tooDear(87n, "Tip", 80n), true)
+    ],
+    ["is not cancelled, however long it is refused", { ...cancelled, ...refusedFor(day) }, {}, wait(refusal, true)]
+  ])("%s", expectStep)
+})
+
+describe("ND-3: a refused transaction", () => {
+  const secondOffer = { ...pending, ...replaced, ...refused }
+  const poor = { balance: needed - 1n }
+  const empty = (needed) => ({ _tag: "AccountEmpty", ...poor, needed })
+
+  it.each([
+    ["is replaced if it is below the base fee", refused, at(353n), replace(738n, 36n)],
+    ["waits if it just covers the base fee", refused, at(352n), wait(refusal)],
+    ["waits for ether, however long it is refused", refusedFor(day), poor, wait(empty(needed))],
+    ["does not blame a balance that is just enough", refused, { balance: needed }, wait(refusal)],
+    ["waits for three periods of replaceAfter", refusedFor(134_999), {}, wait(refusal)],
+    ["is cancelled after them", refusedFor(135_000), {}, cancel(352n, 32n, "L1 keeps refusing it: pool full")],
+    [
+      "outbids an older variant in the mempool again",
       secondOffer,
-      { ...spentBudget, balance: flight.needed },
-      waitFor({ _tag: "TransactionRefused", reason: "…" })
-    ],
-    ["one that the account cannot pay", secondOffer, { balance: 1n }, waitFor({ _tag: "AccountEmpty" })],
-    ["a refusal at its own price", { refused }, at(21n * gwei), waitFor({ _tag: "TransactionRefused", reason: "…" })],
-    [
-      "a refusal with just enough ether",
-      { refused },
-      { balance: flight.needed },
-      waitFor({ _tag: "TransactionRefused" })
+      inMempool,
+      replace(396n, 36n, "L1 has refused the last offer: pool full")
     ],
     [
-      "a refusal of almost three rounds",
-      { refused: { ...refused, since: account.now - 179_999 } },
-      {},
-      waitFor({ _tag: "TransactionRefused" })
+      "names the refusal if the stop-loss forbids that",
+      { ...secondOffer, fees: fees(900n, 32n) },
+      inMempool,
+      wait(refusal)
     ],
-    ["one of three rounds", { refused: refusedForLong }, {}, { undo: true, because: "L1 keeps refusing it: …" }],
+    ["names the refusal if the balance covers only the refused offer", secondOffer, { balance: needed }, wait(refusal)],
+    ["names the balance if it does not cover the refused offer", secondOffer, poor, wait(empty(47_520_000n))]
+  ])("%s", expectStep)
+
+  it.each([
+    ["is explained by a base fee above its fee cap", {}, at(353n), true],
+    ["is explained by a balance that lacks one wei", {}, poor, true],
+    ["is explained by an older variant in the mempool", pending, {}, true],
+    ["is unexplained if its fee cap and the balance are just enough", {}, { ...at(352n), balance: needed }, false]
+  ])("%s", (_, status, facts, isExplained) => {
+    expect(explainsRefusal({ ...account, ...facts }, { ...stored, ...status })).toBe(isExplained)
+  })
+})
+
+describe("ND-3: an included transaction", () => {
+  const paid = 30_000_000n
+  const receipt = (change) => {
+    return { included: { hash: hashOf(1), block: 98, succeeded: true, cost: paid, cancels: false, ...change } }
+  }
+  const confirming = (depth) => ({ _tag: "Wait", activity: { _tag: "Confirming", subject, depth, confirmations: 3 } })
+
+  it.each([
+    ["has one confirmation in the newest block", receipt({ block: 100 }), confirming(1)],
+    ["waits for its last confirmation", receipt({ block: 99 }), confirming(2)],
+    ["is done with three confirmations", receipt(), conclude("done", paid, paid)],
+    ["is reverted if it has failed", receipt({ succeeded: false }), conclude("reverted", paid, paid)],
+    ["is undone by its cancellation", { ...cancelled, ...receipt({ cancels: true }) }, conclude("undone", paid, paid)],
+    ["is done if its cancellation came too late", { ...cancelled, ...receipt() }, conclude("done", paid, paid)],
+    ["counts at least a quarter of its worst cost", receipt({ cost: 5n }), conclude("done", 12_000_000n, 5n)],
     [
-      "a cancellation of a useless call",
-      { ...undone, waiting: hashOf(2), call: Result.fail("useless") },
-      {},
-      { _tag: "Wait" }
-    ],
-    [
-      "a cancellation that the budget holds",
-      { ...late, worst: 1n, call: Result.fail("useless") },
-      spentBudget,
-      waitFor({ _tag: "BudgetSpent" })
-    ],
-    [
-      "a booking that is not worth its gas",
-      lateWith({ kind: "book", worth: 1n }),
-      {},
-      { undo: true, because: "gas has become too expensive for it" }
-    ],
-    ["an overdue update that must pay, below the base fee", lateWith(cheap), at(22n * gwei), { undo: true }, true],
-    ["the same at the base fee", lateWith(cheap), at(21n * gwei), waitFor({ _tag: "GasTooDear" }), true],
-    ["the same before it is overdue", lateWith(cheap), at(22n * gwei), waitFor({ _tag: "GasTooDear" })],
-    [
-      "the same at the stop-loss",
-      lateWith({ ...cheap, worth: 10n ** 18n }),
-      at(60n * gwei),
-      waitFor({ bound: { _tag: "StopLoss" } }),
-      true
-    ],
-    [
-      "an overdue redundant proof",
-      lateWith({ kind: "redundant", worth: 10n ** 15n }),
-      at(22n * gwei),
-      waitFor({ bound: { _tag: "Worth" } }),
-      true
+      "counts at least half if it is undone",
+      { ...cancelled, ...receipt({ cost: 5n, cancels: true }) },
+      conclude("undone", 24_000_000n, 5n)
     ]
-  ])("%s", (_, ofFlight, ofAccount, step, overdue = false) => {
-    expect(nextStep(policy, { ...account, ...ofAccount }, { ...flight, ...ofFlight }, overdue)).toMatchObject(step)
-  })
+  ])("%s", (name, status, step) => expectStep(name, status, { nextNonce: 8, pendingNonce: 8 }, step))
+})
+
+describe("ND-3: a transaction without a receipt", () => {
+  const used = { nextNonce: 9, pendingNonce: 9 }
+  const gap = { nextNonce: 5, pendingNonce: 5 }
+  const writtenOff = conclude("foreign", worst, 0n)
+  const unexplained = (resumesAt) => wait({ _tag: "NonceUnexplained", nonce: 7, resumesAt })
+  const missing = wait({ _tag: "NonceMissing", nonce: 5 })
 
   it.each([
-    [{}, at(21n * gwei), false],
-    [{}, at(21n * gwei + 1n), true],
-    [{}, { balance: flight.needed }, false],
-    [{}, { balance: flight.needed - 1n }, true],
-    [waits, {}, true]
-  ])("whether the flight %o and the account %o explain a refusal", (ofFlight, ofAccount, explains) => {
-    expect(explainsRefusal({ ...account, ...ofAccount }, { ...flight, ...ofFlight })).toBe(explains)
-  })
-
-  it("a pause names the last revert", () => {
-    const spendings = [1, 2, 3].map((nonce) => ({
-      nonce,
-      kind: "claim",
-      outcome: "reverted",
-      cost: 1n,
-      at: account.now
-    }))
-    const lessons = { claim: { transaction: hashOf(3), outOfGas: true, margin: 360, at: account.now } }
-    const { failure } = firstOffer(
-      policy,
-      { ...account, spendings, lessons },
-      { kind: "claim", gas: 1n, worth: null },
-      false
-    )
-    const pause = { _tag: "RepeatedReverts", kind: "claim", reverts: 3, resumesAt: account.now + 600_000 }
-    expect(failure).toEqual({ ...pause, transaction: hashOf(3), outOfGas: true })
-  })
-
-  // The suggested tip is 2 gwei, and the low one 1 gwei. So 400,000 gas cost 4 or 3.6 thousandths of an ether.
-  const market = { baseFee: 8n * gwei, priorityFee: 2n * gwei }
-
-  it.each([
-    ["an update that would make a loss", {}, {}, gwei],
-    ["one that just pays", { worth: 4n * 10n ** 15n }, {}, 2n * gwei],
-    ["one without a bound", { worth: null }, {}, 2n * gwei],
-    ["one whose replacement would lose too much", {}, { maxLoss: 0n }, undefined],
-    ["a claim", { kind: "claim" }, {}, undefined]
-  ])("the first tip of %s", (_, weight, limits, tip) => {
-    const offered = firstOffer(
-      { ...policy, ...limits },
-      { ...account, market },
-      { kind: "update", gas: 400_000n, worth: 38n * 10n ** 14n, ...weight },
-      false
-    )
-    expect(offered.success?.fees.maxPriorityFeePerGas).toBe(tip)
-  })
-
-  it.each([
-    ["a low tip", 9n * gwei, gwei, market, "Sign"],
-    ["a tip above an eighth of its base fee", 9n * gwei, gwei + 1n, market, "Wait"],
-    ["a low tip in a spike of the base fee", 9n * gwei, gwei, { ...market, baseFee: 11n * gwei }, "Wait"],
-    ["a low tip that L1 now suggests", 9n * gwei, gwei, { baseFee: 7n * gwei, priorityFee: gwei }, "Wait"],
-    ["a low tip, now that the suggested one is low", 15n * gwei, gwei, { ...market, baseFee: 16n * gwei }, "Wait"]
-  ])(
-    "only a low offer is replaced at a loss before patience runs out: %s",
-    (_, maxFeePerGas, maxPriorityFeePerGas, prices, step) => {
-      const offer = { ...lateWith({ worth: 38n * 10n ** 14n }), fees: { maxFeePerGas, maxPriorityFeePerGas } }
-      expect(nextStep(policy, { ...account, market: prices }, { ...flight, ...offer }, false)._tag).toBe(step)
-    }
-  )
+    ["waits until a foreign one with its nonce is confirmed", { foreignIn: 99, since: 0 }, used, wait(foreign)],
+    ["then counts half of its worst cost", { foreignIn: 98 }, used, conclude("foreign", 24_000_000n, 0n)],
+    ["waits ten minutes to learn what used its nonce", { since: now - 599_999 }, used, unexplained(now + 1)],
+    ["then counts its worst cost", { since: now - 600_000 }, { nextNonce: 8 }, writtenOff],
+    ["counts its worst cost at once if the provider has pruned that block's state", { usedBy: 98 }, used, writtenOff],
+    ["waits while that block is not confirmed", { usedBy: 99 }, used, unexplained(now + 600_000)],
+    ["waits if a reorg has freed an earlier nonce", { since: now - 44_999 }, gap, missing],
+    ["counts its worst cost if that nonce stays free", lostAndLate, { nextNonce: 6, pendingNonce: 6 }, writtenOff],
+    ["waits while the mempool has a transaction with that nonce", { since: 0 }, { ...gap, pendingNonce: 6 }, missing]
+  ])("%s", expectStep)
 })

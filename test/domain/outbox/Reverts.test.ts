@@ -1,76 +1,76 @@
-import { assert, it } from "@effect/vitest"
-import { bidFor } from "../../../src/domain/outbox/Bid.ts"
-import { updateGasMargins, marginFor, pauseEnd } from "../../../src/domain/outbox/Reverts.ts"
+import { describe, expect, it } from "vitest"
+import { GasMargins, marginFor, pauseEnd, updateGasMargins } from "../../../src/domain/outbox/Reverts.ts"
+import { fromJson } from "./json.ts"
 
 const minute = 60_000
-let count = 0
-const attempt = (gasUsed, gasLimit, margin, succeeded = false) => ({
-  transaction: `0x${count++}`,
-  gasUsed,
-  gasLimit,
-  margin,
-  succeeded
-})
-const starved = updateGasMargins({}, "update", attempt(78_000n, 78_000n, 120), false, 0)
+const hour = 60 * minute
+const now = 100 * hour
+const lesson = (margin, outOfGas, age = 0) => ({ transaction: "0x1", outOfGas, margin, at: now - age })
 
-for (const depth of [0, 1, 2, 6]) {
-  it(`a call that runs out of gas ${depth} calls deep triples the margin`, () => {
-    const used = 120_000n * 63n ** BigInt(depth) / 64n ** BigInt(depth)
-    assert.deepInclude(updateGasMargins({}, "update", attempt(used, 120_000n, 120), false, 0).update, {
-      outOfGas: true,
-      margin: 360
-    })
+describe("the gas margin of a claim", () => {
+  it.each([
+    ["is 120 percent without a lesson", {}, 120, 120],
+    ["is at least half of its own after it ran out of gas", { claim: lesson(693, true, hour - 1) }, 693, 347],
+    ["may shrink to the default an hour later", { claim: lesson(360, true, hour) }, 360, 120],
+    ["may shrink to the default after a success", { claim: lesson(231, false) }, 231, 120],
+    ["is its own before another kind's", { claim: lesson(231, false), flag: lesson(360, true) }, 231, 120],
+    ["is the widest that ran out of gas", { flag: lesson(360, true), book: lesson(693, true, hour - 1) }, 693, 120],
+    ["is not borrowed after an hour", { flag: lesson(360, true, hour) }, 120, 120],
+    ["is not borrowed from a clock that was an hour ahead", { flag: lesson(360, true, -hour) }, 120, 120],
+    ["is not borrowed from a kind that had enough gas", { flag: lesson(360, false) }, 120, 120]
+  ])("%s", (_, lessons, wanted, least) => expect(marginFor(lessons, "claim", now)).toEqual({ wanted, least }))
+})
+
+describe("a receipt", () => {
+  const flag = lesson(500, true, 7)
+  const before = { flag, claim: { ...lesson(777, true, 9), transaction: "0x0" } }
+  const attempt = { transaction: "0x1", succeeded: false, gasLimit: 1_000n, margin: 200 }
+  const success = (gasUsed, more) => ({ succeeded: true, gasUsed, ...more })
+
+  it.each([
+    ["triples the margin after a revert with 88 percent of the limit", { gasUsed: 880n }, lesson(600, true)],
+    ["keeps the margin after a revert with less", { gasUsed: 879n }, lesson(200, false)],
+    ["triples the margin if L1 shows the lack of gas", { gasUsed: 100n, lackedGas: true }, lesson(600, true)],
+    ["triples the margin after a repeated revert with half of the limit", { gasUsed: 500n }, lesson(600, false), true],
+    ["keeps the margin after a repeated revert with less", { gasUsed: 499n }, lesson(200, false), true],
+    ["widens the margin to 10.8 times the estimate at most", { gasUsed: 1_000n, margin: 361 }, lesson(1_080, true)],
+    [
+      "fits the margin to one and a half times the gas of a success",
+      success(100_000n, { gasLimit: 234_000n, margin: 360 }),
+      lesson(231, false)
+    ],
+    ["never widens the margin after a success", success(990n), lesson(200, false), true],
+    ["keeps a margin after a success just above the estimate", success(501n), lesson(151, false)],
+    ["drops the lesson after a success within the estimate", success(500n), undefined],
+    ["drops the lesson after a success with the default margin", success(990n, { margin: 120 }), undefined]
+  ])("%s", (_, change, claim, isRepeated = false) => {
+    const lessons = updateGasMargins(before, "claim", { ...attempt, ...change }, isRepeated, now)
+    expect(lessons).toStrictEqual(claim === undefined ? { flag } : { flag, claim })
   })
-}
 
-it("a revert within the estimate is not called out of gas, and widens only if it is repeated and not cheap", () => {
-  const after = (used, isRepeated) => updateGasMargins({}, "update", attempt(used, 120_000n, 120), isRepeated, 0).update
-  assert.deepInclude(after(100_000n, false), { outOfGas: false, margin: 120 })
-  assert.deepInclude(after(100_000n, true), { outOfGas: false, margin: 360 })
-  assert.deepInclude(after(30_000n, true), { outOfGas: false, margin: 120 })
+  it("starts the first lesson of its kind, and counts once", () => {
+    const starved = { ...attempt, gasUsed: 1_000n }
+    const once = updateGasMargins({ flag }, "claim", starved, false, now)
+    expect(once).toStrictEqual({ flag, claim: lesson(600, true) })
+    expect(updateGasMargins(once, "claim", { ...starved, margin: 600 }, true, now + 1)).toBe(once)
+  })
 })
 
-it("the margin ends at 10.8 times the estimate, and one receipt counts once", () => {
-  const receipt = attempt(100n, 100n, 360)
-  const once = updateGasMargins(starved, "update", receipt, true, 0)
-  assert.strictEqual(updateGasMargins(once, "update", { ...receipt, margin: 1_080 }, true, 1), once)
-  assert.strictEqual(updateGasMargins(once, "update", attempt(100n, 100n, 1_080), true, 0).update.margin, 1_080)
+describe("a pause of at most 25 minutes", () => {
+  it.each([
+    ["does not begin with the second revert", 2, now, undefined],
+    ["lasts ten minutes after the third revert", 3, now - 10 * minute + 1, now + 1],
+    ["is over after those ten minutes", 3, now - 10 * minute, undefined],
+    ["doubles with the fourth revert", 4, now, now + 20 * minute],
+    ["ends at its maximum", 5, now, now + 25 * minute],
+    ["ends at its maximum after any number of reverts", 5_000, now, now + 25 * minute],
+    ["follows a clock that was slightly ahead", 3, now + minute, now + 11 * minute],
+    ["ignores a clock that was ahead by the whole pause", 3, now + 10 * minute, undefined]
+  ])("%s", (_, reverts, lastAt, end) => expect(pauseEnd(reverts, lastAt, now, 25 * minute)).toBe(end))
 })
 
-it("a success keeps the margin that the call needs, until the estimates are enough again", () => {
-  const fitted = updateGasMargins(starved, "update", attempt(100_000n, 234_000n, 360, true), false, 0)
-  assert.deepStrictEqual(marginFor(fitted, "update", 0), { wanted: 231, least: 120 })
-  assert.deepStrictEqual(updateGasMargins(fitted, "update", attempt(95_000n, 231_000n, 231, true), false, 0), {})
-})
-
-it("other kinds borrow the margin for an hour", () => {
-  assert.deepStrictEqual(marginFor(starved, "claim", 59 * minute), { wanted: 360, least: 120 })
-  assert.deepStrictEqual(marginFor(starved, "claim", 60 * minute), { wanted: 120, least: 120 })
-})
-
-it("a wider limit stays within budget and balance, and the limit that ran out is not offered again", () => {
-  const limits = { maxFeePerGas: 1n, maxPriorityFeePerGas: 0n }
-  const funds = { now: 0, balance: 10n ** 9n, spendings: [], market: { baseFee: 1n, priorityFee: 0n } }
-  const update = { gas: 100_000n, margin: marginFor(starved, "update", 0) }
-  assert.strictEqual(bidFor(limits, funds, update).success.gas, 360_000n)
-  assert.strictEqual(bidFor({ ...limits, dailyBudget: 300_000n }, funds, update).success.gas, 291_000n)
-  assert.strictEqual(bidFor(limits, { ...funds, balance: 180_000n }, update).success.gas, 180_000n)
-  assert.strictEqual(bidFor({ ...limits, dailyBudget: 130_000n }, funds, update).failure._tag, "BudgetSpent")
-})
-
-it("an estimate below an empty transaction's gas still gives a limit that a mempool takes", () => {
-  const funds = { now: 0, balance: 10n ** 9n, spendings: [], market: { baseFee: 1n, priorityFee: 0n } }
-  assert.strictEqual(
-    bidFor({ maxFeePerGas: 1n, maxPriorityFeePerGas: 0n }, funds, { gas: 12_000n }).success.gas,
-    25_200n
-  )
-})
-
-it("a pause begins with the third revert, and has a longest length", () => {
-  assert.deepStrictEqual([2, 3, 4, 50].map((reverts) => pauseEnd(reverts, 0, 1, 15 * minute)), [
-    undefined,
-    10 * minute,
-    15 * minute,
-    15 * minute
-  ])
+it("stored lessons can be read, and only with all of their fields", () => {
+  const update = { transaction: `0x${"1".repeat(64)}`, outOfGas: true, margin: 360, at: 9 }
+  expect(fromJson(GasMargins, { update })).toEqual({ update })
+  expect(() => fromJson(GasMargins, { update: { margin: 360 } })).toThrow("transaction")
 })
