@@ -186,8 +186,16 @@ export interface Commands {
   readonly paid: ReadonlyMap<number, bigint>
 }
 
-/** Counts the transactions that the node has not sent. */
+/**
+ * Counts the transactions that the node has not sent.
+ *
+ * A lagging provider does not lower `checkedNonce`, because the nonces in between would count twice. Only a fall by
+ * more than `kept.uncheckedPayments` lowers it, so that an invented nonce does not stop the counting for ever.
+ */
 export const withCommands = (book: ProfitBook, { before, paid }: Commands, now: number): ProfitBook => {
+  const { checkedNonce = before } = book
+  const isLagging = before < checkedNonce && checkedNonce - before <= kept.uncheckedPayments
+  if (isLagging) return book
   const unknown = unknownNonces(book, before)
   const shown = unknown.filter((nonce) => paid.has(nonce))
   const counted = shown.reduce(

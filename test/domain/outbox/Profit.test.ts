@@ -201,6 +201,20 @@ describe("the account's other transactions", () => {
     expect(withCommands(checked, { before: 9, paid: new Map([[5, 3n]]) }, now)).toStrictEqual(checked)
   })
 
+  it("count once, even if a lagging provider names an older nonce in between", () => {
+    const paid = new Map([[3, 50n]])
+    const lagged = withCommands(checked, { before: 2, paid }, now)
+    expect(withCommands(lagged, { before: 9, paid }, now)).toStrictEqual(checked)
+  })
+
+  it.each([
+    ["are not checked again if the nonce falls by 1,024", 1_033, 1_033],
+    ["are checked again if the nonce falls further, because a provider has invented it", 1_034, 9]
+  ])("%s", (_, before, after) => {
+    const next = withCommands({ ...book, checkedNonce: before }, { before: 9, paid: new Map() }, now)
+    expect(next).toStrictEqual({ ...book, checkedNonce: after })
+  })
+
   it("give a nonce back if the outbox gets its receipt late", () => {
     const { profit } = withPayment(checked, { nonce: 5, kind: "update", outcome: "done", paid: 3n }, now)
     expect(profit).toStrictEqual({ ...checked.profit, gas: { ...gas, updates: 103n, commands: 4n } })
