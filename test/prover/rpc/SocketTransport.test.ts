@@ -8,6 +8,8 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { text } from "node:stream/consumers"
+import { connect as connectTls } from "node:tls"
 import { connectRole, type RoleShape, serveRole } from "../../../src/prover/rpc/RoleService.ts"
 import { RoleTransport } from "../../../src/prover/rpc/RoleTransport.ts"
 import { type Address, makeSecret, readSecret, type Secret } from "../../../src/platform/net/SecureSocket.ts"
@@ -178,6 +180,19 @@ describe("ND-2: roles over sockets", () => {
       assert.strictEqual(yield* client.add({ by: 5n }), 5n)
       assert.strictEqual(yield* Ref.get(interrupted), 0)
       yield* Fiber.interrupt(call)
+    }).pipe(Effect.scoped))
+
+  it.live("a client that offers no protocol gets only the server's version", () =>
+    Effect.gen(function*() {
+      const { address } = yield* SocketTransport.listening({ secret, at: loopback })
+      const socket = connectTls({
+        ...address,
+        ciphers: "ECDHE-PSK-CHACHA20-POLY1305",
+        maxVersion: "TLSv1.2",
+        pskCallback: () => ({ psk: Redacted.value(secret), identity: "lignum" }),
+        checkServerIdentity: () => undefined
+      })
+      assert.match(yield* Effect.promise(() => text(socket)), /^\d+\n$/)
     }).pipe(Effect.scoped))
 
   it.live("a client tells a stranger who listens in the server's place nothing", () =>
