@@ -106,15 +106,6 @@ it.live("a program may end in the middle of a copy, and the asker still gets one
     assert.equal(readCopy(yield* Fiber.join(asking)).moved, 1)
   }))
 
-it.live("says why a file has no copy, and leaves nothing behind", () =>
-  Effect.gen(function*() {
-    const file = join(newFolder(), "ledger.db")
-    assert.match((yield* Effect.flip(backUpDatabase(file))).message, /ledger.db: it does not exist/)
-    writeFileSync(file, "some notes\n".repeat(100))
-    assert.match((yield* Effect.flip(backUpDatabase(file))).message, /not a database/)
-    assert.deepEqual(readdirSync(join(file, "../backups")), [])
-  }))
-
 it.live("a regular copy that fails raises an alarm", () =>
   Effect.gen(function*() {
     const file = join(newFolder(), "ledger.db")

@@ -5,10 +5,11 @@
  * deletes that file, makes the copy, and writes the outcome to `ledger.db.backup-reply`.
  */
 import { Effect, Queue, Schema, type Scope } from "effect"
-import { existsSync, unwatchFile, watchFile } from "node:fs"
+import { existsSync, statSync, unwatchFile, watchFile } from "node:fs"
 import { readFile, rename, rm, writeFile } from "node:fs/promises"
 import { basename, join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
+import { pathToFileURL } from "node:url"
 import { reasonOf } from "../../errors/SystemFault.ts"
 import { type FileLock, isFileLocked, tryLockFile } from "../../files/FileLock.ts"
 import { hasForeignLog } from "../Leftovers.ts"
@@ -104,10 +105,30 @@ const acquireBackupLock = Effect.fnUntraced(function*(file: string): Effect.fn.R
   }
 })
 
+const sqliteNotADatabase = 26
+
+/**
+ * Whether a path is a file with SQLite's header. Takes no lock, and creates no file. SQLite reads the header, because
+ * closing the file in any other way would release this process's locks on it.
+ */
+const isDatabase = (file: string): boolean => {
+  if (!statSync(file).isFile()) return false
+  try {
+    using database = new DatabaseSync(new URL("?immutable=1", pathToFileURL(file)), { readOnly: true })
+    database.exec("PRAGMA schema_version")
+    return true
+  } catch (error) {
+    // Without a lock, a database can look damaged while its program writes.
+    return (error as { readonly errcode?: number }).errcode !== sqliteNotADatabase
+  }
+}
+
 /** Makes a checked copy of a database, whether or not a program uses it. Returns the copy's path. */
 export const backUpDatabase = Effect.fnUntraced(
   function*(file: string): Effect.fn.Return<string, BackupFailed, Scope.Scope> {
     if (!existsSync(file)) return yield* new BackupFailed({ file, reason: "it does not exist" })
+    if (!(yield* attempt(file, () => isDatabase(file))))
+      return yield* new BackupFailed({ file, reason: "it is not a database. Name a database file, such as ledger.db" })
     yield* Effect.acquireRelease(acquireBackupLock(file), (lock) => Effect.sync(() => lock.close()), {
       interruptible: true
     })

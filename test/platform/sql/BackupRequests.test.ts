@@ -1,0 +1,24 @@
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs"
+import { backUpDatabase } from "../../../src/platform/sql/backup/Requests.ts"
+import { useFolder } from "../../support/files.ts"
+
+const { at } = useFolder()
+
+const mistakes = {
+  "a missing file": [() => undefined, /ledger.db: it does not exist/],
+  "a text file": [(file) => writeFileSync(file, "some notes\n".repeat(100)), /not a database/],
+  "a short text file": [(file) => writeFileSync(file, "{}"), /not a database/],
+  "a folder": [mkdirSync, /not a database/]
+}
+
+for (const [name, [create, reason]] of Object.entries(mistakes)) {
+  it.effect(`a backup of ${name} is refused, and leaves nothing behind`, () =>
+    Effect.gen(function*() {
+      create(at("ledger.db"))
+      const before = readdirSync(at("."))
+      assert.match((yield* Effect.flip(backUpDatabase(at("ledger.db")))).message, reason)
+      assert.deepEqual(readdirSync(at(".")), before)
+    }))
+}
