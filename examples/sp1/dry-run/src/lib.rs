@@ -41,7 +41,8 @@ pub fn complete(rules: &[u8], witness: &[u8], parts: &[&[u8]]) -> Result<Complet
     Ok(Completion { witness: bytes, missing })
 }
 
-/// Leaves out the headers beyond a gap, for which the programs of older key folders refuse a block.
+/// Leaves out the headers beyond a gap, for which the programs of older proving-key folders refuse
+/// a block.
 fn ancestors<'a>(block: &Block, headers: &[&'a [u8]]) -> Vec<&'a [u8]> {
     let by_hash: HashMap<Hash, &[u8]> = headers.iter().map(|it| (keccak256(it), *it)).collect();
     let parent = by_hash.get(&block.narrow.header.parent_hash.0).copied();

@@ -11,7 +11,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         return Err("the input has no witness. Only lignum-sp1 runs this program".into());
     };
     let output = &mut std::io::stdout().lock();
-    // The key folder's own program says what is wrong with an undecodable input, or understands it.
+    // The proving-key folder's own program says what is wrong with an undecodable input, or
+    // understands it.
     let Ok(Completion { witness, missing }) = complete(rules, witness, parts) else {
         return Ok(write_frame(output, witness)?);
     };

@@ -9,7 +9,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [rules, witness, ref parts @ ..] = Frames(&input).rest()?[..] else {
         return Err("the input has no witness. Only lignum-sp1 runs this program".into());
     };
-    // The key folder's own program says what is wrong with a witness that cannot be decoded.
+    // The proving-key folder's own program says what is wrong with a witness that cannot be
+    // decoded.
     let (witness, missing) = op_evm_dry_run::complete(rules, witness, parts)
         .unwrap_or_else(|_| (witness.to_vec(), Vec::new()));
     let output = &mut std::io::stdout().lock();

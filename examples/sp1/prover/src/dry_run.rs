@@ -1,4 +1,4 @@
-//! Completes a witness with the key folder's dry run, before SP1 sees it.
+//! Completes a witness with the proving-key folder's dry run, before SP1 sees it.
 //!
 //! A dry run is the rollup's program, compiled for this machine. It is a binary of its own, because
 //! an EVM needs optimised code and this command has little. Its input has frames with the rules, the
@@ -16,7 +16,8 @@ use std::process::{Command, Stdio};
 /// A line to the node has at most 1 MiB. The next answer names the rest.
 const MOST_HASHES: usize = 10_000;
 
-/// A key folder can name only a program beside this command, and only one that is meant for this.
+/// A proving-key folder can name only a program beside this command, and only one that is meant for
+/// this.
 pub fn check_name(name: &str) -> Result<String> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     ensure!(

@@ -1,4 +1,4 @@
-//! The files of a key folder that the command reads. `make_keys.rs` writes them.
+//! The files of a proving-key folder that the command reads. `make_keys.rs` writes them.
 
 use crate::messages::Hex;
 use crate::{dry_run, evm, json, read, sp1};
@@ -43,7 +43,7 @@ pub struct Binary {
     pub verifying_key: Vec<u8>,
 }
 
-const REMEDY: &str = "Get the key folder from the rollup again";
+const REMEDY: &str = "Get the proving-key folder from the rollup again";
 
 impl KeyFolder {
     pub fn read(folder: &Path) -> Result<Self> {
@@ -65,7 +65,8 @@ impl KeyFolder {
     }
 }
 
-/// Older key folders name no dry run. Only those from a genesis had one, and their rules show that.
+/// Older proving-key folders name no dry run. Only those from a genesis had one, and their rules
+/// show that.
 fn dry_run_until_0_4(rules: &[u8]) -> Option<String> {
     let rules: serde_json::Value = serde_json::from_slice(rules).ok()?;
     rules.get("cancunTime").map(|_| evm::DRY_RUN.into())
@@ -78,6 +79,6 @@ fn binary(folder: &Path, name: &str, hash: Hex<32>) -> Result<Binary> {
 }
 
 fn read_json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T> {
-    let bytes = read(path).context("this is no key folder of `lignum-sp1 keys`")?;
+    let bytes = read(path).context("this is no proving-key folder of `lignum-sp1 keys`")?;
     json::parse(&bytes).with_context(|| format!("cannot use {}", path.display()))
 }

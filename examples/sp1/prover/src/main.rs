@@ -33,13 +33,13 @@ const STACK: usize = 256 << 20;
 #[derive(Parser)]
 #[command(name = "lignum-sp1", about = "Proves a rollup's blocks with SP1 for a lignum node")]
 enum Command {
-    /// Writes the key folder that `lignum deploy` and all nodes take
+    /// Writes the proving-key folder that `lignum deploy` and all nodes take
     Keys(make_keys::Options),
-    /// Speaks lignum's command protocol 2. A node starts this in the key folder
+    /// Speaks lignum's command protocol 2. A node starts this in the proving-key folder
     Serve,
     /// Runs the program on one block without proving, and prints its cycles and SP1's prover gas
     Execute {
-        /// The key folder
+        /// The proving-key folder
         keys: PathBuf,
         /// A JSON file with `parent`, `header`, `data` and `file`, as in a request to prove
         witness: PathBuf,

@@ -1,4 +1,4 @@
-//! `lignum-sp1 keys`: writes a key folder.
+//! `lignum-sp1 keys`: writes a proving-key folder.
 
 use crate::key_folder::Settings;
 use crate::messages::{Hex, unhex};
@@ -64,7 +64,7 @@ pub struct Options {
 
 /// The most gas in a batch. Calls of large contracts fill its witness file to nearly 4 GiB, which is
 /// the nodes' default limit. `evm` has Amsterdam's value under every fork, because a rollup's sizes
-/// outlive its key folder.
+/// outlive its proving-key folder.
 const MAX_GAS_OF_EVM: u64 = 95_000_000;
 const MAX_GAS_OF_OP_EVM: u64 = 200_000_000;
 

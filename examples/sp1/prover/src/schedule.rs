@@ -1,4 +1,5 @@
-//! The file `schedule.json` of a key folder: the surcharges that it proposes for costly work.
+//! The file `schedule.json` of a proving-key folder: the surcharges that it proposes for costly
+//! work.
 
 use crate::json;
 use crate::messages::Hex;
@@ -17,7 +18,7 @@ const OF_OP_EVM: &[u8] = include_bytes!("../../programs/op-evm/schedule.json");
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Schedule {
-    /// A file of another key folder has those of that folder.
+    /// A file of another proving-key folder has those of that folder.
     #[serde(default)]
     verifying_keys: Option<Hex<32>>,
     surcharges: BTreeMap<String, u32>,

@@ -1,5 +1,5 @@
-//! The programs of key folders up to version 0.4.0 read a witness with ethrex's own trie, and share
-//! the dry run. So a completed witness must be enough for that trie, too.
+//! The programs of proving-key folders up to version 0.4.0 read a witness with ethrex's own trie,
+//! and share the dry run. So a completed witness must be enough for that trie, too.
 
 use anyhow::{Error, Result, ensure};
 use ethrex_common::types::Block;

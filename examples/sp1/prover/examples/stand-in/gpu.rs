@@ -41,7 +41,7 @@ fn converse(device: u32, mut stream: UnixStream) -> Result<()> {
                 note(json!({ "event": "setup", "device": device }));
                 let id = statement::sha256(&elf);
                 programs.insert(id, elf);
-                // The server runs in the key folder. Computing the key would take a minute.
+                // The server runs in the proving-key folder. Computing the key would take a minute.
                 Response::Setup { id, vk: bincode::deserialize(&std::fs::read("program.vk")?)? }
             }
             Request::ProveWithMode { mode, key, stdin, .. } => {

@@ -9,7 +9,7 @@ use sp1_sdk::network::signer::NetworkSigner;
 use sp1_sdk::network::{FulfillmentStrategy, NetworkClient, NetworkMode};
 use sp1_verifier::ProofFromNetwork;
 
-/// Prints the public values of a program whose input is "echo". It runs in a key folder.
+/// Prints the public values of a program whose input is "echo". It runs in a proving-key folder.
 pub fn request(has_auctions: bool, url: &str, elf: &[u8]) -> Result<()> {
     let (mode, strategy) = match has_auctions {
         true => (NetworkMode::Mainnet, FulfillmentStrategy::Auction),
