@@ -82,9 +82,9 @@ export const settleByDecree = async (contracts: Contracts, checkpoint: Checkpoin
   await write(registry, recordOf(checkpoint.id), await read(registry, recordOf(genesis)) | number | depth)
   await write(registry, word(head), checkpoint.id)
 
-  // The tip's hash and its number come before `_headThen`.
-  const headThen = await slotOfGenesis(stateUpdate)
-  await write(stateUpdate, word(headThen), checkpoint.id)
-  await write(stateUpdate, word(headThen - 1), await read(stateUpdate, word(headThen - 1)) | number)
-  await write(stateUpdate, word(headThen - 2), checkpoint.blockHash)
+  // The tip's hash and its number come before `_headAtLastUpdate`.
+  const headAtLastUpdate = await slotOfGenesis(stateUpdate)
+  await write(stateUpdate, word(headAtLastUpdate), checkpoint.id)
+  await write(stateUpdate, word(headAtLastUpdate - 1), await read(stateUpdate, word(headAtLastUpdate - 1)) | number)
+  await write(stateUpdate, word(headAtLastUpdate - 2), checkpoint.blockHash)
 }
