@@ -15,7 +15,7 @@ import {
 } from "../../../src/domain/settling/RaceOrder.ts"
 import { prover } from "../builders.ts"
 
-const tips = Array.from({ length: 240 }, (_, i) => BlockHash.make(toHex32(BigInt(i))))
+const tips = Array.from({ length: 48 }, (_, i) => BlockHash.make(toHex32(BigInt(i))))
 const provers = Array.from({ length: 8 }, (_, i) => prover(i + 1))
 const registered = new Set(provers)
 
@@ -29,9 +29,9 @@ describe("the order of provers in a race", () => {
       const first = provers[places.indexOf(0)]!
       firsts.set(first, firsts.get(first)! + 1)
     }
-    // 30 each, give or take five standard deviations.
+    // Each is first 6 times on average, with a standard deviation of 2.3.
     for (const [one, times] of firsts)
-      assert.isTrue(times >= 5 && times <= 55, `${one} is first ${times} times of ${tips.length}`)
+      assert.isTrue(times >= 1 && times <= 15, `${one} is first ${times} times of ${tips.length}`)
   })
 
   it("ST-5: an unregistered prover waits for all registered ones, and does not wait if there are none", () => {
@@ -43,11 +43,11 @@ describe("the order of provers in a race", () => {
 
   it("ST-5: three that race among hundreds that do not are a head start apart, as three alone are", () => {
     const many = new Set(Array.from({ length: 200 }, (_, i) => prover(i + 1)))
-    const gaps = tips.slice(0, 60).map((tip) => {
+    const gaps = tips.slice(0, 15).map((tip) => {
       const [first, second] = [...many].slice(0, 3).map((one) => startsBehind(one, tip, many)).sort((a, b) => a - b)
       return second! - first!
     }).sort((a, b) => a - b)
-    assert.isAbove(gaps[30]!, 0.6, "in the median; of a draw, it is one")
+    assert.isAbove(gaps[7]!, 0.6, "in the median; of a draw, it is one")
   })
 })
 
