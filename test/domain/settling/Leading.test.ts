@@ -67,6 +67,11 @@ describe("ST-12: a prover's status of led runs", () => {
       .toEqual([undefined, undefined])
   })
 
+  it("publishes a miss without the time of its checkpoint", () => {
+    expect(Schema.encodeSync(Leading)({ ...usual, missed: [{ ...shown(bob), waitingSince: 950n }] }))
+      .toEqual({ ...usual, missed: [shown(bob)] })
+  })
+
   it("keeps the names under which the API publishes its schemas", () => {
     expect([Leading, MissedRun].map((schema) => Schema.resolveAnnotations(schema).identifier))
       .toEqual(["Leading", "MissedRun"])

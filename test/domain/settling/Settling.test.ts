@@ -1,5 +1,6 @@
 /** Tests the settler's next step, its patience and its reverts. Three more files test sizes, races and led runs. */
 import { assert, describe, expect, it } from "@effect/vitest"
+import { Option } from "effect"
 import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import {
   decideSettling,
@@ -20,6 +21,7 @@ import {
   other,
   policy,
   proven,
+  race,
   rollup,
   settlableAtZero,
   turnOf,
@@ -32,6 +34,12 @@ const preferred = new ProtocolParameters({ ...defaults, designation: "preferred"
 describe("the next step of a settler", () => {
   const cases: ReadonlyArray<readonly [name: string, given: Case, step: string, atAnyPrice: boolean]> = [
     ["ST-5: in the race it brings what is large enough", {}, "Submit to 3", false],
+    [
+      "ST-5: it needs no end of the race for that",
+      { rollup: { turn: { ...race, endsAt: Option.none() } } },
+      "Submit to 3",
+      false
+    ],
     ["ST-2: a rest that is too small waits", { proven: 2 }, "TooFewBlocks", false],
     ["without proofs there is nothing to bring", { proven: 0 }, "NoProof", false],
     ["without checkpoints there is nothing to bring", { rollup: { open: [] } }, "NoCheckpoint", false],

@@ -67,6 +67,11 @@ describe("ST-2: with updates of 4 blocks, a fund and the tip at block 9, the nex
       { settled: later(9), checkpoints: [18] },
       "Submit to 12"
     ],
+    ["counts from a settled checkpoint at an odd block", {
+      settled: later(7),
+      checkpoints: [11, 15],
+      checkpointInterval: 1
+    }, "Submit to 15"],
     ["ends at a multiple if the tip is genesis", { settled: checkpoint(9), ...noFund }, "Submit to 12"],
     ["has the usual size at any later checkpoint", { settled: later(9), ...noFund }, "Submit to 13"],
     ["has the usual size once the tip has left genesis", { settled: checkpoint(8), ...noFund }, "Submit to 13"],
@@ -84,6 +89,7 @@ describe("ST-2: with updates of 4 blocks, a fund and the tip at block 9, the nex
     ],
     ["waits for the merges", { completeTo: 11 }, "NotMerged"],
     ["CP-6: is small once a pause is refunded in full", paused, "Submit to 11"],
+    ["CP-6: is small if the pause has the only checkpoint", { ...paused, checkpoints: [11] }, "Submit to 11"],
     ["CP-6: is not small a second earlier", { ...paused, timestamp: 169n }, "TooFewBlocks"],
     ["CP-6: is not small without a fund", { ...paused, ...noFund }, "TooFewBlocks"],
     ["CP-6: is not small before the newest checkpoint is proven", { ...paused, provenTo: 10 }, "TooFewBlocks"]

@@ -248,6 +248,11 @@ describe("ND-5: a settler that sends nothing waits for", () => {
       waits("turn", 15, "others", /^only 0xb0b/)
     ],
     ["a leader", state("AnotherProversRun", { leader: peer }), waits("lead", Infinity, "others", /^0xb0b leads/)],
+    [
+      "the same checkpoint before a revert",
+      state("RevertAhead", { checkpoint: 6, because: { _tag: "NotCheckpointed", block: 8 } }),
+      waits("checkpoint", 60, "team", "no checkpoint continues block 8")
+    ],
     ["the end of a failure", failed, waits("failure", 5, "node", "L1 says no")],
     ["the end of its newest failure", { ...failed, lastFailure: "timeout" }, waits("failure", 5, "node", "timeout")],
     ["itself in any other state", state("Starting"), waits("settler", 5, "node", `the settler stays at "starting"`)]
