@@ -1,11 +1,11 @@
-// @module-tag realtime
-/** The L2 node and the readings of L1 are STAND-INS. `Histories.slow.test.ts` has the real contracts. */
+/** The L2 node and the readings of L1 are STAND-INS. `Histories.slow.test.ts` has JSON-RPC and the contracts. */
 import { assert, it } from "@effect/vitest"
 import { Effect, Struct } from "effect"
 import { HeaderUnavailable } from "../../../src/chains/OpenHeader.ts"
 import { locate } from "../../../src/rollup/locate/Location.ts"
 import { parseSubject } from "../../../src/rollup/locate/Subject.ts"
-import { batches, forkOf, startModelNode, trueChain } from "../rpc/modelNode.ts"
+import { behind } from "../../../src/rollup/sources/Source.ts"
+import { batches, forkOf, trueChain } from "../rpc/modelNode.ts"
 import { config, summaryOf } from "../watch/readings.ts"
 
 const hash = `0x${"ab".repeat(32)}`
@@ -16,6 +16,23 @@ it.each([
   ...[hash, hash.slice(2).toUpperCase(), `https://explorer.example/tx/${hash}`].map((text) => [text, { hash }]),
   ...["", "soon", "-1", "1.5", "1,21", hash.slice(0, -1), `${hash}0`].map((text) => [text, undefined])
 ])("reads %j", (text, subject) => assert.deepStrictEqual(parseSubject(text), subject))
+
+/** Returns an EVM node in memory. Like geth, it still finds the blocks of dropped forks by their hashes. */
+const makeNode = () => {
+  const chains = [trueChain.slice(0, 200)]
+  const find = (field, value) => chains.values().flatMap((chain) => chain).find((block) => block[field] === value)
+  const answer = (reply) => (argument) => Effect.andThen(Effect.sync(() => node.onCall()), () => reply(argument))
+  const node = {
+    onCall: () => {},
+    follow: (chain) => chains.unshift(chain),
+    source: {
+      block: answer((height) => chains[0][height] ? Effect.succeed(chains[0][height]) : Effect.fail(behind(""))),
+      findBlock: answer((hash) => Effect.succeed(find("hash", hash)?.height)),
+      findTransaction: answer((hash) => Effect.succeed(find("transaction", hash)))
+    }
+  }
+  return node
+}
 
 /** Batches of three blocks. L1 has finalized batch 2, settled batch 4, and a checkpoint of batch 8. Batch 10 is the newest. */
 const locateIn = (subject, { claimed = batches, open = { latest: 4, finalized: 2 }, ...changes }) =>
@@ -42,7 +59,7 @@ const ask = (subject, changes) =>
 const forkReport = { alarms: [{ code: "SourceForked", message: "" }] }
 const inflated = { claimed: batches.map((batch) => ({ ...batch, height: 10 * batch.height })) }
 
-it.live.each([
+it.effect.each([
   [0, {}, "start true"],
   [6, {}, "settled true"],
   [7, {}, "settled false"],
@@ -60,20 +77,20 @@ it.live.each([
   "block %j is the same by its number, its hash and its transaction",
   ([height, changes, expected]) =>
     Effect.gen(function*() {
-      const { source } = yield* startModelNode
+      const { source } = makeNode()
       const subjects = [{ height }, { hash: trueChain[height].hash }, { hash: trueChain[height].transaction }]
       for (const subject of subjects) assert.strictEqual(yield* ask(subject, { source, ...changes }), expected)
     })
 )
 
-it.live("without a node nothing is final, and a node without hashes still has its block compared", () =>
+it.effect("without a node nothing is final, and a node without hashes still has its block compared", () =>
   Effect.gen(function*() {
     assert.strictEqual(yield* ask({ height: 6 }, {}), "settled null")
     assert.strictEqual(yield* ask({ height: 13 }, {}), "checkpointed false")
     assert.include(yield* ask({ height: 6 }, forkReport), "has forked")
     assert.include(yield* ask({ hash }, {}), "Add --source")
 
-    const node = yield* startModelNode
+    const node = makeNode()
     const source = Struct.omit(node.source, ["findBlock", "findTransaction"])
     assert.strictEqual(yield* ask({ height: 6 }, { source }), "settled true")
     assert.include(yield* ask({ hash }, { source }), "only an EVM node")
@@ -81,9 +98,9 @@ it.live("without a node nothing is final, and a node without hashes still has it
     assert.notMatch(yield* ask({ height: 50 }, { source: node.source, ...inflated }), /^settled/)
   }))
 
-it.live("no block of another fork is settled, whenever the node changes forks", () =>
+it.effect("no block of another fork is settled, whenever the node changes forks", () =>
   Effect.gen(function*() {
-    const node = yield* startModelNode
+    const node = makeNode()
     const { source } = node
     const late = forkOf("late", trueChain, 13, 100)
     node.follow(late)
@@ -114,9 +131,9 @@ const alarms = [
 ]
   .map((code) => ({ code, message: `the text of ${code}` }))
 
-it.live("an answer has the hash, the settled height, and only the alarms that concern its block", () =>
+it.effect("an answer has the hash, the settled height, and only the alarms that concern its block", () =>
   Effect.gen(function*() {
-    const { source } = yield* startModelNode
+    const { source } = makeNode()
     const answer = (subject, changes) =>
       Effect.map(
         locateIn(subject, { alarms, ...changes }),
@@ -141,9 +158,9 @@ it.live("an answer has the hash, the settled height, and only the alarms that co
     assert.include(text, "Settlement is overdue: the text of SettlementOverdue.")
   }))
 
-it.live("refuses what it cannot compare, and says why", () =>
+it.effect("refuses what it cannot compare, and says why", () =>
   Effect.gen(function*() {
-    const node = yield* startModelNode
+    const node = makeNode()
     const { source } = node
     const otherBatches = batches.map((batch) => ({ ...batch, header: { ...batch.header, hash } }))
     for (const claimed of [otherBatches, batches.slice(0, 4)])
