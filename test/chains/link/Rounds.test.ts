@@ -1,91 +1,26 @@
-/** The rounds of a link's follower. The servers and L1 are STAND-INS in memory. `Hostile.slow.test.ts` has real ones. */
-import * as NodeServices from "@effect/platform-node/NodeServices"
+/** The rounds of a link's follower, and its book of announcements. */
 import { expect, it } from "@effect/vitest"
-import { Effect, Layer, Logger, Queue, Schema } from "effect"
-import { HttpClient, HttpClientResponse } from "effect/http"
+import { Effect, Fiber, Logger, Queue, Struct } from "effect"
 import { TestClock } from "effect/testing"
-import { readFileSync, statSync, writeFileSync } from "node:fs"
-import { concat } from "viem"
-import { JoinFile, readJoinFile } from "../../../src/chains/JoinFile.ts"
-import { L1Client } from "../../../src/chains/l1/L1Client.ts"
-import { signAnnouncement } from "../../../src/chains/link/Announcement.ts"
+import dns from "node:dns"
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { afterEach, vi } from "vitest"
+import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { AnnouncementBook, serversInTurn } from "../../../src/chains/link/AnnouncementBook.ts"
-import { publicPart } from "../../../src/chains/link/Fields.ts"
-import { followLink, makeRefresh } from "../../../src/chains/link/Follower.ts"
-import { emptyListing, keyIdOf } from "../../../src/chains/link/Listing.ts"
-import { LinkHttp } from "../../../src/chains/link/Requests.ts"
-import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
+import { followLink } from "../../../src/chains/link/Follower.ts"
+import { unknownUrl } from "../../../src/chains/link/AddressForms.ts"
+import { mayConnect } from "../../../src/platform/net/Confined.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { linkOf } from "../../../src/rollup/link/Link.ts"
-import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { announce, at, fileWith, minute, start, test } from "./linkedCopy.ts"
 import { joinWith, keys, whole } from "./whole.ts"
 
-const minute = 60_000
-const start = 100 * minute
-const pairs = validatorKeys("link", 3)
-
-/** The link's server has port 1. Its host needs no DNS. */
-const at = (port) => `http://team.example:${port}`
-
-const fileWith = (changes = {}) => {
-  const validators = [{ publicKey: keys[0], url: at(1) }, { publicKey: keys[1], url: at(2) }]
-  const file = joinWith({ validators, ledger: { url: at(1) }, bootstrap: [], l1: { confirmations: 8 }, ...changes })
-  return Schema.encodeSync(JoinFile)(publicPart(file))
-}
-
-/** @param urls the port of each validator that the listing names, by its seat */
-const announce = (seat, time, { ledgers = [], urls = {} }) => {
-  const validators = Object.entries(urls).map(([index, port]) => ({ keyId: keyIdOf(keys[index]), url: at(port) }))
-  const { payer, settleWithin } = joinWith()
-  const listing = { ...emptyListing, payer, settleWithin, ledgers, validators }
-  return signAnnouncement(whole, pairs[seat], { time, listing })
-}
 const ofTeam = announce(0, start, { ledgers: [at(7)] })
 
-const test = (name, body) =>
-  it.effect(name, () =>
-    Effect.gen(function*() {
-      yield* TestClock.setTime(start)
-      const path = `${yield* temporaryFolder}/join.json`
-      const origin = { link: linkOf(joinWith(), at(1)), zones: ["public"], isConfirmed: true }
-      writeFileSync(path, JSON.stringify(fileWith()))
-      writeFileSync(path.replace(/json$/, "link"), JSON.stringify(origin))
-      const world = {
-        path,
-        /** The JSON of each route, such as `1/join.json`. */
-        answers: { "1/join.json": fileWith() },
-        /** The ports that were asked for `join.json`. */
-        asked: [],
-        onRequest: () => {},
-        seated: keys.slice(0, 2),
-        seatReads: 0,
-        upgradeChecks: 0,
-        restart: () => makeRefresh(path, origin),
-        copyAfter: (refresh) => Effect.andThen(refresh, readJoinFile(path)),
-        ledgersAfter: (refresh) => Effect.map(world.copyAfter(refresh), ({ ledger }) => ledger.url)
-      }
-      const http = HttpClient.make((request, { pathname, port }) =>
-        Effect.sync(() => {
-          if (pathname === "/join.json") world.asked.push(Number(port))
-          world.onRequest()
-          const answer = world.answers[port + pathname]
-          return HttpClientResponse.fromWeb(request, Response.json(answer ?? {}, { status: answer ? 200 : 404 }))
-        })
-      )
-      // This L1 has only the validators' keys. It confirms no upgrade, because it is of another chain.
-      const reader = {
-        getChainId: async () => void world.upgradeChecks++,
-        readContract: async ({ functionName }) => {
-          if (functionName !== "validatorKeys") throw new Error("no such contract")
-          world.seatReads++
-          return concat(world.seated)
-        }
-      }
-      yield* Effect.gen(() => body(world)).pipe(
-        Effect.provideService(LinkHttp, Layer.succeed(HttpClient.HttpClient, http)),
-        Effect.provideService(L1Client, { chainId: whole.chainId, urls: [at(9)], reader })
-      )
-    }).pipe(Effect.provide(NodeServices.layer)))
+/** Replaces DNS with a STAND-IN that gives every name these IP addresses. None of them is dialled. */
+const resolveAllTo = (...ips) =>
+  vi.spyOn(dns, "lookup").mockImplementation((_host, _options, done) => done(null, ips.map((address) => ({ address }))))
+
+afterEach(() => vi.restoreAllMocks())
 
 it.each([[0, "abcd"], [1, "efab"], [2, "cdef"], [3, "abcd"]])("round %d asks the servers %s", (round, asked) => {
   expect(serversInTurn([..."abcdef"], round).join("")).toBe(asked)
@@ -105,6 +40,22 @@ test("LK-2: a book keeps each seated key's newest announcement, and nothing afte
   expect([book.seated, times()]).toEqual([keys, [6]])
 })
 
+test("a book checks only a key's last announcement in an answer, and keeps no early one", function*(world) {
+  const book = new AnnouncementBook(yield* readJoinFile(world.path))
+  const verdicts = yield* book.add([ofTeam, announce(0, start + 60 * minute, {})])
+  expect([verdicts, book.announcements]).toEqual([new Set(["early"]), []])
+})
+
+test("a book lets other work run after each signature check, but not after an ignored announcement", function*(world) {
+  const book = new AnnouncementBook(yield* readJoinFile(world.path))
+  const offered = [ofTeam, announce(1, 6, {})]
+  const first = yield* Effect.forkChild(book.add(offered), { startImmediately: true })
+  expect(book.announcements).toHaveLength(1)
+  yield* Fiber.join(first)
+  const repeated = yield* Effect.forkChild(book.add(offered), { startImmediately: true })
+  expect(repeated.pollUnsafe()?.value).toEqual(new Set(["ignored"]))
+})
+
 test("L1's set is read every two minutes, or when a file names another one, and stays if L1 fails", function*(world) {
   const copy = yield* readJoinFile(world.path)
   const book = new AnnouncementBook(copy)
@@ -118,6 +69,17 @@ test("L1's set is read every two minutes, or when a file names another one, and 
   const ofSequencer = new AnnouncementBook({ ...copy, source: undefined, validators: undefined })
   yield* ofSequencer.updateSeats([keys])
   expect([world.seatReads, ofSequencer.seated]).toEqual([3, []])
+})
+
+test("a book waits 30 seconds for L1's set, and then keeps the known one", function*(world) {
+  const book = new AnnouncementBook(yield* readJoinFile(world.path))
+  world.reader.readContract = () => new Promise(() => {})
+  const reading = yield* Effect.forkChild(book.updateSeats([]))
+  yield* TestClock.adjust(29_999)
+  expect(reading.pollUnsafe()).toBeUndefined()
+  yield* TestClock.adjust(1)
+  yield* Fiber.join(reading)
+  expect(book.seated).toEqual(world.seated)
 })
 
 test("a hand-over that a server names reaches the copy in the same round", function*(world) {
@@ -144,6 +106,15 @@ test(
   }
 )
 
+test("a signed listing from an earlier link's server does not end the unsigned ones of a new link", function*(world) {
+  const heard = { announcements: [], signingServer: at(5), ownConfirmations: 8 }
+  const heardPath = world.path.replace(/json$/, "announcements")
+  writeFileSync(heardPath, JSON.stringify(heard))
+  world.answers["1/join.json"] = fileWith({ ledger: { url: at(6) } })
+  expect(yield* world.ledgersAfter(yield* world.restart())).toBe(at(6))
+  expect(JSON.parse(readFileSync(heardPath, "utf8"))).toEqual(heard)
+})
+
 test("a round tells the time of the newest listing, and whether the clock is behind", function*(world) {
   const refresh = yield* world.restart()
   world.answers["2/announcements"] = [announce(0, 5, { ledgers: [at(7)] })]
@@ -161,6 +132,63 @@ test("a round fails only if no server answers, with the reason of the link's ser
   yield* refresh
   world.answers = { "1/join.json": fileWith({ registry: whole.vault }) }
   expect(yield* Effect.flip(refresh)).toEqual({ reason: "it has another rollup" })
+})
+
+test("asks the link's server in each round, and the other validators and ledgers in turn", function*(world) {
+  const validators = [{ publicKey: keys[0], url: at(2) }, { publicKey: keys[1], url: unknownUrl }]
+  const file = fileWith({ validators, ledger: { url: [1, 3, 4, 5, 6, 7].map(at) } })
+  writeFileSync(world.path, JSON.stringify(world.answers["1/join.json"] = file))
+  const refresh = yield* world.restart()
+  const round = Effect.map(refresh, () => world.asked.splice(0).toSorted())
+  expect([yield* round, yield* round]).toEqual([[1, 2, 3, 4, 5], [1, 2, 3, 6, 7]])
+})
+
+test("sends all requests of a round at once, so silent servers cost one timeout", function*(world) {
+  const requests = yield* Queue.unbounded()
+  world.onRequest = (route) => Effect.andThen(Queue.offer(requests, route), Effect.never)
+  const round = yield* Effect.forkChild(Effect.flip(yield* world.restart()))
+  yield* Queue.peek(requests)
+  yield* TestClock.adjust("1 second")
+  expect((yield* Queue.takeAll(requests)).toSorted())
+    .toEqual(["1/announcements", "1/join.json", "2/announcements", "2/join.json"])
+  yield* TestClock.adjust("9 seconds")
+  expect(yield* Fiber.join(round)).toEqual({ reason: "it took over 10 seconds" })
+})
+
+test("a sequencer's copy without a ledger follows its peers, and asks for no announcements", function*(world) {
+  const file = Struct.omit(fileWith(), ["source", "validators", "ledger"])
+  const bootstrap = ["/dns4/team.example/tcp/9000"]
+  writeFileSync(world.path, JSON.stringify(file))
+  world.answers["1/join.json"] = { ...file, bootstrap }
+  const requests = []
+  world.onRequest = (route) => void requests.push(route)
+  yield* yield* world.restart()
+  expect(JSON.parse(readFileSync(world.path, "utf8"))).toEqual({ ...file, bootstrap })
+  expect(requests).toEqual(["1/join.json"])
+})
+
+test("addresses in the copy outlast an outage of DNS, and new ones wait for its end", function*(world) {
+  const refresh = yield* world.restart()
+  const addressesAfter = (hosts) => {
+    const url = hosts.map((host) => `http://${host}.example:3`)
+    const bootstrap = hosts.map((host) => `/dns4/${host}.example/tcp/9000`)
+    world.answers["1/join.json"] = fileWith({ ledger: { url }, bootstrap })
+    return Effect.map(world.copyAfter(refresh), (copy) => [copy.ledger.url, ...copy.bootstrap])
+  }
+  const known = ["http://known.example:3", "/dns4/known.example/tcp/9000"]
+  resolveAllTo("1.1.1.1")
+  expect(yield* addressesAfter(["known"])).toEqual(known)
+  resolveAllTo()
+  expect(yield* addressesAfter(["new", "known"])).toEqual(known)
+})
+
+test("a listed server that is not in the copy is confined to public addresses when it is asked", function*(world) {
+  resolveAllTo("1.1.1.1")
+  const refresh = yield* world.restart()
+  world.answers["1/announcements"] = [announce(0, start, { urls: { 2: "http://candidate.example:3" } })]
+  yield* Effect.andThen(refresh, refresh)
+  expect(world.asked).toContain(3)
+  expect(["1.1.1.1", "10.0.0.1"].map((ip) => mayConnect("candidate.example", ip))).toEqual([true, false])
 })
 
 test("asks each listed URL of a validator, and prefers one that answers", function*(world) {
@@ -196,21 +224,6 @@ test("keeps the confirmations that the file had before it followed the link", fu
   expect([yield* after(32), yield* after(5)]).toEqual([32, 8])
 })
 
-test("LK-8: asks L1 once about a served upgrade, and takes none that L1 does not confirm", function*(world) {
-  const refresh = yield* world.restart()
-  const before = yield* world.copyAfter(refresh)
-  const checksAfter = (changes) => {
-    world.answers["1/join.json"] = fileWith(changes)
-    return Effect.map(world.copyAfter(refresh), (copy) => expect(copy).toEqual(before) && world.upgradeChecks)
-  }
-  const verifier = { proofSystems: { "stand-in": { verifier: whole.vault } } }
-  expect(yield* checksAfter({ proofSystems: { "stand-in": { id: 2 } } })).toBe(0)
-  expect([yield* checksAfter(verifier), yield* checksAfter(verifier)]).toEqual([1, 1])
-  expect(yield* checksAfter({ rollup: { parameters: { market: { minPot: "2" } } } })).toBe(2)
-  yield* TestClock.adjust("2 minutes")
-  expect(yield* checksAfter(verifier)).toBe(3)
-})
-
 test("writes nothing if nothing has changed, or if another program has replaced the copy meanwhile", function*(world) {
   const refresh = yield* world.restart()
   const inode = Effect.map(refresh, () => statSync(world.path).ino)
@@ -222,18 +235,25 @@ test("writes nothing if nothing has changed, or if another program has replaced 
   expect(readFileSync(world.path, "utf8")).toBe(replaced)
 })
 
+test("a file that has not come from a link is not followed", function*(world) {
+  rmSync(world.path.replace(/json$/, "link"))
+  yield* followLink(world.path, joinWith(), at(9))
+  yield* TestClock.adjust("1 minute")
+  expect(world.asked).toEqual([])
+})
+
 test("raises LinkSilent after ten minutes without a recent listing, and logs each change once", function*(world) {
   const reports = yield* Queue.unbounded()
   const lines = []
   yield* followLink(world.path, joinWith(), at(9)).pipe(
-    Effect.provideService(Alarms, { observe: (_, condition) => Queue.offer(reports, condition) }),
+    Effect.provideService(Alarms, { observe: (subject, cause) => Queue.offer(reports, cause && [subject, cause]) }),
     Effect.provide(Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))]))
   )
   const after = (millis, answers) => {
     world.answers = answers
     return Effect.andThen(TestClock.adjust(millis), Queue.take(reports))
   }
-  const silent = (reason) => ({ _tag: "LinkSilent", reason: expect.stringMatching(reason) })
+  const silent = (reason) => ["the rollup's link", { _tag: "LinkSilent", reason: expect.stringMatching(reason) }]
   expect(yield* Queue.take(reports)).toBeUndefined()
   expect(yield* after(10 * minute - 15_000, {})).toBeUndefined()
   expect(yield* after(15_000, {})).toEqual(silent(/404/))

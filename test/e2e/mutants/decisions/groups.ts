@@ -14,7 +14,7 @@ export const groups: Readonly<Record<string, Group>> = {
       "src/rollup/config/{Resolve,RollupValues,Defaults,CompleteTerms}.ts",
       "src/rollup/config/{DerivedSizes,DefaultRuns,NewRollupPlan,DeployedValues}.ts"
     ],
-    tests: ["test/rollup/config/*.test.ts"]
+    tests: ["test/rollup/config/{Resolve,NewRollup,Deployed*}.test.ts"]
   },
   refusals: {
     sources: ["src/rollup/deploy/Refusals.ts"],
@@ -30,11 +30,11 @@ export const groups: Readonly<Record<string, Group>> = {
   },
   link: {
     sources: ["src/chains/link/{AnnouncementBook,Follower,Following}.ts"],
-    tests: ["test/chains/link/*.test.ts"]
+    tests: ["test/chains/link/{Decision,Rounds,Upgrades}.test.ts"]
   },
   locate: {
     sources: ["src/rollup/locate/{Location,SettledBlock}.ts", "src/rollup/watch/Locate.ts"],
-    tests: ["test/rollup/locate/*.test.ts", "test/rollup/watch/Lag.test.ts"]
+    tests: ["test/rollup/locate/*.test.ts"]
   },
   settler: {
     sources: ["src/domain/settling/*.ts"],
