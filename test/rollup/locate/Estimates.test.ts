@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
-import { locateBlock } from "../../../src/rollup/watch/Locate.ts"
+import { fetchRecentBatches, locateBlock } from "../../../src/rollup/watch/Locate.ts"
 
 /** The chain starts long ago at block 100. Each batch has five blocks, and takes seven seconds. */
 const batchAt = (number) => ({
@@ -44,6 +44,10 @@ it.effect.each([
   ["a block whose batch the validator lacks", 101, {
     batches: upTo(16).map((each) => ({ ...each, height: each.height + 1 }))
   }, ["settled", null, null, null]],
+  ["a block of a chain that has restarted its count below the start", 10, {
+    batches: upTo(16).map((each, i) => i === 0 ? each : { ...each, height: 5 * i }),
+    open: { batch: 6, height: 30 }
+  }, ["settled", 2, null, null]],
   ["the last settled block", 130, {}, ["settled", 6, null, null]],
   ["the next block", 131, {}, ["checkpointed", 7, null, 20_000]],
   ["a block of a batch that L1 cannot open", 130, { open: null }, ["checkpointed", 6, null, 20_000]],
@@ -108,6 +112,14 @@ it.effect.each([
   ([, batches, batchedHeight, checkpointIn]) =>
     Effect.map(locate(batchedHeight + 1, { ...young, batches }), (found) => {
       expect(found).toMatchObject({ stage: "unbatched", batchedHeight, checkpointIn })
+    })
+)
+
+it.effect.each([[5, 0], [63, 0], [100, 37]])(
+  "the recent batches up to %d begin with %d, also if the validator has newer ones",
+  ([newest, oldest]) =>
+    Effect.map(fetchRecentBatches((from) => Effect.succeed(upTo(200).slice(from)), newest), (recent) => {
+      expect(recent).toEqual(upTo(newest).slice(oldest))
     })
 )
 

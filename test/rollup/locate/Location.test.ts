@@ -40,7 +40,7 @@ const locateIn = (subject, { claimed = batches, open = { latest: 4, finalized: 2
     join: { rollup: config, settling: { blocksPerUpdate: 4 }, source: { start: { height: 0 } } },
     summary: summaryOf(),
     alarms: [],
-    fetchBatches: (from) => Effect.succeed(claimed.slice(from, 11)),
+    fetchBatches: (from) => Number.isInteger(from) ? Effect.succeed(claimed.slice(from, 11)) : Effect.die("no number"),
     openHeader: (tag) =>
       open[tag] === "down"
         ? Effect.fail(new HeaderUnavailable({ reason: "down" }))
@@ -96,6 +96,8 @@ it.effect("without a node nothing is final, and a node without hashes still has 
     assert.include(yield* ask({ hash }, { source }), "only an EVM node")
     assert.include(yield* ask({ height: 50 }, { source, ...inflated }), "another fork")
     assert.notMatch(yield* ask({ height: 50 }, { source: node.source, ...inflated }), /^settled/)
+    node.follow(forkOf("early", trueChain, 2, 100))
+    assert.match(yield* ask({ height: 31 }, { source }), /lacks block .* settled with batch 4.*on another fork/)
   }))
 
 it.effect("no block of another fork is settled, whenever the node changes forks", () =>
@@ -111,11 +113,13 @@ it.effect("no block of another fork is settled, whenever the node changes forks"
 
     const early = forkOf("early", trueChain, 2, 100)
     for (const chains of [[trueChain, early], [early, trueChain]]) {
-      for (let changeAt = 0; changeAt < 12; changeAt++) {
-        for (const chain of chains.toReversed()) node.follow(chain)
-        let calls = 0
-        node.onCall = () => calls++ === changeAt && node.follow(chains[1])
-        assert.notMatch(yield* ask({ hash: early[4].transaction }, { source }), /^settled/)
+      for (const open of [{ latest: 4, finalized: 2 }, { latest: 4 }]) {
+        for (let changeAt = 0; changeAt < 12; changeAt++) {
+          for (const chain of chains.toReversed()) node.follow(chain)
+          let calls = 0
+          node.onCall = () => calls++ === changeAt && node.follow(chains[1])
+          assert.notMatch(yield* ask({ hash: early[4].transaction }, { source, open }), /^settled/)
+        }
       }
     }
   }))
@@ -156,6 +160,43 @@ it.effect("an answer has the hash, the settled height, and only the alarms that 
     const delays = ["TurnsNear", "SettlementOverdue", "BacklogGrowing", "CheckpointsStalled", "VerifiersOff"]
     assert.deepStrictEqual(waiting, { blockHash: null, settledHeight: null, alarms: delays })
     assert.include(text, "Settlement is overdue: the text of SettlementOverdue.")
+  }))
+
+it.effect("an answer has its block's estimates, and the rollup's actual and planned wait", () =>
+  Effect.gen(function*() {
+    const { settling, ...others } = summaryOf()
+    const progress = { quietFor: 1_000, wait: 7_000, plannedWait: 90_000 }
+    const summary = { ...others, progress, settling: { ...settling, usualDelay: 20_000 } }
+    // Batch 9 gets its checkpoint with batch 12, which is two batches of 3 seconds ahead.
+    assert.deepStrictEqual(Struct.omit(yield* locateIn({ height: 26 }, { summary }), ["text"]), {
+      block: 26,
+      blockHash: null,
+      stage: "batched",
+      batch: 9,
+      batchedHeight: 30,
+      settledHeight: 12,
+      checkpointIn: 5_000,
+      settledIn: 25_000,
+      isFinal: false,
+      alarms: [],
+      wait: 7_000,
+      plannedWait: 90_000
+    })
+  }))
+
+it.effect("a validator that no longer gives an unsettled batch contradicts nothing", () =>
+  Effect.gen(function*() {
+    let requests = 0
+    const fetchBatches = (from) => Effect.sync(() => from === 5 && requests++ > 0 ? [] : batches.slice(from, 11))
+    assert.strictEqual(yield* ask({ height: 13 }, { source: makeNode().source, fetchBatches }), "checkpointed false")
+    assert.strictEqual(requests, 2)
+  }))
+
+it.effect("a fault of the node fails with `CannotLocate`", () =>
+  Effect.gen(function*() {
+    const source = { ...makeNode().source, findBlock: () => Effect.fail(behind("it is syncing")) }
+    const { _tag, message } = yield* Effect.flip(locateIn({ height: 6 }, { source }))
+    assert.deepStrictEqual([_tag, message], ["CannotLocate", behind("it is syncing").message])
   }))
 
 it.effect("refuses what it cannot compare, and says why", () =>
