@@ -20,6 +20,7 @@ interface Vm {
     function chainId(uint256) external;
     function computeCreateAddress(address, uint256) external pure returns (address);
     function deal(address, uint256) external;
+    function envOr(string calldata, string calldata) external view returns (string memory);
     function etch(address, bytes calldata) external;
     function expectEmit(bool, bool, bool, bool, address) external;
     function expectRevert(bytes calldata) external;

@@ -121,7 +121,10 @@ library Deploy {
     /// @dev As `new` does. The cheatcode that deploys is no call to `expectRevert`: where a constructor refuses, the test itself would
     /// pass for what is to revert, and end there.
     function create(string memory name, bytes memory arguments) internal returns (address created) {
-        bytes memory code = bytes.concat(CHEATCODES.getCode(string.concat(name, ".sol:", name)), arguments);
+        // `npm test` names the product's build of a contract in a variable. Otherwise forge has compiled the contract.
+        string memory compiled = string.concat(name, ".sol:", name);
+        string memory artifact = CHEATCODES.envOr(string.concat("LIGNUM_TEST_ARTIFACT_", name), compiled);
+        bytes memory code = bytes.concat(CHEATCODES.getCode(artifact), arguments);
         assembly ("memory-safe") {
             created := create(0, add(code, 32), mload(code))
             if iszero(created) {
