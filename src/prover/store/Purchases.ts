@@ -14,8 +14,6 @@
  */
 import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
-import { sumOf } from "../../domain/Amount.ts"
-import type { BlockRef } from "../../domain/Block.ts"
 import { day } from "../../domain/outbox/Budget.ts"
 import {
   reserveAssemblyCost,
@@ -67,8 +65,6 @@ export interface PurchaseBook {
   readonly put: (purchase: Purchase) => Effect.Effect<void>
   /** Notes what has become of a job's newest purchase. A proof also accounts for the one before, if that is open. */
   readonly conclude: (purchase: Purchase, outcome: Outcome) => Effect.Effect<void>
-  /** Returns the cost of the merges that end at one of `lastBlocks`, and were bought in the last `withinMs`. */
-  readonly sumMergeCosts: (lastBlocks: ReadonlyArray<BlockRef>, withinMs: number) => Effect.Effect<bigint>
   readonly prices: Effect.Effect<Prices>
 }
 
@@ -256,14 +252,6 @@ export const openPurchases = Effect.fnUntraced(function*(
     return lost
   })
 
-  const sumMergeCosts = Effect.fnUntraced(function*(lastBlocks: ReadonlyArray<BlockRef>, withinMs: number) {
-    const rows = yield* sql<{ job: JobId; cost: string }>`SELECT job, cost FROM purchases
-      WHERE at >= ${yield* now} - ${Math.ceil(withinMs)} AND job LIKE 'merge:%'`
-    const hashes = new Set(lastBlocks.map(({ hash }) => hash))
-    const matching = rows.filter(({ job }) => Option.exists(aboutOf(job), ({ block }) => hashes.has(block.hash)))
-    return sumOf(matching.map(({ cost }) => BigInt(cost)))
-  })
-
   const prune = Effect.forEach(
     ["purchases", "proof_worths", "proof_prices"],
     (table) =>
@@ -288,7 +276,6 @@ export const openPurchases = Effect.fnUntraced(function*(
       write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
     conclude: ({ job, number }, outcome) =>
       write(concludeOpen(job, outcome === "lost" ? number : number - 1, number, outcome)),
-    sumMergeCosts: (lastBlocks, withinMs) => Effect.orDie(read(sumMergeCosts(lastBlocks, withinMs))),
     prices: Effect.orDie(read(Effect.gen(function*() {
       const asked = yield* Effect.forEach(["block", "merge", "submission"], pricesOf)
       return { ...yield* funds, asked: asked.flat(), lost: yield* lostByBlock }

@@ -95,21 +95,6 @@ virtual(
     }).pipe(alone)
 )
 
-virtual("OC-8: a retry of an assembly does not get back what its merge has cost", () =>
-  Effect.gen(function*() {
-    const node = yield* startBuyer([5, 4], { settling, prices: { submission: 900_000n * gwei } })
-    const soldOf = (wanted) => node.service.sold.filter(({ kind }) => kind === wanted).length
-    // The planner declines the last merge, so the settler buys it. The update earns about 1,100,000 gwei.
-    Object.defineProperty(node.service.prices, "merge", {
-      get: () => soldOf("merge") < 6 ? usualPrices.merge : 400_000n * gwei
-    })
-    yield* until("all merges are bought", Effect.sync(() => soldOf("merge") === 7))
-    yield* pass("1 minute")
-    expect([soldOf("submission"), (yield* activityOf(node))._tag]).toEqual([0, "NotBought"])
-    node.service.prices.submission = usualPrices.submission
-    yield* settledTo(8)
-  }).pipe(alone))
-
 virtual("OC-8: the operator can allow a loss", () =>
   Effect.gen(function*() {
     const node = yield* startBuyer([5, 4], { settling, atLoss: true, prices: { block: 500_000n * gwei } })

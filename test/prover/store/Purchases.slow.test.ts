@@ -33,19 +33,6 @@ for (const { hosts, name, tags } of databases()) {
         expect(verdicts.map(({ _tag }) => _tag)).toEqual(["Stored", "OverBudget", "Stored"])
       }))
 
-    it.live("the cost of merges counts only recent merges that end at the given blocks", () =>
-      Effect.gen(function*() {
-        const { books: [book, other] } = yield* open(20n * gwei)
-        const [last, later] = [2, 3].map((number) => ({ number, hash: `0x${String(number).repeat(64)}` }))
-        for (const [kind, { hash, number }] of [["merge", last], ["merge", later], ["block", last]])
-          yield* book.add(order(`${kind}:${number}:${hash}:parts`), { ...product, kind })
-        yield* Effect.sleep(20)
-        expect([yield* other.sumMergeCosts([last], 60_000.5), yield* other.sumMergeCosts([last], 1)]).toEqual([
-          3n * gwei,
-          0n
-        ])
-      }))
-
     it.live("hosts that buy at once keep within one budget, which is free again after a day", () =>
       Effect.gen(function*() {
         const { books, onFirst } = yield* open(20n * gwei)

@@ -12,7 +12,6 @@
  * What a proof earns:
  * - A merge earns its blocks' mean merge share.
  * - The final proof earns the submitter's share, and after `settling.patience` all that the update pays the node.
- *   The merges that the settler buys for the update are paid from the same amount.
  * - A redundant proof must earn the cost of all its parts.
  *
  * Cancelling an order returns nothing. So a buyer orders only two seconds after announcing a task, in which a collision
