@@ -27,3 +27,17 @@ it.effect("an export at midnight waits for the first block of the new day", () =
     yield* TestClock.adjust("12 seconds")
     assert.deepStrictEqual(yield* Fiber.join(opening), historyAt(first))
   }))
+
+it.effect("an export gives up when the provider's newest block is two minutes old", () =>
+  Effect.gen(function*() {
+    yield* TestClock.setTime(Date.parse("2027-03-02T00:01:55Z"))
+    const attempts = []
+    const open = Effect.map(Clock.currentTimeMillis, (now) => {
+      attempts.push(new Date(now).toISOString().slice(11, 19))
+      return historyAt("2027-03-01T23:59:59Z")
+    })
+    const opening = yield* Effect.forkChild(Effect.flip(openThroughDay(open, "2027-03-01")))
+    yield* TestClock.adjust("8 seconds")
+    const { _tag, mayPass } = yield* Fiber.join(opening)
+    assert.deepStrictEqual([_tag, mayPass, attempts], ["DayUnfinished", false, ["00:01:55", "00:01:59"]])
+  }))
