@@ -60,12 +60,14 @@ it.each([
   ["leaves those blocks to others until then", { now: 59_000 }, []],
   ["first lets the voters raise the price", { missingVote: { price: 9n, othersNeed: 61 } }, []],
   ["keeps within its allowance", { left: 15n }, [1]],
+  ["keeps within its allowance while the price ahead is unknown", { left: 15n, priceAhead: undefined }, [1]],
   ["accepts no loss if even the ceiling is too low", { missingVote: { price: 1n, othersNeed: 0 } }, []],
   ["accepts no loss once it may vote", { missingVote: undefined }, []],
   ["accepts no loss without its operator's consent", { unblockAtLoss: false }, []]
 ])("OC-3, FM-3: a node that must earn its vote %s", (_, change, begun) => {
-  const { left, now, missingVote, unblockAtLoss } = {
+  const { left, now, missingVote, priceAhead, unblockAtLoss } = {
     now: 60_000,
+    priceAhead: 0n,
     left: 99n,
     missingVote: { price: 9n, othersNeed: 0 },
     unblockAtLoss: true,
@@ -75,6 +77,6 @@ it.each([
   planner.resize({ capacity: 8 })
   for (const number of [1, 2, 3]) planner.grow({ ref: ref(number), proverFees: 0n, proverGasUsed: 10n }, 0)
   planner.register([{ number: 3, registeredAt: 0n }])
-  const terms = { reservationPrice: 1n, priceAhead: 0n, missingVote, lossAllowance: { left, daily: 99n }, skew: 0 }
+  const terms = { reservationPrice: 1n, priceAhead, missingVote, lossAllowance: { left, daily: 99n }, skew: 0 }
   expect(planner.decide(now, terms).start.map(({ atom }) => atom.to)).toEqual(begun)
 })

@@ -60,6 +60,23 @@ describe("OC-3: merges that fit together", () => {
     assert.deepStrictEqual([merges.at(-1), merges.reduce((sum, each) => sum + each)], [1, 127])
   })
 
+  it.each([
+    ["an open race", 0, 8, undefined, ["0-2 2-4 4-6 6-8", "0-4 4-8", "0-8"]],
+    ["a led run", 0, 8, true, ["0-2 2-4 4-6", "0-4", "0-6", "0-7", "0-8"]],
+    ["a later led run", 16, 8, true, ["16-18 18-20 20-22", "16-20", "16-22", "16-23", "16-24"]],
+    ["the rest of a led run", 3, 8, true, ["4-6", "3-6", "3-7", "3-8"]],
+    ["a led run of six blocks", 0, 6, true, ["0-2 2-4", "0-4", "0-5", "0-6"]]
+  ])("the rounds of merges in %s, if all blocks are proven at once", (_, tip, runBlocks, isLed, expected) => {
+    const pieces = new MergePieces(8, 0, runBlocks, isLed)
+    for (let from = tip; from < tip + 8; from++) pieces.add(piece(from, from + 1))
+    const rounds = []
+    for (let merges = pieces.within(tip); merges.length > 0; merges = pieces.within(tip)) {
+      rounds.push(merges.map(({ from, to }) => `${from}-${to}`).join(" "))
+      for (const { from, to } of merges) pieces.add(piece(from, to))
+    }
+    assert.deepStrictEqual(rounds, expected)
+  })
+
   it("nothing is merged across the largest range, nor beyond what waits for its neighbour", () => {
     assert.deepStrictEqual(rangesOf(piecesOf(4, piece(2, 4), piece(4, 6)).within(0)), [])
     assert.deepStrictEqual(

@@ -104,4 +104,16 @@ describe("OC-2: with a settlement fund, a new payee's proofs must be worth its s
     change(planner)
     expect(provenTo(planner)).toBe(1)
   })
+
+  it("one proof is too little for a block that is late only in a second", () => {
+    const planner = funded(ownBlocks.slice(0, 1), 100n)
+    planner.register([{ number: 3, registeredAt: 1n - BigInt(defaultParameters.targetLag) }])
+    expect(provenTo(planner)).toBe(0)
+  })
+
+  it("one proof is enough for a block that pays less than this node asks", () => {
+    const planner = funded(ownBlocks.slice(0, 1), 100n)
+    planner.decide(0, termsAt(100_001n))
+    expect(planner.look(0).view.provenTo.number).toBe(1)
+  })
 })
