@@ -578,10 +578,10 @@ describe("OC-6: led runs", () => {
 
   it.each([2 * minute, 20 * minute])("the node forgives at the end of the term, whenever the offence was", (now) => {
     const planner = helped(0, now)
-    grow(planner, 256, now)
-    settle(planner, 255, now)
+    grow(planner, 512, now)
+    settle(planner, 511, now)
     expect(planner.shunned).toEqual([bob])
-    settle(planner, 256, now)
+    settle(planner, 512, now)
     expect(planner.shunned).toEqual([])
   })
 })
