@@ -36,7 +36,7 @@ export const gasEntry = (position: Position, { gasCost, purpose }: Payment): Sta
  */
 export const bondEntry = (position: Position, amount: bigint): StatementEntry => {
   const change = { ...nothing, account: -amount, bond: amount }
-  return { ...position, type: "bond", kind: amount > 0n ? "locked" : "returned", change }
+  return { ...position, type: "bond", kind: amount < 0n ? "returned" : "locked", change }
 }
 
 /** Returns the part of a stretch's changes in balances and nonces that the entries do not explain. */

@@ -221,6 +221,13 @@ it.effect.each([
     Effect.map(read(from, to, { fault }), (books) => expect(books.missing).toEqual(missing))
 )
 
+it.effect("calls a registration's bond locked, also if its amount is unknown", () =>
+  Effect.gen(function*() {
+    const fault = both(withoutArchive, failsAt(["shares"], (block) => block === 5_000))
+    const { lines } = yield* read(300, 300, { fault })
+    expect(lines.filter((line) => line.includes("bond"))).toEqual(["300 bond locked: "])
+  }))
+
 it.effect("counts the missing receipts of a statement without an archive", () =>
   Effect.gen(function*() {
     const { lines, missing } = yield* read(301, 4_405, {
