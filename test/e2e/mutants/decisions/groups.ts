@@ -36,6 +36,20 @@ export const groups: Readonly<Record<string, Group>> = {
     sources: ["src/rollup/locate/{Location,SettledBlock}.ts", "src/rollup/watch/Locate.ts"],
     tests: ["test/rollup/locate/*.test.ts"]
   },
+  market: {
+    sources: [
+      "src/domain/planning/pay/{FirstVote,Payees}.ts",
+      "src/domain/fees/Repricing.ts",
+      "src/chains/l1/gas/PricedCall.ts",
+      "src/rollup/decisions/SuccessorLead.ts"
+    ],
+    tests: [
+      "test/domain/planning/{FirstVote,PayeeAdmission}.test.ts",
+      "test/domain/fees/{BookingGas,RefundCover}.test.ts",
+      "test/chains/l1/gas/PricedCall.test.ts",
+      "test/rollup/decisions/SuccessorLead.test.ts"
+    ]
+  },
   settler: {
     sources: ["src/domain/settling/*.ts"],
     tests: ["test/domain/settling/*.test.ts"]
