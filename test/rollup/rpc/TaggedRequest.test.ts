@@ -39,6 +39,36 @@ it.each([
   expect(Result.isFailure(parseTaggedRequest(body))).toBe(true)
 })
 
+it.each([
+  ["a call without a method", `{"params":["safe"]}`, `{"params":["0xb"]}`],
+  [
+    "a method that only contains a text method's name",
+    `{"method":"my_admin_x","p":"safe"}`,
+    `{"method":"my_admin_x","p":"0xb"}`
+  ],
+  ["a method that is no text", `{"method":["admin_x"],"p":"safe"}`, `{"method":["admin_x"],"p":"0xb"}`],
+  ["tags down to depth 8", `{"p":[[[[[[["safe",["safe"]]]]]]]]}`, `{"p":[[[[[[["0xb",["safe"]]]]]]]]}`],
+  ["the first unsafe integer", `{"id": -9007199254740993,"p":"safe"}`, `{"id":-9007199254740993,"p":"0xb"}`],
+  ["a number with an exponent", `{"p":[12E400,"safe"]}`, `{"p":[12E400,"0xb"]}`]
+])("rewrites %s", (_, text, expected) => expect(rewritten(text)).toBe(expected))
+
+it("replaces a call with an unknown or a stored tag by a harmless call of the same id", () => {
+  const call = (id, method, ...params) => ({ jsonrpc: "2.0", id, method, params })
+  const request = parse(JSON.stringify([
+    call(1, "eth_getLogs", { fromBlock: "finalized", toBlock: "safe" }),
+    call(2, "eth_newFilter", { fromBlock: "finalized" }),
+    call(3, "eth_newFilter", { fromBlock: "latest" }),
+    call(4, "eth_getCode", "finalized")
+  ]))
+  expect(request.tags).toEqual(["finalized", "safe"])
+  expect(JSON.parse(bodyWithHeights(request, (tag) => ({ finalized: 0 })[tag]))).toEqual([
+    call(1, "eth_chainId"),
+    call(2, "eth_chainId"),
+    call(3, "eth_newFilter", { fromBlock: "latest" }),
+    call(4, "eth_getCode", "0x0")
+  ])
+})
+
 it("passes on only the replies that are certainly of good calls", () => {
   const calls = [
     [1, "finalized"],
