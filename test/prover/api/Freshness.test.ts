@@ -101,3 +101,10 @@ it.effect("the newest block of a chain that mines on demand never becomes stale"
     const watch = yield* start({ isDevelopment: true })
     expect((yield* watch.shownAt(3_600_000)).newBlock).toEqual({ at: null, isStale: false })
   }))
+
+it.effect("a node without polls shows no freshness", () =>
+  Effect.gen(function*() {
+    const { changes, refresh } = yield* makeFreshness(undefined, Stream.never)
+    yield* refresh
+    expect(yield* Stream.runCollect(changes)).toEqual([])
+  }))

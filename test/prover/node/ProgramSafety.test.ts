@@ -23,6 +23,10 @@ it.each([
   ["is on a testnet", { chainId: 560_048 }, "warns"],
   ["has the bond's key", {}, "the bond"],
   ["names its own account as the prover", { prover: { account: sender } }, "the bond"],
+  ["has no settings for L1", { changes: { l1: undefined } }, "the bond"],
+  ["names its keys by relative paths, and has no data folder", {
+    changes: { data: undefined, l1: { keyFile: "../secrets/l1.key", prover: offline } }
+  }, "warns"],
   ["has only its key for gas", { prover: offline }, "warns"],
   ["has another key in its working directory", { prover: offline, files: { "here/a.key": "" } }, "here/a.key"],
   ["has another key beside its data folder", { prover: offline, files: { "node/a.key": "" } }, "node/a.key"],
@@ -30,13 +34,13 @@ it.each([
   ["has the key of a proving service", { prover: offline, files: { "node/service.key": "" } }, "warns"],
   ["shares its key with a rollup", { prover: offline, files: paysWith("../secrets/l1.key") }, "secrets/l1.key"],
   ["has a rollup.json whose key is on another machine", { prover: offline, files: paysWith("gone.key") }, "warns"]
-])("without Landlock, a node that %s", async (_, { chainId = 1, files, prover }, expected) => {
+])("without Landlock, a node that %s", async (_, { chainId = 1, changes, files, prover }, expected) => {
   vi.spyOn(process, "platform", "get").mockReturnValue("darwin")
   vi.spyOn(process, "cwd").mockReturnValue(at("here"))
-  vi.stubEnv("SP1_KEY_FILE", at("node/service.key"))
+  vi.stubEnv("SP1_KEY_FILE", "../node/service.key")
   const keyFile = write("secrets/l1.key", `0x${"1".padStart(64, "0")}`)
   for (const entry of Object.entries({ "keys/manifest.json": { command: ["prove"] }, ...files })) write(...entry)
-  const node = { data: at("node/data"), l1: { keyFile, prover }, proving: { keys: at("keys") } }
+  const node = { data: at("node/data"), l1: { keyFile, prover }, proving: { keys: at("keys") }, ...changes }
   const levels = []
   const outcome = await run(
     expectSafeProgram(node, chainId).pipe(

@@ -123,6 +123,9 @@ it.effect.each([
   ["is as new as the rollup", { newest: 0 }, {}, []],
   ["ends at L1's newest checkpoint", { newest: 4, checkpoints: [at2, at4] }, { live: [at2, at4] }, [at2, at4]],
   ["is ahead of L1", { checkpoints: [at2, at4] }, { live: [at2] }, [at2, at4]],
+  ["has L1's checkpoint, whose log the provider lacks", { checkpoints: [at2] }, { live: [at2], lacksLogs: true }, [
+    at2
+  ]],
   ["lacks the newest checkpoint", { checkpoints: [at2] }, { live: [at2, at4] }, [at2, at4]],
   ["lacks all checkpoints", {}, { live: [at2, at4, at6] }, [at2, at4, at6]],
   ["has certified other blocks", { checkpoints: [at2, at3] }, { live: [at2, at4] }, [at2, at3]],
@@ -215,4 +218,11 @@ it.effect("a restored ledger waits for a provider that has the log of L1's check
     const { failure } = yield* Effect.flip(Effect.provideService(checking, OnLastingFailure, Effect.fail))
     expect(failure).toContain("Add a provider with older logs")
     expect(yield* isMarked).toBe(true)
+  })))
+
+it.effect("a sequencer refuses a ledger whose checkpoints cannot be read", () =>
+  inMemory(Effect.gen(function*() {
+    yield* fillLedger({})
+    yield* SqlClient.SqlClient.use((sql) => sql`DROP TABLE checkpoint`)
+    expect((yield* Effect.flip(check({})))._tag).toBe("LedgerDamaged")
   })))

@@ -5,22 +5,26 @@ import { openTermsConsent } from "../../../src/rollup/validator/TermsConsent.ts"
 
 const start = Effect.fnUntraced(function*(mayHaveLearnt, terms) {
   const origins = []
-  const alarms = new Map()
+  const alarms = []
   const store = {
     mayHaveLearntTerms: () => Effect.succeed(mayHaveLearnt),
     noteTermsOrigin: (origin) => Effect.sync(() => origins.push(origin))
   }
-  const observe = (source, seen) => Effect.sync(() => seen ? alarms.set(source, seen._tag) : alarms.delete(source))
+  const observe = (_, seen) => Effect.sync(() => alarms.push(seen?._tag ?? "cleared"))
   const { check, run } = yield* openTermsConsent(store, terms, { observe })
   yield* Effect.forkChild(run, { startImmediately: true })
   return Effect.map(Effect.result(check), ({ failure }) => {
-    return { signs: failure === undefined, alarms: [...alarms.values()], origins }
+    return { refusal: failure?.message, alarms, origins }
   })
 })
 
-const blocked = { signs: false, alarms: ["TermsNotAccepted"], origins: [] }
-const accepted = { signs: true, alarms: [], origins: ["accepted"] }
-const unchanged = { signs: true, alarms: [], origins: [] }
+const blocked = {
+  refusal: expect.stringContaining("has not accepted the terms"),
+  alarms: ["TermsNotAccepted"],
+  origins: []
+}
+const accepted = { alarms: ["cleared"], origins: ["accepted"] }
+const unchanged = { alarms: ["cleared"], origins: [] }
 
 it.effect.each([
   ["learnt terms that terms.json lacks block the signing", true, false, blocked],
@@ -42,5 +46,5 @@ it.effect("LK-7: a running validator signs within a second of the operator's con
     expect(yield* state).toEqual(blocked)
     terms.isAccepted = true
     yield* TestClock.adjust("1 second")
-    expect(yield* state).toEqual(accepted)
+    expect(yield* state).toEqual({ ...accepted, alarms: ["TermsNotAccepted", "cleared"] })
   }))

@@ -1,5 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { Duration, Effect, Fiber } from "effect"
+import { Clock, Duration, Effect, Fiber } from "effect"
+import { HttpClient } from "effect/http"
 import { TestClock } from "effect/testing"
 import { DueTime } from "../../../src/rollup/watch/DueTime.ts"
 
@@ -56,4 +57,18 @@ it.effect("the batches are fetched once for each newest batch, and their pace ou
     yield* TestClock.adjust("3 seconds")
     expect(requests).toBe(2)
     expect(yield* Fiber.join(estimates)).toEqual([71_000, 71_000, 64_000])
+  }))
+
+it.effect("a program without batches asks silent servers a second apart, and then uses the planned pace", () =>
+  Effect.gen(function*() {
+    const asked = []
+    const client = HttpClient.make((_, { host }) =>
+      Effect.flatMap(Clock.currentTimeMillis, (time) => (asked.push([host, time]), Effect.never))
+    )
+    const withServers = { ...join, ledger: { url: "http://a.example,http://b.example,http://c.example" } }
+    const estimating = new DueTime(undefined).estimate(summaryWith(), withServers, [reporting(9)])
+    const estimate = yield* Effect.forkChild(Effect.provideService(estimating, HttpClient.HttpClient, client))
+    yield* TestClock.adjust("3 seconds")
+    expect(asked).toEqual([["a.example", 0], ["b.example", 1_000], ["c.example", 2_000]])
+    expect(yield* Fiber.join(estimate)).toBe(83_000)
   }))
