@@ -53,7 +53,8 @@ it("LK-1: a signature holds for one rollup, one key and one kind of message", ()
   for (const other of [{ chainId: 1 }, { registry: whole.vault }, { genesis: whole.source.start.hash }]) {
     expect(isAuthentic({ ...whole, ...other }, signed)).toBe(false)
   }
-  expect(isAuthentic(whole, { ...signed, publicKey: b })).toBe(false)
+  for (const changed of [{ publicKey: b }, { publicKey: "0x01" }, { signature: "0x01" }])
+    expect(isAuthentic(whole, { ...signed, ...changed })).toBe(false)
   expect(isSignedStatement(a, { kind: "terms", rollup: whole, text: signed.message }, signed.signature)).toBe(false)
   const digest = keccak256(encodeAbiParameters(
     parseAbiParameters("uint256, address, bytes32, string"),
