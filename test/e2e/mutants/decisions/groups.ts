@@ -1,4 +1,4 @@
-/** The modules that decide about money, in groups, each with the quick tests that must notice its mutants. */
+/** The modules that decide about money or guard it, in groups, each with the quick tests that must notice its mutants. */
 export interface Group {
   readonly sources: ReadonlyArray<string>
   readonly tests: ReadonlyArray<string>
@@ -48,6 +48,22 @@ export const groups: Readonly<Record<string, Group>> = {
       "test/domain/fees/{BookingGas,RefundCover}.test.ts",
       "test/chains/l1/gas/PricedCall.test.ts",
       "test/rollup/decisions/SuccessorLead.test.ts"
+    ]
+  },
+  guards: {
+    sources: [
+      "src/rollup/validator/TermsConsent.ts",
+      "src/rollup/sequencer/{LedgerCheck,LedgerBackups}.ts",
+      "src/rollup/{watch/DueTime,rpc/SettledTags}.ts",
+      "src/prover/{api/Freshness,node/ProgramSafety}.ts",
+      "src/{domain/L1Pulse,chains/ledger/LedgerHealth}.ts"
+    ],
+    tests: [
+      "test/rollup/validator/TermsConsent.test.ts",
+      "test/rollup/sequencer/*.test.ts",
+      "test/rollup/{watch/DueTime,rpc/SettledTags}.test.ts",
+      "test/prover/{api/Freshness,node/ProgramSafety}.test.ts",
+      "test/{domain/L1Pulse,chains/ledger/LedgerHealth}.test.ts"
     ]
   },
   settler: {
