@@ -263,8 +263,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. For some hours, the node proves none of that prover's blocks."
-          description: "Check that `lignum status` shows peers. The node tries again by itself after at most 16 of the leader's runs."
+          summary: "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. The node no longer helps with that prover's blocks, unless they are late. That can last for days."
+          description: "Check that `lignum status` shows peers. The node tries again by itself after at most 32 of the leader's runs."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
         expr: "lignum_condition{code=\"LedgerUnavailable\",severity=\"warning\"} == 1"
