@@ -296,7 +296,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes."
-          description: "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/rollup/ledger.md shows how."
+          description: "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/rollup/ledger.md#witness-files shows how."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessFileTooLarge
         expr: "lignum_condition{code=\"WitnessFileTooLarge\"} == 1"
@@ -424,7 +424,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup's contracts are newer than this version of lignum, which cannot check the rewards that they pay."
-          description: "Update lignum, and restart the node: see docs/start/upgrading.md."
+          description: "Update lignum, and restart the node: see docs/start/upgrading.md#the-steps."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorNamed
         expr: "lignum_condition{code=\"SuccessorNamed\"} == 1"
@@ -456,7 +456,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks."
-          description: "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. Until then, this node settles nothing."
+          description: "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system with its verifier on L1: docs/rollup/proof-systems.md#the-verifier-contract says what both must agree on. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProviderFailing
         expr: "lignum_condition{code=\"ProviderFailing\"} == 1"
@@ -472,7 +472,7 @@ groups:
           severity: warning
         annotations:
           summary: "An L1 provider lacks something that the program needs, such as the state of the last 64 blocks. Unless another provider has it, the program can stall when it first asks for that."
-          description: "Change its settings or plan, or name another one in `l1.url`. docs/prover/providers.md lists the needs. The node tries again each minute."
+          description: "Change its settings or plan, or name another one in `l1.url`. docs/prover/providers.md#what-a-provider-must-serve lists the needs. The node tries again each minute."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRelayFailing
         expr: "lignum_condition{code=\"RelayFailing\"} == 1"
@@ -928,7 +928,7 @@ groups:
           severity: warning
         annotations:
           summary: "Blocks come faster than they settle, and the oldest checkpoint has waited for longer than `targetLag`, 30 minutes by default."
-          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md. If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit. Runbook: docs/rollup/watch.md#settlement-falls-behind"
+          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit. Runbook: docs/rollup/watch.md#settlement-falls-behind"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"
@@ -936,7 +936,7 @@ groups:
           severity: warning
         annotations:
           summary: "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's `idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
-          description: "Check that provers can reach the validators or the sequencer. Ask them what `lignum status` says. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md. Runbook: docs/rollup/watch.md#checkpoints-do-not-settle"
+          description: "Check that provers can reach the validators or the sequencer. Ask them what `lignum status` says. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. Runbook: docs/rollup/watch.md#checkpoints-do-not-settle"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPriceRaised
         expr: "lignum_condition{code=\"PriceRaised\"} == 1"
@@ -976,7 +976,7 @@ groups:
           severity: blocking
         annotations:
           summary: "All verifiers are switched off. L1 settles nothing and reverts nothing."
-          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md. If one is named already, read `SuccessorPending` first. Runbook: docs/rollup/decisions.md#install-a-new-program"
+          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md#install-a-new-program. If one is named already, read `SuccessorPending` first."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\",severity=\"warning\"} == 1"
@@ -984,7 +984,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md#withdraw-a-successor. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\",severity=\"blocking\"} == 1"
@@ -992,7 +992,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md#withdraw-a-successor. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due. Runbook: docs/rollup/decisions.md#install-a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"warning\"} == 1"

@@ -115,7 +115,7 @@ export const chainConditions = {
     message: ({ isActive, revision }) =>
       `the ${isActive ? "active" : "next"} contract StateUpdate has revision ${revision}, and this version of lignum ` +
       `knows the rules only up to revision ${presentRevision}. Under that contract, the node audits no rewards`,
-    cure: () => "Update lignum, and restart the node: see docs/start/upgrading.md."
+    cure: () => "Update lignum, and restart the node: see docs/start/upgrading.md#the-steps."
   }),
   SuccessorNamed: kind({
     severity: "warning",
@@ -169,7 +169,7 @@ export const chainConditions = {
       `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each ${one}`,
     cure: () =>
       "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system " +
-      "with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. " +
+      "with its verifier on L1: docs/rollup/proof-systems.md#the-verifier-contract says what both must agree on. " +
       "Until then, this node settles nothing."
   }),
   ProviderFailing: kind({
@@ -193,8 +193,8 @@ export const chainConditions = {
     about: "provider",
     message: ({ needs, provider }) => `the L1 provider ${provider} does not serve ${needs}`,
     cure: (_, { l1Setting, self }) =>
-      `Change its settings or plan, or name another one in ${l1Setting}. docs/prover/providers.md lists the needs. ` +
-      `The ${self} tries again each minute.`
+      `Change its settings or plan, or name another one in ${l1Setting}. ` +
+      `docs/prover/providers.md#what-a-provider-must-serve lists the needs. The ${self} tries again each minute.`
   }),
   RelayFailing: kind({
     severity: "warning",

@@ -141,7 +141,7 @@ export const setupConditions = {
       "The hosts' Postgres refuses the user, lacks the database or a trusted certificate, or is behind a pooler that shares sessions.",
     facts: { url: Schema.String, reason: Schema.String },
     message: ({ reason, url }) => `cannot use the database ${url}: ${reason}`,
-    cure: () => "Check the URL in `cluster.database` or `--database-file`, and see docs/prover/hosts.md."
+    cure: () => "Check the URL in `cluster.database` or `--database-file`, and see docs/prover/hosts.md#postgres."
   }),
   NotRegistered: kind({
     severity: "warning",

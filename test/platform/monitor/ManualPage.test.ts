@@ -39,9 +39,9 @@ it("each alarm has its own section, and its cure leads to its runbook's section"
   }
 })
 
-it("a cure that quotes a heading links to that section", () => {
+it("each link in a cure leads to a section", () => {
   const cures = readFileSync(join(packageRoot, "docs/reference/conditions.md"), "utf8")
-  const links = splitAtLinks(cures).filter(({ text }) => text?.startsWith("\""))
+  const links = splitAtLinks(cures).filter((part) => typeof part !== "string")
   expect(links.length).toBeGreaterThan(5)
   expect(links.filter(({ href }) => !href.includes("#") || !opens(new URL(href, server)))).toEqual([])
   expect(runbookOf("PayerRunningOut")).toContain("#")
