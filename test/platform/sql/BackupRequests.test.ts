@@ -10,6 +10,7 @@ const mistakes = {
   "a missing file": [() => undefined, /ledger.db: it does not exist/],
   "a text file": [(file) => writeFileSync(file, "some notes\n".repeat(100)), /not a database/],
   "a short text file": [(file) => writeFileSync(file, "{}"), /not a database/],
+  "an empty file": [(file) => writeFileSync(file, ""), /not a database/],
   "a folder": [mkdirSync, /not a database/]
 }
 

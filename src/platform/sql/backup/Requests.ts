@@ -107,12 +107,17 @@ const acquireBackupLock = Effect.fnUntraced(function*(file: string): Effect.fn.R
 
 const sqliteNotADatabase = 26
 
+/** The size of SQLite's smallest page. */
+const minDatabaseBytes = 512
+
 /**
  * Whether a path is a file with SQLite's header. Takes no lock, and creates no file. SQLite reads the header, because
  * closing the file in any other way would release this process's locks on it.
  */
 const isDatabase = (file: string): boolean => {
-  if (!statSync(file).isFile()) return false
+  const stats = statSync(file)
+  // SQLite opens an empty file as a new database, whose copies would replace the good backups.
+  if (!stats.isFile() || stats.size < minDatabaseBytes) return false
   try {
     using database = new DatabaseSync(new URL("?immutable=1", pathToFileURL(file)), { readOnly: true })
     database.exec("PRAGMA schema_version")
