@@ -1,7 +1,9 @@
-import { Console, Duration, Effect } from "effect"
+import { Console, Duration, Effect, Result } from "effect"
 import { parseEther } from "viem/utils"
 import { expect, it } from "vitest"
-import { obtainConsent } from "../../../src/cli/up/consent.ts"
+import { obtainConsent, pricePlan } from "../../../src/cli/up/consent.ts"
+import { planNewRollup } from "../../../src/rollup/config/NewRollupPlan.ts"
+import { usualFacts } from "../../rollup/config/resolving.ts"
 import { run, useFolder } from "../../support/files.ts"
 
 const { at, write } = useFolder()
@@ -104,4 +106,23 @@ it.each([
   const permanent = [["starts at", "block 71", ""], ["bond", "0.5 ETH", ""]]
   const { printed } = await obtain(undefined, { stage, stated: { source }, preview: { permanent } })
   expect(printed).toMatch(new RegExp(`starts at +${start}.*bond +0\\.5 ETH`, "s"))
+})
+
+it.each([
+  ["new", { cost: { gas: 9n } }, false, 9n],
+  ["begun", { cost: { gas: 4n } }, true, 4n],
+  ["begun", undefined, true, 0n],
+  ["deployed", undefined, false, 0n]
+])("a %s deployment needs its missing gas, the reserve and the advance", async (stage, creation, isBegun, gas) => {
+  if (isBegun) write("deployment.json", {})
+  const sizes = {
+    blockGas: 50_000,
+    blockTime: terms.blockTime,
+    checkpointInterval: 4,
+    settling: { blocksPerUpdate: 8 }
+  }
+  const plan = Result.getOrThrow(planNewRollup({ l1: { chainId: 77 }, price: { floor: 3n }, ...sizes }, usualFacts))
+  const rollup = { at, file: { reserve: 700n, market: { advance: 30n }, parameters: plan.terms.parameters } }
+  const priced = await run(pricePlan({ creation, rollup, preview: { keys: [at("keys")], plan } }))
+  expect([priced.stage, priced.work]).toEqual([stage, { gas, funds: 730n }])
 })
