@@ -9,6 +9,7 @@
  * KIND may also be a group of TypeScript modules in `decisions/groups.ts`. --only then selects files, and --share has no
  * effect. Some of those mutants change no behaviour, so a group passes if its tests kill 90 % of them.
  */
+import { globSync } from "node:fs"
 import { parseArgs } from "node:util"
 import { circuits } from "./circuits.ts"
 import { contracts } from "./contracts.ts"
@@ -47,7 +48,10 @@ const readArguments = () => {
 const { positionals: [name, ...more], values } = readArguments()
 const kind = kinds[name ?? ""]
 if (Object.hasOwn(groups, name) && more.length === 0) {
-  const { mutants, survivors } = await mutateGroup(groups[name], values.only.split("|"))
+  const texts = values.only.split("|")
+  const sources = globSync(groups[name].sources).filter((path) => texts.some((text) => path.includes(text)))
+  if (sources.length === 0) usage(`no file of the group ${name} has "${values.only}" in its path`)
+  const { mutants, survivors } = await mutateGroup({ ...groups[name], sources })
   const score = 100 * (1 - survivors.length / mutants)
   for (const survivor of survivors) process.stderr.write(`${survivor}\n`)
   process.stdout.write(`${mutants} mutants, ${survivors.length} survived: ${score.toFixed(1)} % were killed\n`)

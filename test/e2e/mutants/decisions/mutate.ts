@@ -1,6 +1,6 @@
 /** Mutates a group of `groups.ts` with Stryker, and reports the mutants that its tests do not notice. */
 import { Stryker } from "@stryker-mutator/core"
-import { globSync, readFileSync } from "node:fs"
+import { readFileSync } from "node:fs"
 import { relative } from "node:path"
 import type { Group } from "./groups.ts"
 
@@ -17,13 +17,11 @@ const describe = ({ fileName, location: { end, start }, replacement, status }): 
 /**
  * Returns the number of mutants, and the descriptions of those that survive. A mutant with which a test file cannot
  * even load counts as killed.
- *
- * @param only selects the source files whose path has one of these texts
  */
-export const mutateGroup = async ({ sources, tests }: Group, only: ReadonlyArray<string>) => {
+export const mutateGroup = async ({ sources, tests }: Group) => {
   process.env.LIGNUM_TEST_FILES = JSON.stringify(tests)
   const results = await new Stryker({
-    mutate: globSync(sources).filter((path) => only.some((text) => path.includes(text))),
+    mutate: [...sources],
     testRunner: "vitest",
     vitest: { configFile: relative(".", `${import.meta.dirname}/vitest.config.ts`), related: false },
     ignorePatterns: ["/*", "!/src", "!/test", "!/contracts", "!/examples", "!/package.json"],
