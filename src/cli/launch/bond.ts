@@ -86,7 +86,7 @@ export const holdsBondKey = ({ address }: Prover, account: LocalAccount): boolea
  * Returns the contracts with the node's fee limits. The node does not run meanwhile, so an earlier run's late
  * transaction may be replaced.
  */
-const contractsFor = ({ node: { l1, settling }, rollup }: Prover, account: LocalAccount): PaidContracts => ({
+export const contractsFor = ({ node: { l1, settling }, rollup }: Prover, account: LocalAccount): PaidContracts => ({
   ...Struct.pick(settling, ["maxFeePerGas", "maxPriorityFeePerGas", "minPriorityFeePerGas", "replaceAfter"]),
   url: urlsOf(l1.url).join(),
   deployment: rollup,
