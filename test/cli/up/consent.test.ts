@@ -62,6 +62,18 @@ it.each([
   ["a flag replaces the proposed bound", undefined, { flags: { ...yes, ...named } }, { ...limits, ...bound("3") }],
   ["a deployed rollup gets no bound", undefined, { stage: "deployed", flags: { ...yes, ...named } }, limits],
   ["`--yes` keeps a stored bound for other values", bounded, { flags: yes }, { ...limits, ...bound("2") }],
+  [
+    "`--max-bond` replaces the bond, and the prover keeps its 0.25 ETH for gas",
+    undefined,
+    { flags: { ...yes, maxBond: parseEther("2") } },
+    { ...limits, prover: parseEther("2.25"), maxBond: parseEther("2"), ...bound("5.3") }
+  ],
+  [
+    "`--yes` keeps the prover's stored limits for other values",
+    { ...bounded, maxBond: 6n },
+    { flags: yes },
+    { ...limits, prover: 9n, maxBond: 6n, ...bound("2") }
+  ],
   ["`--yes` accepts no unused governor", undefined, { flags: yes, preview: unused }, `--accept-unused ${governor}`],
   ["a begun deployment keeps its consent", bounded, { stage: "begun" }, bounded],
   [
