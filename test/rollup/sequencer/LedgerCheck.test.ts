@@ -2,6 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Fiber, Logger, Queue } from "effect"
 import { SqlClient } from "effect/sql"
 import { TestClock } from "effect/testing"
+import { BlockNotFoundError } from "viem"
 import { encodeAbiParameters, encodeEventTopics, getAbiItem, numberToHex } from "viem/utils"
 import { checkpointRegistryAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
@@ -66,9 +67,11 @@ const logOf = (checkpoint, block) => {
 /**
  * A STAND-IN for the provider of an L1 whose timestamps equal its block numbers. All checkpoints after the genesis were
  * registered in block 12. `ended` lists the reverted ones, each with the number of reverts before its registration.
+ * `times` overrides the timestamps of blocks, `logBlock` moves the registrations, and `oldestHeader` prunes headers.
  */
 const clientOf = (l1) => {
   const { ended = [], floor = 0, generation = 0, live = [], tip = genesis } = l1
+  const { logBlock = 12, logRanges = [], oldestHeader = 0, times = {} } = l1
   const records = [[first, 0], ...live.map((checkpoint) => [checkpoint, 0]), ...ended]
   const getters = {
     validatorSet: () => [domain.epoch],
@@ -86,12 +89,15 @@ const clientOf = (l1) => {
   const reader = {
     getBlockNumber: async () => l1.isDown ? Promise.reject(new Error("no connection")) : 13n,
     getBlock: async ({ blockNumber: number = 13n }) => {
-      return { number, timestamp: number, hash: word(number), parentHash: word(number - 1n) }
+      if (number < oldestHeader) throw new BlockNotFoundError({ blockNumber: number })
+      return { number, timestamp: times[number] ?? number, hash: word(number), parentHash: word(number - 1n) }
     },
     readContract,
     multicall: ({ contracts }) => contracts.map((call) => ({ result: readContract(call) })),
     request: async ({ params: [{ fromBlock, toBlock }] }) => {
-      return fromBlock <= 12 && toBlock >= 12 && !l1.lacksLogs ? live.map((checkpoint) => logOf(checkpoint, 12)) : []
+      logRanges.push([Number(fromBlock), Number(toBlock)])
+      const hasLogs = fromBlock <= logBlock && toBlock >= logBlock && !l1.lacksLogs
+      return hasLogs ? live.map((checkpoint) => logOf(checkpoint, logBlock)) : []
     }
   }
   return { reader, each: [], urls: [] }
@@ -211,13 +217,49 @@ it.effect.each([
     expect(yield* Effect.flip(Fiber.join(fiber))).toMatchObject(behind(ledger.newest, 2))
   })))
 
-it.effect("a restored ledger waits for a provider that has the log of L1's checkpoint", () =>
+it.effect.each([
+  ["in the only block of its time", {}, [12, 12]],
+  ["in the first of three blocks with one timestamp", { times: { 11: 12n, 13: 12n }, logBlock: 11 }, [11, 13]],
+  ["in the last of two blocks with one timestamp", { times: { 11: 12n } }, [11, 12]],
+  ["in L1's newest block", { times: { 12: 11n, 13: 12n }, logBlock: 13 }, [13, 13]],
+  ["in the deployment's block", { times: { 10: 12n, 11: 13n, 12: 13n }, logBlock: 10, oldestHeader: 10 }, [10, 10]],
+  ["right after the provider's oldest header", { oldestHeader: 11 }, [12, 12]]
+])(
+  "a ledger adopts a checkpoint that was registered %s, and reads only the logs of that time",
+  ([, l1, range]) =>
+    inMemory(Effect.gen(function*() {
+      const tables = yield* fillLedger({})
+      const logRanges = []
+      yield* check({ ...l1, live: [at2], logRanges })
+      expect(logRanges).toEqual([range])
+      expect((yield* tables.checkpointsFrom(domain, 0, 9)).map(({ certified }) => certified.checkpoint)).toEqual([at2])
+    }))
+)
+
+it.effect.each([
+  ["lacks the log of L1's checkpoint", { lacksLogs: true }, [[12, 12]]],
+  ["has pruned the header of the checkpoint's block", { oldestHeader: 13 }, []],
+  ["has pruned the header before the checkpoint's block", { oldestHeader: 12 }, []],
+  ["has no block of the checkpoint's time", { times: { 12: 11n } }, []]
+])(
+  "a restored ledger waits, and keeps its mark, while the provider %s",
+  ([, l1, expectedRanges]) =>
+    inMemory(Effect.gen(function*() {
+      yield* fillLedger({ isRestored: true })
+      const logRanges = []
+      const checking = check({ ...l1, live: [at2], logRanges })
+      const { failure } = yield* Effect.flip(Effect.provideService(checking, OnLastingFailure, Effect.fail))
+      expect(failure).toContain("Add a provider with older logs")
+      expect(logRanges).toEqual(expectedRanges)
+      expect(yield* isMarked).toBe(true)
+    }))
+)
+
+it.effect("an ordinary ledger starts without L1's checkpoint if the provider has pruned the headers of its time", () =>
   inMemory(Effect.gen(function*() {
-    yield* fillLedger({ isRestored: true })
-    const checking = check({ live: [at2], lacksLogs: true })
-    const { failure } = yield* Effect.flip(Effect.provideService(checking, OnLastingFailure, Effect.fail))
-    expect(failure).toContain("Add a provider with older logs")
-    expect(yield* isMarked).toBe(true)
+    const tables = yield* fillLedger({})
+    yield* check({ live: [at2], oldestHeader: 13 })
+    expect(yield* tables.checkpointsFrom(domain, 0, 9)).toEqual([])
   })))
 
 it.effect("a sequencer refuses a ledger whose checkpoints cannot be read", () =>

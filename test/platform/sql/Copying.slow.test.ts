@@ -1,0 +1,106 @@
+/** Backups of small databases on a real disk, in virtual time. Each backup starts a worker thread. */
+import { expect, it } from "@effect/vitest"
+import { Effect, Queue } from "effect"
+import { SqlClient } from "effect/sql"
+import { TestClock } from "effect/testing"
+import { readdirSync, readFileSync, truncateSync } from "node:fs"
+import { statfs } from "node:fs/promises"
+import { DatabaseSync } from "node:sqlite"
+import { onTestFinished } from "vitest"
+import { copyDatabase } from "../../../src/platform/sql/backup/Copying.ts"
+import { isRestoredCopy, removeCopyMark } from "../../../src/platform/sql/backup/CopyMark.ts"
+import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import { keepBackups } from "../../../src/rollup/sequencer/LedgerBackups.ts"
+import { useFolder } from "../../support/files.ts"
+
+const { at, write } = useFolder()
+
+const nameAt = (time) => `ledger-2027-01-08T${time}-00.000Z.db`
+const listBackups = () => readdirSync(at("backups")).toSorted()
+
+/** Creates a ledger with block 7 beside the given files in `backups`, and sets the clock to 11:20. */
+const openLedger = Effect.fnUntraced(function*(backups = []) {
+  yield* TestClock.setTime(Date.parse("2027-01-08T11:20:00Z"))
+  for (const name of backups) write(`backups/${name}`, "older")
+  const database = new DatabaseSync(at("ledger.db"))
+  onTestFinished(() => database.close())
+  database.exec("PRAGMA synchronous = OFF; CREATE TABLE block (number); INSERT INTO block VALUES (7)")
+  return database
+})
+
+const readBlocks = (name) => {
+  using copy = new DatabaseSync(at(`backups/${name}`), { readOnly: true })
+  return copy.prepare("SELECT number FROM block").all().map(({ number }) => number)
+}
+
+const foreign = ["notes.txt", "signed-2027-01-08T08-00-00.000Z.db"]
+
+it.effect.each([
+  ["keeps the only older copy", [nameAt("09-00")], [nameAt("09-00")]],
+  ["keeps the newest of three older copies", ["08-00", "09-00", "10-00"].map(nameAt), [nameAt("10-00")]],
+  ["is kept beside copies that are dated in the future", ["12-00", "13-00"].map(nameAt), [nameAt("13-00")]],
+  ["deletes no file of another database", foreign, foreign],
+  ["replaces what a crashed backup has left", ["ledger.db.partial", "ledger.db.partial-journal"], []]
+])("a new backup %s", ([, before, kept]) =>
+  Effect.gen(function*() {
+    const copy = yield* copyDatabase(yield* openLedger(before), at("ledger.db"))
+    expect(copy).toBe(at(`backups/${nameAt("11-20")}`))
+    expect(listBackups()).toEqual([...kept, nameAt("11-20")].toSorted())
+    expect(readBlocks(nameAt("11-20"))).toEqual([7])
+  }))
+
+const older = ["09-00", "10-00"].map(nameAt)
+
+it.effect("a damaged copy is deleted, and replaces no older one", () =>
+  Effect.gen(function*() {
+    const database = yield* openLedger(older)
+    database.exec("PRAGMA ignore_check_constraints = ON; CREATE TABLE fee (wei CHECK (wei > 0))")
+    database.exec("INSERT INTO fee VALUES (-1)")
+    expect(yield* Effect.flip(copyDatabase(database, at("ledger.db")))).toMatchObject({
+      _tag: "BackupFailed",
+      file: at("ledger.db"),
+      reason: "its copy is damaged, and so may the file be (CHECK constraint failed in fee)"
+    })
+    expect(listBackups()).toEqual(older)
+    expect(readFileSync(at(`backups/${older[1]}`), "utf8")).toBe("older")
+  }))
+
+it.effect("a backup is skipped unless the disk has room for the file and 200 MB more", () =>
+  Effect.gen(function*() {
+    const database = yield* openLedger(older)
+    const { blocks, bsize } = yield* Effect.promise(() => statfs(at("backups")))
+    const diskMegabytes = Math.ceil(blocks * bsize / 1e6)
+    // The file is sparse, so it takes no room.
+    truncateSync(write("large.db", ""), diskMegabytes * 1e6)
+    const { reason } = yield* Effect.flip(copyDatabase(database, at("large.db")))
+    expect(reason).toBe(`the disk is nearly full, with less than ${diskMegabytes + 200} MB free`)
+    expect(listBackups()).toEqual(older)
+  }))
+
+it.effect("only the copy counts as restored, until its mark is removed", () =>
+  Effect.gen(function*() {
+    const copy = yield* copyDatabase(yield* openLedger(), at("ledger.db"))
+    const runOn = (file, query) => Effect.provide(SqlClient.SqlClient.use(query), layerSqlite(file), { local: true })
+    expect([yield* runOn(at("ledger.db"), isRestoredCopy), yield* runOn(copy, isRestoredCopy)]).toEqual([false, true])
+    yield* runOn(copy, (sql) => Effect.andThen(removeCopyMark(sql), removeCopyMark(sql)))
+    expect(yield* runOn(copy, isRestoredCopy)).toBe(false)
+    expect(readBlocks(nameAt("11-20"))).toEqual([7])
+  }))
+
+it.effect("a sequencer backs up its newest blocks at once and then every ten minutes, without an alarm", () =>
+  Effect.gen(function*() {
+    const database = yield* openLedger()
+    const reports = yield* Queue.unbounded()
+    const observe = (_, seen) => Queue.offer(reports, seen)
+    yield* Effect.forkChild(Effect.provideService(keepBackups(at("ledger.db")), Alarms, { observe }))
+    expect(yield* Queue.take(reports)).toBeUndefined()
+    database.exec("INSERT INTO block VALUES (8)")
+    for (let minutes = 1; minutes <= 10; minutes++) {
+      expect(listBackups()).toEqual([nameAt("11-20")])
+      yield* TestClock.adjust("1 minute")
+      expect(yield* Queue.take(reports)).toBeUndefined()
+    }
+    expect(listBackups()).toEqual([nameAt("11-20"), nameAt("11-30")])
+    expect(listBackups().map(readBlocks)).toEqual([[7], [7, 8]])
+  }))
