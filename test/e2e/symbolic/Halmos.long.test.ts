@@ -43,6 +43,9 @@ it("Halmos finds no counterexample to 13 bounded properties", { timeout: 30 * 60
     "4",
     "--solver-timeout-assertion",
     "300s",
+    // By default, a branch counts as possible after a millisecond, so a busy machine explores impossible loops.
+    "--solver-timeout-branching",
+    "200ms",
     "--no-status",
     "--json-output",
     results
