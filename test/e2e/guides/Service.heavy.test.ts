@@ -48,9 +48,8 @@ it.live.skipIf(missing !== undefined)(
       )
 
       const guide = textOf("ops/README.md").replaceAll("https://l1.example", rollup.l1)
-      const [giveFiles, makeKey, register, givePassword, startNode, startWatcher, ...more] = blocksIn(guide).map((
-        { text }
-      ) => text)
+      const blocks = blocksIn(guide).map(({ text }) => text)
+      const [giveFiles, makeKey, register, givePassword, startNode, _join, _up, startWatcher, ...more] = blocks
       assert.isEmpty(more)
       yield* run(`cd /mnt/files/sent\n${giveFiles}`)
 

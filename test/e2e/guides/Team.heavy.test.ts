@@ -25,7 +25,7 @@ live(
         /(?<=--json ').*(?=')/,
         JSON.stringify(genesis)
       )
-      const { commands: [post, ask, certify], run, start } = yield* guideShell(guide, at("."))
+      const { commands: [restore, post, ask, certify], run, start } = yield* guideShell(guide, at("."))
       yield* run("lignum validator create --key-file validator.key > alice.json\nlignum deploy --config rollup.json")
 
       yield* start(post)
@@ -38,5 +38,10 @@ live(
       )
       writeFileSync(at("checkpoint.json"), JSON.stringify({ checkpoint }))
       assert.strictEqual(JSON.parse((yield* run(certify)).stdout).certificate.signers, "1")
+
+      // `Sequencer.slow.test.ts` starts a sequencer from a real copy.
+      yield* run(`mkdir backups\necho copy > ${/backups\/\S+/.exec(restore)[0]}`)
+      yield* run(restore)
+      assert.strictEqual((yield* run("cat ledger.db")).stdout, "copy\n")
     }).pipe(Effect.scoped)
 )
