@@ -150,6 +150,7 @@ const storyLines = ({ columns, now, since, story }: Frame, room: number): Readon
     }
   }
   take(story.filter(({ at, weight }) => weight === "highlight" && now - at < highlightLife), Math.ceil(room / 2))
+  take(story.filter(({ weight }) => weight !== "detail").slice(-1), room)
   take(story, room)
   return story.flatMap((told) => shown.get(told) ?? [])
 }

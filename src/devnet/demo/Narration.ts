@@ -9,13 +9,17 @@ import { clusterSentence } from "./Cluster.ts"
 import { clusterOf, nameOf, type News, type Picture, transferWay } from "./Picture.ts"
 import { countOf } from "../../domain/CountText.ts"
 
-/** A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. */
+/**
+ * A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. It shows a
+ * `detail` only if the sentence before has room, too.
+ */
 export interface Sentence {
-  readonly weight: "routine" | "usual" | "highlight"
+  readonly weight: "routine" | "detail" | "usual" | "highlight"
   readonly text: string
 }
 
 const routine = (text: string): Sentence => ({ weight: "routine", text })
+const detail = (text: string): Sentence => ({ weight: "detail", text })
 const usual = (text: string): Sentence => ({ weight: "usual", text })
 const highlight = (text: string): Sentence => ({ weight: "highlight", text })
 
@@ -47,7 +51,7 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
     }
     case "Credited":
       if (event.kind === "refund")
-        return [usual(`the settlement fund refunded ${shortAmount(event.amount)} of gas to ${nameOf(event.account)}`)]
+        return [detail(`the settlement fund refunded ${shortAmount(event.amount)} of gas to ${nameOf(event.account)}`)]
       if (event.kind !== "bounty") return []
       return [
         highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)

@@ -114,6 +114,12 @@ describe("ND-5: the live view of a devnet", () => {
     expect(view).not.toMatch(/.{81}/)
   })
 
+  it("shows an update although its details would fill the terminal", () => {
+    const refunds = Array.from({ length: 50 }, (_, i) => ({ at: 0, text: `refund ${i}.`, weight: "detail" }))
+    const story = [{ at: 0, text: "the update.", weight: "usual" }, ...refunds]
+    expect(viewOf([block(1)], { story })).toMatch(/the update\.[^]*refund 49\./)
+  })
+
   it("fits into the terminal, and keeps a highlight among newer sentences", () => {
     const story = Array.from({ length: 50 }, (_, i) => ({
       at: 0,
