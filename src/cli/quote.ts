@@ -41,21 +41,18 @@ const explainSettlementShare = ({ blockCost, gasPerBlock, l1GasPrice }: Settleme
     : `share of the ${ether(blockCost)} that a block costs the rollup at ${gwei(l1GasPrice)}`
 
 /**
- * Formats a quote: a table of the execution, proving and settlement fees, then the `maxProverFee` that suffices for
+ * Formats a quote: a table of the proving and settlement fees, then the `maxProverFee` that suffices for
  * `blocks` blocks.
  */
 const quoteLines = (
   { block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote,
   blocks: number
 ): ReadonlyArray<string> => {
-  const { execution, proverFee, rulePrice, settlement, signalMultiplier } = parts
+  const { proverFee, rulePrice, settlement, signalMultiplier } = parts
   return [
     `as of block ${block}, for a transaction of ${grouped(proverGas)} prover gas`,
     "",
     ...table([
-      execution === null
-        ? ["execution", "-", "not charged on this rollup"]
-        : ["execution", ether(execution.fee), `${grouped(execution.gas)} execution gas · ${gwei(execution.price)}`],
       [
         "proving",
         ether(proverFee),
@@ -66,7 +63,7 @@ const quoteLines = (
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
         : ["settlement", ether(settlement.share), explainSettlementShare(settlement)],
-      ["total", ether(total), ""]
+      ["total", ether(total), "without any fee that the L2 charges for execution"]
     ]),
     "",
     `within ${blocks} ${blocks === 1 ? "block" : "blocks"}, proving costs at most ${
@@ -103,20 +100,15 @@ export const quote = Command.make(
       Flag.withDescription("Highest raise by price votes to allow for, in millionths (default: any)"),
       Flag.optional
     ),
-    executionGas: typedFlag("execution-gas", amount((1n << 64n) - 1n)).pipe(
-      Flag.withDescription("Execution gas, if the rollup charges for execution"),
-      Flag.optional
-    ),
     json: Shared.json("Print one JSON object as the last line; amounts are wei")
   },
-  Effect.fn(function*({ blocks, executionGas, highestSignal, json, overdue, proverGas, rpc }) {
+  Effect.fn(function*({ blocks, highestSignal, json, overdue, proverGas, rpc }) {
     const answer = yield* callOverHttp(FeeControllerRpcs, rpc, (fees) =>
       fees.quote({
         proverGas: ProverGas.make(proverGas),
         blocks,
         ...(Option.isSome(overdue) ? { overdue: ProverGas.make(overdue.value) } : {}),
-        ...(Option.isSome(highestSignal) ? { highestSignal: highestSignal.value } : {}),
-        ...(Option.isSome(executionGas) ? { executionGas: executionGas.value } : {})
+        ...(Option.isSome(highestSignal) ? { highestSignal: highestSignal.value } : {})
       }))
     if (json)
       return yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(Quote)))(answer))

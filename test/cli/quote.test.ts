@@ -42,13 +42,12 @@ describe("FM-5: lignum quote", () => {
       const { code, stdout } = yield* ask(url, "--blocks", "1")
       assert.strictEqual(code, 0)
       assert.match(stdout, /^as of block \d+, for a transaction of 11,000 prover gas$/m)
-      assert.match(stdout, /^execution +- +not charged on this rollup$/m)
       assert.match(
         stdout,
         /^proving +0\.00022 ETH +11,000 prover gas · 20 gwei \(base price 20 gwei ×1 from price votes\)$/m
       )
       assert.match(stdout, /^settlement +0\.00182 gwei +share of 260,000 L1 gas a block · 7 wei$/m)
-      assert.match(stdout, /^total +0\.00022 ETH$/m)
+      assert.match(stdout, /^total +0\.00022 ETH +without any fee that the L2 charges for execution$/m)
       assert.match(
         stdout,
         new RegExp(

@@ -69,20 +69,10 @@ export class SettlementShare extends Schema.Class<SettlementShare>("lignum/Settl
   share: Schema.BigIntFromString
 }) {}
 
-/** The charge for a transaction's execution. */
-export class ExecutionPart extends Schema.Class<ExecutionPart>("lignum/ExecutionPart")({
-  /** The rollup's own execution gas of the transaction. */
-  gas: Schema.BigIntFromString,
-  /** Wei per execution gas. */
-  price: Schema.BigIntFromString,
-  /** Wei. */
-  fee: Schema.BigIntFromString
-}) {}
-
 /** The facts behind a quote. */
 export class QuoteParts extends Schema.Class<QuoteParts>("lignum/QuoteParts")({
-  /** Execution gas · execution price. None where the rollup charges nothing for execution, as the devnet does. */
-  execution: Schema.NullOr(ExecutionPart),
+  /** The L2's own fee for execution, which a prover's node does not know. */
+  execution: Schema.Null,
   /** Wei per prover gas by the rule alone (FM-2). */
   rulePrice: ProverPrice,
   /** Multiplier of the L1 signal in the newest block, in millionths (FM-3). */
@@ -101,7 +91,7 @@ export class Quote extends Schema.Class<Quote>("lignum/Quote")({
   price: ProverPrice,
   /** Wei that the transaction would have paid for proving in the newest block; {@link QuoteParts.proverFee}. */
   fee: Wei,
-  /** Wei: execution, proving and settlement together, as far as they are known now. */
+  /** Wei: the fee for proving, plus the share of settlement if L1's gas price is known. */
   total: Schema.BigIntFromString,
   /**
    * Wei per prover gas that the price cannot exceed within the asked number of blocks, however full they are and
@@ -177,7 +167,6 @@ export const priceBound = (
 
 /** The charges besides proving, as far as they are known. */
 export interface OtherParts {
-  readonly execution?: { readonly gas: bigint; readonly price: bigint }
   readonly settlement?: SettlementFacts
 }
 
@@ -215,22 +204,21 @@ export const quote = (
   header: PricedHeader,
   proverGas: ProverGas,
   options: BoundOptions,
-  { execution, settlement }: OtherParts = {}
+  { settlement }: OtherParts = {}
 ): Quote => {
   const bound = priceBound(header, options)
   const fee = proverFee(proverGas, header.proverPrice)
-  const executionFee = execution === undefined ? 0n : execution.gas * execution.price
   const settling = settlement && settlementShare(settlement, proverGas, options.rule.target, header.proverPrice)
   return new Quote({
     block: header.number,
     proverGas,
     price: header.proverPrice,
     fee,
-    total: executionFee + fee + (settling?.share ?? 0n),
+    total: fee + (settling?.share ?? 0n),
     priceBound: bound,
     maxProverFee: proverFee(proverGas, bound),
     parts: new QuoteParts({
-      execution: execution === undefined ? null : new ExecutionPart({ ...execution, fee: executionFee }),
+      execution: null,
       rulePrice: header.proverPrice === highestPrice
         ? highestPrice
         : priceAt(options.rule, excessBehind(options.rule, header)),

@@ -135,17 +135,14 @@ describe("FM-5: a quote", () => {
     )
   })
 
-  it("the three parts make up the total; what is not known counts nothing", () => {
+  it("proving and settlement make up the total; what is not known counts nothing", () => {
     const header = headerAt(93_500n, 1_250_000n)
     const options = { rule, blockGas, blocks: 3 }
-    const execution = { gas: 21_000n, price: 7n }
-    const whole = quote(header, gas(11_000n), options, { execution, settlement })
-    assert.deepStrictEqual({ ...whole.parts.execution! } as object, { gas: 21_000n, price: 7n, fee: 147_000n })
-    assert.strictEqual(whole.total, 147_000n + whole.parts.proverFee + whole.parts.settlement!.share)
+    const whole = quote(header, gas(11_000n), options, { settlement })
+    assert.strictEqual(whole.total, whole.parts.proverFee + whole.parts.settlement!.share)
     const proving = quote(header, gas(11_000n), options)
     assert.isNull(proving.parts.execution)
     assert.strictEqual(proving.total, proving.fee)
-    assert.strictEqual(quote(header, gas(11_000n), options, { execution }).total, proving.fee + 147_000n)
     assert.strictEqual(whole.maxProverFee, proving.maxProverFee, "what is signed caps the price of proving alone")
   })
 })

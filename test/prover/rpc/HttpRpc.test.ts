@@ -14,12 +14,7 @@ import { PriceView } from "../../../src/prover/roles/fees/PriceFollower.ts"
 import { callOverHttp, NodeUnreachable, serveOverHttp } from "../../../src/prover/rpc/HttpRpc.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }
-const expected = quote(
-  header,
-  ProverGas.make(16_000n),
-  { rule, blockGas: ProverGas.make(32_000n), blocks: 3 },
-  { execution: { gas: 21_000n, price: 7n } }
-)
+const expected = quote(header, ProverGas.make(16_000n), { rule, blockGas: ProverGas.make(32_000n), blocks: 3 })
 const view = new PriceView({
   block: header.number,
   price: header.proverPrice,

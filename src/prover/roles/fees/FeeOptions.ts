@@ -24,8 +24,6 @@ export interface FeeOptions {
     /** Wei per L1 gas, or none while it is unknown. Quotes wait for this effect, so it must complete quickly. */
     readonly l1GasPrice: Effect.Effect<Option.Option<bigint>>
   }
-  /** The execution fee: default gas of a transaction, and wei per gas. Without it, quotes do not include execution. */
-  readonly execution?: { readonly gas: bigint; readonly price: bigint }
   /** How fast the L1 signal can rise. Without it, price bounds assume a constant signal. */
   readonly signal?: SignalCourse
   /** When to flag on L1. Without it, the node never flags. */

@@ -14,7 +14,6 @@ interface QuoteRequest {
   readonly blocks: number
   readonly overdue?: ProverGas
   readonly highestSignal?: bigint
-  readonly executionGas?: bigint
 }
 
 /** Returns the handler of `quote`, which computes a transaction's fee and fee cap from the newest block's price. */
@@ -29,7 +28,7 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
       : Effect.succeed(configured)
   })
   return Effect.fn("FeeController.quote")(function*(asked: QuoteRequest) {
-    const { execution, settlement, signal } = options
+    const { settlement, signal } = options
     const l1GasPrice = settlement === undefined ? Option.none<bigint>() : yield* settlement.l1GasPrice
     const gas = settlementGas && (yield* settlementGas)
     const { block, price, signalMultiplier } = yield* Effect.orDie(
@@ -47,14 +46,9 @@ export const makeQuotes = Effect.fnUntraced(function*(options: FeeOptions, price
         ...(asked.overdue === undefined ? {} : { overdue: asked.overdue }),
         ...(highestSignal === undefined ? {} : { highestSignal })
       },
-      {
-        ...(execution === undefined
-          ? {}
-          : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
-        ...(gas === undefined || Option.isNone(l1GasPrice)
-          ? {}
-          : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* activeMarket } })
-      }
+      gas === undefined || Option.isNone(l1GasPrice)
+        ? {}
+        : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* activeMarket } }
     )
   })
 })

@@ -64,8 +64,7 @@ const callsOf = (proofs: ReadonlyArray<Proof>): ReadonlyArray<readonly [ServiceN
       proverGas: "16000",
       blocks: 10,
       overdue: "32000",
-      highestSignal: "2000000",
-      executionGas: "100"
+      highestSignal: "2000000"
     }],
     ["fee-controller", "quote", { proverGas: "16000", blocks: 1 }],
     ["fee-controller", "changes"],

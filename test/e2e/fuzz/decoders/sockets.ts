@@ -51,15 +51,8 @@ export const httpRequest: Decoder = {
       flagging: null
     })
     const fees = Layer.succeed(FeeController, {
-      quote: ({ executionGas, proverGas, ...asked }) =>
-        Effect.sync(() =>
-          quote(
-            header,
-            proverGas,
-            { rule, blockGas: ProverGas.make(32_000n), ...asked },
-            { execution: { gas: executionGas ?? 21_000n, price: 7n } }
-          )
-        ),
+      quote: ({ proverGas, ...asked }) =>
+        Effect.sync(() => quote(header, proverGas, { rule, blockGas: ProverGas.make(32_000n), ...asked })),
       changes: () => Stream.succeed(view)
     })
     const url = yield* Effect.orDie(Effect.provide(serveOverHttp(FeeControllerRpcs, FeeController, 0), fees))
@@ -78,8 +71,7 @@ export const httpRequest: Decoder = {
           proverGas: "16000",
           blocks: 10,
           overdue: "32000",
-          highestSignal: "2000000",
-          executionGas: "100"
+          highestSignal: "2000000"
         }),
         request("quote", { proverGas: "16000", blocks: 1 }),
         request("changes", null)
