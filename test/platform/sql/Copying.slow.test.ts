@@ -60,7 +60,8 @@ it.effect("a damaged copy is deleted, and replaces no older one", () =>
     expect(yield* Effect.flip(copyDatabase(database, at("ledger.db")))).toMatchObject({
       _tag: "BackupFailed",
       file: at("ledger.db"),
-      reason: "its copy is damaged, and so may the file be (CHECK constraint failed in fee)"
+      reason: "it or its copy is damaged (CHECK constraint failed in fee). " +
+        "Check the disk. If a further try fails too, restore an earlier backup"
     })
     expect(listBackups()).toEqual(older)
     expect(readFileSync(at(`backups/${older[1]}`), "utf8")).toBe("older")

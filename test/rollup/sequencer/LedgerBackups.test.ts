@@ -18,7 +18,8 @@ const start = Effect.gen(function*() {
   return Queue.take(reports)
 })
 
-const failedAttempt = () => ({ _tag: "BackupSkipped", file: at("ledger.db"), reason: "it does not exist" })
+const reason = expect.stringContaining("it does not exist")
+const failedAttempt = () => ({ _tag: "BackupSkipped", file: at("ledger.db"), reason })
 
 it.effect.each([
   ["due without a copy", [], true],

@@ -24,6 +24,16 @@ const pagesPerStep = 500
  */
 const maxStarts = 100
 
+const sqliteCorrupt = 11
+
+/** Says that a database is damaged, with SQLite's finding and the remedy. */
+const explainDamage = (finding: string): string =>
+  `it or its copy is damaged (${finding}). Check the disk. If a further try fails too, restore an earlier backup`
+
+/** Says why a step of a backup failed. */
+const explainFailure = (error: { readonly errcode?: number }): string =>
+  error.errcode === sqliteCorrupt ? explainDamage(reasonOf(error)) : reasonOf(error)
+
 /** Copies an open database to a new file with SQLite's online backup, and flushes each step. Retries a failed start. */
 const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
   await using target = await open(path, "wx", (await stat(file)).mode)
@@ -48,7 +58,7 @@ const checkCopy = async (path: string, signal: AbortSignal): Promise<void> => {
   const script = moduleUrl("./CopyCheckWorker.ts", import.meta.url)
   await using checker = new Worker(script, { workerData: { path, mark: copyMark } })
   const [finding] = await once(checker, "message", { signal })
-  if (finding !== "ok") throw new Error(`its copy is damaged, and so may the file be (${finding})`)
+  if (finding !== "ok") throw new Error(explainDamage(finding))
 }
 
 /** Deletes a database's backups, except for `newest` and the latest other one. */
@@ -70,7 +80,7 @@ export const copyDatabase = Effect.fnUntraced(function*(
     Effect.callback((resume, signal) => {
       const ended = work(signal).then(
         (result) => resume(Effect.succeed(result)),
-        (error) => resume(Effect.fail(new BackupFailed({ file, reason: reasonOf(error) })))
+        (error) => resume(Effect.fail(new BackupFailed({ file, reason: explainFailure(error) })))
       )
       return Effect.promise(() => ended)
     })

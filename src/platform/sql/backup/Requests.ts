@@ -131,7 +131,8 @@ const isDatabase = (file: string): boolean => {
 /** Makes a checked copy of a database, whether or not a program uses it. Returns the copy's path. */
 export const backUpDatabase = Effect.fnUntraced(
   function*(file: string): Effect.fn.Return<string, BackupFailed, Scope.Scope> {
-    if (!existsSync(file)) return yield* new BackupFailed({ file, reason: "it does not exist" })
+    if (!existsSync(file))
+      return yield* new BackupFailed({ file, reason: "it does not exist. Check its path, and the current folder" })
     if (!(yield* attempt(file, () => isDatabase(file))))
       return yield* new BackupFailed({ file, reason: "it is not a database. Name a database file, such as ledger.db" })
     yield* Effect.acquireRelease(acquireBackupLock(file), (lock) => Effect.sync(() => lock.close()), {
