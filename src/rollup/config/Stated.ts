@@ -20,6 +20,10 @@ export const rawFieldsOf = ({ folder, json }: Document): RawFields => {
 /** Whether a file states an L1 provider, even if wrongly. */
 export const statesL1Url = (document: Document): boolean => Predicate.hasProperty(rawFieldsOf(document).l1, "url")
 
+/** Whether the file itself has `market.leadTime`. A completed file can also have it from the deployment. */
+export const statesLeadTime = (document: Document): boolean =>
+  Predicate.hasProperty(rawFieldsOf(document).market, "leadTime")
+
 /** The sections that a rollup can do without, but only if its file says "none". */
 export const waivable = ["governor", "market"] as const
 

@@ -7,7 +7,7 @@
 import { Effect, Struct } from "effect"
 import { presentFork } from "../../chains/l1/gas/PresentFork.ts"
 import { hasShortLead } from "../../domain/contracts/Lead.ts"
-import { type MarketRules, refundFigures, type RefundGas } from "../../domain/contracts/MarketRules.ts"
+import { type MarketRules, refundFigures, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { type GasTerms, hasBookings, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
@@ -42,16 +42,19 @@ export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect
   return Effect.flatMap(presentFork(options), ({ fork }) => refundsUnder(stated, fork))
 }
 
+/** Whether L1's lead time counts instead of the file's. An upgrade brings or ends a short lead without an edit. */
+const followsDeployedLead = ({ file, isLeadStated }: ConfiguredRollup, deployed: MarketRules): boolean =>
+  file.market?.ledRuns === true && !isLeadStated && [deployed, rulesOf(file.parameters)].some(hasShortLead)
+
 /** Returns the deployed market rules that override what the file resolves to. */
-export const keptRules = ({ file, systems }: ConfiguredRollup, deployed: MarketRules): Partial<MarketRules> => ({
+export const keptRules = (rollup: ConfiguredRollup, deployed: MarketRules): Partial<MarketRules> => ({
   ...Struct.pick(deployed, ["refundBlockGas", "refundUpdateGas", "refunds"]),
-  ...file.market?.signalIdle === undefined ? Struct.pick(deployed, ["signalIdle"]) : {},
-  // An upgrade brings a short lead without a change of the file.
-  ...file.market?.ledRuns && file.market.leadTime === undefined && hasShortLead(deployed)
-    ? Struct.pick(deployed, ["leadTime"])
-    : {},
+  ...rollup.file.market?.signalIdle === undefined ? Struct.pick(deployed, ["signalIdle"]) : {},
+  ...followsDeployedLead(rollup, deployed) ? Struct.pick(deployed, ["leadTime"]) : {},
   // A later proof system may be unable to fill the updates of the first one.
-  ...deployed.updateBlocks > systems[0].maxBlocks ? Struct.pick(deployed, ["updateBlocks", "updateInterval"]) : {}
+  ...deployed.updateBlocks > rollup.systems[0].maxBlocks
+    ? Struct.pick(deployed, ["updateBlocks", "updateInterval"])
+    : {}
 })
 
 /**

@@ -2,6 +2,7 @@
 /** The manual's quiet chain as version 0.11.0 deployed it, with a long lead. */
 import { assert } from "@effect/vitest"
 import { Effect, Logger } from "effect"
+import { writeFileSync } from "node:fs"
 import { readMarketRules } from "../../../src/chains/l1/contracts/MarketCheck.ts"
 import { backlogLeadOf } from "../../../src/domain/contracts/Lead.ts"
 import { deploy, deploySuccessor } from "../../../src/rollup/creation/Deploy.ts"
@@ -66,6 +67,30 @@ live(
 )
 
 live(
+  "ST-12: an upgrade to a program that is too slow for the short lead brings the long one",
+  (its) =>
+    Effect.promise(async () => {
+      const { checking, deploying, json, ok, pass, passDays, program } = commandsIn(its)
+      const leadTime = () => json("join.json").rollup.parameters.market.leadTime
+      const market = { ...quietChain.market, leadTime: "8 minutes" }
+      its.configure({ ...quietChain, market, proofSystems: program(1) })
+      await ok(deploying)
+      assert.strictEqual(leadTime(), 8 * 60)
+
+      its.configure({ ...quietChain, proofSystems: program(2) })
+      const slower = { ...json("keys-2/manifest.json"), durations: { encode: "4 minutes" } }
+      writeFileSync(its.at("keys-2/manifest.json"), JSON.stringify(slower))
+      const { deciding, shown } = await pass("upgrade")
+      assert.match(shown, /lead time changes from 8m to 21m/)
+      await passDays(7)
+      await ok(deciding)
+      await ok(deploying)
+      await ok(checking())
+      assert.strictEqual(leadTime(), 21 * 60)
+    })
+)
+
+live(
   "ST-12: an upgrade that keeps the long lead for want of the chain's traffic says so",
   (its) =>
     Effect.gen(function*() {
@@ -75,6 +100,6 @@ live(
       const lines = []
       const logger = Logger.layer([Logger.make(({ message }) => lines.push(String(message)))])
       assert.strictEqual(yield* Effect.provide(withSuccessorLead(stated, stated.file), logger), stated)
-      assert.match(lines.join("\n"), /keeps the long lead time, because .* states no `source.traffic`/)
+      assert.match(lines.join("\n"), /keeps the present lead time, because .* states no `source.traffic`/)
     })
 )

@@ -10,11 +10,12 @@ const source = { kind: "evm", traffic: { blockTime: Duration.seconds(2), gas: 1_
 const market = { ledRuns: true, patience: Duration.minutes(16) }
 
 /** The final proof and its inclusion take 62 seconds. The file's own batch sizes would allow no short lead. */
-const rollupWith = ({ file, merges = false }, leadTime) => {
+const rollupWith = ({ file, isLeadStated = false, merges = false }, leadTime) => {
   const parameters = new ProtocolParameters({ ...defaultParameters, market: { ...rules, leadTime } })
   const sizes = { blockGas: 900e6, blockTime: Duration.seconds(2), checkpointInterval: 16 }
   return {
     path: "team/rollup.json",
+    isLeadStated,
     file: {
       ...sizes,
       settling: { blocksPerUpdate: 16, maxBlocks: 16 },
@@ -32,11 +33,11 @@ const rollupWith = ({ file, merges = false }, leadTime) => {
 }
 
 /** Returns the successor and the log, under terms with batches of 98 million gas and two minutes by default. */
-const propose = ({ gas = 98e6, seconds = 120, ...change }) => {
+const propose = ({ deployedLead = 1_440, gas = 98e6, seconds = 120, ...change }) => {
   const log = []
   const logger = Logger.layer([Logger.make(({ logLevel, message }) => log.push(`${logLevel}: ${message}`))])
   const terms = { blockGas: gas, blockTime: Duration.seconds(seconds) }
-  const successor = Effect.runSync(Effect.provide(withSuccessorLead(rollupWith(change, 1_440), terms), logger))
+  const successor = Effect.runSync(Effect.provide(withSuccessorLead(rollupWith(change, deployedLead), terms), logger))
   return { successor, log }
 }
 
@@ -55,7 +56,7 @@ describe("ST-12: a successor gets a short lead", () => {
       successor: rollupWith(given, 60 * minutes),
       log: [
         `Info: the successor gets a lead time of ${minutes} minutes, so that a dead leader delays its run less. ` +
-        "To keep the long lead, write `market.leadTime` \"24 minutes\" into team/rollup.json"
+        "To keep the present one, write `market.leadTime` \"24 minutes\" into team/rollup.json"
       ]
     })
   })
@@ -68,7 +69,8 @@ describe("ST-12: a successor keeps its lead", () => {
   )
 
   it.each([
-    ["if the team has chosen one", { file: { market: { ...market, leadTime: Duration.minutes(24) } } }, []],
+    ["if the team has chosen one", { isLeadStated: true }, []],
+    ["if it was deployed with a chosen one", { file: { market: { ...market, leadTime: Duration.minutes(24) } } }, []],
     ["if the short lead would exceed the patience", { gas: 259e6 }, []],
     ["if a backlog of runs of 576 seconds would grow", { seconds: 36 }, []],
     ["if a run has two checkpoints", { file: { checkpointInterval: 8 } }, []],
@@ -83,5 +85,22 @@ describe("ST-12: a successor keeps its lead", () => {
     ["without a warning if there is no market", { file: { ...unknownTraffic, market: undefined } }, []]
   ])("%s", (_, given, log) => {
     expect(propose(given)).toEqual({ successor: rollupWith(given, 1_440), log })
+  })
+})
+
+describe("ST-12: a deployed lead of 8 minutes", () => {
+  const deployed = { deployedLead: 480, file: { market: { ...market, leadTime: Duration.minutes(8) } } }
+
+  it.each([
+    ["stays if the leaders' steps still fit", { gas: 98e6 }, 8],
+    ["grows with those steps", { gas: 99e6 }, 9],
+    ["becomes the long lead if no short one fits", { gas: 259e6 }, 24],
+    ["stays if the team has chosen it", { gas: 259e6, isLeadStated: true }, 8]
+  ])("%s", (_, given, minutes) => {
+    const notice = `lead time of ${minutes} minutes, because its leaders need it.* "8 minutes" into`
+    expect(propose({ ...deployed, ...given })).toEqual({
+      successor: rollupWith({ ...deployed, ...given }, 60 * minutes),
+      log: minutes === 8 ? [] : [expect.stringMatching(notice)]
+    })
   })
 })
