@@ -264,7 +264,7 @@ groups:
           severity: warning
         annotations:
           summary: "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. The node no longer helps with that prover's blocks, unless they are late. That can last for days."
-          description: "Check that `lignum status` shows peers. The node tries again by itself after at most 32 of the leader's runs."
+          description: "Check that `lignum status` shows peers. The node tries again by itself after at most 32 runs for each registered prover."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
         expr: "lignum_condition{code=\"LedgerUnavailable\",severity=\"warning\"} == 1"
