@@ -31,6 +31,6 @@ it.effect("a backup of a truncated database names the damage and the remedy, and
     database.exec("CREATE TABLE block (body); INSERT INTO block VALUES (zeroblob(100000))")
     database.close()
     truncateSync(at("ledger.db"), 9_000)
-    assert.match((yield* Effect.flip(backUpDatabase(at("ledger.db")))).message, /damaged.*restore an earlier backup/)
+    assert.match((yield* Effect.flip(backUpDatabase(at("ledger.db")))).message, /damaged.*Check the disk/)
     assert.deepEqual(readdirSync(at("backups")), [])
   }))

@@ -61,7 +61,7 @@ it.effect("a damaged copy is deleted, and replaces no older one", () =>
       _tag: "BackupFailed",
       file: at("ledger.db"),
       reason: "it or its copy is damaged (CHECK constraint failed in fee). " +
-        "Check the disk. If a further try fails too, restore an earlier backup"
+        "Check the disk, and try again. The earlier backups are kept"
     })
     expect(listBackups()).toEqual(older)
     expect(readFileSync(at(`backups/${older[1]}`), "utf8")).toBe("older")

@@ -28,7 +28,7 @@ const sqliteCorrupt = 11
 
 /** Says that a database is damaged, with SQLite's finding and the remedy. */
 const explainDamage = (finding: string): string =>
-  `it or its copy is damaged (${finding}). Check the disk. If a further try fails too, restore an earlier backup`
+  `it or its copy is damaged (${finding}). Check the disk, and try again. The earlier backups are kept`
 
 /** Says why a step of a backup failed. */
 const explainFailure = (error: { readonly errcode?: number }): string =>
