@@ -30,12 +30,18 @@ const inclusionTime = 12_000
 const leaderSlack = 3
 
 /**
+ * Returns the minimum long lead, in milliseconds of whole minutes. A leader after a late one has only a quarter of it
+ * for the final proof.
+ */
+export const minLongLead = (encodeTime: number): number => minute * (Math.floor(4 * encodeTime / minute) + 1)
+
+/**
  * The long leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a
- * slow final proof, for which a leader after a late one has only a quarter of the lead.
+ * slow final proof.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
-  const minutes = defaultLongLead > 4 * encodeTime ? [21, 18, 15, 12, 9, 6] : [24, 27]
-  return minutes.map((each) => each * minute).filter((lead) => lead > 4 * encodeTime)
+  const minutes = defaultLongLead >= minLongLead(encodeTime) ? [21, 18, 15, 12, 9, 6] : [24, 27]
+  return minutes.map((each) => each * minute).filter((lead) => lead >= minLongLead(encodeTime))
 }
 
 /** The longest time for which an absent leader and its deputy keep a run. */

@@ -1,7 +1,7 @@
 /**
  * Drafts each kind of decision, and deploys the contracts that it names.
  */
-import { Effect, FileSystem } from "effect"
+import { Effect, FileSystem, Struct } from "effect"
 import { encodeDeployData, type Hex } from "viem"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
@@ -13,6 +13,7 @@ import { RollupView } from "../../chains/l1/RollupView.ts"
 import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
@@ -33,6 +34,7 @@ import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/E
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/DryRun.ts"
 import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
+import { withRules } from "../deploy/RollupRefunds.ts"
 import { heldRunRisks } from "../forecast/VoteTime.ts"
 import { withSuccessorLead } from "./SuccessorLead.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
@@ -177,7 +179,9 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const { deployment } = files
   const join = joinFileOf(stated, deployment)
   yield* refuseOtherLedger(files.config, files.join, join)
-  const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
+  // This reads the first contract, because the active one may be hostile. So the present lead comes from `join.json`.
+  const checked = yield* checkMarket(stated, deployment, deployment.stateUpdate)
+  const rollup = withRules(checked, Struct.pick(rulesOf(stated.file.parameters), ["leadTime"]))
   yield* checkReach(rollup)
   yield* refuseUnsafeEdit(rollup, deployment)
   const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })

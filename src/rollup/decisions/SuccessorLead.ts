@@ -4,6 +4,7 @@
 import { Effect, Struct } from "effect"
 import { hasShortLead } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { minLongLead } from "../../domain/source/LongRuns.ts"
 import { deriveShortLead } from "../../domain/source/Sizing.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { minutesText } from "../../domain/SpanText.ts"
@@ -18,9 +19,9 @@ const warnOfUnknownTraffic = (path: string): Effect.Effect<void> =>
   )
 
 /**
- * Gives the successor the lead that a new rollup of these sizes would get, unless the team has chosen one. So a long
- * lead can become short, and a short one grows with a slower proof system. Only an upgrade may shorten a lead, because
- * earlier revisions divide a short lead in a backlog.
+ * Gives the successor the short lead that a new rollup of these sizes would get, unless the team has chosen a lead. If
+ * the proof system is too slow for any short lead, the successor gets a long one. Only an upgrade may shorten a lead,
+ * because earlier revisions divide a short lead in a backlog.
  *
  * The sizes of batches are those of the newest terms.
  */
@@ -37,7 +38,9 @@ export const withSuccessorLead = Effect.fnUntraced(function*(
 
   const workload = sourceWorkload({ ...file, market: Struct.omit(market, ["leadTime"]) }, systems[0], speed)
   if (workload === undefined) return yield* Effect.as(warnOfUnknownTraffic(path), rollup)
-  const lead = deriveShortLead(workload, sizesOf({ ...file, blockGas, blockTime })) ?? workload.lead!
+  const shortLead = deriveShortLead(workload, sizesOf({ ...file, blockGas, blockTime }))
+  if (shortLead === undefined && !hasShortLead(rules)) return rollup
+  const lead = shortLead ?? Math.max(workload.lead!, minLongLead(workload.speed.encodeTime))
   const leadTime = Math.ceil(lead / 1_000)
   if (leadTime === rules.leadTime) return rollup
 
@@ -46,7 +49,8 @@ export const withSuccessorLead = Effect.fnUntraced(function*(
     : "because its leaders need it"
   yield* Effect.logInfo(
     `the successor gets a lead time of ${minutesText(lead)}, ${reason}. ` +
-      `To keep the present one, write \`market.leadTime\` "${minutesText(1_000 * rules.leadTime!)}" into ${path}`
+      `To keep the present one, write \`market.leadTime\` "${minutesText(1_000 * rules.leadTime!)}" into ${path}, ` +
+      "and propose again"
   )
   return withRules(rollup, { leadTime })
 })

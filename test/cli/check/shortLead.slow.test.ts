@@ -38,7 +38,7 @@ live(
   (its) =>
     Effect.gen(function*() {
       const { at, chain, configure } = its
-      const { checking, deploying, json, ok, pass, passDays, program } = commandsIn(its)
+      const { checking, deploying, json, ok, pass, passDays, program, proposing } = commandsIn(its)
       configure({ ...quietChain, proofSystems: program(1) })
       const stated = yield* readDeployable(at("rollup.json"))
       const released = (change) => ({ ...withRules(stated, change).options, contracts: releasedContracts("f9dbce3c") })
@@ -62,6 +62,10 @@ live(
         await ok(deploying)
         assert.notInclude(await ok(checking()), "revision")
         assert.deepStrictEqual([rules().leadTime, rules().refunds[0].updateGas], [8 * 60, 600_000])
+
+        configure({ ...quietChain, proofSystems: program(2) })
+        await ok(proposing("upgrade"))
+        assert.strictEqual(json("join.next.json").rollup.parameters.market.leadTime, 8 * 60, "a second upgrade")
       })
     })
 )

@@ -10,7 +10,7 @@ const source = { kind: "evm", traffic: { blockTime: Duration.seconds(2), gas: 1_
 const market = { ledRuns: true, patience: Duration.minutes(16) }
 
 /** The final proof and its inclusion take 62 seconds. The file's own batch sizes would allow no short lead. */
-const rollupWith = ({ file, isLeadStated = false, merges = false }, leadTime) => {
+const rollupWith = ({ encodeTime = 50_000, file, isLeadStated = false, merges = false }, leadTime) => {
   const parameters = new ProtocolParameters({ ...defaultParameters, market: { ...rules, leadTime } })
   const sizes = { blockGas: 900e6, blockTime: Duration.seconds(2), checkpointInterval: 16 }
   return {
@@ -26,7 +26,7 @@ const rollupWith = ({ file, isLeadStated = false, merges = false }, leadTime) =>
       ...file
     },
     systems: [{ id: "own", merges, maxBlocks: 64 }],
-    speed: { gasPerSecond: 1e6, mergeTime: 5_000, encodeTime: 50_000 },
+    speed: { gasPerSecond: 1e6, mergeTime: 5_000, encodeTime },
     contracts: { parameters },
     options: { parameters }
   }
@@ -56,7 +56,7 @@ describe("ST-12: a successor gets a short lead", () => {
       successor: rollupWith(given, 60 * minutes),
       log: [
         `Info: the successor gets a lead time of ${minutes} minutes, so that a dead leader delays its run less. ` +
-        "To keep the present one, write `market.leadTime` \"24 minutes\" into team/rollup.json"
+        "To keep the present one, write `market.leadTime` \"24 minutes\" into team/rollup.json, and propose again"
       ]
     })
   })
@@ -95,6 +95,7 @@ describe("ST-12: a deployed lead of 8 minutes", () => {
     ["stays if the leaders' steps still fit", { gas: 98e6 }, 8],
     ["grows with those steps", { gas: 99e6 }, 9],
     ["becomes the long lead if no short one fits", { gas: 259e6 }, 24],
+    ["becomes so long that its quarter exceeds a slow final proof", { encodeTime: 360_000 }, 25],
     ["stays if the team has chosen it", { gas: 259e6, isLeadStated: true }, 8]
   ])("%s", (_, given, minutes) => {
     const notice = `lead time of ${minutes} minutes, because its leaders need it.* "8 minutes" into`
