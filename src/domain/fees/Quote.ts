@@ -71,8 +71,10 @@ export class SettlementShare extends Schema.Class<SettlementShare>("lignum/Settl
 
 /** The facts behind a quote. */
 export class QuoteParts extends Schema.Class<QuoteParts>("lignum/QuoteParts")({
-  /** The L2's own fee for execution, which a prover's node does not know. */
-  execution: Schema.Null,
+  /** The L2's own fee for execution, in the form of the public calls (ND-2). Null, because no node knows its price. */
+  execution: Schema.NullOr(
+    Schema.Struct({ gas: Schema.BigIntFromString, price: Schema.BigIntFromString, fee: Schema.BigIntFromString })
+  ),
   /** Wei per prover gas by the rule alone (FM-2). */
   rulePrice: ProverPrice,
   /** Multiplier of the L1 signal in the newest block, in millionths (FM-3). */
