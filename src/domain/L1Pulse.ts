@@ -9,7 +9,8 @@
  * of block 7, which was new at 9:00:00. L1 is frozen if block 8 is still the newest at 9:01:12.
  */
 
-const ethereumBlockTime = 12_000
+/** The time between two blocks of Ethereum, in milliseconds. */
+export const ethereumBlockTime = 12_000
 
 /** A shorter limit would mistake a busy machine, or the pause between two polls, for a frozen L1. */
 const minLimit = 15_000

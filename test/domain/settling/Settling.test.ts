@@ -130,8 +130,9 @@ describe("the next step of a settler", () => {
       return step._tag === "Submit" ? step.terms : undefined
     }
     assert.deepStrictEqual(termsOf(other, defaults.turnLength), { paid: false, bounty: 0n })
-    assert.deepStrictEqual(termsOf(me, defaults.turnLength), { paid: true, bounty: defaults.fallbackBounty as bigint })
-    assert.deepStrictEqual(termsOf(me, defaults.turnLength / 2), { paid: true, bounty: defaults.fallbackBounty / 2n })
+    // L1's next block comes 12 of the turn's 1,800 seconds later.
+    assert.deepStrictEqual(termsOf(me, 1_800), { paid: true, bounty: defaults.fallbackBounty * 1_788n / 1_800n })
+    assert.deepStrictEqual(termsOf(me, 912), { paid: true, bounty: defaults.fallbackBounty / 2n })
   })
 })
 
