@@ -21,17 +21,21 @@ import { eventsIn } from "./ChainChecks.ts"
 import { duties } from "./Duties.ts"
 import { disagreesOnProofs, type Plan } from "./Plan.ts"
 import { storeChecks } from "./StoreChecks.ts"
-import { hasMet, ownTransactions, type Part, present } from "./Truth.ts"
+import { atMost, hasMet, logsHiddenUntil, ownTransactions, type Part, present } from "./Truth.ts"
 import { usualGasPrice } from "./World.ts"
 
-const watcher: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
+const watcher: Part = Effect.fnUntraced(function*(truth) {
+  const { blocks, head, node } = truth
   const view = yield* present(Context.get(node.operator.roles, CheckpointWatcher).changes())
+  // After a start from the contracts' state, the counts are lower bounds.
+  const hasSnapshot = logsHiddenUntil(truth) > 0
+  const compareCount = (count: number, all: number) => hasSnapshot ? atMost(count, all) : [count, all] as const
   return {
     "L1 block": [view.l1Block, Math.max(view.l1Block, head.number - 1)],
     tip: [view.tip.hash, head.state.tip.hash],
     "waiting checkpoints": [view.waiting, 0],
-    updates: [view.updates, eventsIn(blocks, "StateUpdated").length],
-    checkpoints: [view.registered, eventsIn(blocks, "CheckpointRegistered").length - 1],
+    updates: compareCount(view.updates, eventsIn(blocks, "StateUpdated").length),
+    checkpoints: compareCount(view.registered, eventsIn(blocks, "CheckpointRegistered").length - 1),
     reverts: [view.reverts, eventsIn(blocks, "CheckpointsReverted").length],
     "invalid certificates": [view.disbelieved, 0]
   } as const

@@ -10,7 +10,16 @@ import type { Earning } from "../../../src/prover/store/Store.ts"
 import type { Mined } from "../../../src/laboratory/ModelChain.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import { hadWrongVerifier } from "./Plan.ts"
-import { hasMet, isCalm, outcomeOf, ownTransactions, type Part, timeOfBlock, type Truth } from "./Truth.ts"
+import {
+  hasMet,
+  isCalm,
+  logsHiddenUntil,
+  outcomeOf,
+  ownTransactions,
+  type Part,
+  timeOfBlock,
+  type Truth
+} from "./Truth.ts"
 
 /** The budget counts every transaction that L1 has charged for, once it has its confirmations (ND-3). */
 const books: Part = Effect.fnUntraced(function*(truth) {
@@ -66,7 +75,10 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   const earnings = yield* store.earnings(1_000)
   const audited = new Set(earnings.map(({ transaction }) => transaction))
   const earning = new Set(eventsIn(blocks.slice(0, final), "Credited").map(({ at }) => at.transaction))
-  const unaudited = ownTransactions(truth).filter(({ hash }) => earning.has(hash) && !audited.has(hash))
+  // After a start from the contracts' state, the audit begins there.
+  const isAuditable = (block: number) => truth.journal.secondOf(timeOfBlock(truth, block)) >= logsHiddenUntil(truth)
+  const unaudited = ownTransactions(truth)
+    .filter(({ block, hash }) => earning.has(hash) && !audited.has(hash) && isAuditable(block))
   const early = ownTransactions(truth)
     .filter(({ block, hash }) => audited.has(hash) && block > head.number - replaceable)
   const left = (yield* store.allOutgoing).filter(({ variants }) => variants.some(({ hash }) => audited.has(hash)))

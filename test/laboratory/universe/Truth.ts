@@ -5,7 +5,7 @@ import { Effect, Stream } from "effect"
 import { type Mined, type ModelBlock, ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger, type ModelRollup } from "../../../src/laboratory/ModelLedger.ts"
 import type { Node, Run } from "./Node.ts"
-import { type Fault, hits, type Plan } from "./Plan.ts"
+import { endOf, type Fault, faultsOf, hits, type Plan } from "./Plan.ts"
 
 export interface Truth extends Run {
   readonly node: Node
@@ -72,6 +72,15 @@ const kindsOf = ({ _tag }: Fault): ReadonlyArray<Fault["_tag"]> =>
 /** Whether the node has met one of these kinds of faults. */
 export const hasMet = ({ node, plan }: Truth, ...kinds: ReadonlyArray<Fault["_tag"]>): boolean =>
   plan.faults.some((fault) => kindsOf(fault).some((kind) => kinds.includes(kind)) && hits(fault, node.prover))
+
+/**
+ * Returns the second until which a provider has hidden logs from the node, or 0. The node may then have started from
+ * the contracts' state.
+ */
+export const logsHiddenUntil = ({ node, plan }: Truth): number => {
+  const hiding = faultsOf(plan, "Provider").filter((fault) => fault.how === "hidesLogs" && hits(fault, node.prover))
+  return Math.max(0, ...hiding.map(endOf))
+}
 
 /** The transactions on L1 that the node has sent, with their blocks. Only wallets fund the vault. */
 export const ownTransactions = (
