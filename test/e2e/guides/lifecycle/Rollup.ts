@@ -227,11 +227,27 @@ export class Rollup extends Machines {
     await this.until("all blocks have settled", async () => await this.settledHeight() === this.l2.height, 180)
   }
 
-  /** A block that is made from now on settles, no alarm remains, and the books balance. The node then prunes. */
-  async expectHealth() {
+  async #settleNewBatch() {
     const { height } = this.l2
     await this.fill()
     await this.until("a new batch settles", async () => await this.settledHeight() > height)
+  }
+
+  /**
+   * Settles batches while a prover shuns a leader, for at most a term of 32 runs for each prover. A jump of the clocks
+   * can end a leader's first call, so that its deputy proves in vain.
+   */
+  async #outlastShunning() {
+    for (let runs = 0; runs < 32 * this.provers.length; runs++) {
+      if (!(await this.alarms()).some(({ code }) => code === "LeaderShunned")) return
+      await this.#settleNewBatch()
+    }
+  }
+
+  /** A block that is made from now on settles, no alarm remains, and the books balance. The node then prunes. */
+  async expectHealth() {
+    await this.#settleNewBatch()
+    await this.#outlastShunning()
     await this.until("no alarm remains", (alarms) => alarms.length === 0)
 
     const { at, balance, credits, held, owed } = await this.l1.books()
