@@ -16,8 +16,11 @@ import {
 } from "./Announcement.ts"
 import { readSeated } from "./Confirm.ts"
 
-/** The pause between two rounds of requests to the rollup's servers. */
-export const roundPause = "15 seconds"
+/** The shortest pause between two rounds of requests to the rollup's servers. */
+export const roundPauseMillis = 15_000
+
+/** How often a validator signs an unchanged listing again. While nothing changes, rounds are as far apart. */
+export const resignAfterMillis = 2 * 60_000
 
 /** How many servers a round asks, beside the link's. */
 const serversPerRound = 4

@@ -12,6 +12,7 @@ import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import {
+  acceptsGzip,
   answer,
   answerBytes,
   answerLines,
@@ -52,8 +53,6 @@ export const plainBytes = (number: BlockNumber, { bytes, isGzip }: StoredBytes):
   const onError = () => new LedgerUnavailable({ number, reason: `the witness file of block ${number} is damaged` })
   return isGzip ? NodeStream.pipeThroughDuplex(bytes, { evaluate: createGunzip, onError }) : bytes
 }
-
-const acceptsGzip = /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i
 
 /**
  * Sends a file, or its rest for a `Range: bytes=N-` request. HTTP lets a server answer any other kind of range with the

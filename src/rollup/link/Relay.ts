@@ -6,20 +6,28 @@
  */
 import { Clock, Effect, Equal, type FileSystem, Layer, Schema, type Scope, Semaphore } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { gzipSync } from "node:zlib"
 import { L1Client, openDaemonClient } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { signAnnouncement, SignedAnnouncement, SignedAnnouncements } from "../../chains/link/Announcement.ts"
-import { AnnouncementBook, keysOf, roundPause, serversInTurn } from "../../chains/link/AnnouncementBook.ts"
+import {
+  AnnouncementBook,
+  keysOf,
+  resignAfterMillis,
+  roundPauseMillis,
+  serversInTurn
+} from "../../chains/link/AnnouncementBook.ts"
 import { followLink } from "../../chains/link/Follower.ts"
 import { emptyListing, hasAddresses, type Listing, listingOf } from "../../chains/link/Listing.ts"
 import { readOrigin } from "../../chains/link/Origin.ts"
 import { askAnnouncements, postAnnouncement } from "../../chains/link/Requests.ts"
 import type { RunningJoin } from "../../chains/RunningJoin.ts"
 import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
-import { answer, refuse } from "../../platform/net/JsonAnswers.ts"
+import { acceptsGzip, refuse } from "../../platform/net/JsonAnswers.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
+import { requestTurn } from "../../platform/net/UrgentFirst.ts"
 
 export interface RelayOptions {
   /** The path of the program's `join.json`. */
@@ -32,23 +40,30 @@ export interface RelayOptions {
 
 type Routes = Layer.Layer<never, never, HttpRouter.HttpRouter>
 
-const resignAfterMillis = 2 * 60_000
-
 /** Returns the URLs of the validators in the program's `join.json`, except the one with its own key. */
 const otherValidators = ({ key, running }: RelayOptions): ReadonlyArray<string> =>
   (running.stated.validators ?? []).filter(({ publicKey }) => publicKey !== key?.publicKey).map(({ url }) => url)
 
-/** Asks the validators in the program's own file for their announcements, a few in each round. */
+/**
+ * Asks the validators in the program's own file for their announcements, a few in each round. While any of them
+ * answers, the pause doubles up to the time after which they sign again. A change of the file ends the pause.
+ */
 const collect = Effect.fnUntraced(function*(
   book: AnnouncementBook,
   options: RelayOptions
 ): Effect.fn.Return<never, never, L1Client> {
-  const askOne = (server: string): Effect.Effect<void> =>
-    Effect.ignore(Effect.flatMap(askAnnouncements(server), (offered) => book.add(offered)))
-  for (let round = 0;; round++) {
+  const askOne = (server: string): Effect.Effect<boolean> =>
+    Effect.isSuccess(Effect.flatMap(askAnnouncements(server), (offered) => book.add(offered)))
+  for (let round = 0, pause = 0;; round++) {
     yield* book.updateSeats([keysOf(options.running.stated)])
-    yield* Effect.forEach(serversInTurn(otherValidators(options), round), askOne, { concurrency: "unbounded" })
-    yield* Effect.sleep(roundPause)
+    const servers = serversInTurn(otherValidators(options), round)
+    const answered = yield* Effect.forEach(servers, askOne, { concurrency: "unbounded" })
+    pause = answered.includes(true)
+      ? Math.min(Math.max(2 * pause, roundPauseMillis), resignAfterMillis)
+      : roundPauseMillis
+    const { stated } = options.running
+    for (let waited = 0; waited < pause && options.running.stated === stated; waited += roundPauseMillis)
+      yield* Effect.sleep(roundPauseMillis)
   }
 })
 
@@ -73,11 +88,27 @@ const announce = Effect.fnUntraced(function*(
   }
 })
 
-const encodeAnnouncements = Schema.encodeSync(SignedAnnouncements)
+const encodeAnnouncements = Schema.encodeSync(Schema.fromJsonString(SignedAnnouncements))
 
-/** Serves `GET /announcements` with the signed announcements that this server holds. */
-const passOnRoute = (book: AnnouncementBook): Routes =>
-  HttpRouter.add("GET", "/announcements", answer(Effect.sync(() => book.announcements), encodeAnnouncements))
+/**
+ * Serves `GET /announcements` with the signed announcements that this server holds. Each may list all validators, so
+ * only compression keeps the answer from growing with the square of their number.
+ */
+const passOnRoute = (book: AnnouncementBook): Routes => {
+  let held: { readonly signatures: string; readonly json: string; readonly gzip: Uint8Array } | undefined
+  const respond = ({ headers }: HttpServerRequest.HttpServerRequest): HttpServerResponse.HttpServerResponse => {
+    const signatures = book.announcements.map(({ signature }) => signature).join()
+    if (held?.signatures !== signatures) {
+      const json = encodeAnnouncements(book.announcements)
+      held = { signatures, json, gzip: gzipSync(json) }
+    }
+    const options = { contentType: "application/json", headers: { vary: "accept-encoding" } }
+    return acceptsGzip.test(headers["accept-encoding"] ?? "")
+      ? HttpServerResponse.setHeader(HttpServerResponse.uint8Array(held.gzip, options), "content-encoding", "gzip")
+      : HttpServerResponse.text(held.json, options)
+  }
+  return HttpRouter.add("GET", "/announcements", (request) => Effect.map(requestTurn, () => respond(request)))
+}
 
 /**
  * Serves `POST /announcements`, to which anyone may send. A pause after each forged or early announcement limits the

@@ -118,12 +118,12 @@ test("a signed listing from an earlier link's server does not end the unsigned o
 test("a round tells the time of the newest listing, and whether the clock is behind", function*(world) {
   const refresh = yield* world.restart()
   world.answers["2/announcements"] = [announce(0, 5, { ledgers: [at(7)] })]
-  expect(yield* refresh).toEqual({ newestListingAt: start, isClockBehind: false })
+  expect(yield* refresh).toMatchObject({ newestListingAt: start, isClockBehind: false })
   world.answers = { "2/announcements": [announce(0, start + 60 * minute, {})] }
   yield* TestClock.adjust(10 * minute - 1)
-  expect(yield* refresh).toEqual({ newestListingAt: start, isClockBehind: true })
+  expect(yield* refresh).toMatchObject({ newestListingAt: start, isClockBehind: true })
   yield* TestClock.adjust(1)
-  expect(yield* refresh).toEqual({ newestListingAt: 5, isClockBehind: true })
+  expect(yield* refresh).toMatchObject({ newestListingAt: 5, isClockBehind: true })
 })
 
 test("a round fails only if no server answers, with the reason of the link's server", function*(world) {
@@ -261,4 +261,20 @@ test("raises LinkSilent after ten minutes without a recent listing, and logs eac
   expect(yield* after(15_000, { "2/announcements": [announce(0, 10 * start, {})] })).toEqual(silent(/clock/))
   expect(yield* after(15_000, { "1/join.json": fileWith() })).toBeUndefined()
   expect(lines).toEqual([expect.stringMatching(/^keeps its addresses.*404/), "follows the rollup's link again"])
+})
+
+test("asks for announcements every two minutes, and at once when the link's file changes", function*(world) {
+  const reports = yield* Queue.unbounded()
+  const observe = () => Queue.offer(reports, undefined)
+  yield* Effect.provideService(followLink(world.path, joinWith(), at(9)), Alarms, { observe })
+  yield* Queue.take(reports)
+  const nextRound = Effect.andThen(TestClock.adjust("15 seconds"), Queue.take(reports))
+  world.asked.length = 0
+  yield* TestClock.adjust("105 seconds")
+  expect(world.asked).toEqual(Array(7).fill(1))
+  yield* nextRound
+  expect(world.asked).toContain(2)
+  world.answers["1/join.json"] = fileWith({ ledger: { url: at(8) } })
+  yield* nextRound
+  expect((yield* readJoinFile(world.path)).ledger.url).toBe(at(8))
 })
