@@ -24,6 +24,12 @@ import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
  */
 const idleLimitSeconds = { atFirst: 10, afterAll: 25 }
 
+/** A server that is behind a checkpoint must send so many headers a second, while another server can take over. */
+const minHeadersPerSecond = 20
+
+/** How often a server may replace blocks before the reader leaves it. Each time, the proofs of those blocks are lost. */
+const maxReplacements = 3
+
 export interface CheckedReaderOptions {
   /** The first block that the caller still needs. */
   readonly from: () => BlockNumber
@@ -36,7 +42,12 @@ interface Connection {
   /** The number of the last block that it gave. */
   reached: number
   /** A server that replaces blocks in place may have seen a revert (CP-4) a moment before this node. */
-  hasReplaced: boolean
+  replacements: number
+  /**
+   * For how many seconds the server has been behind a checkpoint, less the time that its headers took. Agreement does
+   * not reset this, or a server could be almost too late for each checkpoint.
+   */
+  lateSeconds: number
 }
 
 /** Returns a ledger server's host for messages, or "the configured address" if it has no name. */
@@ -121,7 +132,7 @@ export class CheckedReader {
   #read(): Effect.Effect<unknown> {
     const blocks = followBlocks(this.#ledger, {
       from: this.#options.from,
-      onConnect: (server) => this.#connection = { server, reached: -1, hasReplaced: false },
+      onConnect: (server) => this.#connection = { server, reached: -1, replacements: 0, lateSeconds: 0 },
       // The follower has its own alarm for a failure, and moves on by itself.
       onTrouble: (reason) =>
         Effect.sync(() => {
@@ -143,9 +154,16 @@ export class CheckedReader {
     const connection = this.#connection!
     const hasMoved = (this.#lastServer ??= connection.server) !== connection.server
     this.#lastServer = connection.server
-    connection.hasReplaced ||= header.number <= connection.reached
+    if (header.number <= connection.reached && ++connection.replacements === maxReplacements)
+      this.#ledger.servers?.leave(
+        connection.server,
+        `the ledger at ${nameOf(connection.server)} keeps replacing blocks`
+      )
     connection.reached = header.number
-    if (!connection.hasReplaced && header.number <= (this.#mismatch?.checkpoint ?? -1)) this.#idleSeconds = 0
+    if (connection.replacements === 0 && header.number <= (this.#mismatch?.checkpoint ?? -1)) {
+      this.#idleSeconds = 0
+      connection.lateSeconds = Math.max(connection.lateSeconds - 1 / minHeadersPerSecond, 0)
+    }
     this.#chain.offer(header)
     // Between servers that are all wrong, the reader moves every second.
     if (!hasMoved || this.#contradiction.areFailing) return this.#check()
@@ -176,7 +194,7 @@ export class CheckedReader {
   #forkedServer(): Ledger | undefined {
     const connection = this.#connection
     const wrong = this.#mismatch?.wrong
-    return connection && wrong && !connection.hasReplaced && connection.reached >= wrong.number
+    return connection && wrong && connection.replacements === 0 && connection.reached >= wrong.number
       ? connection.server
       : undefined
   }
@@ -189,19 +207,21 @@ export class CheckedReader {
 
   /**
    * Runs each second after a mismatch. Reconnects, to the next server if there is one, when the current server is
-   * forked or has been idle too long.
+   * forked, or has been idle or late for too long.
    */
   readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
-    const server = this.#connection?.server
+    const connection = this.#connection
+    const server = connection?.server
     const mismatch = this.#mismatch
     const { servers } = this.#ledger
     const isForked = this.#forkedServer() !== undefined
     if (server && mismatch && isForked)
       yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
-    const limit = this.#idleServers < (servers?.inOrder().length ?? 1)
-      ? idleLimitSeconds.atFirst
-      : idleLimitSeconds.afterAll
-    if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
+    if (server === undefined) return
+    const hasTriedAll = this.#idleServers >= (servers?.inOrder().length ?? 1)
+    const limit = hasTriedAll ? idleLimitSeconds.afterAll : idleLimitSeconds.atFirst
+    const isLate = ++connection!.lateSeconds >= limit && !hasTriedAll
+    if (++this.#idleSeconds < limit && !((isForked || isLate) && servers !== undefined)) return
     const block = mismatch?.checkpoint ?? this.#options.from() - 1
     const unit = yield* currentBlockNoun
     const difference = isForked ? `has another ${unit.one} with that number` : `does not have that ${unit.one}`

@@ -2,13 +2,14 @@
  * Asks validators which of the chain's blocks a batch has. L1 confirms the batch's hash, but no header states a height.
  * So heights are for people to read, and nothing may be paid or released by them.
  */
-import { Effect, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import type { HttpClient } from "effect/http"
 import type { BlockRef } from "../../domain/Block.ts"
 import { Batch } from "../../domain/source/Batch.ts"
 import type { JoinFile } from "../JoinFile.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { askJson, layerHttp } from "./RemoteLedger.ts"
+import { askHedged } from "./Hedging.ts"
 
 type Asked<A> = Effect.Effect<A, { readonly reason: string }, HttpClient.HttpClient>
 
@@ -33,6 +34,10 @@ export const askBatches = (server: string, from: number): Asked<ReadonlyArray<Ba
     duration: "5 seconds",
     orElse: () => Effect.fail({ reason: "it does not answer" })
   })
+
+/** Fetches a page of batches from the first server that answers. Each gets a moment before the next one is asked, too. */
+export const askBatchesAtAny = (servers: ReadonlyArray<string>, from: number): Asked<ReadonlyArray<Batch>> =>
+  Effect.mapError(askHedged(servers, (server) => askBatches(server, from), Duration.seconds(1)), (all) => all[0]!)
 
 /** Finds the first server that has a batch. Each gets a moment before the next one is asked, too. */
 export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ server: string; batch: Batch }> => {

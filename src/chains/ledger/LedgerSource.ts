@@ -6,7 +6,7 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import type { BlockRef, Header } from "../../domain/Block.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
-import type { Bytes32 } from "../../domain/Hash.ts"
+import type { BlockHash, Bytes32 } from "../../domain/Hash.ts"
 import type { Parts } from "../../domain/WitnessParts.ts"
 
 /** The ledger cannot answer: the block is not made yet, or its storage failed. Ask again later. */
@@ -104,6 +104,10 @@ const inOrderFrom = (first: number) => {
   return ({ number }: { readonly number: number }) => number === next++
 }
 
+/** Whether each header is the parent of the next, and the last one has this hash. The hash then vouches for all. */
+export const isChainTo = (headers: ReadonlyArray<Header>, last: BlockHash): boolean =>
+  headers.length > 0 && headers.every(({ hash }, place) => hash === (headers[place + 1]?.parentHash ?? last))
+
 /**
  * Fetches the headers from block `first` up to `last`, both included. Returns none if the ledger has another block in
  * the place of `last` (CP-4). Fails if a revert removed that block, and nothing replaces it soon.
@@ -120,5 +124,5 @@ export const headersUpTo = (
       Stream.takeWhile(inOrderFrom(first)),
       Stream.runCollect
     )
-    return headers[headers.length - 1]?.hash === last.hash ? Option.some(headers) : Option.none()
+    return isChainTo(headers, last.hash) ? Option.some(headers) : Option.none()
   })

@@ -1,20 +1,27 @@
 /**
  * A ledger whose servers change while a program runs.
  *
- * A move ends the streams of the former servers, as an outage would. Every reader already resumes after that, and then
- * reaches the new ones. A server that has stopped making blocks, but still answers, would otherwise keep its readers.
+ * A move ends the streams of the servers that have left the list, as an outage would. Every reader already resumes after
+ * that. A server that has stopped making blocks, but still answers, would otherwise keep its readers. The other servers
+ * keep their streams and their order, because any validator can change the list.
  */
 import { Deferred, Effect, Layer, Queue, type Scope, Stream } from "effect"
 import type { HttpClient } from "effect/http"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
+import { urlsOf } from "../l1/Providers.ts"
+import { ledgerAt, Servers } from "./Failover.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 import * as RemoteLedger from "./RemoteLedger.ts"
 
-/** Makes a ledger of some URLs, and changes each of its servers. */
-type Connect<R> = (urls: string, change: (server: Ledger) => Ledger) => Effect.Effect<Ledger, never, R>
+/**
+ * Makes the ledger of one URL, and changes its server.
+ *
+ * @param isAlone whether the list has no other URL now
+ */
+type Connect<R> = (url: string, change: (server: Ledger) => Ledger, isAlone: boolean) => Effect.Effect<Ledger, never, R>
 
-/** Wraps a server so that its streams fail once the ledger has moved. */
+/** Wraps a server so that its streams fail once it has left the list. */
 const until = (moved: Deferred.Deferred<void>) => (server: Ledger): Ledger => {
   const ended = (number: BlockNumber): Effect.Effect<never, LedgerUnavailable> => {
     return Effect.andThen(
@@ -39,36 +46,28 @@ export const followLedger = Effect.fnUntraced(function*<R>(
   connect: Connect<R>
 ): Effect.fn.Return<Ledger, never, R | Scope.Scope> {
   const next = Effect.orDie(Queue.take(yield* Stream.toQueue(Stream.changes(urls), { capacity: "unbounded" })))
-  const open = Effect.gen(function*() {
-    const moved = yield* Deferred.make<void>()
-    return { moved, ledger: yield* connect(yield* next, until(moved)) }
-  })
-  let present = yield* open
-  const move = Effect.flatMap(open, (opened) => {
-    const { moved } = present
-    present = opened
-    return Deferred.succeed(moved, undefined)
-  })
-  yield* superviseLoops({ "follower of the ledger's address": Effect.forever(move) })
-  return {
-    genesis: Effect.suspend(() => present.ledger.genesis),
-    blocks: (from) => Stream.suspend(() => present.ledger.blocks(from)),
-    witness: (number) => Effect.suspend(() => present.ledger.witness(number)),
-    witnessFile: (number) => Stream.suspend(() => present.ledger.witnessFile?.(number) ?? Stream.empty),
-    witnessParts: (number, hashes) =>
-      Effect.suspend(() => present.ledger.witnessParts?.(number, hashes) ?? Effect.succeed([])),
-    checkpoints: (after) => Stream.suspend(() => present.ledger.checkpoints(after)),
-    get name() {
-      return present.ledger.name
-    },
-    get servers() {
-      return present.ledger.servers
+  const connected = new Map<string, { readonly server: Ledger; readonly moved: Deferred.Deferred<void> }>()
+  const servers = new Servers()
+  const move = Effect.gen(function*() {
+    const listed = new Set(urlsOf(yield* next))
+    for (const url of listed.difference(connected)) {
+      const moved = yield* Deferred.make<void>()
+      connected.set(url, { moved, server: yield* connect(url, until(moved), listed.size === 1) })
     }
-  }
+    servers.replace([...listed].map((url) => connected.get(url)!.server))
+    for (const [url, { moved }] of connected) {
+      if (listed.has(url)) continue
+      connected.delete(url)
+      yield* Deferred.succeed(moved, undefined)
+    }
+  })
+  yield* move
+  yield* superviseLoops({ "follower of the ledger's address": Effect.forever(move) })
+  return ledgerAt(servers)
 })
 
 /** The ledger behind changing URLs, over the network. */
 export const layerMovingLedger = (urls: Stream.Stream<string>): Layer.Layer<LedgerSource> => {
-  const ledger = followLedger<HttpClient.HttpClient>(urls, RemoteLedger.make)
+  const ledger = followLedger<HttpClient.HttpClient>(urls, RemoteLedger.makeServerAt)
   return Layer.provide(Layer.effect(LedgerSource, ledger), RemoteLedger.layerHttp)
 }

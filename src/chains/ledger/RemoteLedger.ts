@@ -215,14 +215,21 @@ const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Du
   })
 })
 
+/** Makes the ledger of one server in a list, and passes it through `change`. */
+export const makeServerAt = (
+  url: string,
+  change: (server: Ledger) => Ledger,
+  isAlone: boolean
+): Effect.Effect<Ledger, never, HttpClient.HttpClient> =>
+  Effect.map(makeServer(url, isAlone ? silentFor : silentAmongSeveral), change)
+
 /** Makes the ledger behind one URL, or behind several with commas between them. `change` gets each server. */
 export const make = (
   url: string,
   change: (server: Ledger) => Ledger = identity
 ): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
   const urls = [...new Set(urlsOf(url))]
-  const silence = urls.length === 1 ? silentFor : silentAmongSeveral
-  return Effect.map(Effect.forEach(urls, (each) => Effect.map(makeServer(each, silence), change)), failover)
+  return Effect.map(Effect.forEach(urls, (each) => makeServerAt(each, change, urls.length === 1)), failover)
 }
 
 /**

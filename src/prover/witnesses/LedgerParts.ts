@@ -26,6 +26,18 @@ const askServer = Effect.fnUntraced(function*(
   return yield* new LedgerUnavailable({ number, reason: `${name}: it does not have that part` })
 })
 
+/** Fetches parts from the first server that has any. One that sends only some goes last, or it could send one at a time. */
+const askServers = Effect.fnUntraced(function*(
+  ledger: Ledger,
+  number: BlockNumber,
+  hashes: ReadonlyArray<Bytes32>
+): Effect.fn.Return<ReadonlyMap<Bytes32, HexBytes>, LedgerUnavailable> {
+  const ask = (server: Ledger) => Effect.map(askServer(server, number, hashes), (parts) => ({ parts, server }))
+  const { parts, server } = yield* askAny(ledger, ask)
+  if (hashes.some((hash) => !parts.has(hash))) ledger.servers?.putLast(server)
+  return parts
+})
+
 /**
  * Creates a fetcher of a witness's missing parts. It retries through a restart of the ledger, and then fails the
  * attempt, because the next one may get a better witness.
@@ -34,7 +46,7 @@ export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
   Effect.flatMap(
     currentBlockNoun,
     ({ one }) =>
-      askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
+      askServers(ledger, number, hashes.slice(0, hashesPerRequest)).pipe(
         retry({ what: `complete the witness of ${one} ${number}`, pause: "3 seconds", times: 5 }),
         Effect.mapError((failure) => {
           const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +

@@ -9,6 +9,7 @@ import type { CheckpointId } from "../../domain/Hash.ts"
 import { type Ledger, LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { PostingGetters } from "./PostingGetters.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
+import { askAny } from "../../chains/ledger/Failover.ts"
 
 /** A ledger's stream does not say where its backlog ends, so a pause of this length counts as the end. */
 const backlogGap = "50 millis"
@@ -52,6 +53,8 @@ const make = Effect.fnUntraced(function*(
   const text = `a certified checkpoint from the ledger${ledger.name === undefined ? "" : ` at ${ledger.name}`}`
   let wait = { text, isIdle: true }
   let headNumber = 0
+  /** The head for which a server has last given checkpoints. */
+  let answeredHead: CheckpointId | undefined
 
   /**
    * Marks the wait as not idle once the ledger has the block `due`. A sequencer whose validators do not sign still
@@ -73,7 +76,12 @@ const make = Effect.fnUntraced(function*(
     wait = { text, isIdle: true }
     const number = headNumber = yield* getters.numberOf(head)
     if (interval !== undefined) yield* Effect.forkScoped(watchBlocks(number + 2 * interval))
-    return yield* chainAfter(ledger, number)
+    // L1's head has not moved since the first server's answer, so its checkpoints may be wrong.
+    if (head === answeredHead) ledger.servers?.putLast(ledger.servers.inOrder()[0]!)
+    answeredHead = undefined
+    const chain = yield* chainAfter(ledger, number)
+    answeredHead = head
+    return chain
   }, Effect.scoped)
 
   const withdrawn = (chain: ReadonlyArray<Checkpoint>): Effect.Effect<void> =>
@@ -82,7 +90,7 @@ const make = Effect.fnUntraced(function*(
     })
 
   const confirmed = ({ id, number }: Checkpoint): Effect.Effect<void> => {
-    return untilLedgerHas(ledger, number - 1, (own) => own.id === id)
+    return Effect.ignore(askAny(ledger, (server) => untilLedgerHas(server, number - 1, (own) => own.id === id)))
   }
 
   return { after, confirmed, withdrawn, wait: Effect.sync(() => wait) }

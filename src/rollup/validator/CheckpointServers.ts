@@ -6,8 +6,6 @@
  */
 import { Effect, type Scope, Stream } from "effect"
 import type { HttpClient } from "effect/http"
-import { urlsOf } from "../../chains/l1/Providers.ts"
-import { failover } from "../../chains/ledger/Failover.ts"
 import type { Ledger } from "../../chains/ledger/LedgerSource.ts"
 import { followLedger } from "../../chains/ledger/MovingLedger.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
@@ -32,7 +30,5 @@ export const checkpointServers = (
     Stream.succeed(join.validators!.map(({ url }) => url).join()),
     Stream.filter(listed, Boolean)
   )
-  return followLedger(urls, (each) => {
-    return Effect.map(Effect.forEach(new Set(urlsOf(each)), (url) => RemoteLedger.make(url, lenient)), failover)
-  })
+  return followLedger(urls, (url) => RemoteLedger.make(url, lenient))
 }

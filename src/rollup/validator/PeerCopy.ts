@@ -5,7 +5,7 @@
  * and the totals, and each header fixes its parent. No header states a height, so the validator's own
  * node confirms the last one.
  */
-import { Effect, Result, Schema } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 import type { HttpClient } from "effect/http"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
@@ -16,6 +16,7 @@ import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { compareWithNode } from "./NodeCheck.ts"
+import { askHedged } from "../../chains/ledger/Hedging.ts"
 
 type Chain = readonly [Batch, ...ReadonlyArray<Batch>]
 type Refusal = { readonly reason: string }
@@ -31,6 +32,9 @@ export interface CopyParts {
  * reorgs.
  */
 export const keptBatches = 1_000
+
+/** The time after which the next peer is asked as well. */
+const peerPatience = Duration.seconds(10)
 
 const Page = Schema.NonEmptyArray(Batch)
 
@@ -114,16 +118,17 @@ export const copyFromPeers = Effect.fnUntraced(function*(
   const { peers, store } = parts
   const head = headOf(rollup)
   const first = Math.max(store.syncStatus.confirmed.header.number + 1, rollup.behind.number - keptBatches)
-  if (first > head.number) return
-  for (const peer of peers()) {
+  if (first > head.number || peers().length === 0) return
+  const ask = (peer: string) => {
     const { host } = new URL(peer)
-    const copy = yield* Effect.result(copyFrom(peer, parts, first, head))
-    if (Result.isSuccess(copy)) {
-      yield* store.put(copy.success)
-      return yield* Effect.logInfo(
-        `starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`
-      )
-    }
-    yield* Effect.logDebug(`cannot copy batches from ${host}: ${copy.failure.reason}`)
+    return copyFrom(peer, parts, first, head).pipe(
+      Effect.map((chain) => ({ chain, host })),
+      Effect.tapError(({ reason }) => Effect.logDebug(`cannot copy batches from ${host}: ${reason}`))
+    )
   }
+  const copy = yield* Effect.result(askHedged(peers(), ask, peerPatience))
+  if (Result.isFailure(copy)) return
+  const { chain, host } = copy.success
+  yield* store.put(chain)
+  yield* Effect.logInfo(`starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`)
 })

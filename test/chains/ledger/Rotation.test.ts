@@ -39,3 +39,7 @@ it("a server that hangs, or fails slowly, is asked again only after minutes", as
     2
   ])
 })
+
+it("a server that answers much more slowly than the others is asked again only after minutes", async () => {
+  expect((await count([works, works, works, Effect.sleep("25 seconds")], {})).at(-1)).toBeLessThanOrEqual(2)
+})

@@ -55,3 +55,10 @@ it("a part that no server has fails the attempt, and blames the ledger", async (
   assert.include(failure, { retry: true, byLedger: true })
   assert.include(failure.reason, "lignum check source")
 })
+
+it.effect("a server that sends one part at a time goes last", () =>
+  Effect.gen(function*() {
+    const stingy = { witnessParts: (number, asked) => honest.witnessParts(number, asked.slice(0, 1)) }
+    const fetching = partsFrom(failover([stingy, honest]))(header, hashes.slice(0, 50))
+    assert.deepStrictEqual((yield* Effect.replicateEffect(fetching, 3)).map(({ size }) => size), [1, 50, 50])
+  }))

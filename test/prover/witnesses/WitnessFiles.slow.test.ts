@@ -180,6 +180,28 @@ describe("a host that proves", () => {
     assert.deepStrictEqual([yield* codes, readdirSync(folder)], [[], []])
   })
 
+  test("prefers the very file to the first server's own", function*() {
+    const own = new BlockWitness({ ...witness, file: refOf(changed) })
+    const faulty = ledgerWith({ witness: () => Effect.succeed(own), witnessFile: () => Stream.make(changed) })
+    const { read } = yield* host(failover([faulty, ledgerWith({})]))
+    assert.deepStrictEqual(yield* read(), bytes)
+  })
+
+  for (
+    const [what, size] of [["trickles its own file", 1_000_000], ["names a file for which no disk has room", 2 ** 50]]
+  ) {
+    test(`takes another server's file if the witness's server ${what}`, function*() {
+      const own = new BlockWitness({ ...witness, file: { ...refOf(changed), size } })
+      const trickle = Stream.map(Stream.tick("1 second"), () => new Uint8Array(1))
+      const faulty = ledgerWith({ witness: () => Effect.succeed(own), witnessFile: () => trickle })
+      const { read } = yield* host(failover([faulty, ledgerWith({})]), 2 ** 31)
+      const reading = yield* Effect.forkChild(read(own))
+      const second = Effect.andThen(TestClock.adjust("1 second"), TestClock.withLive(Effect.sleep(20)))
+      for (let seconds = 0; seconds < 60 && reading.pollUnsafe() === undefined; seconds++) yield* second
+      assert.deepStrictEqual(reading.pollUnsafe()?.value, bytes)
+    })
+  }
+
   test("waits out an outage with an alarm, and keeps no broken download", function*() {
     let isDown = true
     const broken = Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.fail(down))

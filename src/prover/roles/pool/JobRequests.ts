@@ -8,8 +8,7 @@
  * Only a caller's request does any of this. So a job that no caller needs, for instance because a peer has proven its
  * block, stays in quarantine and costs nothing.
  *
- * The node asks for a witness again within two minutes of a job's failure, and prefers a ledger that serves another
- * one.
+ * The node asks for a witness again within two minutes of a job's failure, and prefers another server.
  */
 import { Context, Duration, Effect, Option, Result } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
@@ -24,8 +23,11 @@ export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailu
 /** What each proof of the running request earns, in wei. A node that buys its proofs pays no more for one (OC-8). */
 export const Worth = Context.Reference<bigint>("lignum/Worth", { defaultValue: () => 0n })
 
-/** How often the attempts of an unfinished job are polled. */
-const attemptPollInterval = Duration.minutes(1)
+/**
+ * How often the attempts of an unfinished job are polled, until its first failure and afterwards. One wrong witness
+ * thus costs little time, and a job that always fails is not built again and again.
+ */
+const attemptPollInterval = { atFirst: Duration.seconds(10), later: Duration.minutes(1) }
 
 /** The time in quarantine before the next attempt, in milliseconds. */
 const quarantineTime = 3 * 60_000
@@ -128,9 +130,9 @@ export class JobRequests {
     build: BuildJob
   ): Effect.fn.Return<never, ProofFailure> {
     const failures = Effect.map(this.#jobs.get(job), Option.match({ onNone: () => 0, onSome: failuresOf }))
-    while (true) {
+    for (let interval = attemptPollInterval.atFirst;; interval = attemptPollInterval.later) {
       const before = yield* failures
-      do yield* Effect.sleep(attemptPollInterval)
+      do yield* Effect.sleep(interval)
       while ((yield* failures) <= before)
       yield* this.#jobs.submit([yield* build(true)])
     }

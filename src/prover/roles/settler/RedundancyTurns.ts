@@ -10,7 +10,7 @@ import { L1, type L1Unavailable, systemIdOf, systemNameOf } from "../../../chain
 import type { RedundancyTurn } from "../../../chains/l1/RollupState.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { findAny } from "../../../chains/ledger/Failover.ts"
-import { type Ledger, LedgerSource, LedgerUnavailable } from "../../../chains/ledger/LedgerSource.ts"
+import { isChainTo, type Ledger, LedgerSource, LedgerUnavailable } from "../../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { redundantEarnings, Transition } from "../../../domain/contracts/Transition.ts"
@@ -67,7 +67,7 @@ const readTransition = Effect.fnUntraced(function*({ from, opened, system, to }:
     Stream.runCollect(Stream.take(server.blocks(BlockNumber.make(from.number + 1)), to.number - from.number)).pipe(
       Effect.timeoutOrElse({ duration: ledgerTimeout, orElse: () => Effect.fail(late) })
     )
-  const headers = yield* findAny(yield* LedgerSource, headersAt, (found) => found.at(-1)?.hash === to.hash)
+  const headers = yield* findAny(yield* LedgerSource, headersAt, (found) => isChainTo(found, to.hash))
   const [first, ...rest] = headers.map(({ hash: blockHash, proverFees, proverGasUsed: proverGas }, i) =>
     new Leaf({ blockHash, prover: opened.provers[i]!, proverFees, proverGas })
   )

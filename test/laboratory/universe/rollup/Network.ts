@@ -1,18 +1,21 @@
 /** HTTP without sockets. The validators' real routes answer the real clients, byte for byte. */
 import { Context, Deferred, Effect, Exit, Fiber, Random, Stream } from "effect"
 import { HttpClient, HttpClientError, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { spoilAnswer } from "./FaultyServer.ts"
 
 export class Network {
   readonly #servers = new Map()
   readonly #isCut: (host: string) => boolean
+  readonly #faultOf: (host: string) => string | undefined
   /** Hears each signature that leaves a validator, with the validator's name. */
   onSigned = (_host: string, _signed: unknown): Effect.Effect<void> => Effect.void
 
   /** For some hosts, what hears each offer that they get, with the validator's name. */
   readonly onOffer = new Map<string, (validator: string, offer: unknown) => void>()
 
-  constructor(isCut: (host: string) => boolean) {
+  constructor(isCut: (host: string) => boolean, faultOf: (host: string) => string | undefined) {
     this.#isCut = isCut
+    this.#faultOf = faultOf
   }
 
   /** Serves routes in the caller's context until the scope closes, which also ends all requests. */
@@ -56,7 +59,9 @@ export class Network {
           body.stream.pipe(Stream.tap(() => passLine), Stream.interruptWhen(Deferred.await(server.closed))),
           { status }
         )
-        return HttpServerResponse.toClientResponse(response, { request })
+        return HttpServerResponse.toClientResponse(yield* spoilAnswer(this.#faultOf(host), pathname, response), {
+          request
+        })
       })
     )
 }

@@ -27,6 +27,18 @@ export const sourceFaults = [
   "badWitness"
 ] as const
 
+/** What is wrong with a validator's answers. `FaultyServer.ts` has each of them. */
+export const serverFaults = [
+  "refuses",
+  "hangs",
+  "slow",
+  "garbage",
+  "wrongWitness",
+  "wrongHeaders",
+  "silentStreams",
+  "trickles"
+] as const
+
 export const folderFiles = ["signed.db", "batches.db", "witnesses", "l1-view.json"] as const
 export const joinFields = ["checkpointInterval", "blockGas", "blockTime", "validators"] as const
 
@@ -57,6 +69,8 @@ export const Fault = Schema.Union([
     NoFinality: lasting,
     /** No request reaches these validators' servers. */
     Unreachable: someValidators,
+    /** These validators serve the ledger wrongly, and sign as usual. */
+    Server: { ...someValidators, how: Schema.Literals(serverFaults) },
     Source: { ...someValidators, how: Schema.Literals([...sourceFaults, "noTraces", "wrongTraces"]) },
     /** At its end, the whole chain drops the blocks of this time. If they are `invalid`, no prover can prove them. */
     Rollback: { ...lasting, invalid: Schema.Boolean },
