@@ -6,6 +6,7 @@ import { Argument, Command } from "effect/cli"
 import { backUpDatabase } from "../platform/sql/backup/Requests.ts"
 import { withPlainLog } from "./support/log.ts"
 import { json, print } from "./support/output.ts"
+import { relateCopies } from "../platform/sql/backup/Ancestry.ts"
 
 const file = Argument.String("file").pipe(
   Argument.withDefault("ledger.db"),
@@ -17,7 +18,11 @@ export const backup = Command.make(
   { file, json },
   Effect.fn(function*({ file, json }) {
     const copy = yield* backUpDatabase(file)
-    yield* print(json, { file, copy }, [`${copy} is a checked copy of ${file}. Copy it to another machine.`])
+    const { unrelated } = yield* Effect.promise(() => relateCopies(file, copy))
+    yield* print(json, { file, copy }, [
+      `${copy} is a checked copy of ${file}. Copy it to another machine.`,
+      ...unrelated.map((other) => `${other} is kept, because it may have data that ${file} lacks. If not, delete it.`)
+    ])
   }, withPlainLog)
 ).pipe(
   Command.withExamples([

@@ -22,6 +22,7 @@ import * as MemoryTransport from "./rpc/MemoryTransport.ts"
 import { RoleTransport } from "./rpc/RoleTransport.ts"
 import * as SocketTransport from "./rpc/SocketTransport.ts"
 import * as SqliteDatabase from "./store/SqliteDatabase.ts"
+import { removeNewDatabasesIfRefused } from "../platform/sql/RefusedStart.ts"
 
 /** Reads the deployment's addresses. Waits for the file for up to `deployedWithin`. */
 const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWithin }: NodeConfig["l1"]) {
@@ -95,7 +96,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
     sharesAccount: false
   }
   return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), runRolesInProcess(data, api, rpc)), own)
-})
+}, removeNewDatabasesIfRefused)
 
 /** Starts a node, which runs until the scope closes. Returns what {@link buildNode} returns. */
 export const startNode = Effect.fnUntraced(function*<E = never>(config: NodeConfig, options: NodeOptions<E> = {}) {

@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Fiber, Layer, Logger, Schedule, Schema, Stream } from "effect"
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 import { BlockNumber } from "../../src/domain/Amount.ts"
@@ -246,6 +246,7 @@ describe("a rollup with a single sequencer", () => {
         )
         provider.lie("eth_blockNumber", undefined)
         assert.match((yield* Fiber.join(starting)).message, /ends at block 0, but L1 has block 2/)
+        assert.isFalse(existsSync(file), "the refused start leaves no empty ledger")
 
         copyFileSync(backup, file)
         const { ledger, submit } = yield* start

@@ -9,6 +9,7 @@ import { type ParsedJson, parseJson } from "./JsonText.ts"
 import { readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"
 import { writeDurably } from "../files/DurableFile.ts"
+import { makeFolder } from "../files/Ownership.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message lists each wrong field. */
 export class ConfigurationUnusable extends Schema.TaggedError<ConfigurationUnusable>()("ConfigurationUnusable", {
@@ -107,7 +108,6 @@ export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(
  * @param mode the file's permissions, by default those that the user gives to all new files
  */
 export const writeJson = Effect.fnUntraced(function*(path: string, json: unknown, mode = 0o666) {
-  const fs = yield* FileSystem.FileSystem
-  yield* fs.makeDirectory(dirname(path), { recursive: true })
+  yield* makeFolder(dirname(path))
   yield* writeDurably(path, `${JSON.stringify(json, null, 2)}\n`, mode)
 })

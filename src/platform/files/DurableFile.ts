@@ -7,6 +7,7 @@
 import { Effect, FileSystem, type PlatformError } from "effect"
 import { open, readdir, rename } from "node:fs/promises"
 import { dirname, join } from "node:path"
+import { passToOwner } from "./Ownership.ts"
 
 /** Opens a file or folder, and flushes it to the disk with fsync. */
 const flush = async (path: string): Promise<void> => {
@@ -38,6 +39,7 @@ export const writeDurably = Effect.fnUntraced(function*(
   yield* Effect.scoped(
     Effect.flatMap(fs.open(temporary, { flag: "wx", mode }), (file) => Effect.andThen(file.writeAll(bytes), file.sync))
   )
+  passToOwner(temporary, path)
   yield* fs.rename(temporary, path)
   yield* Effect.promise(() => flushFolder(dirname(path)))
 })
@@ -46,12 +48,15 @@ export const writeDurably = Effect.fnUntraced(function*(
 export const publishFile = async (unfinished: string, file: string): Promise<void> => {
   await flush(unfinished)
   await rename(unfinished, file)
+  passToOwner(file)
   await flushFolder(dirname(file))
 }
 
 /** Gives a finished folder its final name, once all of its files are on the disk. */
 export const publishFolder = async (unfinished: string, folder: string): Promise<void> => {
+  passToOwner(unfinished, dirname(folder))
   for (const entry of await readdir(unfinished, { recursive: true, withFileTypes: true })) {
+    passToOwner(join(entry.parentPath, entry.name), unfinished)
     await (entry.isFile() ? flush : flushFolder)(join(entry.parentPath, entry.name))
   }
   await flushFolder(unfinished)

@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
+import { passToOwner } from "./Ownership.ts"
 
 export interface FileLock {
   close(): void
@@ -15,17 +16,22 @@ const sqliteBusy = 5
  * Makes the file unless it exists. SQLite would not say why it cannot. Closing a file that exists would drop this
  * process's lock on it.
  */
-const create = (file: string): void => {
+const create = (file: string, guarded: string | undefined): void => {
   try {
     writeFileSync(file, "", { flag: "wx" })
+    passToOwner(file, guarded)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error
   }
 }
 
-/** Returns the lock, or undefined while another holder has it. Throws if it fails for any other reason. */
-export const tryLockFile = (file: string): FileLock | undefined => {
-  create(file)
+/**
+ * Returns the lock, or undefined while another holder has it. Throws if it fails for any other reason.
+ *
+ * @param guarded the file that the lock is for. Its owner gets a lock file that root creates
+ */
+export const tryLockFile = (file: string, guarded?: string): FileLock | undefined => {
+  create(file, guarded)
   const database = new DatabaseSync(file, { timeout: 0 })
   try {
     // A journal on the disk would need room there.

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto"
 import { open } from "node:fs/promises"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import { reasonOf } from "../errors/SystemFault.ts"
+import { passToOwner } from "./Ownership.ts"
 
 /** A file or folder cannot be written, for instance because its disk is full. */
 export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed", {
@@ -45,6 +46,7 @@ export const writeHashed = Effect.fnUntraced(function*<E, R>(
     writing(path, () => open(path, "w")),
     (file) => Effect.ignore(writing(path, () => file.close()))
   )
+  passToOwner(path)
   const hash = createHash("sha256")
   let size = 0
   yield* Stream.runForEach(bytes, (chunk) => {

@@ -1,8 +1,9 @@
 /**
  * Appends to a log file of limited size. No fault of the file reaches the caller: the text is then lost.
  */
-import { closeSync, constants, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, writeFileSync } from "node:fs"
+import { closeSync, constants, fstatSync, ftruncateSync, openSync, readSync, writeFileSync } from "node:fs"
 import { dirname } from "node:path"
+import { makeFolderSync, passToOwner } from "./Ownership.ts"
 
 /** The maximum size of a log file, in bytes. The rotated `NAME.log.1` may be as large again. */
 export const maxLogSize = 10 * 2 ** 20
@@ -19,6 +20,7 @@ const rotate = (path: string, descriptor: number, size: number, limit: number): 
   readSync(descriptor, newest, { position: size - newest.length })
   ftruncateSync(descriptor)
   writeFileSync(`${path}.1`, newest)
+  passToOwner(`${path}.1`)
 }
 
 /**
@@ -28,9 +30,10 @@ const rotate = (path: string, descriptor: number, size: number, limit: number): 
 export const appendToLog = (path: string, text: string, limit: number = maxLogSize): void => {
   let descriptor: number | undefined
   try {
-    mkdirSync(dirname(path), { recursive: true })
+    makeFolderSync(dirname(path))
     descriptor = openSync(path, flags)
     const { size } = fstatSync(descriptor)
+    if (size === 0) passToOwner(path)
     if (size + Buffer.byteLength(text) > limit) rotate(path, descriptor, size, limit)
     writeFileSync(descriptor, text)
   } catch {

@@ -7,11 +7,12 @@
 import { Effect, Scope, Semaphore } from "effect"
 import { spawn } from "node:child_process"
 import { accessSync, constants, existsSync } from "node:fs"
-import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises"
+import { mkdtemp, readdir, rename, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
 import { type FileLock, tryLockFile } from "./FileLock.ts"
 import { type WriteFailed, writing } from "./HashedFile.ts"
+import { makeFolderSync, passToOwner } from "./Ownership.ts"
 
 const prefix = "lignum-scratch-"
 const lockName = ".lock"
@@ -40,9 +41,10 @@ export const temporaryDisk = (): string => {
 export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed, Scope.Scope> =>
   Effect.acquireRelease(
     writing(parent, async () => {
-      await mkdir(parent, { recursive: true, mode: 0o700 })
+      makeFolderSync(parent, 0o700)
       // It gets its name only when it is locked. Otherwise it would look abandoned.
       const unnamed = await mkdtemp(join(parent, `.${prefix}`))
+      passToOwner(unnamed)
       const folder = join(parent, basename(unnamed).slice(1))
       try {
         const held = lock(unnamed)
@@ -106,7 +108,7 @@ export const foldersIn = (
   let count = 0
   const make = Effect.gen(function*() {
     const folder = join(yield* scratch, "files", String(++count))
-    yield* writing(folder, () => mkdir(folder, { recursive: true, mode: 0o700 }))
+    yield* writing(folder, async () => makeFolderSync(folder, 0o700))
     return folder
   })
   return Effect.acquireRelease(make, (folder) => Effect.ignore(writing(folder, () => remove(folder))))

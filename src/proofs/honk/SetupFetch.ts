@@ -5,11 +5,12 @@
  * The file has 32 bytes for each point: x, and in the highest bit whether y is odd.
  */
 import { Effect, Schema } from "effect"
-import { copyFile, mkdir, open, readFile, rename, stat } from "node:fs/promises"
+import { copyFile, open, readFile, rename, stat } from "node:fs/promises"
 import path from "node:path"
 import { type Curve, curves } from "snarkjs"
 import { gzipFetch } from "../../platform/net/GzipFetch.ts"
 import { compressedLength, pointLength, setupFiles, trustedSetup } from "./Setup.ts"
+import { makeFolderSync, passToOwner } from "../../platform/files/Ownership.ts"
 
 /** Where the points are published. */
 export const publishedPoints = "https://crs.aztec-cdn.foundation/g1_compressed.dat"
@@ -59,6 +60,7 @@ const download = async (
     throw new Error(`${from} answered with status ${response.status}`)
   }
   const target = await open(file, "a")
+  passToOwner(file)
   try {
     for await (const bytes of response.body) {
       const wanted = bytes.subarray(0, length - written)
@@ -155,6 +157,8 @@ const check = async (
     await Promise.all([source.close(), target.close(), curve.terminate()])
   }
   await copyFile(path.join(trusted, setupFiles.g2), path.join(directory, setupFiles.g2))
+  passToOwner(path.join(directory, setupFiles.g2))
+  passToOwner(unfinished)
   await rename(unfinished, path.join(directory, setupFiles.g1))
 }
 
@@ -164,7 +168,7 @@ export const fetchSetup = Effect.fn("fetchSetup")((options: FetchOptions) =>
     try: async (signal) => {
       const { directory, points } = options
       if ((await sizeOf(path.join(directory, setupFiles.g1))) >= points * pointLength) return
-      await mkdir(directory, { recursive: true })
+      makeFolderSync(directory)
       const compressed = path.join(directory, setupFiles.compressedG1)
       await download(compressed, points * compressedLength, options, signal)
       await check(compressed, options, signal)

@@ -10,6 +10,7 @@ import { type Contribution, encodeManifest, type KeyManifest, writeKeyFile } fro
 import { type CircuitName, circuitOptions, type KeyParameters, withoutFolder } from "../circom/CircuitParameters.ts"
 import { KeySetupFailed, setupStep } from "./CircuitPowersOfTau.ts"
 import { publishFolder } from "../../platform/files/DurableFile.ts"
+import { makeFolderSync } from "../../platform/files/Ownership.ts"
 
 /** Keys are never overwritten. Move the file or folder away, or choose another name. */
 export class KeysExist extends Schema.TaggedError<KeysExist>()("KeysExist", { path: Schema.String }) {
@@ -31,7 +32,7 @@ export const fileStep = <A>(step: string, task: () => Promise<A>): Effect.Effect
 export const scratchFolder = (prefix: string): Effect.Effect<string, KeySetupFailed, Scope.Scope> =>
   Effect.acquireRelease(
     fileStep("making a directory", async () => {
-      await fs.mkdir(path.dirname(prefix), { recursive: true })
+      makeFolderSync(path.dirname(prefix))
       return fs.mkdtemp(prefix)
     }),
     (scratch) => Effect.promise(() => fs.rm(scratch, { recursive: true, force: true }))

@@ -1,14 +1,14 @@
 /**
  * A node's data folder, and the names of the files in it.
  */
-import { Effect, FileSystem, Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { checkFolderFormat, markFolder } from "../../platform/formats/FolderFormat.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
+import { makeFolder } from "../../platform/files/Ownership.ts"
 
 /** Creates a data folder that only its owner can open, unless it exists. Checks its format, and marks it. */
 export const makeDataFolder = Effect.fnUntraced(function*(path: string) {
-  const fs = yield* FileSystem.FileSystem
-  yield* fs.makeDirectory(path, { recursive: true, mode: 0o700 })
+  yield* makeFolder(path, 0o700)
   yield* markFolder(path, storeFile)
 })
 

@@ -3,6 +3,7 @@
  */
 import { Effect, FileSystem, type Scope } from "effect"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
+import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /**
  * Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start
@@ -13,8 +14,7 @@ export const announceIn = Effect.fnUntraced(function*(
   text: string
 ): Effect.fn.Return<void, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
-  const temporary = `${file}.tmp`
-  yield* Effect.andThen(fs.writeFileString(temporary, text), fs.rename(temporary, file)).pipe(
+  yield* writeDurably(file, text).pipe(
     Effect.catch((error) =>
       Effect.logWarning(`commands may not find this node, because it cannot write ${file}: ${reasonOf(error)}`)
     )

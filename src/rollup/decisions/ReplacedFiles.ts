@@ -13,6 +13,8 @@ import { reasonOf } from "../../platform/errors/SystemFault.ts"
 import { linkOf } from "../link/Link.ts"
 import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
+import { writeDurably } from "../../platform/files/DurableFile.ts"
+import { makeFolder } from "../../platform/files/Ownership.ts"
 
 /** Copies a file before it is replaced, to a name such as `replaced/proposal.hand-over.1f0c22ab.json`. */
 export const keepCopy = Effect.fnUntraced(function*(path: string, label: string): FileStep<void> {
@@ -20,8 +22,8 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
   const bytes = yield* fs.readFile(path)
   const copy = join(dirname(path), "replaced", `${parse(path).name}.${label}.${keccak256(bytes).slice(2, 10)}.json`)
   const folder = dirname(copy)
-  yield* fs.makeDirectory(folder, { recursive: true }).pipe(
-    Effect.andThen(fs.writeFile(copy, bytes)),
+  yield* makeFolder(folder).pipe(
+    Effect.andThen(writeDurably(copy, bytes)),
     Effect.mapError((error) =>
       refuse(`cannot keep the earlier ${path} in the folder ${folder}: ${reasonOf(error)}. Move it away, and try again`)
     )

@@ -10,6 +10,7 @@ import { toAddress } from "../../domain/Hash.ts"
 import { writeJson } from "../../platform/config/ConfigurationFile.ts"
 import type { Creation } from "../creation/ContractCreation.ts"
 import type { DeployOptions } from "../creation/Deploy.ts"
+import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 export type CreatedContract = Pick<Creation, "address" | "data" | "name">
 
@@ -63,7 +64,6 @@ export const writeExplorerFiles = Effect.fnUntraced(
     contracts: ReadonlyArray<CreatedContract>,
     sources: Sources
   ): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
-    const fs = yield* FileSystem.FileSystem
     const known = yield* sources
     for (const contract of contracts) {
       const { address, data, name } = contract
@@ -84,7 +84,7 @@ export const writeExplorerFiles = Effect.fnUntraced(
           compilerVersion,
           constructorArguments: each.constructorArguments
         })
-        yield* fs.writeFileString(join(place, "input.json"), each.input)
+        yield* writeDurably(join(place, "input.json"), each.input)
       }
     }
     yield* Effect.logDebug(`${folder} has the files with which an explorer verifies the contracts`)

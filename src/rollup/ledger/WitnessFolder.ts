@@ -6,7 +6,7 @@ import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Effect, Schema, Stream } from "effect"
 import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises"
+import { open, readdir, rename, rm } from "node:fs/promises"
 import { join } from "node:path"
 import { createGzip } from "node:zlib"
 import { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -16,6 +16,7 @@ import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { diskFull, expectFree } from "../../platform/files/FreeSpace.ts"
 import { writeHashed, writing } from "../../platform/files/HashedFile.ts"
+import { makeFolderSync } from "../../platform/files/Ownership.ts"
 
 /** The bytes of a witness file, such as `FileSystem.stream(path)`. They are read once. */
 export type WitnessBytes = Stream.Stream<Uint8Array, unknown>
@@ -103,7 +104,7 @@ export const witnessFolder = (folder: string): WitnessFolder => ({
   put: (number, bytes, options = {}) => {
     const partial = join(folder, `${number}.partial`)
     return Effect.gen(function*() {
-      yield* writing(folder, () => mkdir(folder, { recursive: true }))
+      yield* writing(folder, async () => makeFolderSync(folder))
       const file = yield* write(partial, bytes, options)
       yield* writing(folder, () => rename(partial, join(folder, String(number))).then(() => syncFolder(folder)))
       return file

@@ -35,6 +35,7 @@ import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 import { warnOfNode } from "../../platform/process/WarnOfNode.ts"
+import { makeFolder } from "../../platform/files/Ownership.ts"
 
 export interface PostOptions extends Pick<DueOptions, "install" | "switchOn"> {
   /** Whether another account pays. A rollup with a source knows that by itself. */
@@ -57,7 +58,7 @@ type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install" | "
 const prepareDataFolder = Effect.fnUntraced(
   function*(folder: string) {
     const fs = yield* FileSystem.FileSystem
-    yield* fs.makeDirectory(folder, { recursive: true })
+    yield* makeFolder(folder)
     yield* fs.access(folder, { writable: true })
   },
   (preparing, folder) =>

@@ -3,10 +3,11 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
 import { SqlClient } from "effect/sql"
 import { TestClock } from "effect/testing"
-import { readdirSync, readFileSync, truncateSync } from "node:fs"
+import { copyFileSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs"
 import { statfs } from "node:fs/promises"
 import { DatabaseSync } from "node:sqlite"
 import { onTestFinished } from "vitest"
+import { backUpDatabase } from "../../../src/platform/sql/backup/Requests.ts"
 import { copyDatabase } from "../../../src/platform/sql/backup/Copying.ts"
 import { isRestoredCopy, removeCopyMark } from "../../../src/platform/sql/backup/CopyMark.ts"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
@@ -38,8 +39,7 @@ const foreign = ["notes.txt", "signed-2027-01-08T08-00-00.000Z.db"]
 
 it.effect.each([
   ["keeps the only older copy", [nameAt("09-00")], [nameAt("09-00")]],
-  ["keeps the newest of three older copies", ["08-00", "09-00", "10-00"].map(nameAt), [nameAt("10-00")]],
-  ["is kept beside copies that are dated in the future", ["12-00", "13-00"].map(nameAt), [nameAt("13-00")]],
+  ["keeps copies of unknown origin", ["08-00", "09-00", "10-00"].map(nameAt), ["08-00", "09-00", "10-00"].map(nameAt)],
   ["deletes no file of another database", foreign, foreign],
   ["replaces what a crashed backup has left", ["ledger.db.partial", "ledger.db.partial-journal"], []]
 ])("a new backup %s", ([, before, kept]) =>
@@ -48,6 +48,55 @@ it.effect.each([
     expect(copy).toBe(at(`backups/${nameAt("11-20")}`))
     expect(listBackups()).toEqual([...kept, nameAt("11-20")].toSorted())
     expect(readBlocks(nameAt("11-20"))).toEqual([7])
+  }))
+
+/** Runs statements on the ledger, which is created if it is missing. */
+const change = (statements) => {
+  using database = new DatabaseSync(at("ledger.db"))
+  database.exec(`PRAGMA synchronous = OFF; CREATE TABLE IF NOT EXISTS block (number, data); ${statements}`)
+}
+
+/** Makes one backup after each of these blocks, which replaces the one before it. */
+const backUpBlocks = (numbers, bytes = 0) =>
+  Effect.forEach(numbers, (number) =>
+    Effect.suspend(() => {
+      change(`DELETE FROM block; INSERT INTO block VALUES (${number}, zeroblob(${bytes})); VACUUM`)
+      return backUpDatabase(at("ledger.db"))
+    }))
+
+it.effect.each([
+  ["shrinks", () => {}, 0, [5, 6]],
+  ["is made anew", () => rmSync(at("ledger.db")), 0, [2, 3, 5, 6]],
+  ["is made anew, and outgrows the lost one", () => rmSync(at("ledger.db")), 900_000, [2, 3, 5, 6]],
+  ["is restored from its newest copy", (copies) => copyFileSync(copies[2], at("ledger.db")), 0, [5, 6]],
+  ["is restored from an older copy", (copies) => copyFileSync(copies[1], at("ledger.db")), 0, [3, 5, 6]],
+  ["is put back by a snapshot", () => copyFileSync(at("snapshot"), at("ledger.db")), 0, [2, 3, 5, 6]]
+])(
+  "only the copies that it continues are deleted, if a database %s",
+  ([, happen, bytes, kept]) =>
+    Effect.gen(function*() {
+      const first = yield* backUpBlocks([1], 50_000)
+      copyFileSync(at("ledger.db"), at("snapshot"))
+      happen([...first, ...yield* backUpBlocks([2, 3], 50_000)])
+      yield* backUpBlocks([4, 5, 6], bytes)
+      expect(listBackups().flatMap(readBlocks)).toEqual(kept)
+    })
+)
+
+it.effect("the newest copy sorts last, and a sequencer keeps its interval, after the clock was set back", () =>
+  Effect.gen(function*() {
+    yield* TestClock.setTime(Date.parse("2027-01-09T11:20:00Z"))
+    yield* backUpBlocks([1])
+    yield* TestClock.setTime(Date.parse("2027-01-08T11:20:00Z"))
+    yield* backUpBlocks([2, 3])
+    expect(listBackups().flatMap(readBlocks)).toEqual([2, 3])
+    const reports = yield* Queue.unbounded()
+    const observe = (_, seen) => Queue.offer(reports, seen)
+    yield* Effect.forkChild(Effect.provideService(keepBackups(at("ledger.db")), Alarms, { observe }))
+    yield* Queue.take(reports)
+    const names = listBackups()
+    yield* Effect.andThen(TestClock.adjust("1 minute"), Queue.take(reports))
+    expect(listBackups()).toEqual(names)
   }))
 
 const older = ["09-00", "10-00"].map(nameAt)

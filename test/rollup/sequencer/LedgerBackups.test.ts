@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
 import { TestClock } from "effect/testing"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { keepBackups } from "../../../src/rollup/sequencer/LedgerBackups.ts"
+import { backupIntervalMillis, keepBackups } from "../../../src/rollup/sequencer/LedgerBackups.ts"
 import { useFolder } from "../../support/files.ts"
 
 const { at, write } = useFolder()
@@ -43,3 +43,10 @@ it.effect("a failed backup is retried every minute, and its alarm ends with a re
     yield* TestClock.adjust("1 minute")
     expect(yield* nextReport).toBeUndefined()
   }))
+
+it.each([[0, 10], [200e6, 10], [2e9, 100], [1e12, 1_440]])(
+  "a ledger of %i bytes is copied every %i minutes",
+  (bytes, minutes) => {
+    expect(backupIntervalMillis(bytes)).toBe(minutes * 60_000)
+  }
+)

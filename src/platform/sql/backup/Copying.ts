@@ -1,6 +1,6 @@
 /**
  * Copies an open database while its connection keeps writing. A copy gets its name only when it is checked and on the
- * disk. Then all older ones but one are deleted.
+ * disk. Then the older copies that it continues are deleted, except for one.
  */
 import { Clock, Effect } from "effect"
 import { once } from "node:events"
@@ -13,7 +13,9 @@ import { reasonOf } from "../../errors/SystemFault.ts"
 import { publishFile } from "../../files/DurableFile.ts"
 import { expectFree, minFreeBytes } from "../../files/FreeSpace.ts"
 import { moduleUrl } from "../../process/ModuleUrl.ts"
-import { BackupFailed, backupFolderOf, copyMark, copyPathAt, listCopies } from "./Copies.ts"
+import { BackupFailed, backupFolderOf, copyMark, nextCopyPath } from "./Copies.ts"
+import { type Ancestry, chooseAncestry, readLastCopyId, recordCopy, relateCopies } from "./Ancestry.ts"
+import { passToOwner } from "../../files/Ownership.ts"
 
 /** The pages that one backup step copies, which are 2 MB. The connection waits while a step runs. */
 const pagesPerStep = 500
@@ -37,6 +39,7 @@ const explainFailure = (error: { readonly errcode?: number }): string =>
 /** Copies an open database to a new file with SQLite's online backup, and flushes each step. Retries a failed start. */
 const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
   await using target = await open(path, "wx", (await stat(file)).mode)
+  passToOwner(path, file)
   let hasBegun = false
   const progress = (): void => {
     hasBegun = true
@@ -54,22 +57,22 @@ const copyPages = async (database: DatabaseSync, file: string, path: string, sig
 }
 
 /** Marks a new backup and checks its integrity in a worker thread. Rejects if it is damaged. */
-const checkCopy = async (path: string, signal: AbortSignal): Promise<void> => {
+const checkCopy = async (path: string, ancestry: Ancestry, signal: AbortSignal): Promise<void> => {
   const script = moduleUrl("./CopyCheckWorker.ts", import.meta.url)
-  await using checker = new Worker(script, { workerData: { path, mark: copyMark } })
+  await using checker = new Worker(script, { workerData: { ...ancestry, path, mark: copyMark } })
   const [finding] = await once(checker, "message", { signal })
   if (finding !== "ok") throw new Error(explainDamage(finding))
 }
 
-/** Deletes a database's backups, except for `newest` and the latest other one. */
+/** Deletes the copies that `newest` continues, except for the latest of them. */
 const deleteOlderCopies = async (file: string, newest: string): Promise<void> => {
-  const others = (await listCopies(file)).filter((copy) => copy !== newest)
-  for (const copy of others.slice(0, -1)) await rm(copy)
+  const { ancestors } = await relateCopies(file, newest)
+  for (const copy of ancestors.slice(1).toReversed()) await rm(copy)
 }
 
 /**
- * Makes a checked backup of an open database, deletes all older ones but one, and returns its path. Only one call for a
- * file may run at a time.
+ * Makes a checked backup of an open database, deletes the copies that it replaces, and returns its path. Only one call
+ * for a file may run at a time.
  */
 export const copyDatabase = Effect.fnUntraced(function*(
   database: DatabaseSync,
@@ -90,16 +93,21 @@ export const copyDatabase = Effect.fnUntraced(function*(
     return Promise.all([unfinished, `${unfinished}-journal`].map((path) => rm(path, { force: true })))
   })
 
-  yield* step(() => mkdir(folder, { recursive: true }))
+  yield* step(async () => {
+    if (await mkdir(folder, { recursive: true })) passToOwner(folder, file)
+  })
   yield* removeUnfinished
   const { size } = yield* step(() => stat(file))
   yield* Effect.mapError(expectFree(folder, size + minFreeBytes), ({ reason }) => new BackupFailed({ file, reason }))
 
-  const copy = copyPathAt(file, yield* Clock.currentTimeMillis)
+  const now = yield* Clock.currentTimeMillis
+  const copy = yield* step(() => nextCopyPath(file, now))
+  const ancestry = yield* chooseAncestry(yield* step(async () => readLastCopyId(database)))
   const write = step(async (signal) => {
     await copyPages(database, file, unfinished, signal)
-    await checkCopy(unfinished, signal)
+    await checkCopy(unfinished, ancestry, signal)
     await publishFile(unfinished, copy)
+    recordCopy(database, ancestry)
     await deleteOlderCopies(file, copy)
   })
   yield* Effect.onError(write, () => Effect.ignore(removeUnfinished))

@@ -99,7 +99,7 @@ const askHolder = Effect.fnUntraced(function*(file: string): Effect.fn.Return<st
 /** Waits until no other backup of the file is under way, and returns the lock that excludes others. */
 const acquireBackupLock = Effect.fnUntraced(function*(file: string): Effect.fn.Return<FileLock, BackupFailed> {
   while (true) {
-    const lock = yield* attempt(file, () => tryLockFile(`${file}.backup-lock`))
+    const lock = yield* attempt(file, () => tryLockFile(`${file}.backup-lock`, file))
     if (lock !== undefined) return lock
     yield* Effect.sleep(pollMillis)
   }
@@ -116,7 +116,7 @@ const minDatabaseBytes = 512
  */
 const isDatabase = (file: string): boolean => {
   const stats = statSync(file)
-  // SQLite opens an empty file as a new database, whose copies would replace the good backups.
+  // SQLite opens an empty file as a new database.
   if (!stats.isFile() || stats.size < minDatabaseBytes) return false
   try {
     using database = new DatabaseSync(new URL("?immutable=1", pathToFileURL(file)), { readOnly: true })

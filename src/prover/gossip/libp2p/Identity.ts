@@ -10,6 +10,7 @@ import { dirname } from "node:path"
 import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
 import { flushFolder } from "../../../platform/files/DurableFile.ts"
+import { passToOwner } from "../../../platform/files/Ownership.ts"
 
 /** The file with the node's identity among its peers is damaged, or cannot be read. */
 export class IdentityUnusable extends Schema.TaggedError<IdentityUnusable>()("IdentityUnusable", {
@@ -48,6 +49,7 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
       }
       await writeFile(temporary, privateKeyToProtobuf(await generateKeyPair("Ed25519")), { mode: 0o600, flush: true })
       await chmod(temporary, 0o600)
+      passToOwner(temporary)
       try {
         // Unlike renaming, linking does not replace a file that another process has just created.
         await link(temporary, file)
