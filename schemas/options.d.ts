@@ -157,6 +157,8 @@ export type NodeFields = {
     readonly allowWrite?: ReadonlyArray<string>
     /** Pass these variables to that program, too. */
     readonly allowVariables?: ReadonlyArray<string>
+    /** Let that program use these TCP ports, beside those of the URLs in its variables. */
+    readonly allowPorts?: ReadonlyArray<number>
   }
   readonly work?: {
     /** Skip work that pays less wei per prover gas. Default: "0". */
@@ -342,6 +344,8 @@ export type HostFields = {
     readonly allowWrite?: ReadonlyArray<string>
     /** Pass these variables to that program, too. */
     readonly allowVariables?: ReadonlyArray<string>
+    /** Let that program use these TCP ports, beside those of the URLs in its variables. */
+    readonly allowPorts?: ReadonlyArray<number>
   }
   readonly l1?: {
     /** Send transactions with the private key in this file of mode 600. */

@@ -7,7 +7,6 @@ import type { NodeFields } from "../../schemas/options.js"
 import { NodeUnfit } from "../domain/Condition.ts"
 import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { nameSecrets } from "../platform/config/GivenSecrets.ts"
-import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import type { KeptViews } from "./node/KeptViews.ts"
@@ -77,7 +76,6 @@ const inProcessConnection = (failure: Effect.Effect<never, ProverFailed>, views:
 
 /** Validates the configuration, starts a node, and returns a context with `Prover` and the node's roles. */
 const start = Effect.fnUntraced(function*<E>(given: unknown, { proofSystem, ...others }: NodeOptions<E>) {
-  yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   yield* expectStrategy(others, "`Prover.layer`")
   const options = {

@@ -10,7 +10,6 @@ import { defaulting } from "../domain/Defaulting.ts"
 import { field } from "../platform/config/ConfigurationFields.ts"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 import { nameSecrets } from "../platform/config/GivenSecrets.ts"
-import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { joinOperator } from "./cluster/OperatorHost.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import { ClusterConfig, HostRole, keyFolders, L1Config, ProvingConfig, readDatabaseUrl } from "./node/NodeConfig.ts"
@@ -43,7 +42,6 @@ export type JoiningHost = HostFields
  */
 export const runHost = Effect.fn("runHost")(
   function*<E = never>(host: JoiningHost, options: NodeOptions<E> = {}) {
-    yield* warnOfNode
     yield* expectStrategy(options, "`runHost`")
     const { named, secrets } = nameSecrets(host)
     const given = yield* decodeConfiguration(JoiningHost, "the settings of `runHost`")(named)

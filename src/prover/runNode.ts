@@ -3,7 +3,6 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { readNodeConfig } from "./node/NodeConfig.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
@@ -17,7 +16,6 @@ import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
  */
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
-    yield* warnOfNode
     yield* expectStrategy(options, "`runNode`")
     const { failure } = yield* startNode(yield* readNodeConfig(path), options)
     return yield* failure

@@ -2,7 +2,7 @@
 
 The rollup's state is a number. A block increments it once for each unit of prover gas. The proof of a block consists of the counter before
 it, the header before it, and its own header. Verifiers execute the block again: this program does, and on L1 the contract
-contracts/src/examples/CounterVerifier.sol.
+CounterVerifier.sol.
 """
 
 import json

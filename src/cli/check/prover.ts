@@ -22,9 +22,9 @@ import { proverChecks } from "./ProverChecks.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { findObstacle } from "../../platform/process/confinement/Confinement.ts"
+import { findExposure, findObstacle } from "../../platform/process/confinement/Confinement.ts"
 import { readNodeConfig } from "../../prover/node/NodeConfig.ts"
-import { expectSafeProgram, surroundingsOf } from "../../prover/node/ProgramSafety.ts"
+import { expectSafeProgram, explainExposure, surroundingsOf } from "../../prover/node/ProgramSafety.ts"
 import { type Allowed, allowFlags } from "../support/allowFlags.ts"
 import { usualFile } from "../support/configuration.ts"
 import { toStderr } from "../support/log.ts"
@@ -112,19 +112,22 @@ const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<Block
  */
 const readConfinement = Effect.fnUntraced(function*(keys: string, allowed: Allowed) {
   if (!existsSync(usualFile)) {
-    const obstacle = yield* findObstacle
-    if (obstacle !== undefined) toStderr(`warning: the program runs unconfined, and can read your files: ${obstacle}`)
+    const exposure = yield* findExposure(allowed, [])
+    const effect = (yield* findObstacle) === undefined ? "may get" : "runs unconfined, and can read"
+    if (exposure !== undefined) toStderr(`warning: ${explainExposure(exposure)}, so the program ${effect} your files`)
     return allowed
   }
   const node = yield* readNodeConfig(usualFile)
-  yield* expectSafeProgram({ ...node, proving: { keys } }, (yield* readDeployment(node.l1.addressesFile)).chainId)
-  const { allowRead = [], allowVariables = [], allowWrite = [] } = node.proving
-  return {
-    secrets: [node.data, ...surroundingsOf(node).secrets ?? []],
+  const { allowPorts = [], allowRead = [], allowVariables = [], allowWrite = [] } = node.proving
+  const allowances = {
     allowRead: [...allowRead, ...allowed.allowRead],
     allowWrite: [...allowWrite, ...allowed.allowWrite],
-    allowVariables: [...allowVariables, ...allowed.allowVariables]
+    allowVariables: [...allowVariables, ...allowed.allowVariables],
+    allowPorts: [...allowPorts, ...allowed.allowPorts]
   }
+  const { chainId } = yield* readDeployment(node.l1.addressesFile)
+  yield* expectSafeProgram({ ...node, proving: { ...allowances, keys } }, chainId)
+  return { ...allowances, secrets: [node.data, ...surroundingsOf(node).secrets ?? []] }
 })
 
 export const checkProver = Command.make(

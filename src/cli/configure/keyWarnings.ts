@@ -28,7 +28,7 @@ export const keyWarnings = Effect.fnUntraced(function*(
   if (isDevelopmentChain(chainId)) return []
   const isMock = yield* hasMock(folder)
   const option = "set `developmentKeys` in this file, as --development-keys does,"
-  const unfit = yield* unfitKeys({ ...keys, isMock }, { chainId, allowed, option })
+  const unfit = unfitKeys({ ...keys, isMock }, { chainId, allowed, option })
   if (unfit !== undefined) return [`\`deploy\` will refuse the keys in ${folder}, because ${unfit}`]
   return isMock ? [`${mockDanger}. ${mockCure}`] : []
 })

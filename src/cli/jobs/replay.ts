@@ -76,7 +76,7 @@ export const jobsReplay = Command.make(
     const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/ProofPorts.ts"))
     if (node !== undefined) {
       const { chainId } = yield* readDeployment(node.l1.addressesFile)
-      yield* expectSafeProgram({ ...node, proving: { keys: folders } }, chainId)
+      yield* expectSafeProgram({ ...node, proving: { ...node.proving, keys: folders } }, chainId)
     }
     const systems = yield* Effect.forEach(
       folders,

@@ -1,8 +1,9 @@
 /**
  * Flags that allow a confined proving program more, for commands that can run one without a `prover.json`.
  */
-import { Flag } from "effect/cli"
+import { type Command, Flag } from "effect/cli"
 import { resolve } from "node:path"
+import { ProgramPort } from "../../platform/process/confinement/Ports.ts"
 
 type List = Flag.Flag<ReadonlyArray<string>>
 
@@ -16,7 +17,12 @@ const paths = (flag: List): List => Flag.map(flag, (given) => given.map((path) =
 export const allowFlags = {
   allowRead: paths(list("allow-read", "Let the proving program read this path")),
   allowWrite: paths(list("allow-write", "Let the proving program write to this path")),
-  allowVariables: list("allow-variable", "Pass this variable to the proving program")
+  allowVariables: list("allow-variable", "Pass this variable to the proving program"),
+  allowPorts: Flag.Int("allow-port").pipe(
+    Flag.withSchema(ProgramPort),
+    Flag.withDescription("Let the proving program use this TCP port; repeatable"),
+    Flag.atLeast(0)
+  )
 }
 
-export type Allowed = Readonly<Record<keyof typeof allowFlags, ReadonlyArray<string>>>
+export type Allowed = Command.Command.Config.Infer<typeof allowFlags>

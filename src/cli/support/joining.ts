@@ -108,7 +108,7 @@ export const isJoining = (flags: Omit<Joining, "data">): boolean =>
 
 /** Converts the flags to fields of a node's configuration, as texts. */
 export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Record<string, string>> => {
-  const list = (entries: ReadonlyArray<string>) =>
+  const list = (entries: ReadonlyArray<string | number>) =>
     entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))
   const listen = Option.map(flags.listen, placeOf)
   return Record.getSomes({
@@ -117,6 +117,7 @@ export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Re
     "proving.allowRead": list(flags.allowRead),
     "proving.allowWrite": list(flags.allowWrite),
     "proving.allowVariables": list(flags.allowVariables),
+    "proving.allowPorts": list(flags.allowPorts),
     "proving.workers": Option.map(flags.workers, String),
     "proving.niceness": Option.map(flags.niceness, String),
     "l1.keyFile": flags.l1Key,
@@ -148,7 +149,7 @@ export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
     proving: {
       keys: [resolve(folder), ...folders.map((each) => resolve(each))],
       ...Option.isSome(given.acceptCommand) && { acceptCommand: given.acceptCommand.value },
-      ...Struct.pick(given, ["allowRead", "allowWrite", "allowVariables"]),
+      ...Struct.pick(given, ["allowRead", "allowWrite", "allowVariables", "allowPorts"]),
       workers: Option.getOrElse(given.workers, () => 1),
       niceness: Option.getOrElse(given.niceness, () => 0)
     },

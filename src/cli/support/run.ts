@@ -5,7 +5,6 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Clock, Effect, Exit, Struct } from "effect"
 import { connectToLauncher, Launcher } from "../../platform/process/Launcher.ts"
 import { guardStandardStreams } from "../../platform/process/StandardStreams.ts"
-import { NodeWarning } from "../../platform/process/WarnOfNode.ts"
 import { makeDateSteady } from "../../platform/time/SteadyTime.ts"
 import { fromNoun } from "../lignum.ts"
 import { exitCode, runCommandLine } from "./commandLine.ts"
@@ -34,7 +33,6 @@ const stopListening = Struct.keys(stopCodes).map((name) => {
 })
 const program = runCommandLine(words).pipe(
   Effect.provideService(Launcher, connectToLauncher()),
-  Effect.provideService(NodeWarning, undefined),
   Effect.provideService(Clock.Clock, makeDateSteady()),
   Effect.provideService(OnGoal, () => mayStop = true)
 )

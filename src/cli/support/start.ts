@@ -7,13 +7,10 @@ import { join } from "node:path"
 import { closeDebugger } from "../../platform/process/confinement/Debugger.ts"
 import { buildFolder } from "../../platform/process/Folders.ts"
 import { restartBelowInit } from "../../platform/process/Init.ts"
-import { unpatchedWarning } from "../../platform/process/NodeChoice.ts"
 import { resolveImportsOnce } from "../../platform/process/ResolveOnce.ts"
 
 restartBelowInit()
 closeDebugger()
-const warning = unpatchedWarning(process.versions.node)
-if (warning !== undefined) console.error(`lignum: warning: ${warning}`)
 // Worker threads use the cache only if this variable names it.
 module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
 resolveImportsOnce()

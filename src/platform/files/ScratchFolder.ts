@@ -5,11 +5,12 @@
  * process can tell which folders are abandoned.
  */
 import { Effect, Scope, Semaphore } from "effect"
-import { spawn } from "node:child_process"
+import { execFile, spawn } from "node:child_process"
 import { accessSync, constants, existsSync } from "node:fs"
 import { mkdtemp, readdir, rename, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
+import { promisify } from "node:util"
 import { type FileLock, tryLockFile } from "./FileLock.ts"
 import { type WriteFailed, writing } from "./HashedFile.ts"
 import { makeFolderSync, passToOwner } from "./Ownership.ts"
@@ -20,8 +21,11 @@ const lockName = ".lock"
 /** Tries to lock a scratch folder's lock file. Returns undefined if another holder has it. */
 const lock = (folder: string): FileLock | undefined => tryLockFile(join(folder, lockName))
 
-/** Deletes a folder with all its contents, and retries twice. A missing folder is no error. */
-const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 2 })
+/** Deletes a folder with all its contents, also those that a program has made read-only. A missing one is no error. */
+const remove = async (folder: string): Promise<void> => {
+  const removeAll = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 2 })
+  await removeAll().catch(() => promisify(execFile)("chmod", ["-R", "u+rwX", folder]).then(removeAll, removeAll))
+}
 
 /**
  * Returns the folder in which a process without a data folder keeps large files: `TMPDIR` if set, else /var/tmp,
@@ -99,15 +103,16 @@ export const lastingScratchFolder = Effect.fnUntraced(function*(
 })
 
 /**
- * Returns an effect that makes a new short-lived folder below `files` of a scratch folder, and deletes it with its
+ * Returns an effect that makes a new short-lived folder in a part of a scratch folder, and deletes it with its
  * scope.
  */
 export const foldersIn = (
-  scratch: Effect.Effect<string, WriteFailed>
+  scratch: Effect.Effect<string, WriteFailed>,
+  part: string
 ): Effect.Effect<string, WriteFailed, Scope.Scope> => {
   let count = 0
   const make = Effect.gen(function*() {
-    const folder = join(yield* scratch, "files", String(++count))
+    const folder = join(yield* scratch, part, String(++count))
     yield* writing(folder, async () => makeFolderSync(folder, 0o700))
     return folder
   })
@@ -121,7 +126,7 @@ export const foldersIn = (
 export const scratchFolders = (
   parent: string
 ): Effect.Effect<Effect.Effect<string, WriteFailed, Scope.Scope>, never, Scope.Scope> =>
-  Effect.map(lastingScratchFolder(parent), foldersIn)
+  Effect.map(lastingScratchFolder(parent), (scratch) => foldersIn(scratch, "files"))
 
 /** Deletes the folders in `parent` whose processes have ended. */
 export const removeAbandoned = (parent: string): Effect.Effect<void> =>

@@ -14,6 +14,7 @@ import { field } from "../../platform/config/ConfigurationFields.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { Mebibytes, Verbatim } from "../../platform/config/TypedValues.ts"
 import { type KeyFileError, KeyFileMissing, ManifestInvalid, readManifestBytes } from "../keys/CircuitManifest.ts"
+import { findKeyFile } from "../keys/KeyFilePath.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -71,7 +72,7 @@ export const CommandManifest = Schema.Struct({
     Schema.optionalKey(natural)
   ),
   verifier: field(
-    "File with L1's verifier: a Solidity contract of the file's name without constructor arguments, or creation code with its arguments in hexadecimal",
+    "File in this folder with L1's verifier: a Solidity contract of the file's name without constructor arguments, or creation code with its arguments in hexadecimal",
     Schema.String
   ),
   verifyingKeys: field("The answer of the verifier's `verifyingKeysHash`", Bytes32),
@@ -118,25 +119,29 @@ export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: Comma
 })
 
 /** Reads a text file of a proving-key folder, in UTF-8 or UTF-16. */
-export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>
-  Effect.tryPromise({
-    try: async () => legacyHookDecode(await fs.readFile(file)),
-    catch: (error) => new KeyFileMissing({ path: file, reason: error instanceof Error ? error.message : String(error) })
-  })
+export const readKeyText = (directory: string, name: string): Effect.Effect<string, KeyFileError> =>
+  Effect.flatMap(findKeyFile(directory, name), (file) =>
+    Effect.tryPromise({
+      try: async () => legacyHookDecode(await fs.readFile(file)),
+      catch: (error) =>
+        new KeyFileMissing({ path: file, reason: error instanceof Error ? error.message : String(error) })
+    }))
 
-/** Reads a manifest, which people may have written, without checking its fields. */
-export const readManifestDocument = (path: string): Effect.Effect<Document, KeyFileError> =>
-  Effect.flatMap(
-    readManifestBytes(path),
-    (bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason }))
-  )
+/** Reads a folder's manifest, which people may have written, without checking its fields. */
+export const readManifestDocument = Effect.fnUntraced(function*(
+  directory: string
+): Effect.fn.Return<Document, KeyFileError> {
+  const file = path.join(directory, "manifest.json")
+  const parsing = parseDocument(file, yield* readManifestBytes(directory))
+  return yield* Effect.mapError(parsing, ({ reason }) => new ManifestInvalid({ path: file, reason }))
+})
 
 /** Reads the manifest of a proving-key folder. */
 export const readCommandManifest = Effect.fn("readCommandManifest")(
   function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
     const file = path.join(directory, "manifest.json")
     return yield* Effect.mapError(
-      decodeDocument(CommandManifest, yield* readManifestDocument(file)),
+      decodeDocument(CommandManifest, yield* readManifestDocument(directory)),
       ({ reason }) => new ManifestInvalid({ path: file, reason })
     )
   }

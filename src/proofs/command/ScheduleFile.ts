@@ -11,6 +11,7 @@ import { Bytes32 } from "../../domain/Hash.ts"
 import { GasSchedule } from "../../domain/source/Surcharge.ts"
 import { Costliest } from "../../domain/source/WorstCase.ts"
 import { ConfigurationUnusable, readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
+import { findKeyFile } from "../keys/KeyFilePath.ts"
 import { readCommandManifest } from "./CommandManifest.ts"
 
 export const ScheduleFile = Schema.Struct({
@@ -27,6 +28,7 @@ export const readScheduleFile = Effect.fnUntraced(function*(
   const path = join(folder, "schedule.json")
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
   if (!(yield* Effect.orElseSucceed((yield* FileSystem.FileSystem).exists(path), () => false))) return undefined
+  yield* Effect.mapError(findKeyFile(folder, "schedule.json"), ({ message }) => unusable(message))
   const file = yield* readConfigurationFile(ScheduleFile, path)
   const { verifyingKeys } = yield* Effect.mapError(readCommandManifest(folder), ({ message }) => unusable(message))
   if (file.verifyingKeys === verifyingKeys) return file

@@ -56,7 +56,7 @@ export const encodeHonkManifest = (manifest: HonkManifest): string =>
 /** Reads the manifest of a proving-key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {
   const file = path.join(directory, manifestFile)
-  const text = legacyHookDecode(yield* readManifestBytes(file))
+  const text = legacyHookDecode(yield* readManifestBytes(directory))
   return yield* Effect.mapError(
     Schema.decodeUnknownEffect(Schema.fromJsonString(ManifestJson))(text),
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a manifest of UltraHonk keys", found: message })

@@ -17,6 +17,7 @@ import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { sha256 } from "../circom/CircuitCompiler.ts"
 import { type BlockParameters, type CircuitName, KeyParameters } from "../circom/CircuitParameters.ts"
 import { readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
+import { findKeyFile, type KeyPathRefused } from "./KeyFilePath.ts"
 
 /** The keys that come with the project. */
 export const devnetKeysDirectory = fileURLToPath(new URL("../../../circuits/keys/devnet", import.meta.url))
@@ -237,30 +238,31 @@ export class ManifestInvalid extends Schema.TaggedError<ManifestInvalid>()("Mani
 }
 
 /** Each way a key directory can be unusable. */
-export type KeyFileError = KeyFileMissing | KeyFileDamaged | ManifestInvalid
+export type KeyFileError = KeyFileMissing | KeyFileDamaged | KeyPathRefused | ManifestInvalid
 
 /** Reads a file of a key directory. */
-export const readKeyDirectoryFile = (file: string) =>
+const readKeyDirectoryFile = (file: string) =>
   Effect.tryPromise({
     try: () => fs.readFile(file),
     catch: (error) => new KeyFileMissing({ path: file, reason: systemFault(error)?.reason ?? String(error) })
   })
 
 /** Reads a manifest of any proof system. It has at most 1 MB. */
-export const readManifestBytes = (path: string): Effect.Effect<Uint8Array, ManifestInvalid | KeyFileMissing> =>
-  readSmallFile(path).pipe(
-    Effect.mapError((reason) =>
-      reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })
-    ),
-    Effect.provide(NodeFileSystem.layer)
-  )
+export const readManifestBytes = (directory: string): Effect.Effect<Uint8Array, KeyFileError> =>
+  Effect.flatMap(findKeyFile(directory, "manifest.json"), (path) =>
+    readSmallFile(path).pipe(
+      Effect.mapError((reason) =>
+        reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })
+      ),
+      Effect.provide(NodeFileSystem.layer)
+    ))
 
 /** Reads `manifest.json` of a key directory. */
 export const readManifest = Effect.fn("readManifest")(function*(
   directory: string
 ): Effect.fn.Return<KeyManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
-  return yield* decodeManifest(legacyHookDecode(yield* readManifestBytes(file))).pipe(
+  return yield* decodeManifest(legacyHookDecode(yield* readManifestBytes(directory))).pipe(
     Effect.mapError((error) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: error.message }))
   )
 })
@@ -276,7 +278,7 @@ export const readKeyFile = Effect.fn("readKeyFile")(function*(
   directory: string,
   entry: KeyFile
 ): Effect.fn.Return<Uint8Array, KeyFileError> {
-  const file = path.join(directory, entry.file)
+  const file = yield* findKeyFile(directory, entry.file)
   const stored = yield* readKeyDirectoryFile(file)
   const damaged = (expected: string, found: string) => new KeyFileDamaged({ path: file, expected, found })
   const storedHash = sha256(stored)

@@ -1,14 +1,14 @@
 /**
  * Finds the programs that proving-key folders start. The rollup's team wrote such a program, and `join.json` too. Not
- * every machine can confine it, and even a confined one reaches the network. So only the operator's own `proving.keys`
- * can allow it.
+ * every machine can confine it, and even a confined one can exhaust the machine. So only the operator's own
+ * `proving.keys` can allow it.
  *
  * The team may send a folder with another command later. So a node records the commands of its first start.
  */
 import { Effect, type FileSystem, Predicate, Schema } from "effect"
 import { createHash } from "node:crypto"
 import { existsSync } from "node:fs"
-import { join, resolve } from "node:path"
+import { join } from "node:path"
 import { isDeepStrictEqual } from "node:util"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { textOf } from "../../platform/config/ConfigurationFields.ts"
@@ -19,6 +19,7 @@ import {
   writeJson
 } from "../../platform/config/ConfigurationFile.ts"
 import { Verbatim } from "../../platform/config/TypedValues.ts"
+import { findKeyFile } from "../../proofs/keys/KeyFilePath.ts"
 import { commandsFile } from "./NodeFiles.ts"
 
 /** Escapes invisible characters, so that none can hide or reorder a part of the text that the operator approves. */
@@ -39,7 +40,10 @@ const readCommands = Effect.fnUntraced(function*(folders: ReadonlyArray<string>)
   const found: Array<KeyCommand> = []
   let isWhole = true
   for (const folder of folders) {
-    const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
+    const manifest = yield* Effect.orElseSucceed(
+      Effect.flatMap(findKeyFile(folder, "manifest.json"), readJson),
+      () => undefined
+    )
     if (manifest === undefined) isWhole = false
     if (Predicate.hasProperty(manifest, "command"))
       found.push({ folder, command: [manifest.command].flat().map(textOf) })

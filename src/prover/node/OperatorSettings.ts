@@ -19,7 +19,8 @@ const machineProving = [
   "niceness",
   "allowRead",
   "allowWrite",
-  "allowVariables"
+  "allowVariables",
+  "allowPorts"
 ] as const
 
 /** How one machine proves. */

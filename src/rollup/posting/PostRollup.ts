@@ -34,7 +34,6 @@ import { KnownTerms } from "../terms/KnownTerms.ts"
 import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
-import { warnOfNode } from "../../platform/process/WarnOfNode.ts"
 import { makeFolder } from "../../platform/files/Ownership.ts"
 
 export interface PostOptions extends Pick<DueOptions, "install" | "switchOn"> {
@@ -124,7 +123,6 @@ const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Add
  * @param path of the configuration that the rollup was deployed with
  */
 export const postRollup = Effect.fn("postRollup")(function*(path: string, listen: Address, options: PostOptions = {}) {
-  yield* warnOfNode
   const data = resolve(options.data ?? dirname(path))
   const deployed = yield* readDeployedRollup(path, data)
   yield* prepareDataFolder(data)

@@ -22,6 +22,6 @@ it.each([["its own L1", 31_337], ["Hoodi", 560_048]])(
     expect([...refusals]).toEqual([])
 
     const allowed = rollup.developmentKeys && prover.proving.developmentKeys
-    expect(await Effect.runPromise(unfitKeys({ isMock: true }, { allowed, chainId, option: "" }))).toBeUndefined()
+    expect(unfitKeys({ isMock: true }, { allowed, chainId, option: "" })).toBeUndefined()
   }
 )

@@ -163,9 +163,9 @@ describe("an install", () => {
       const onOldNode = (command) => shell.attempt(`export PATH="$PWD/old/node_modules/.bin:$PATH"; ${command}`)
       const { code, stderr } = await onOldNode("lignum --version")
       assert.strictEqual(code, 2)
-      assert.match(stderr.trim(), /^lignum needs Node 26 or newer, and this is Node 24\.24\.0.*$/)
+      assert.match(stderr.trim(), /^lignum needs Node 26\.12\.1 or newer, and this is Node 24\.24\.0.*$/)
       const install = await onOldNode(`git clone --quiet '${clone}' own && cd own && npm ci`)
-      assert.match(install.stderr, /npm error notsup Required: \{"node":">=26"\}/)
+      assert.match(install.stderr, /npm error notsup Required: \{"node":">=26\.12\.1"\}/)
     })
 
     it("for the whole machine settles an update", async () => {

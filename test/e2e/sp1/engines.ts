@@ -42,7 +42,8 @@ export const openStage = Effect.fnUntraced(function*(...options) {
   fs.mkdirSync(join(build, "stand-in-proofs"), { recursive: true })
   fs.symlinkSync(join(build, "stand-in-proofs"), at("proofs"))
   makeKeys(at("keys"), "counter", "--rules", "0x", ...options.length === 0 ? ["--quick"] : options)
-  yield* setVariables({ STAND_IN: folder, SP1_STAND_IN: "1" })
+  const [filesPort] = yield* freePorts(1)
+  yield* setVariables({ STAND_IN: folder, STAND_IN_FILES: String(filesPort), SP1_STAND_IN: "1" })
   const events = (kind) =>
     fs.readFileSync(at("events"), "utf8").split("\n").slice(0, -1).map(JSON.parse).filter(({ event }) => event === kind)
   return {
@@ -56,10 +57,11 @@ export const openStage = Effect.fnUntraced(function*(...options) {
   }
 })
 
-/** What a confined stand-in needs to reach its stage. */
+/** What a confined stand-in needs to reach its stage, and a command to reach the service's files. */
 export const allowStage = (keys) => ({
   allowWrite: [join(keys, ".."), join(build, "stand-in-proofs")],
-  allowVariables: ["STAND_IN"]
+  allowVariables: ["STAND_IN"],
+  allowPorts: [Number(process.env.STAND_IN_FILES)]
 })
 
 /** Gives the next command a new key at the service. */

@@ -3,20 +3,23 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { spawnSync } from "node:child_process"
+import { once } from "node:events"
 import fs from "node:fs"
 import { createServer } from "node:net"
 import { release, tmpdir } from "node:os"
-import { dirname, join } from "node:path"
+import { dirname, join, relative } from "node:path"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
 import { afterEach, onTestFinished, vi } from "vitest"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
-import { findObstacle } from "../../../src/platform/process/confinement/Confinement.ts"
+import { findObstacle, MaxLandlockVersion } from "../../../src/platform/process/confinement/Confinement.ts"
+import { addedIn } from "../../../src/platform/process/confinement/LandlockVersions.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { openCommand } from "../../../src/proofs/command/CommandProofs.ts"
 import { rangeClaim } from "../../../src/proofs/MergedProofs.ts"
 import { WitnessFiles } from "../../../src/proofs/WitnessFile.ts"
 import { surroundingsOf } from "../../../src/prover/node/ProgramSafety.ts"
+import { until } from "../../support/until.ts"
 import { alice, headers, quiet } from "../fixture.ts"
 
 const obstacle = await Effect.runPromise(findObstacle)
@@ -36,13 +39,14 @@ const program = `
     if (request.request === "start") return console.log(JSON.stringify({ ready: true }))
     const results = []
     for (const code of request.witness.data) results.push(await attempt(code, request))
+    if (results.includes("unavailable")) return console.log(JSON.stringify({ id: request.id, failed: "no service", unavailable: true }))
     const proof = Buffer.from(JSON.stringify(results))
     if (request.output === undefined) return console.log(JSON.stringify({ proof: "0x" + proof.toString("hex") }))
     fs.writeFileSync(request.output, proof)
     console.log(JSON.stringify({ id: request.id, done: true }))
   })`
 
-const nodeFolder = (manifest = {}) => {
+const nodeFolderAt = (version) => (manifest = {}) => {
   const top = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "lignum-confined-")))
   onTestFinished(() => fs.rmSync(top, { recursive: true, force: true }))
   const at = (name) => join(top, name)
@@ -58,7 +62,9 @@ const nodeFolder = (manifest = {}) => {
   const surroundings = surroundingsOf({ data: at("node/data"), l1: { keyFile: at("node/l1.key") } })
   /** Starts the program. Returns a function that has it evaluate expressions. */
   const open = Effect.fnUntraced(function*(options = {}) {
-    const { prover } = yield* openCommand({ keys: at("node/keys"), workers: 1, ...surroundings, ...options })
+    const { prover } = yield* openCommand({ keys: at("node/keys"), workers: 1, ...surroundings, ...options }).pipe(
+      Effect.provideService(MaxLandlockVersion, version)
+    )
     const leaf = { blockHash: headers[1].hash, prover: alice, proverFees: 0n, proverGas: 0n }
     const statement = rangeClaim(headers[0].hash, [leaf])
     return (data, more = {}) => {
@@ -69,7 +75,39 @@ const nodeFolder = (manifest = {}) => {
   return { at, write, open, read: (name) => `fs.readFileSync("${at(name)}", "utf8")` }
 }
 
-describe.skipIf(obstacle !== undefined)("a confined program", () => {
+/** Listens on loopback, and counts the connections. */
+const listen = Effect.promise(async () => {
+  const server = createServer((socket) => {
+    seen.connections++
+    socket.destroy()
+  })
+  await once(server.listen(0, "127.0.0.1"), "listening")
+  onTestFinished(() => void server.close())
+  const seen = { port: server.address().port, connections: 0 }
+  return seen
+})
+
+/** An expression that makes system calls through libc, and gives the last one's error number, or 0. */
+const withLibc = (calls) => `{
+    const { dlopen, getInt32, getRawPointer } = require("node:ffi")
+    const { functions: c } = dlopen(null, {
+      socket: { arguments: ["i32", "i32", "i32"], return: "i32" },
+      sendto: { arguments: ["i32", "pointer", "i64", "i32", "pointer", "i32"], return: "i64" },
+      sendmsg: { arguments: ["i32", "pointer", "i32"], return: "i64" },
+      sendmmsg: { arguments: ["i32", "pointer", "i32", "i32"], return: "i32" },
+      syscall: { arguments: ["i64", "i64", "pointer"], return: "i64" },
+      __errno_location: { return: "pointer" }
+    })
+    const errno = c.__errno_location()
+    const to = (port) => Buffer.from(Uint8Array.of(2, 0, port >> 8, port, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0).buffer)
+    const message = (address) => BigUint64Array.of(getRawPointer(address), 16n, 0n, 0n, 0n, 0n, 0n, 0n)
+    ;(${calls}) < 0 ? getInt32(errno) : 0
+  }`
+
+// The versions are those of Linux 5.13, 6.2, 6.10 and 7.0, and this machine's own.
+describe.skipIf(obstacle !== undefined).each([1, 3, 5, 8, 99])("a program under Landlock %i", (version) => {
+  const nodeFolder = nodeFolderAt(version)
+
   for (const protocol of [1, 2]) {
     it.live(`of protocol ${protocol} gets its keys, its witness and a scratch folder, and nothing else`, () =>
       Effect.gen(function*() {
@@ -146,7 +184,94 @@ describe.skipIf(obstacle !== undefined)("a confined program", () => {
       expect(yield* run(["1"])).toEqual([1])
     }))
 
-  it.live.skipIf(!isLinuxFrom(6, 12))(
+  it.live("reaches no TCP port by default", () =>
+    Effect.gen(function*() {
+      const { port } = yield* listen
+      const run = yield* nodeFolder().open()
+      expect(yield* run([`connect(${port}, "127.0.0.1")`])).toEqual(["EACCES"])
+    }))
+
+  it.live.skipIf(version < addedIn.ports || !isLinuxFrom(6, 7))(
+    "reaches the operator's ports, and no other one by MPTCP, SMC, Fast Open or io_uring",
+    () =>
+      Effect.gen(function*() {
+        const [service, allowed, signer] = yield* Effect.all([listen, listen, listen])
+        vi.stubEnv("SP1_CLUSTER_URL", `http://127.0.0.1:${service.port}`)
+        // A GPU lifts the ban of Unix sockets, which is in the same filter.
+        vi.stubEnv("SP1_GPU", "0")
+        const run = yield* nodeFolder().open({ allowPorts: [allowed.port] })
+        expect(yield* run([service, allowed, signer].map(({ port }) => `connect(${port}, "127.0.0.1")`)))
+          .toEqual([true, true, "EACCES"])
+        const [socket, address, fastOpen] = ["c.socket(2, 1, 0)", `to(${signer.port})`, 0x20000000]
+        const detours = [
+          ...["2, 1, 262", "10, 1, 262", "2, 1, 256", "43, 1, 0", "40, 1, 0"].map((kind) => `c.socket(${kind})`),
+          `c.sendto(${socket}, Buffer.alloc(1), 1n, ${fastOpen}, ${address}, 16)`,
+          `c.sendmsg(${socket}, message(${address}), ${fastOpen})`,
+          `c.sendmmsg(${socket}, message(${address}), 1, ${fastOpen})`,
+          `c.syscall(425n, 1n, Buffer.alloc(120))`
+        ]
+        expect(yield* run(detours.map(withLibc))).toEqual(detours.map(() => 13))
+        expect(signer.connections).toBe(0)
+        expect(yield* run([withLibc(`c.sendto(c.socket(2, 2, 0), Buffer.alloc(1), 1n, 0, ${address}, 16)`)])).toEqual([
+          0
+        ])
+      })
+  )
+
+  it.live("may change /tmp and /proc only with a GPU", () =>
+    Effect.gen(function*() {
+      const file = join(fs.mkdtempSync("/tmp/lignum-agent-"), "socket")
+      onTestFinished(() => fs.rmSync(dirname(file), { recursive: true }))
+      fs.writeFileSync(file, "")
+      const attempts = [`fs.unlinkSync("${file}")`, `fs.writeFileSync("/proc/self/comm", "a")`]
+      expect(yield* (yield* nodeFolder().open())(attempts)).toEqual(["EACCES", "EACCES"])
+      vi.stubEnv("CUDA_VISIBLE_DEVICES", "0")
+      expect(yield* (yield* nodeFolder().open())(attempts)).toEqual(["nothing", "nothing"])
+    }))
+
+  it.live("runs the tool that PATH offers first, also through a link or a relative folder", () =>
+    Effect.gen(function*() {
+      const { at, open, write } = nodeFolder()
+      for (const name of ["v3/linked", "near/plain", "later/linked", "later/plain"]) {
+        write(name, `#!/bin/sh\nprintf ${name}`, 0o700)
+      }
+      fs.mkdirSync(at("bin"))
+      fs.symlinkSync(at("v3/linked"), at("bin/linked"))
+      vi.stubEnv("PATH", `${at("bin")}:${relative(".", at("near"))}:${at("later")}:${process.env.PATH}`)
+      const tools = ["linked", "plain"].map((name) => `String(require("node:child_process").execFileSync("${name}"))`)
+      expect(yield* (yield* open())(tools)).toEqual(["v3/linked", "near/plain"])
+    }))
+
+  for (const protocol of [1, 2]) {
+    it.live(`of protocol ${protocol} loses its temporary files when it is killed, and keeps its home`, () =>
+      Effect.gen(function*() {
+        const { at, open } = nodeFolder({ protocol })
+        const run = yield* open()
+        yield* Effect.flip(run([
+          `fs.mkdirSync(process.env.TMPDIR + "/own"), fs.writeFileSync(process.env.TMPDIR + "/own/trace", "")`,
+          `fs.chmodSync(process.env.TMPDIR + "/own", 0o500), fs.writeFileSync(process.env.HOME + "/cache", "")`,
+          `process.kill(process.pid, "SIGKILL")`
+        ]))
+        const filesNamed = (name) => fs.globSync(`**/${name}`, { cwd: at("node/data") })
+        yield* until("the trace is gone", () => filesNamed("trace").length === 0)
+        expect(yield* run([`fs.readdirSync(process.env.HOME)`])).toEqual([["cache"]])
+      }))
+  }
+
+  it.live("that finds its service unavailable reads a replaced file again by itself", () =>
+    Effect.gen(function*() {
+      const { at, open, write } = nodeFolder({ protocol: 2 })
+      write("resolv.conf", "first")
+      const run = yield* open({ allowRead: [at("resolv.conf")] })
+      const lookUp = [`try { fs.readFileSync("${at("resolv.conf")}", "utf8") } catch { "unavailable" }`]
+      expect(yield* run(lookUp)).toEqual(["first"])
+      write("resolv.new", "second")
+      fs.renameSync(at("resolv.new"), at("resolv.conf"))
+      for (let failures = 0; failures < 3; failures++) expect((yield* Effect.flip(run(lookUp))).byService).toBe(true)
+      expect(yield* run(lookUp)).toEqual(["second"])
+    }))
+
+  it.live.skipIf(version < addedIn.scopes || !isLinuxFrom(6, 12))(
     "can neither signal the node, nor reach an abstract socket",
     () =>
       Effect.gen(function*() {
@@ -200,7 +325,7 @@ const withoutLandlock = `
   prctl(22, 2n, new BigUint64Array([4n, (await import("node:ffi")).getRawPointer(filter)]), 0n, 0n)`
 
 it.skipIf(process.platform !== "linux")("without Landlock, real money needs an offline bond and no other key", () => {
-  const { at, write } = nodeFolder()
+  const { at, write } = nodeFolderAt(1)()
   const key = generatePrivateKey()
   write("node/l1.key", key)
   const verdictsOf = (...cases) => {

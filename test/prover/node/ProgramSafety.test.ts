@@ -1,8 +1,10 @@
 import { Effect, Logger } from "effect"
 import { afterEach, expect, it, vi } from "vitest"
+import { findObstacle, MaxLandlockVersion } from "../../../src/platform/process/confinement/Confinement.ts"
 import { expectSafeProgram, surroundingsOf } from "../../../src/prover/node/ProgramSafety.ts"
 import { run, useFolder } from "../../support/files.ts"
 
+const obstacle = await Effect.runPromise(findObstacle)
 const { at, write } = useFolder()
 afterEach(() => vi.restoreAllMocks())
 
@@ -33,6 +35,10 @@ it.each([
   ["has another key beside its own", { prover: offline, files: { "secrets/a.key": "" } }, "secrets/a.key"],
   ["has the key of a proving service", { prover: offline, files: { "node/service.key": "" } }, "warns"],
   ["shares its key with a rollup", { prover: offline, files: paysWith("../secrets/l1.key") }, "secrets/l1.key"],
+  ["is beside a rollup that pays through a signer", {
+    prover: offline,
+    files: { "node/rollup.json": { l1: { signer: { url: "http://127.0.0.1:9000" } } } }
+  }, "the rollup's ether"],
   ["has a rollup.json whose key is on another machine", { prover: offline, files: paysWith("gone.key") }, "warns"]
 ])("without Landlock, a node that %s", async (_, { chainId = 1, changes, files, prover }, expected) => {
   vi.spyOn(process, "platform", "get").mockReturnValue("darwin")
@@ -52,4 +58,23 @@ it.each([
     )
   )
   expect(outcome).toBe(expected)
+})
+
+const signer = { url: "https://signer.internal", account: sender }
+
+it.skipIf(obstacle !== undefined).each([
+  ["with a signer, and no open port", { l1: { signer } }, undefined],
+  ["as root", { userId: 0 }, "as root"],
+  ["with its signer's port open", { l1: { signer }, allowPorts: [443] }, "port 443"],
+  ["with the port of the rollup's signer open", { rollup: { l1: { signer } }, allowPorts: [443] }, "port 443"],
+  ["with a port that its kernel cannot single out", { version: 3, allowPorts: [443] }, "cannot close"]
+])("with Landlock and real money, a node %s", async (_, { allowPorts, l1, rollup, userId, version }, problem) => {
+  vi.spyOn(process, "geteuid").mockReturnValue(userId ?? 54_321)
+  for (const name of ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"]) vi.stubEnv(name, undefined)
+  write("keys/manifest.json", { command: ["prove"] })
+  write("node/rollup.json", rollup ?? {})
+  const node = { data: at("node/data"), l1, proving: { keys: at("keys"), allowPorts } }
+  const judging = Effect.provideService(expectSafeProgram(node, 1), MaxLandlockVersion, version ?? 99)
+  const refusal = await run(Effect.match(judging, { onSuccess: () => undefined, onFailure: ({ reason }) => reason }))
+  expect(refusal).toEqual(problem && expect.stringMatching(`${problem}.*could take the bond`))
 })

@@ -1,7 +1,7 @@
 /**
  * Compiles the L1 contracts with npm's solc, and caches the result on disk.
  */
-import { Effect, Option, Record, Schema } from "effect"
+import { Effect, Option, Record, Result, Schema } from "effect"
 import { createHash, randomUUID } from "node:crypto"
 import { once } from "node:events"
 import fs from "node:fs/promises"
@@ -10,6 +10,7 @@ import { availableParallelism } from "node:os"
 import path from "node:path"
 import { Worker } from "node:worker_threads"
 import { HexBytes } from "../../../domain/Hash.ts"
+import { resolveInside } from "../../../platform/files/ResolveInside.ts"
 import { buildFolder, isInstalled, packageRoot } from "../../../platform/process/Folders.ts"
 import { moduleUrl } from "../../../platform/process/ModuleUrl.ts"
 
@@ -90,22 +91,30 @@ const require = createRequire(import.meta.url)
 /**
  * Resolves a Solidity import to a file. Contracts of other projects import those of this package as
  * `lignum/contracts/src/…`.
+ *
+ * @param folder a proving-key folder. Its contracts may import only its own files, and those of the libraries.
  */
-const resolveImport = (name: string): string => {
-  if (name.startsWith("solady/")) return require.resolve(`solady/src/${name.slice("solady/".length)}`)
-  if (name.startsWith("@openzeppelin/contracts/")) return require.resolve(name)
-  return path.resolve(packageRoot, name.replace(/^lignum\//, ""))
+const resolveImport = (name: string, folder: string | undefined): string => {
+  const libraryAt = (library: string): string => path.dirname(require.resolve(`${library}/package.json`))
+  const [root, rest] = name.startsWith("solady/")
+    ? [path.join(libraryAt("solady"), "src"), name.slice("solady/".length)]
+    : name.startsWith("@openzeppelin/contracts/")
+    ? [libraryAt("@openzeppelin/contracts"), name.slice("@openzeppelin/contracts/".length)]
+    : path.isAbsolute(name)
+    ? [folder ?? path.sep, name]
+    : [path.join(packageRoot, "contracts", "src"), path.resolve(packageRoot, name.replace(/^lignum\//, ""))]
+  return folder === undefined ? path.resolve(root, rest) : Result.getOrThrow(resolveInside(root, rest))
 }
 
 /** The file of a deployment's contract. */
 const sourceOf = (name: ContractName) => `contracts/src/${name}.sol`
 
 /** Collects sources and all their direct and indirect imports. */
-const collectSources = async (files: ReadonlyArray<string>): Promise<Sources> => {
+const collectSources = async (files: ReadonlyArray<string>, folder?: string): Promise<Sources> => {
   const sources: Sources = {}
   const collect = async (name: string): Promise<void> => {
     if (name in sources) return
-    const content = await fs.readFile(resolveImport(name), "utf8")
+    const content = await fs.readFile(resolveImport(name, folder), "utf8")
     sources[name] = { content }
     for (const [, imported] of content.matchAll(/^\s*import\s[^;]*?"([^"]+)";/gms)) {
       await collect(imported!.startsWith(".") ? path.posix.join(path.posix.dirname(name), imported!) : imported!)
@@ -274,14 +283,17 @@ const publicNames = (sources: Sources): (name: string) => string => {
   return (name) => path.isAbsolute(name) ? `app/${path.relative(root, name)}` : name
 }
 
-/**
- * Like {@link compileContract}, and also returns the compiler's input.
- *
- * @param instead other texts for some of the imported files, by the ends of their names
- */
+interface SourceOptions {
+  /** The proving-key folder that has the contract, and that its imports must not leave. */
+  readonly folder?: string
+  /** Other texts for some of the imported files, by the ends of their names. */
+  readonly instead?: Readonly<Record<string, string>>
+}
+
+/** Like {@link compileContract}, and also returns the compiler's input. */
 export const compileSource = Effect.fnUntraced(
-  function*(given: string, instead: Readonly<Record<string, string>> = {}) {
-    const collected = yield* attempt(() => collectSources([given]))
+  function*(given: string, { folder, instead = {} }: SourceOptions = {}) {
+    const collected = yield* attempt(() => collectSources([given], folder))
     const otherText = (name: string) => Object.entries(instead).find(([end]) => `/${name}`.endsWith(`/${end}`))?.[1]
     const found = Record.map(collected, ({ content }, name) => ({ content: otherText(name) ?? content }))
     const publicName = publicNames(found)

@@ -26,8 +26,13 @@ const earlierText = (name: string): [file: string, text: string] => {
 }
 
 /** The creation codes that earlier versions compiled from a verifier's source. Each is compiled only when it is run. */
-export const earlierCodesOf = (file: string): ReadonlyArray<Effect.Effect<Hex, ContractsDoNotCompile>> =>
+export const earlierCodesOf = (
+  file: string,
+  folder: string
+): ReadonlyArray<Effect.Effect<Hex, ContractsDoNotCompile>> =>
   releases.map((names) => {
-    const compiling = Effect.suspend(() => compileSource(file, Object.fromEntries(names.map(earlierText))))
+    const compiling = Effect.suspend(() =>
+      compileSource(file, { folder, instead: Object.fromEntries(names.map(earlierText)) })
+    )
     return Effect.map(compiling, ({ bytecode }) => bytecode)
   })

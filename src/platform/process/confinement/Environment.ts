@@ -1,7 +1,7 @@
 /**
  * Chooses the variables that a confined program gets. All others may hold a secret, such as a provider's API key.
  */
-import { delimiter, isAbsolute } from "node:path"
+import { delimiter, isAbsolute, resolve } from "node:path"
 
 export type Variables = Readonly<Record<string, string>>
 
@@ -32,3 +32,7 @@ export const chooseVariables = (all: NodeJS.ProcessEnv, allowed: ReadonlyArray<s
       .filter(([name]) => isUsualVariable(name) || allowed.includes(name))
       .map(([name, value = ""]) => [name, searchPaths.includes(name) ? pathsIn(value).join(delimiter) : value])
   )
+
+/** Lists the folders of this process's PATH as absolute paths, because a program runs in another folder. */
+export const listSearchPath = (): ReadonlyArray<string> =>
+  process.env["PATH"]?.split(delimiter).map((folder) => resolve(folder)) ?? []

@@ -1,15 +1,28 @@
 /**
  * A program of its own: `node LandlockLauncher.ts RULES COMMAND…` gives up all access that the rules do not grant, and
- * then becomes the command. Landlock needs no privilege and no namespace, so it also works in a container and under
- * systemd.
+ * then becomes the command. Without a command, it prints Landlock's version. Landlock needs no privilege and no
+ * namespace, so it also works in a container and under systemd.
  *
  * It runs at each start of a proving program, so it imports next to nothing. The numbers are those of Linux's
  * `landlock.h`, and are the same on x64 and arm64.
  */
 import { dlopen, getInt32, getRawPointer } from "node:ffi"
 import { closeSync, fstatSync, openSync, writeSync } from "node:fs"
+import { addedIn } from "./LandlockVersions.ts"
+import { compileFilter, type Sockets } from "./NetworkFilter.ts"
 import type { Access, PathRules } from "./PathRules.ts"
-import { socketFilter } from "./SocketFilter.ts"
+
+export interface Rules {
+  readonly paths: Partial<PathRules>
+  /** The TCP ports to which the program may connect, and at which it may listen. */
+  readonly ports: ReadonlyArray<number>
+  /** Whether the program may make Unix sockets, even if the kernel then lets it reach all of its user's. */
+  readonly needsSockets: boolean
+  /** The command's PATH. It can have folders from which the launcher's own shell must not come. */
+  readonly searchPath?: string | undefined
+  /** The highest version of Landlock to use. */
+  readonly maxVersion: number
+}
 
 const right = {
   execute: 1 << 0,
@@ -27,10 +40,15 @@ const right = {
 
 /** The rights that Landlock's first version knows, and the version that added each further one. */
 const firstRights = (1 << 13) - 1
-const addedIn = [[2, right.move], [3, right.truncate], [5, right.controlDevice], [9, right.connectSocket]] as const
+const laterRights = [
+  [addedIn.moves, right.move],
+  [addedIn.truncation, right.truncate],
+  [addedIn.deviceControl, right.controlDevice],
+  [addedIn.sockets, right.connectSocket]
+] as const
 
-/** From this version on, Landlock also closes abstract Unix sockets and signals to other processes. */
-const scopesSince = 6
+const portRight = { bind: 1 << 0, connect: 1 << 1 }
+const allPortRights = portRight.bind | portRight.connect
 const allScopes = 0b11
 
 const reading = right.execute | right.readFile | right.readFolder
@@ -48,7 +66,7 @@ const ofFiles = overwriting & ~right.readFolder | right.controlDevice | right.co
 
 const call = { createRuleset: 444n, addRule: 445n, restrictSelf: 446n }
 const askVersion = 1n
-const pathBeneath = 1n
+const ruleType = { path: 1n, port: 2n }
 const openPathOnly = 0o10000000
 const noNewPrivileges = 38
 const setSeccomp = 22
@@ -84,39 +102,54 @@ const openPath = (path: string): number | undefined => {
   }
 }
 
-/** Refuses all Unix sockets, for a Landlock that cannot tell the program's own from tmux's. */
-const closeSockets = (): void => {
-  const program = struct(socketFilter.length, Number(getRawPointer(socketFilter)))
+const installFilter = (sockets: Sockets): void => {
+  const filter = compileFilter(sockets)
+  const program = struct(filter.length, Number(getRawPointer(filter)))
   expectSuccess("its filter for sockets", libc.prctl(setSeccomp, filterMode, program, 0n, 0n))
 }
 
-/**
- * Confines this thread to the rules' paths, and drops all capabilities. If this Landlock cannot restrict Unix sockets,
- * it also forbids them, unless `needsSockets` is set. Exits if a system call fails.
- */
-const restrictTo = ({ needsSockets, ...rules }: PathRules): void => {
-  const version = expectSuccess("its first call", libc.syscall(call.createRuleset, null, 0n, askVersion, 0n), 125)
-  const known = addedIn.reduce((rights, [since, added]) => version >= since ? rights | added : rights, firstRights)
-  const handled = struct(known, 0, version >= scopesSince ? allScopes : 0)
+/** Confines this thread to the rules' paths and ports, and drops all capabilities. Exits if a system call fails. */
+const restrictTo = ({ needsSockets, paths, ports }: Rules, version: number): void => {
+  const known = laterRights.reduce((rights, [since, added]) => version >= since ? rights | added : rights, firstRights)
+  const knowsPorts = version >= addedIn.ports
+  const handled = struct(known, knowsPorts ? allPortRights : 0, version >= addedIn.scopes ? allScopes : 0)
   const size = BigInt(handled.byteLength)
   const ruleset = expectSuccess("landlock_create_ruleset", libc.syscall(call.createRuleset, handled, size, 0n, 0n))
-  for (const [access, paths] of Object.entries(rules)) {
-    for (const file of paths.map(openPath).filter((each) => each !== undefined)) {
-      const rights = rightsFor[access as Access] & known & (fstatSync(file).isDirectory() ? -1 : ofFiles)
-      expectSuccess("landlock_add_rule", libc.syscall(call.addRule, ruleset, pathBeneath, struct(rights, file), 0n))
+  const addRule = (type: bigint, rights: number, object: number): void =>
+    void expectSuccess("landlock_add_rule", libc.syscall(call.addRule, ruleset, type, struct(rights, object), 0n))
+
+  for (const [access, allowed] of Object.entries(paths)) {
+    for (const path of allowed) {
+      const file = openPath(path)
+      if (file === undefined) continue
+      addRule(ruleType.path, rightsFor[access as Access] & known & (fstatSync(file).isDirectory() ? -1 : ofFiles), file)
       closeSync(file)
     }
+  }
+  if (knowsPorts) {
+    for (const port of ports) addRule(ruleType.port, allPortRights, port)
+    // Some clients bind to port 0 before they connect.
+    addRule(ruleType.port, portRight.bind, 0)
   }
   // With its capabilities, root could load a kernel module, or read any process.
   expectSuccess("capset", libc.capset(struct(capabilitiesVersion), struct(0, 0, 0)))
   expectSuccess("prctl", libc.prctl(noNewPrivileges, 1n, 0n, 0n, 0n))
   expectSuccess("landlock_restrict_self", libc.syscall(call.restrictSelf, ruleset, 0n, 0n, 0n))
-  if (!needsSockets && (known & right.connectSocket) === 0) closeSockets()
+  // Where Landlock cannot tell ports or sockets apart, a program gets either all of them or none.
+  installFilter({ hasTcp: ports.length > 0, hasUnix: needsSockets || version >= addedIn.sockets })
 }
 
-const [rules, ...command] = process.argv.slice(2)
-restrictTo(JSON.parse(rules!))
+const [text, ...command] = process.argv.slice(2)
+const rules: Rules = JSON.parse(text!)
+const newest = expectSuccess("its first call", libc.syscall(call.createRuleset, null, 0n, askVersion, 0n), 125)
+const version = Math.min(Number(newest), rules.maxVersion)
+restrictTo(rules, version)
+if (command.length === 0) {
+  writeSync(1, String(version))
+  process.exit(0)
+}
 // The command would ignore these signals, too.
 for (const signal of Object.values(signalsThatNodeIgnores)) libc.signal(signal, null)
+if (rules.searchPath !== undefined) process.env["PATH"] = rules.searchPath
 // Landlock binds only this thread, and `execve` ends all others. The shell searches PATH, and explains a failure.
 process.execve!("/bin/sh", ["sh", "-c", `exec "$@"`, "sh", ...command], process.env)

@@ -4,11 +4,13 @@
  * Landlock can only allow a whole tree. So a folder with a secret is replaced by its other entries. Example: with the
  * key /etc/prover/l1.key, the program may read /etc/hosts and /etc/ssl, but not /etc as a whole.
  */
-import { globSync, readdirSync, realpathSync, statSync } from "node:fs"
+import { readdirSync, realpathSync, statSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { basename, dirname, join, sep } from "node:path"
+import { followLinks, isNamedLikeSecret, isWithin } from "../../files/ResolveInside.ts"
 import { homeFolder, packageRoot } from "../Folders.ts"
 import { isUsualVariable, pathsIn, type Variables } from "./Environment.ts"
+import { listTools } from "./Tools.ts"
 
 /**
  * - `read`: read and execute.
@@ -21,10 +23,7 @@ export type Access = "read" | "overwrite" | "makeFiles" | "makeSockets" | "write
 
 type Paths = ReadonlyArray<string>
 
-export interface PathRules extends Readonly<Record<Access, Paths>> {
-  /** Whether the program may make Unix sockets, even if the kernel then lets it reach all of its user's. */
-  readonly needsSockets: boolean
-}
+export type PathRules = Readonly<Record<Access, Paths>>
 
 export interface Needs {
   /** The program's executable file. */
@@ -33,8 +32,10 @@ export interface Needs {
   readonly isInstalled: boolean
   /** The folder that it runs in, and may read. */
   readonly folder: string
-  /** Its home and temporary folder. */
-  readonly work: string
+  /** The folders of its PATH. */
+  readonly searchPath: Paths
+  /** Its home and temporary folders. */
+  readonly own: Paths
   /** Where it exchanges files with this process. It can plant no link there for this process to follow. */
   readonly exchange: string
   readonly variables: Variables
@@ -51,9 +52,6 @@ const system = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/s
 const systemSecrets = ["/etc/lignum", "/etc/credstore", "/etc/credstore.encrypted"]
 
 const devices = /^(null|zero|full|u?random|shm|nvidia.*|dri|kfd|dxg)$/
-
-/** The files that lignum's commands write into their working directory, and that have a secret. */
-const ownSecret = /^(prover\.json|rollup\.json|\.env|(l1|validator|account|prover)\.key|.*password.*)$/
 
 /** Resolves links, and leaves out the paths that do not exist. */
 const realPaths = (paths: Paths): Paths =>
@@ -75,25 +73,10 @@ const entriesIn = (folder: string): Paths => {
   }
 }
 
-/** Whether a path lies strictly below a folder. It compares the texts, and resolves no links. */
-const isInside = (path: string, folder: string): boolean => path !== folder && path.startsWith(join(folder, sep))
-
 /** Returns paths that cover a tree, except for the closed paths inside it. */
 const leaveOut = (closed: Paths) => (tree: string): Paths => {
-  if (!closed.some((path) => isInside(path, tree))) return [tree]
+  if (!closed.some((path) => path !== tree && isWithin(path, tree))) return [tree]
   return entriesIn(tree).filter((entry) => !closed.includes(entry)).flatMap(leaveOut(closed))
-}
-
-/**
- * Returns a folder of executables together with what they need: the libraries beside it, or the versions of a tool such
- * as pyenv.
- */
-const withInstallation = (programs: string): Paths => {
-  const prefix = dirname(programs)
-  // A version is often a link to an installation elsewhere.
-  if (basename(programs) === "shims") return [prefix, ...globSync(join(prefix, "versions", "*"))]
-  const parts = basename(programs) === "bin" ? ["lib", "lib64", "libexec", "pyvenv.cfg"] : []
-  return [programs, ...parts.map((part) => join(prefix, part))]
 }
 
 /** Lists the folders above an absolute path, from its parent up to the root. */
@@ -107,21 +90,22 @@ const listPackages = (folder: string): Paths => {
   return [...above.filter((path) => realPaths([path])[0] === path), ...own]
 }
 
-/** Lists the tools and files to which the forwarded variables point, such as PATH and SP1_CIRCUIT. */
-const listNamedPaths = (variables: Variables): Paths => {
-  const values = Object.entries(variables).flatMap(([name, value]) => isUsualVariable(name) ? pathsIn(value) : [])
-  const tools = [...pathsIn(variables["PATH"]), dirname(process.execPath)]
-  return [...values, ...tools.flatMap(withInstallation)]
-}
+/** Lists the files to which the forwarded variables point, such as SP1_CIRCUIT. */
+const listNamedPaths = (variables: Variables): Paths =>
+  Object.entries(variables).flatMap(([name, value]) => isUsualVariable(name) && name !== "PATH" ? pathsIn(value) : [])
+
+/** Whether the operator has given the program a GPU. For CUDA, a list that begins with -1 hides all of them. */
+export const usesGpu = ({ CUDA_VISIBLE_DEVICES: cards, SP1_GPU }: Variables): boolean =>
+  Boolean(SP1_GPU) || Boolean(cards) && !cards!.startsWith("-")
 
 /**
  * Whether the program may make Unix sockets: if it uses a GPU, as CUDA and SP1's GPU server need them, or if it may
  * write to a socket or to the temporary folder.
  */
-const needsSockets = ({ allowWrite, variables }: Needs): boolean => {
-  const usesGpu = Boolean(variables["SP1_GPU"] || variables["CUDA_VISIBLE_DEVICES"])
+export const needsSockets = ({ allowWrite, variables }: Pick<Needs, "allowWrite" | "variables">): boolean => {
   const temporary = realPaths(["/tmp", tmpdir()])
-  return usesGpu || realPaths(allowWrite).some((path) => temporary.includes(path) || statSync(path).isSocket())
+  return usesGpu(variables) ||
+    realPaths(allowWrite).some((path) => temporary.includes(path) || statSync(path).isSocket())
 }
 
 /**
@@ -129,10 +113,10 @@ const needsSockets = ({ allowWrite, variables }: Needs): boolean => {
  * secret.
  */
 export const listPathRules = (needs: Needs): PathRules => {
-  const [folder = needs.folder] = realPaths([needs.folder])
+  const folder = followLinks(needs.folder)
   const here = realPaths(["."])
   const named = realPaths(needs.secrets)
-  const nearby = here.flatMap(entriesIn).filter((path) => ownSecret.test(basename(path)))
+  const nearby = here.flatMap(entriesIn).filter(isNamedLikeSecret)
   const secrets = [...named, ...nearby, ...realPaths(systemSecrets)]
   // These folders may have secrets of which this process knows nothing.
   const personal = [...here, ...realPaths([homeFolder()]), ...named.map((path) => dirname(path))]
@@ -140,28 +124,37 @@ export const listPathRules = (needs: Needs): PathRules => {
   /** Resolves paths that the operator has allowed, and leaves out the secrets inside them. */
   const chosen = (paths: Paths): Paths =>
     realPaths(paths).filter((path) => !secrets.includes(path)).flatMap(leaveOut(secrets))
+  const isPrivate = (path: string): boolean => [...secrets, ...personal].some((own) => isWithin(own, path))
   /** Resolves paths that are probably needed, and drops each one that is or contains a secret or a personal folder. */
-  const guessed = (paths: Paths): Paths =>
-    realPaths(paths).filter((path) => ![...secrets, ...personal].some((own) => own === path || isInside(own, path)))
+  const guessed = (paths: Paths): Paths => realPaths(paths).filter((path) => !isPrivate(path))
 
-  const beside = needs.isInstalled ? realPaths([needs.program]).flatMap((file) => withInstallation(dirname(file))) : []
+  const closed = [...secrets, ...personal.filter((path) => !system.includes(path))]
+  const open = realPaths(system).flatMap(leaveOut(closed))
+  const isOpen = (path: string): boolean => open.some((tree) => isWithin(path, tree))
+  // The links in the team's own folders open nothing.
+  const searched = [...needs.searchPath, dirname(process.execPath)].filter((each) =>
+    !isWithin(followLinks(each), folder)
+  )
+  const tools = listTools(searched, needs.isInstalled ? [needs.program] : [], { isOpen, isPrivate })
+  const needed = guessed([needs.program, ...tools, ...listNamedPaths(needs.variables), ...listPackages(folder)])
+  const hasGpu = usesGpu(needs.variables)
 
   return {
-    needsSockets: needsSockets(needs),
     read: [
-      ...realPaths(system).flatMap(leaveOut([...secrets, ...personal.filter((path) => !system.includes(path))])),
-      ...guessed([needs.program, ...beside, ...listNamedPaths(needs.variables), ...listPackages(folder)]),
+      ...open,
+      // Landlock keeps other processes' memory, files and variables closed all the same.
+      "/proc",
+      ...new Set(needed.filter((path) => !isOpen(path))),
       ...leaveOut(secrets)(folder),
       ...chosen(needs.allowRead)
     ],
-    // CUDA writes its threads' names to /proc. Landlock keeps other processes' memory, files and variables closed all
-    // the same.
-    overwrite: ["/proc"],
+    // CUDA writes its threads' names to /proc.
+    overwrite: hasGpu ? ["/proc"] : [],
     makeFiles: [needs.exchange],
     // SP1's GPU server has its socket in /tmp, whatever TMPDIR says. The right to delete it covers all of /tmp.
-    makeSockets: ["/tmp"],
+    makeSockets: hasGpu ? ["/tmp"] : [],
     write: [
-      needs.work,
+      ...needs.own,
       ...entriesIn("/dev").filter((path) => devices.test(basename(path))).flatMap(leaveOut(secrets)),
       ...guessed(pathsIn(needs.variables["SP1_CACHE"])),
       ...chosen(needs.allowWrite)

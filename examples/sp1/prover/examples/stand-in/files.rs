@@ -10,8 +10,10 @@ use std::sync::{LazyLock, Mutex, OnceLock};
 static FILES: LazyLock<Mutex<HashMap<String, Vec<u8>>>> = LazyLock::new(Mutex::default);
 static BASE: OnceLock<String> = OnceLock::new();
 
+/// Listens at the port in `STAND_IN_FILES`, which a test allows a confined command, or at any port.
 pub fn serve() -> Result<()> {
-    let listener = TcpListener::bind("127.0.0.1:0")?;
+    let port = std::env::var("STAND_IN_FILES").unwrap_or("0".into());
+    let listener = TcpListener::bind(format!("127.0.0.1:{port}"))?;
     BASE.set(format!("http://{}", listener.local_addr()?)).unwrap();
     std::thread::spawn(move || {
         for stream in listener.incoming() {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 pragma solidity ^0.8.37;
 
-import {Poseidon2} from "../Poseidon2.sol";
-import {Header, ProvenHeader} from "../ProvenHeader.sol";
-import {Leaf} from "../Types.sol";
-import {IProofVerifier} from "../interfaces/IProofVerifier.sol";
+import {Poseidon2} from "lignum/contracts/src/Poseidon2.sol";
+import {Header, ProvenHeader} from "lignum/contracts/src/ProvenHeader.sol";
+import {Leaf} from "lignum/contracts/src/Types.sol";
+import {IProofVerifier} from "lignum/contracts/src/interfaces/IProofVerifier.sol";
 
 /// @title Verifier of a counter rollup
 /// @notice An example of an own proof system (ST-3). The rollup's state is a number, and a block increments it once for

@@ -1,0 +1,35 @@
+/**
+ * Resolves the folders that a `join.json` names. The rollup's team wrote that file, so it can name only folders beside
+ * itself, and the development keys and setups that lignum has made.
+ */
+import { Effect, Result } from "effect"
+import { existsSync } from "node:fs"
+import { dirname, join, resolve } from "node:path"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { resolveInside } from "../platform/files/ResolveInside.ts"
+import { buildFolder, packageRoot } from "../platform/process/Folders.ts"
+
+/** Whether lignum has shipped or built a folder. A devnet's `join.json` names such folders. */
+const isBuiltIn = (folder: string): boolean =>
+  [join(packageRoot, "circuits"), buildFolder].some((own) => Result.isSuccess(resolveInside(own, folder)))
+
+/**
+ * Returns the absolute path of a folder in a `join.json`. Fails if it leads out of that file's folder, or if it is a
+ * setup with a prover of its own, which would run unconfined.
+ */
+export const findJoinFolder = Effect.fnUntraced(function*(
+  joinPath: string,
+  field: "keys" | "setup",
+  name: string
+): Effect.fn.Return<string, ConfigurationUnusable> {
+  const folder = resolve(dirname(joinPath), name)
+  if (isBuiltIn(folder)) return folder
+  const refuse = (fault: string): ConfigurationUnusable => {
+    const setting = field === "keys" ? "--keys, or as `proving.keys`" : "`proving.setup`"
+    const reason = `its folder ${fault}. If you trust that folder, name it with ${setting} in prover.json`
+    return new ConfigurationUnusable({ path: joinPath, reason })
+  }
+  yield* Effect.mapError(Effect.fromResult(resolveInside(dirname(joinPath), name)), ({ message }) => refuse(message))
+  if (field === "setup" && existsSync(join(folder, "bb"))) return yield* refuse(`${folder} has a program`)
+  return folder
+})
