@@ -20,7 +20,8 @@ export const minimumNode = "26.12.1"
 const parse = (version: string): Version => version.split(".").map((part) => parseInt(part)) as [number, number, number]
 
 const isAtLeast = (version: string, least: string): boolean => {
-  const [has, needs] = [parse(version), parse(least)]
+  const has = parse(version)
+  const needs = parse(least)
   return (has[0] - needs[0] || has[1] - needs[1] || has[2] - needs[2]) >= 0
 }
 

@@ -11,6 +11,7 @@ import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
 import { l1Account } from "../../../src/devnet/Chain.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { minimumNode } from "../../../src/platform/process/NodeChoice.ts"
 import {
   expectLockedVersions,
   expectSettlement,
@@ -166,6 +167,14 @@ describe("an install", () => {
       assert.match(stderr.trim(), /^lignum needs Node 26\.12\.1 or newer, and this is Node 24\.24\.0.*$/)
       const install = await onOldNode(`git clone --quiet '${clone}' own && cd own && npm ci`)
       assert.match(install.stderr, /npm error notsup Required: \{"node":">=26\.12\.1"\}/)
+    })
+
+    it("runs a confined proving program on the oldest Node that it accepts", async () => {
+      const shell = newShell()
+      await shell.run(`npm install --prefix old node-linux-${process.arch}@${minimumNode}`)
+      const vitest = `node node_modules/vitest/vitest.mjs run test/proofs/command/Confinement.slow -t "Landlock 99"`
+      const onOldest = `export PATH="$PWD/old/node_modules/.bin:$PATH"; node --version; cd '${packageRoot}'; ${vitest}`
+      assert.match(await shell.run(onOldest), new RegExp(`^v${minimumNode}\n[^]*passed`))
     })
 
     it("for the whole machine settles an update", async () => {

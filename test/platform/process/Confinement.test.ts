@@ -182,8 +182,10 @@ it.each([
   expect(listPorts(variables, [8_080])).toEqual([8_080, ...ports])
 })
 
-const [gpu, service] = [{ SP1_GPU: "0" }, { SP1_NETWORK_URL: "https://rpc.example" }]
-const [session, tmux] = [["/run/user/1000"], ["/tmp/tmux-1000"]]
+const gpu = { SP1_GPU: "0" }
+const service = { SP1_NETWORK_URL: "https://rpc.example" }
+const session = ["/run/user/1000"]
+const tmux = ["/tmp/tmux-1000"]
 const signers = ["http://127.0.0.1:9000"]
 
 it.each([

@@ -202,7 +202,9 @@ describe.skipIf(obstacle !== undefined).each([1, 3, 5, 8, 99])("a program under 
         const run = yield* nodeFolder().open({ allowPorts: [allowed.port] })
         expect(yield* run([service, allowed, signer].map(({ port }) => `connect(${port}, "127.0.0.1")`)))
           .toEqual([true, true, "EACCES"])
-        const [socket, address, fastOpen] = ["c.socket(2, 1, 0)", `to(${signer.port})`, 0x20000000]
+        const socket = "c.socket(2, 1, 0)"
+        const address = `to(${signer.port})`
+        const fastOpen = 0x20000000
         const detours = [
           ...["2, 1, 262", "10, 1, 262", "2, 1, 256", "43, 1, 0", "40, 1, 0"].map((kind) => `c.socket(${kind})`),
           `c.sendto(${socket}, Buffer.alloc(1), 1n, ${fastOpen}, ${address}, 16)`,

@@ -39,7 +39,8 @@ const isExecutable = (path: string): boolean => {
 /** Reads the absolute path in a script's first line. Returns undefined for any other file. */
 const readInterpreter = (path: string): string | undefined =>
   attempt(() => {
-    const [file, start] = [openSync(path, "r"), Buffer.alloc(256)]
+    const file = openSync(path, "r")
+    const start = Buffer.alloc(256)
     try {
       return /^#!\s*(\/\S+)/.exec(start.toString("utf8", 0, readSync(file, start)))?.[1]
     } finally {
