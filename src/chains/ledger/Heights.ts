@@ -36,8 +36,13 @@ export const askBatches = (server: string, from: number): Asked<ReadonlyArray<Ba
   })
 
 /** Fetches a page of batches from the first server that answers. Each gets a moment before the next one is asked, too. */
-export const askBatchesAtAny = (servers: ReadonlyArray<string>, from: number): Asked<ReadonlyArray<Batch>> =>
-  Effect.mapError(askHedged(servers, (server) => askBatches(server, from), Duration.seconds(1)), (all) => all[0]!)
+export const askBatchesAtAny = (
+  servers: ReadonlyArray<string>,
+  from: number
+): Asked<{ server: string; batches: ReadonlyArray<Batch> }> => {
+  const ask = (server: string) => Effect.map(askBatches(server, from), (batches) => ({ server, batches }))
+  return Effect.mapError(askHedged(servers, ask, Duration.seconds(1)), (all) => all[0]!)
+}
 
 /** Finds the first server that has a batch. Each gets a moment before the next one is asked, too. */
 export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ server: string; batch: Batch }> => {

@@ -18,6 +18,7 @@ import {
   answerLines,
   encoderOf,
   refuse,
+  refuseForNow,
   streamLimits,
   withNumber
 } from "../../platform/net/JsonAnswers.ts"
@@ -83,7 +84,7 @@ const answerFile = Effect.fnUntraced(function*(open: OpenFile, number: BlockNumb
   return isEncoded && response.status < 300
     ? HttpServerResponse.setHeader(response, "content-encoding", "gzip")
     : response
-}, Effect.catch(({ reason }) => Effect.succeed(refuse(503, reason))))
+}, Effect.catch(({ reason }) => Effect.succeed(refuseForNow(reason))))
 
 /** The routes of the protocol. */
 export const routesOf = (

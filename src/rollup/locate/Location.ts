@@ -4,6 +4,8 @@
  *
  * With a node of the L2, "settled" and "final" trust only L1 and that node (`SettledBlock.ts`). The batch's number and
  * the estimates trust a validator. Without a node, no hash can be compared, so no block is ever called final.
+ *
+ * Each answer is from the moment of one summary, so that it agrees with a page that shows the same summary.
  */
 import { Effect, Schema } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -11,7 +13,7 @@ import type { HeaderUnavailable } from "../../chains/OpenHeader.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { ShownAlarm } from "../../platform/monitor/Health.ts"
 import type { Source, SourceFault } from "../sources/Source.ts"
-import { type Ask, locateBlock, type SettledPart, type Whereabouts } from "../watch/Locate.ts"
+import { type Ask, locateBlock, type SettledPart, unlessAhead, type Whereabouts } from "../watch/Locate.ts"
 import type { Summary } from "../watch/Status.ts"
 import { explainLocation } from "./LocationText.ts"
 import { fetchHashAt, findSettledBlock } from "./SettledBlock.ts"
@@ -20,7 +22,9 @@ import type { Subject } from "./Subject.ts"
 export class CannotLocate extends Schema.TaggedError<CannotLocate>()("CannotLocate", {
   message: Schema.String,
   /** Set if the node's chain has nothing with the hash. */
-  isNotFound: Schema.optionalKey(Schema.Boolean)
+  isNotFound: Schema.optionalKey(Schema.Boolean),
+  /** Set if the node has given no usable answer. The message then has that node's error. */
+  isNodeDown: Schema.optionalKey(Schema.Boolean)
 }) {}
 
 export interface Location extends Whereabouts {
@@ -44,6 +48,10 @@ export interface Location extends Whereabouts {
 export interface LocationSources<R> {
   readonly join: JoinFile
   readonly summary: Summary
+  /** The milliseconds since the summary was read. Default: 0. */
+  readonly summaryAge?: number
+  /** Names the validators that have given the batches, for an asker without a node. */
+  readonly nameValidators?: () => string
   /** The rollup's alarms, and those that its validators report. */
   readonly alarms: ReadonlyArray<Pick<ShownAlarm, "code" | "message">>
   readonly fetchBatches: Ask<CannotLocate, R>
@@ -55,7 +63,16 @@ export interface LocationSources<R> {
 type Step<A, R> = Effect.fn.Return<A, CannotLocate | SourceFault, R>
 
 const forkAlarm = "SourceForked"
-const delayAlarms = ["BacklogGrowing", "CheckpointsStalled", "SettlementOverdue", "TurnsNear", "VerifiersOff"]
+/** The alarms under which no further checkpoint comes. */
+const stallAlarms = ["CheckpointsStalled", "FinalityStalled"]
+const delayAlarms = [
+  ...stallAlarms,
+  "BacklogGrowing",
+  "SettlementLate",
+  "SettlementOverdue",
+  "TurnsNear",
+  "VerifiersOff"
+]
 
 const refusals = {
   needsNode: "only a node of the L2 can look up a hash. Add --source with your node's URL, or give a block's number",
@@ -90,16 +107,41 @@ const findByHash = Effect.fnUntraced(function*(
  * response.
  */
 const findSettledPart = Effect.fnUntraced(function*<R>(
-  { fetchBatches, source }: LocationSources<R>,
+  { fetchBatches, join, source }: LocationSources<R>,
   header: Header
 ): Step<SettledPart, R> {
   const batch = header.number
   if (source?.findBlock) return { batch, height: (yield* findSettledBlock(source, header)).height }
+  if (batch === 0 && source === undefined) return { batch, height: join.source!.start.height }
   const [claimed] = yield* fetchBatches(batch)
   if (claimed?.header.hash !== header.hash) return yield* new CannotLocate({ message: refusals.noHeight(batch) })
   if (source !== undefined) yield* findSettledBlock(source, header, claimed.height)
   return { batch, height: claimed.height }
 })
+
+/** Leaves out an update that came after the summary. */
+const asOfSummary = (part: SettledPart, { settling: { settledBlock, settledHeight } }: Summary): SettledPart =>
+  part.batch > settledBlock && typeof settledHeight === "number"
+    ? { batch: settledBlock, height: Math.min(settledHeight, part.height) }
+    : part
+
+/** Returns the height of the L2's newest block: by the node, or else as the validators report it. */
+const findHead = <R>({ source, summary }: LocationSources<R>): Effect.Effect<number | null, SourceFault> =>
+  source?.head?.pipe(Effect.map(({ height }) => height)) ?? source?.finalHeight ??
+    Effect.succeed(summary.progress.heights.head)
+
+/** Counts a block's times from now on, and removes those without grounds. */
+const timesOf = (
+  { checkpointIn, lateFor, settledIn }: Whereabouts,
+  age: number,
+  grounds: "sound" | "stalled" | "none"
+): Pick<Whereabouts, "checkpointIn" | "lateFor" | "settledIn"> => {
+  const fromNow = (time: number | null): number | null => {
+    if (time === null || grounds === "none") return null
+    return grounds === "stalled" ? unlessAhead(time - age) : time - age
+  }
+  return { checkpointIn: fromNow(checkpointIn), settledIn: fromNow(settledIn), lateFor: lateFor && lateFor + age }
+}
 
 /** Fails if the node has another block where an unsettled batch ends. The batch's estimate would not be the block's. */
 const checkSameFork = Effect.fnUntraced(function*<R>(
@@ -135,7 +177,8 @@ export const locate = Effect.fnUntraced(
     if (hasFork && source === undefined) return yield* new CannotLocate({ message: refusals.forkReported })
 
     const header = yield* sources.openHeader("latest")
-    const settled = header && (yield* findSettledPart(sources, header))
+    const opened = header && (yield* findSettledPart(sources, header))
+    const settled = opened && asOfSummary(opened, summary)
     const { hash: blockHash, height } = "hash" in subject
       ? yield* findByHash(source, subject.hash)
       : { ...subject, hash: null }
@@ -144,13 +187,17 @@ export const locate = Effect.fnUntraced(
     if (!isSettled && place.batch !== null) yield* checkSameFork(sources, place.batch)
     const isFinal = isSettled && (source === undefined || hasFork ? null : yield* checkFinal(sources, height))
     // The node may have changed forks between two of the questions above.
-    if (isSettled && source && header) yield* findSettledBlock(source, header, settled?.height)
+    if (isSettled && source && header) yield* findSettledBlock(source, header, opened?.height)
 
     const alarms = sources.alarms.filter(({ code }) => code === forkAlarm || (!isSettled && delayAlarms.includes(code)))
     const { plannedWait, wait } = summary.progress
     const codes = [...new Set(alarms.map(({ code }) => code))]
+    const head = place.stage === "unbatched" && blockHash === null ? yield* findHead(sources) : height
+    const isStalled = place.stage !== "checkpointed" && codes.some((code) => stallAlarms.includes(code))
+    const grounds = head === null || head < height ? "none" : isStalled ? "stalled" : "sound"
     const location = {
       ...place,
+      ...timesOf(place, sources.summaryAge ?? 0, grounds),
       blockHash,
       isFinal,
       settledHeight: settled?.height ?? null,
@@ -159,7 +206,12 @@ export const locate = Effect.fnUntraced(
       plannedWait
     }
     const overdue = alarms.find(({ code }) => code === "SettlementOverdue")?.message
-    return { ...location, text: explainLocation(location, { hasNode: source !== undefined, hasFork, overdue }) }
+    const informant = source === undefined ? sources.nameValidators?.() ?? "a validator" : undefined
+    const acceptedBatch = summary.settling.settledBlock
+    return { ...location, text: explainLocation(location, { acceptedBatch, hasFork, head, informant, overdue }) }
   },
-  Effect.mapError((error) => error instanceof CannotLocate ? error : new CannotLocate({ message: error.message }))
+  Effect.mapError((error) => {
+    if (error instanceof CannotLocate) return error
+    return new CannotLocate({ message: error.message, isNodeDown: "code" in error && error.code === "SourceDown" })
+  })
 )

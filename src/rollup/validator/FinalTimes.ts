@@ -17,6 +17,7 @@ import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { day } from "../../domain/SpanText.ts"
 import type { Head, Source, SourceFault } from "../sources/Source.ts"
 import { migrateBatches } from "./ValidatorTables.ts"
+import { type SeenHead, withHead } from "./SeenHead.ts"
 
 type Block = Pick<SourceBlock, "hash" | "height" | "timestamp">
 type Step<A> = Effect.fn.Return<A, SourceFault | SqlError.SqlError>
@@ -50,6 +51,7 @@ const madeAt = ({ timestamp }: Pick<Block, "timestamp">): number => 1_000 * Numb
 
 export class FinalTimes {
   heights: NodeHeights | undefined
+  head: SeenHead | undefined
   readonly #sql: SqlClient.SqlClient
   readonly #source: Source
 
@@ -93,6 +95,7 @@ export class FinalTimes {
     const stated = yield* this.#source.head ?? Effect.succeed(final)
     const head = inSeconds({ timestamp: final.timestamp, ...stated })
     yield* this.#noteHeights(stated, final.height)
+    this.head = withHead(this.head, head, yield* Clock.currentTimeMillis)
     if (unsettled === undefined) return
 
     const newest = yield* this.#newestOnChain(final)

@@ -6,7 +6,7 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import type { ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
-import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
+import { makePublicText } from "../../platform/errors/PublicText.ts"
 import { isBlocking } from "../../platform/monitor/Health.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
@@ -71,6 +71,7 @@ export class Reporter {
         oldest: height === undefined || finalAt === undefined ? null : { height, waited: Math.max(now - finalAt, 0) },
         quietFor: lastFinalAt === undefined ? 0 : Math.max(now - lastFinalAt, 0),
         ...growsSince !== null && { unfinalFor: Math.max(now - growsSince, 0) },
+        ...times.head && { head: { age: Math.max(now - times.head.since, 0), usualGap: times.head.usualGap } },
         isBlind: height === undefined || times.heights === undefined,
         alarms: yield* this.#ownAlarms()
       }
@@ -100,17 +101,18 @@ export class Reporter {
   }
 
   /**
-   * Lists this validator's own alarms, the blocking ones first, and at most `maxReportedAlarms`. It removes provider
-   * secrets, because the route is public.
+   * Lists this validator's own alarms, the blocking ones first, and at most `maxReportedAlarms`. It removes this
+   * machine's secrets, hosts and paths, because the route is public.
    */
   #ownAlarms(): Effect.Effect<ValidatorReport["alarms"]> {
     const { alarms, providers } = this.#parts
+    const redact = makePublicText({ own: urlsOf(providers), published: [] })
     return Effect.map(Stream.runHead(alarms.changes), (on) => {
       const own = Option.getOrElse(on, () => []).filter(({ cause }) => !(cause._tag in watchingConditions))
       const gravestFirst = own.toSorted((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)))
       return gravestFirst.slice(0, maxReportedAlarms).map((alarm) => ({
         code: alarm.cause._tag,
-        message: withoutSecrets(alarm.message, urlsOf(providers)),
+        message: redact(alarm.message),
         stopsSigning: stopsSigning(alarm)
       }))
     })

@@ -6,7 +6,7 @@ import type { HttpClient } from "effect/http"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { askBatches, serversOf } from "../../chains/ledger/Heights.ts"
 import type { Batch } from "../../domain/source/Batch.ts"
-import { type Ask, estimateSettlement, fetchRecentBatches, paceOf } from "./Locate.ts"
+import { type Ask, estimateDueTime, fetchRecentBatches, paceOf } from "./Locate.ts"
 import type { Informant } from "./OldestBlock.ts"
 import type { Summary } from "./Status.ts"
 
@@ -30,7 +30,7 @@ export class DueTime {
     join: JoinFile,
     validators: ReadonlyArray<Informant>
   ): Effect.fn.Return<number | undefined, never, HttpClient.HttpClient> {
-    const { checkpointedBlock, settledBlock: tip, usualDelay } = summary.settling
+    const { checkpointedBlock, usualDelay } = summary.settling
     if (summary.progress.oldest === null || usualDelay === null) return undefined
     const answering = validators.flatMap(({ isSilent, report }) => isSilent ? [] : report?.newestBatch ?? [])
     const newest = Math.max(checkpointedBlock, ...answering)
@@ -38,9 +38,6 @@ export class DueTime {
       const fetching = fetchRecentBatches(this.#ownBatches ?? askServers(join), newest)
       this.#recent = yield* Effect.orElseSucceed(Effect.timeout(fetching, "3 seconds"), () => this.#recent)
     }
-    const batches = { number: tip + 1, tip, newest }
-    const { onTime, settledIn } = estimateSettlement(batches, paceOf(this.#recent, join), join, summary)
-    // Once updates have stopped for long, they have no pace. The batch is still overdue.
-    return settledIn ?? (onTime !== null && onTime < 0 ? onTime : undefined)
+    return estimateDueTime(newest, paceOf(this.#recent, join), join, summary)
   })
 }

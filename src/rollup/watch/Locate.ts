@@ -4,7 +4,8 @@
 import { Duration, Effect } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import type { Batch } from "../../domain/source/Batch.ts"
-import type { Summary } from "./Status.ts"
+import { overdueBy } from "../../platform/monitor/Health.ts"
+import type { Progress, Summary } from "./Status.ts"
 
 export interface Whereabouts {
   readonly block: number
@@ -17,6 +18,8 @@ export interface Whereabouts {
   /** Estimates from now on, and negative if overdue. `null` if that step is done, or its time cannot be estimated. */
   readonly checkpointIn: number | null
   readonly settledIn: number | null
+  /** For how long the rollup's oldest unsettled batch has been overdue. `null` if it is not, or the block is settled. */
+  readonly lateFor: number | null
 }
 
 /** Fetches a validator's batches from a number on. */
@@ -70,7 +73,7 @@ interface Estimate extends Pick<Whereabouts, "settledIn"> {
 }
 
 /** Estimates when an unsettled batch gets its checkpoint, and when it settles. */
-export const estimateSettlement = (
+const estimateSettlement = (
   { newest, number, tip }: Readonly<Record<"newest" | "number" | "tip", number>>,
   pace: Pace,
   join: JoinFile,
@@ -90,10 +93,31 @@ export const estimateSettlement = (
   const inQueue = perMillisecond && (lastUpdateAt ?? l1.time) - l1.time + (end - tip) / perMillisecond
   const isUnknown = onTime === null || settling.phase === "off" || (perMillisecond !== null && perMillisecond <= 0)
   const settledIn = isUnknown ? null : Math.round(Math.max(onTime, inQueue ?? -Infinity))
-  // A revert gives a block a new checkpoint, and with it a new estimate. Only a measured pace says more by then.
-  const isDoubtful = (progress.wait ?? 0) > progress.plannedWait && perMillisecond === null && (settledIn ?? 0) > 0
-  return { checkpointIn: checkpointIn(number), onTime, settledIn: isDoubtful ? null : settledIn }
+  return { checkpointIn: checkpointIn(number), onTime, settledIn }
 }
+
+/**
+ * Returns the time until the oldest unsettled batch is due, or undefined if none waits or nothing tells. The provers'
+ * pace does not count: without updates it falls for ever, and the batch would never be overdue.
+ */
+export const estimateDueTime = (newest: number, pace: Pace, join: JoinFile, summary: Summary): number | undefined => {
+  if (summary.progress.oldest === null) return undefined
+  const tip = summary.settling.settledBlock
+  const { onTime, settledIn } = estimateSettlement({ number: tip + 1, tip, newest }, pace, join, summary)
+  return onTime !== null && (settledIn !== null || onTime < 0) ? onTime : undefined
+}
+
+/**
+ * Returns for how long the oldest batch has been overdue, by the recent updates or by the latency target. A revert
+ * gives that batch a new checkpoint and a new due time, but does not shorten its wait.
+ */
+const findLateness = (dueIn: number | undefined, { plannedWait, wait }: Progress): number | null => {
+  const late = Math.max(overdueBy(dueIn) ?? 0, (wait ?? 0) - plannedWait)
+  return late > 0 ? late : null
+}
+
+/** Removes a time that has not passed yet, because it has no grounds. */
+export const unlessAhead = (time: number | null): number | null => time !== null && time < 0 ? time : null
 
 /** The newest batch that L1 can open, and the height of its last block. */
 export interface SettledPart {
@@ -102,7 +126,8 @@ export interface SettledPart {
 }
 
 /**
- * Finds a block's stage, and estimates when it gets a checkpoint and settles.
+ * Finds a block's stage, and estimates when it gets a checkpoint and settles. While the oldest batch is overdue, no
+ * estimate lies ahead.
  *
  * @param settled alone decides whether the block is settled. Undefined if L1 can open no batch
  */
@@ -125,14 +150,18 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
   const place = { block, batch: number === 0 || number > newest ? null : number, batchedHeight }
   if (block <= (settled?.height ?? -1)) {
     const stage = number === 0 && block <= join.source!.start.height ? "start" : "settled"
-    return { ...place, stage, checkpointIn: null, settledIn: null }
+    return { ...place, stage, checkpointIn: null, settledIn: null, lateFor: null }
   }
 
-  const { checkpointIn, settledIn } = estimateSettlement({ number, tip, newest }, pace, join, summary)
+  const { checkpointIn, onTime, settledIn } = estimateSettlement({ number, tip, newest }, pace, join, summary)
+  const { progress } = summary
+  const lateFor = findLateness(progress.dueIn ?? estimateDueTime(newest, pace, join, summary), progress)
+  const untilCheckpoint = number > head ? checkpointIn : null
   return {
     ...place,
     stage: number > newest ? "unbatched" : number > head ? "batched" : "checkpointed",
-    checkpointIn: number > head ? checkpointIn : null,
-    settledIn
+    checkpointIn: lateFor === null ? untilCheckpoint : unlessAhead(untilCheckpoint),
+    settledIn: lateFor === null ? settledIn : unlessAhead(onTime),
+    lateFor
   }
 })

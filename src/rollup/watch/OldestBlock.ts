@@ -77,6 +77,20 @@ const heightsOf = (settling: Settling, validators: ReadonlyArray<Informant>): He
   }
 }
 
+/** A chain has halted after this many of its usual gaps without a block. Random traffic never leaves such a gap. */
+const halt = { gaps: 30, atLeast: 60_000 }
+
+/** Returns the age of the newest block that any validator's node has. */
+const newestBlockOf = (validators: ReadonlyArray<Informant>): Pick<Progress, "newestBlock"> => {
+  const heads = validators.flatMap(({ isSilent, report }) =>
+    isSilent || !report || lacksNode(report) ? [] : report.head ?? []
+  )
+  const [newest] = heads.toSorted((one, other) => one.age - other.age)
+  if (newest === undefined) return {}
+  const { age, usualGap } = newest
+  return { newestBlock: { age, isLate: usualGap !== null && age > Math.max(halt.gaps * usualGap, halt.atLeast) } }
+}
+
 /** Computes each stage's height, and the oldest unsettled block's stage and wait, from L1 and the servers' reports. */
 export const progressOf = (reading: Reading, settling: Settling, told: Told): Progress => {
   const { ledgerWait, plannedWait, termsChanges = [], validators } = told
@@ -108,6 +122,7 @@ export const progressOf = (reading: Reading, settling: Settling, told: Told): Pr
     plannedWait,
     oldest: waits ? { ...oldest, stage } : null,
     quietFor: seeing.length === 0 ? null : Math.min(...seeing.map(({ quietFor }) => quietFor)),
+    ...newestBlockOf(validators),
     termsChangeAt: coming.length === 0 ? null : Math.min(...coming)
   }
 }

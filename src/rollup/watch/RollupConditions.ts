@@ -186,13 +186,20 @@ const takingPrecedence: ReadonlyArray<ConditionCode> = [
 ]
 
 /** Says why not all is well, although no alarm is on yet. Undefined if all is well. */
-export const doubtOf = ({ progress: { dueIn, heights, oldest }, settling }: Summary): string | undefined => {
+export const doubtOf = (
+  { progress: { dueIn, heights, newestBlock, oldest }, settling }: Summary
+): string | undefined => {
   if (settling.isWoundDown) return undefined
   if (settling.settledHeight !== undefined && heights.head === null) return l2Unknown
+  if (newestBlock?.isLate) return `the L2 has made no block for ${spanText(newestBlock.age)}`
   const late = overdueBy(dueIn)
   if (late === undefined || oldest === null) return undefined
   return `${unitFor(settling.settledHeight).one} ${settling.settledBlock + 1} is ${spanText(late)} overdue`
 }
+
+/** Returns the problem with which an alarm's message begins, after the program's name, if it fits into a headline. */
+const firstClauseOf = (message: string): string | undefined =>
+  /^(?:\w+: )?(.{10,70}?)(?:[:,.;] |$)/.exec(message)?.[1]?.replaceAll("`", "")
 
 /** Returns the verdict, which states the gravest alarm. All is well only with fresh data from L1 and from the L2. */
 export const verdictOf = (
@@ -209,8 +216,8 @@ export const verdictOf = (
     const doubt = doubtOf(rollup)
     return doubt === undefined ? { level: "well", text: "all is well" } : { level: "warning", text: doubt }
   }
-  const count = level === "blocked"
-    ? `blocked by ${counted(alarms.filter(isBlocking).length, "problem")}`
+  const otherwise = level === "blocked"
+    ? firstClauseOf(gravest.message) ?? `blocked by ${counted(alarms.filter(isBlocking).length, "problem")}`
     : `running, with ${counted(alarms.length, "warning")}`
-  return { level, text: (rollup && headlinesOf(rollup)[gravest.code]) ?? count }
+  return { level, text: (rollup && headlinesOf(rollup)[gravest.code]) ?? otherwise }
 }

@@ -94,7 +94,9 @@ export interface Progress {
   } | null
   /** The time since the chain's newest final block became final. */
   readonly quietFor: number | null
-  /** The time until that block should settle, as `lignum locate` estimates it. Negative if it is overdue. */
+  /** The age of the chain's newest block, and whether that is far more than usual. Absent if no validator tells it. */
+  readonly newestBlock?: { readonly age: number; readonly isLate: boolean }
+  /** The time until the oldest block should settle, as `lignum locate` estimates it. Negative if it is overdue. */
   readonly dueIn?: number
   /** The first batch of the next change of terms. */
   readonly termsChangeAt: number | null

@@ -151,12 +151,20 @@ const redundancyFigure = (summary: Summary): Figure => {
   return { name, value: shareText(share), note: `for ${proven} of ${countOf(updates, "update")} in ${window}${newest}` }
 }
 
-/** Returns the figures for the settlement latency, the deadlines, the redundant proofs and any coming terms. */
+/** Returns the figure for the age of the L2's newest block, if a validator reports it. */
+const newestBlockFigures = ({ progress: { heights, newestBlock } }: Summary): ReadonlyArray<Figure> => {
+  if (newestBlock === undefined) return []
+  const note = `it has the number ${heights.head}${newestBlock.isLate ? "; blocks usually come much sooner" : ""}`
+  return [{ name: "newest L2 block", value: `${spanText(newestBlock.age)} ago`, note, alarm: "SourceIdle" }]
+}
+
+/** Returns the figures for the settlement latency, the L2's newest block, the deadlines, the redundant proofs and any coming terms. */
 export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
   const { termsChangeAt } = summary.progress
   const terms = { name: "new terms", value: `from batch ${termsChangeAt}`, note: "`lignum terms` shows them" }
   return [
     waitFigure(summary),
+    ...newestBlockFigures(summary),
     ...deadlineFigures(summary),
     redundancyFigure(summary),
     ...termsChangeAt === null ? [] : [terms]

@@ -117,7 +117,7 @@ const play = Effect.gen(function*() {
     "eth_sendRawTransaction",
     ([raw], ask) => isAddressEqual(parseTransaction(raw).to, stateUpdate) ? keccak256(raw) : ask()
   )
-  yield* until("locate calls a block overdue", locateOldest, { holds: ({ settledIn }) => settledIn < 0, every: 1_000 })
+  yield* until("locate calls a block overdue", locateOldest, { holds: ({ lateFor }) => lateFor > 0, every: 1_000 })
   const late = /^(?![^]*All is well)[^]*(Batch \d+ is .* overdue|it would have settled)/
   yield* shows("an overdue batch", { node: late, validator: late, watch: late })
 })

@@ -79,16 +79,25 @@ it.effect.each([
   ["a block while provers settle nothing", 131, grown(10), ["checkpointed", 7, null, null]],
   ["a block while the backlog grows faster than the chain", 131, grown(11), ["checkpointed", 7, null, null]],
   ["a block that waits just as planned", 131, { wait: 60_000 }, ["checkpointed", 7, null, 20_000]],
-  ["a block that is late despite a new checkpoint", 131, late, ["checkpointed", 7, null, null]],
-  ["a late block with a measured pace", 131, { ...late, ...grown(5) }, ["checkpointed", 7, null, 74_000]],
-  ["a late block that is due now", 131, { ...late, usualDelay: 30_000 }, ["checkpointed", 7, null, 0]],
-  ["an overdue block", 131, { ...late, usualDelay: 5_000 }, ["checkpointed", 7, null, -25_000]]
+  ["a block that is late despite a new checkpoint", 131, late, ["checkpointed", 7, null, null, 1]],
+  ["a late block with a measured pace", 131, { ...late, ...grown(5) }, ["checkpointed", 7, null, null, 1]],
+  ["an overdue block", 131, { usualDelay: 5_000 }, ["checkpointed", 7, null, -25_000, 25_000]],
+  ["an overdue block, whatever the pace", 131, { usualDelay: 5_000, ...grown(5) }, [
+    "checkpointed",
+    7,
+    null,
+    -25_000,
+    25_000
+  ]],
+  ["a block after an overdue one", 181, { usualDelay: 5_000 }, ["unbatched", null, null, null, 25_000]],
+  ["a block after one that a page calls overdue", 181, { dueIn: -13_000 }, ["unbatched", null, null, null, 13_000]],
+  ["a settled block while a later one is overdue", 130, { usualDelay: 5_000 }, ["settled", 6, null, null]]
 ])(
   "locates %s",
-  ([, block, changes, [stage, batch, checkpointIn, settledIn]]) =>
+  ([, block, changes, [stage, batch, checkpointIn, settledIn, lateFor = null]]) =>
     Effect.map(locate(block, changes), (found) => {
       const batchedHeight = changes.batches?.at(-1).height ?? 180
-      expect(found).toEqual({ block, stage, batch, batchedHeight, checkpointIn, settledIn })
+      expect(found).toEqual({ block, stage, batch, batchedHeight, checkpointIn, settledIn, lateFor })
     })
 )
 

@@ -13,6 +13,11 @@ const hash = `0x${"ab".repeat(32)}`
 it.each([
   ...["217", " #217\r\n", "0xd9"].map((text) => [text, { height: 217 }]),
   ["1,217", { height: 1_217 }],
+  ...["block/217", "blocks/217/txs", "block/217?tab=logs"].map((
+    path
+  ) => [`https://a.example/${path}`, { height: 217 }]),
+  ...["?tab=logs", "#eventlog", "/logs"].map((end) => [`https://explorer.example/tx/${hash}${end}`, { hash }]),
+  ["https://explorer.example/address/217", undefined],
   ...[hash, hash.slice(2).toUpperCase(), `https://explorer.example/tx/${hash}`].map((text) => [text, { hash }]),
   ...["", "soon", "-1", "1.5", "1,21", hash.slice(0, -1), `${hash}0`].map((text) => [text, undefined])
 ])("reads %j", (text, subject) => assert.deepStrictEqual(parseSubject(text), subject))
@@ -177,11 +182,55 @@ it.effect("an answer has its block's estimates, and the rollup's actual and plan
       settledHeight: 12,
       checkpointIn: 5_000,
       settledIn: 25_000,
+      lateFor: null,
       isFinal: false,
       alarms: [],
       wait: 7_000,
       plannedWait: 90_000
     })
+  }))
+
+const summaryWith = (progress, settling) => {
+  const summary = summaryOf()
+  const usual = { quietFor: 1_000, wait: 7_000, plannedWait: 90_000, oldest: null, heights: { head: 32 } }
+  return {
+    ...summary,
+    progress: { ...usual, ...progress },
+    settling: { ...summary.settling, usualDelay: 20_000, ...settling }
+  }
+}
+
+it.effect("an answer is from its summary's moment, and its times count from now on", () =>
+  Effect.gen(function*() {
+    const summary = summaryWith({}, { settledHeight: 12 })
+    const { source } = makeNode()
+    const afterUpdate = yield* locateIn({ height: 13 }, { source, summary, open: { latest: 8, finalized: 2 } })
+    assert.deepInclude(afterUpdate, { stage: "checkpointed", settledHeight: 12 })
+    assert.deepInclude(yield* locateIn({ height: 26 }, { summary, summaryAge: 4_000 }), { settledIn: 21_000 })
+    const late = { summary: summaryWith({ dueIn: -20_000 }), summaryAge: 4_000 }
+    assert.deepInclude(yield* locateIn({ height: 26 }, late), { checkpointIn: null, settledIn: null, lateFor: 24_000 })
+  }))
+
+it.effect("a block gets no time if it does not exist, or if no checkpoints come", () =>
+  Effect.gen(function*() {
+    const summary = summaryWith()
+    const timeless = { checkpointIn: null, settledIn: null }
+    assert.isAbove((yield* locateIn({ height: 32 }, { summary })).settledIn, 0)
+    assert.deepInclude(yield* locateIn({ height: 33 }, { summary }), {
+      ...timeless,
+      text: ["The L2 has no block 33 yet. Its newest block is 32, as a validator reports."]
+    })
+    const source = { ...makeNode().source, head: Effect.succeed({ height: 199 }) }
+    assert.isAbove((yield* locateIn({ height: 199 }, { source, summary })).settledIn, 0)
+    assert.deepInclude(yield* locateIn({ height: 999_999 }, { source, summary }), timeless)
+    assert.deepInclude(yield* locateIn({ height: 32 }, { summary: summaryWith({ heights: { head: null } }) }), timeless)
+    assert.deepInclude(yield* locateIn({ height: 32 }, { summary, alarms: [{ code: "FinalityStalled" }] }), timeless)
+  }))
+
+it.effect("a validator's false height does not settle a block while L1 has only the start", () =>
+  Effect.gen(function*() {
+    const claimed = batches.map((batch) => ({ ...batch, height: batch.height + 1_000 }))
+    assert.notMatch(yield* ask({ height: 5 }, { claimed, open: { latest: 0 } }), /^settled/)
   }))
 
 it.effect("a validator that no longer gives an unsettled batch contradicts nothing", () =>

@@ -8,6 +8,7 @@ import { L1Client } from "../../../src/chains/l1/L1Client.ts"
 import { fingerprintOf } from "../../../src/chains/link/Fields.ts"
 import { makeAbout } from "../../../src/rollup/locate/DescribeRollup.ts"
 import { makeVisitorRoutes } from "../../../src/rollup/locate/VisitorRoutes.ts"
+import { down } from "../../../src/rollup/sources/Source.ts"
 import { joinWith } from "../../chains/link/whole.ts"
 import { summaryOf } from "../watch/readings.ts"
 
@@ -25,7 +26,7 @@ const serve = Effect.fnUntraced(function*({ isDown = false, own, status = fresh 
   const reader = { getBlock, getCode: async ({ blockNumber }) => blockNumber ? undefined : "0x01" }
   const client = { chainId: join.chainId, urls: [url], reader, follower: reader, crossChecked: reader }
   const onL1 = Effect.provideService(L1Client, client)
-  const routes = yield* onL1(makeVisitorRoutes({ join, own, url }, Effect.succeed(status), 3_000))
+  const routes = yield* onL1(makeVisitorRoutes({ join, own, url }, Effect.sync(() => status), 3_000))
   const handle = yield* HttpRouter.toHttpEffect(routes)
   const get = Effect.fnUntraced(function*(path) {
     const request = HttpServerRequest.fromWeb(new Request(`http://team.example${path}`))
@@ -52,6 +53,17 @@ it.effect("the open header is the finalized one by default, and each tag has its
     expect(tags).toEqual(["finalized", "latest", "safe", "finalized"])
   }))
 
+it.effect("the latest header is read again as soon as the status shows another settled batch", () =>
+  Effect.gen(function*() {
+    const status = { ...fresh }
+    const { get, tags } = yield* serve({ status })
+    const askBoth = Effect.forEach(["latest", "safe"], (tag) => get(`/open-header?blockTag=${tag}`))
+    yield* askBoth
+    status.rollup = summaryOf({ tip: 8 })
+    yield* Effect.andThen(askBoth, askBoth)
+    expect(tags).toEqual(["latest", "safe", "latest"])
+  }))
+
 it.effect("visitors share a failed reading of L1, and do not see the provider's key", () =>
   Effect.gen(function*() {
     const { get, tags } = yield* serve({ isDown: true })
@@ -63,6 +75,7 @@ it.effect("visitors share a failed reading of L1, and do not see the provider's 
 
 const hash = `0x${"ab".repeat(32)}`
 const evm = { source: { findBlock: () => Effect.undefined, findTransaction: () => Effect.undefined } }
+const refused = () => Effect.fail(down("connect ECONNREFUSED 127.0.0.1:29546"))
 
 it.effect.each([
   ["at a server that is no validator", {}, "7", 404, "only a validator"],
@@ -71,12 +84,26 @@ it.effect.each([
   ["while the status is stale", { own: evm, status: { ...fresh, isStale: true } }, "7", 503, "cannot read L1"],
   ["before the first reading", { own: evm, status: { ...fresh, rollup: null } }, "7", 503, "cannot read L1"],
   ["while L1 is down", { own: evm, isDown: true }, "7", 503, "cannot find the newest header"],
+  [
+    "while the L2 node fails",
+    { own: { source: { ...evm.source, findBlock: refused } } },
+    hash,
+    503,
+    "cannot read the L2"
+  ],
+  [
+    "while it is down",
+    { own: evm, status: { ...fresh, alarms: [{ code: "SourceDown" }] } },
+    "7",
+    503,
+    "cannot read the L2"
+  ],
   ["for an unknown hash", { own: evm }, hash, 404, "knows no block"]
 ])("no location is given %s", ([, server, block, status, reason]) =>
   Effect.gen(function*() {
     const answer = yield* (yield* serve(server)).get(`/locate?block=${block}`)
     expect(answer).toEqual({ status, reason: expect.stringContaining(reason) })
-    expect(answer.reason).not.toContain("secret")
+    expect(answer.reason).not.toMatch(/secret|l1\.example|127/)
   }))
 
 const withChainId = (reply) => ({ source: { ...evm.source, evm: () => reply } })

@@ -38,6 +38,16 @@ it.effect.each([
   ["follows L1's checkpoint if the validators lag", { checkpointedBlock: 9 }, [reporting(7)], 71_000],
   ["is that of the next update, however long the backlog", { ...stopped(30_000), phase: "race" }, [], 20_000],
   ["ends one update after the settled batch", { settledBlock: 0, lastCheckpointAt: now - 9_000 }, [], 41_000],
+  [
+    "stays overdue while the backlog grows",
+    {
+      ...stopped(90_000),
+      phase: "race",
+      growth: { blocks: 9, since: now - 110_000 }
+    },
+    [],
+    -40_000
+  ],
   ["is unknown if no batch waits", { oldest: null }, [reporting(9)], undefined],
   ["is unknown before the first update", { usualDelay: null }, [reporting(9)], undefined],
   ["is unknown if updates have stopped", stopped(50_000), [], undefined],

@@ -93,8 +93,8 @@ describe("a block's place", () => {
     ([block, stage, batch, settledIn]) => expect(locate(block)).toMatchObject({ stage, batch, settledIn })
   )
 
-  it("follows the provers' pace in a growing backlog", () => {
-    expect(locate(12_100, (n) => 8 * n).settledIn / (398 * minute)).toBeCloseTo(1, 1)
+  it("gives no time once a growing backlog has made the oldest batch late", () => {
+    expect(locate(12_100, (n) => 8 * n)).toMatchObject({ settledIn: null, lateFor: expect.any(Number) })
   })
 
   it("repeats no estimate that has passed", () => {
@@ -106,7 +106,7 @@ describe("a block's place", () => {
   })
 
   it("claims no time without updates, and no batch that the validator lacks", () => {
-    expect(locate(12_160, () => Infinity)).toMatchObject({ checkpointIn: 2 * minute, settledIn: null })
+    expect(locate(12_160, () => Infinity)).toMatchObject({ checkpointIn: null, settledIn: null })
     expect(locate(500, undefined, 200)).toMatchObject({ stage: "settled", batch: null })
   })
 })

@@ -3,6 +3,7 @@
  */
 import { useSignal } from "@preact/signals"
 import type { VNode } from "preact"
+import { useEffect } from "preact/hooks"
 import { plainText } from "../../../platform/errors/PlainText.ts"
 import { sentence } from "../../../platform/monitor/browser/Readable.ts"
 
@@ -18,20 +19,46 @@ const fetchLocation = async (block: string): Promise<string> => {
   }
 }
 
-/** Renders the form in which a visitor enters a hash or a block number, and learns whether it is settled. */
-export const Locator = ({ takesHashes }: { readonly takesHashes: boolean }): VNode => {
+interface Answer {
+  readonly question: object
+  readonly moment: string
+  readonly text: string
+}
+
+interface LocatorProps {
+  readonly takesHashes: boolean
+  /** Changes with each new reading of L1 that the page shows. */
+  readonly moment: string
+  readonly refresh: () => Promise<void>
+}
+
+/**
+ * Renders the form in which a visitor enters a hash or a block number, and learns whether it is settled. It shows an
+ * answer only beside the reading for which it has asked, and asks again after each new one.
+ */
+export const Locator = ({ moment, refresh, takesHashes }: LocatorProps): VNode => {
   const typed = useSignal("")
-  const answer = useSignal("")
-  const onSubmit = async (event: Event): Promise<void> => {
+  const question = useSignal<{ readonly block: string } | undefined>(undefined)
+  const answer = useSignal<Answer | undefined>(undefined)
+  const asked = question.value
+  useEffect(() => {
+    if (asked === undefined) return undefined
+    let isCurrent = true
+    void fetchLocation(asked.block).then(async (text) => {
+      // The validator may have answered from a newer reading than the page has.
+      await refresh()
+      if (isCurrent) answer.value = { question: asked, moment, text }
+    })
+    return () => (isCurrent = false)
+  }, [asked, moment])
+  const isAnswered = answer.value?.question === asked && answer.value?.moment === moment
+  const onSubmit = (event: Event): void => {
     event.preventDefault()
-    const asked = typed.value
-    answer.value = "Asking the validator …"
-    const text = await fetchLocation(asked)
-    if (typed.value === asked) answer.value = text
+    question.value = { block: typed.value }
   }
   const onInput = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
     typed.value = currentTarget.value
-    answer.value = ""
+    question.value = undefined
   }
   return (
     <section class="panel">
@@ -45,7 +72,7 @@ export const Locator = ({ takesHashes }: { readonly takesHashes: boolean }): VNo
           <button>Locate</button>
         </div>
       </form>
-      <output for="block">{answer.value}</output>
+      <output for="block">{asked && (isAnswered ? answer.value!.text : "Asking the validator …")}</output>
       <p class="note">
         This answer trusts the validator. Before you pay out money, ask L1 and your own node with{" "}
         <code>lignum locate</code>.

@@ -53,6 +53,7 @@ const JoinCommand = ({ command }: { readonly command: string }): VNode => {
     getSelection()?.selectAllChildren(code.current!)
     // Browsers offer `navigator.clipboard` only over HTTPS, and many links have none.
     isCopied.value = document.execCommand("copy")
+    setTimeout(() => (isCopied.value = false), 3_000)
   }
   return (
     <div class="field">
@@ -74,14 +75,16 @@ const Joining = ({ about, summary }: { readonly about: About; readonly summary: 
     <p>
       A prover locks a bond of <b>{exactEther(BigInt(about.bond))}</b>, and gets it back {spanText(about.leaveDelay)}
       {" "}
-      after it leaves.
+      after it leaves. It also needs ether for gas, and an L1 provider. The command names the whole sum.
     </p>
     {about.isFingerprintValid !== false && (
       <>
         <JoinCommand command={joinCommandOf(about)} />
         <p class="note">
-          Run it in an empty folder. It checks the rollup on L1, forecasts your profit, and asks before it locks the
-          bond.
+          <a href="docs/start/install.md">Install lignum</a>{" "}
+          first, because the package of that name on npm is another project. Then run the command in an empty folder. It
+          checks the rollup on L1, forecasts your profit, and asks before it locks the bond, as{" "}
+          <a href="docs/prover/join.md">the guide</a> shows.
           {about.isFingerprintValid === null &&
             " The address that you opened has no fingerprint, so compare the part after # with the team's link."}
         </p>
@@ -95,12 +98,14 @@ interface WelcomeProps {
   readonly status: Status
   /** Whether the figures in `status` are old. */
   readonly isOld: boolean
+  /** Fetches the status at once. */
+  readonly refresh: () => Promise<void>
 }
 
 /**
  * Renders the rollup's heading, a warning for a wrong fingerprint, the panel for joining and the transaction locator.
  */
-export const Welcome = ({ about, isOld, status }: WelcomeProps): VNode => (
+export const Welcome = ({ about, isOld, refresh, status }: WelcomeProps): VNode => (
   <div class="welcome">
     <h2>{l2NameOf(about)}, settled on {l1NameOf(status.chainId)}</h2>
     {about.isFingerprintValid === false && (
@@ -112,7 +117,9 @@ export const Welcome = ({ about, isOld, status }: WelcomeProps): VNode => (
     )}
     <div class="panels wide">
       <Joining about={about} summary={isOld ? null : status.rollup} />
-      {about.locates !== null && <Locator takesHashes={about.locates === "hashes"} />}
+      {about.locates !== null && (
+        <Locator takesHashes={about.locates === "hashes"} moment={`${status.readAt} ${isOld}`} refresh={refresh} />
+      )}
     </div>
   </div>
 )

@@ -80,7 +80,7 @@ const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<T
     <dd>
       {lowest!.proofs.map(({ id, provers }) => <Provers key={id} provers={provers} />)}
       {wider.length > 0 &&
-        `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${unit.value.many}`}
+        ` merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${unit.value.many}`}
     </dd>
   </>
 )
