@@ -176,6 +176,18 @@ describe.skipIf(obstacle !== undefined).each([1, 3, 5, 8, 99])("a program under 
       expect(fs.existsSync(at("escaped"))).toBe(false)
     }))
 
+  it.live.skipIf(process.geteuid() !== 0)(
+    "works when root starts it in another user's folder",
+    () =>
+      Effect.gen(function*() {
+        const { at, open, read } = nodeFolder({ protocol: 2 })
+        fs.chownSync(at("node/data"), 54_321, 54_321)
+        fs.chmodSync(at("node/data"), 0o700)
+        expect(yield* (yield* open())([`fs.mkdirSync(process.env.TMPDIR + "/own")`, read("node/l1.key")]))
+          .toEqual(["nothing", "EACCES"])
+      })
+  )
+
   it.live("goes on if its scratch folder is deleted", () =>
     Effect.gen(function*() {
       const run = yield* nodeFolder({ protocol: 2 }).open()

@@ -72,11 +72,13 @@ const noNewPrivileges = 38
 const setSeccomp = 22
 const filterMode = 2n
 const capabilitiesVersion = 0x20080522
+const overrideModes = 1 << 1
 const signalsThatNodeIgnores = { SIGPIPE: 13, SIGXFSZ: 25 }
 
 const { functions: libc } = dlopen(null, {
   syscall: { arguments: ["i64", "pointer", "pointer", "pointer", "i64"], return: "i64" },
   prctl: { arguments: ["i32", "i64", "pointer", "i64", "i64"], return: "i32" },
+  capget: { arguments: ["pointer", "pointer"], return: "i32" },
   capset: { arguments: ["pointer", "pointer"], return: "i32" },
   signal: { arguments: ["i32", "pointer"], return: "pointer" },
   __errno_location: { return: "pointer" }
@@ -108,7 +110,19 @@ const installFilter = (sockets: Sockets): void => {
   expectSuccess("its filter for sockets", libc.prctl(setSeccomp, filterMode, program, 0n, 0n))
 }
 
-/** Confines this thread to the rules' paths and ports, and drops all capabilities. Exits if a system call fails. */
+/**
+ * Drops the capabilities with which root could load a kernel module, or read any process. Root still ignores files'
+ * modes, within Landlock's rules, because its scratch folder belongs to the data folder's owner.
+ */
+const dropCapabilities = (): void => {
+  // The effective, permitted and inheritable sets, each in two halves.
+  const sets = new Uint32Array(6)
+  expectSuccess("capget", libc.capget(struct(capabilitiesVersion), sets))
+  const kept = process.geteuid!() === 0 ? sets[0]! & overrideModes : 0
+  expectSuccess("capset", libc.capset(struct(capabilitiesVersion), Uint32Array.of(kept, kept, 0, 0, 0, 0)))
+}
+
+/** Confines this thread to the rules' paths and ports. Exits if a system call fails. */
 const restrictTo = ({ needsSockets, paths, ports }: Rules, version: number): void => {
   const known = laterRights.reduce((rights, [since, added]) => version >= since ? rights | added : rights, firstRights)
   const knowsPorts = version >= addedIn.ports
@@ -131,8 +145,7 @@ const restrictTo = ({ needsSockets, paths, ports }: Rules, version: number): voi
     // Some clients bind to port 0 before they connect.
     addRule(ruleType.port, portRight.bind, 0)
   }
-  // With its capabilities, root could load a kernel module, or read any process.
-  expectSuccess("capset", libc.capset(struct(capabilitiesVersion), struct(0, 0, 0)))
+  dropCapabilities()
   expectSuccess("prctl", libc.prctl(noNewPrivileges, 1n, 0n, 0n, 0n))
   expectSuccess("landlock_restrict_self", libc.syscall(call.restrictSelf, ruleset, 0n, 0n, 0n))
   // Where Landlock cannot tell ports or sockets apart, a program gets either all of them or none.
