@@ -6,6 +6,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Array, Effect, Layer, Logger, Random, Stream } from "effect"
+import { readFileSync, writeFileSync } from "node:fs"
 import { concat, createTestClient, http, publicActions, toHex } from "viem"
 import { checkpointOf, connectL1, freshWorld, register, send, settle } from "../../../bench/L1World.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
@@ -23,12 +24,14 @@ import { readVerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import { buildContracts, deploySuccessor } from "../../../src/rollup/index.ts"
 import { routesOf } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { locate } from "../../../src/rollup/locate/Location.ts"
+import { openKeptHeaders } from "../../../src/rollup/rpc/KeptHeaders.ts"
 import { NodeRelay } from "../../../src/rollup/rpc/NodeRelay.ts"
 import { readOpenHeader } from "../../../src/rollup/rpc/OpenHeaderFollower.ts"
 import { RpcProxy } from "../../../src/rollup/rpc/RpcProxy.ts"
 import { listenRpc } from "../../../src/rollup/rpc/RpcServer.ts"
 import { SettledTags } from "../../../src/rollup/rpc/SettledTags.ts"
 import { startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
+import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { standInKeys } from "../../e2e/op-stack/tools.ts"
 import { batches, call, forkOf, post, startModelNode, trueChain } from "../rpc/modelNode.ts"
 import { config, summaryOf } from "../watch/readings.ts"
@@ -249,3 +252,56 @@ it.live.each([1, 2, 3])("no answer calls an unsettled block settled, with seed %
     assert.deepStrictEqual(highest, { safe: settled, finalized: settled })
     for (const [name, count] of Object.entries(counts)) assert.isAbove(count, 3, name)
   }).pipe(Random.withSeed(seed), Effect.scoped, Effect.provide(Layer.merge(NodeServices.layer, Logger.layer([])))))
+
+it.live("a kept header serves without a validator, but only as far as L1 confirms it", () =>
+  Effect.gen(function*() {
+    const rollup = yield* startRollup("kept-headers")
+    const blocks = (from) => Stream.fromIterable(headers.slice(from, from + 1))
+    const validator = yield* listenHttp(routesOf({ genesis: Effect.succeed(genesis), blocks }), loopback, {
+      connections: 64
+    })
+    const path = `${yield* temporaryFolder}/state/headers.json`
+    const l1 = { url: rollup.url, chainId: rollup.chainId, registry: rollup.registry }
+    /** Reads a tag as a new process does. Returns the L2 height, and whether the tag is current. */
+    const restart = Effect.fnUntraced(function*(blockTag, ledger) {
+      const kept = yield* openKeptHeaders(path)
+      const reading = yield* readOpenHeader({ ...l1, ledger, blockTag }, undefined, kept.all())
+      yield* kept.keep(blockTag, reading.headers)
+      return [batches[reading.header.number].height, reading.unavailable === undefined]
+    }, Effect.orElseSucceed(() => "unknown"))
+    const settleMore = Effect.andThen(Effect.replicateEffect(rollup.prove, 2), rollup.mine(33))
+
+    // Some of these updates end between two checkpoints.
+    for (let update = 0; update < 4; update++) {
+      yield* Effect.andThen(rollup.prove, rollup.mine(65))
+      const current = [yield* rollup.settledHeight("finalized"), true]
+      assert.deepStrictEqual(
+        [yield* restart("finalized", validator), yield* restart("finalized", [])],
+        [current, current]
+      )
+    }
+    const before = yield* rollup.settledHeight("finalized")
+    yield* settleMore
+    const [safe] = yield* restart("safe", validator)
+    assert.isAbove(safe, before)
+    assert.deepStrictEqual(yield* restart("finalized", []), [before, true])
+    yield* settleMore
+    assert.deepStrictEqual([yield* restart("finalized", []), yield* restart("safe", [])], [[safe, true], [safe, false]])
+
+    const stale = yield* readOpenHeader({ ...l1, ledger: [], blockTag: "safe" }, undefined, headers.slice(0, 2))
+    const again = yield* readOpenHeader({ ...l1, ledger: validator, blockTag: "safe" }, stale)
+    assert.strictEqual(batches[again.header.number].height, yield* rollup.settledHeight("safe"))
+
+    const text = readFileSync(path, "utf8")
+    const forged = text.replace(/(?<="transactionsRoot": ")\w+/g, trueChain[900].hash)
+    for (const damaged of ["", text.slice(0, 200), "null", `{"finalized":[1],"safe":{}}`, forged]) {
+      writeFileSync(path, damaged)
+      assert.strictEqual(yield* restart("finalized", []), "unknown")
+      assert.deepStrictEqual(
+        [yield* restart("finalized", validator), yield* restart("finalized", [])],
+        [[safe, true], [safe, true]]
+      )
+    }
+    yield* Effect.andThen(rollup.resume, rollup.mine(65))
+    assert.strictEqual(yield* restart("finalized", []), "unknown")
+  }).pipe(Random.withSeed(1), Effect.scoped, Effect.provide(Layer.merge(NodeServices.layer, Logger.layer([])))))
