@@ -8,6 +8,7 @@ import { once } from "node:events"
 import { Agent, request } from "node:http"
 import { join } from "node:path"
 import { type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
+import { loadToLimits } from "./rpc/limits.ts"
 import type { Usage } from "./rpc/servers.ts"
 
 interface Server {
@@ -89,9 +90,9 @@ const measureLatency = async (server: Server, body: string): Promise<number> => 
   return Number(median(times).toFixed(3))
 }
 
-/** Returns the server's peak memory in MiB, after it has passed on an answer of so many megabytes. */
+/** Returns the server's peak memory in MiB, after it has streamed an answer of so many megabytes. */
 const measurePeak = async (server: Server, megabytes: number): Promise<number> => {
-  const size = await send(server, callOf("bench_megabytes", megabytes, "finalized"))
+  const size = await send(server, callOf("eth_getCode", megabytes, "latest"))
   if (size < 1e6 * megabytes) throw new Error(`only ${size} bytes of ${megabytes} MB have arrived`)
   return Math.round((await fetchUsage(server)).peakMiB)
 }
@@ -99,6 +100,7 @@ const measurePeak = async (server: Server, megabytes: number): Promise<number> =
 const measure = async ({ progress, runs }: BenchOptions): Promise<Measurements> => {
   const node = await startServer("node")
   const [bare, lignum] = await Promise.all([startServer("bare", node.url), startServer("lignum", node.url)])
+  const settled = { ...lignum, url: `${lignum.url}/settled` }
   try {
     progress("large answers")
     const peakMiB = {
@@ -109,17 +111,30 @@ const measure = async ({ progress, runs }: BenchOptions): Promise<Measurements> 
     progress("throughput")
     const withoutTag = await compareThroughput(bare, lignum, balanceAt("latest"), runs)
     const withTag = await compareThroughput(bare, lignum, balanceAt("finalized"), runs)
+    const atSettled = await compareThroughput(bare, settled, balanceAt("latest"), runs)
+    const receipts = await compareThroughput(
+      bare,
+      settled,
+      callOf("eth_getTransactionReceipt", `0x${"aa".repeat(32)}`),
+      runs
+    )
     progress("latency")
     const latencyMillis = {
       node: await measureLatency(node, balanceAt("latest")),
       bare: await measureLatency(bare, balanceAt("latest")),
       withoutTag: await measureLatency(lignum, balanceAt("latest")),
-      withTag: await measureLatency(lignum, balanceAt("finalized"))
+      withTag: await measureLatency(lignum, balanceAt("finalized")),
+      atSettled: await measureLatency(settled, balanceAt("latest"))
     }
+    progress("all limits at once")
+    const statuses = await loadToLimits(lignum.url)
+    const atLimits = Math.round((await fetchUsage(lignum)).peakMiB)
     return {
       bars: [
         { id: "throughput without a tag, against a bare proxy", value: withoutTag.share, unit: "%", atLeast: 80 },
         { id: "throughput with a tag, against a bare proxy", value: withTag.share, unit: "%", atLeast: 80 },
+        { id: "throughput at /settled, against a bare proxy", value: atSettled.share, unit: "%", atLeast: 80 },
+        { id: "memory at all limits", value: atLimits, unit: "MiB", atMost: 512 },
         {
           id: "more memory for 1,000 MB than for 100",
           value: peakMiB.after1000MB - peakMiB.after100MB,
@@ -127,7 +142,7 @@ const measure = async ({ progress, runs }: BenchOptions): Promise<Measurements> 
           atMost: 50
         }
       ],
-      details: { clients, withoutTag, withTag, latencyMillis, peakMiB }
+      details: { clients, withoutTag, withTag, atSettled, receipts, latencyMillis, peakMiB, statuses }
     }
   } finally {
     for (const { child } of [node, bare, lignum]) child.kill()

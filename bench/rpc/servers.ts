@@ -18,21 +18,30 @@ import { cpuTime } from "../Report.ts"
 
 const hash = toHex32(492n)
 const block = { number: "0x1ec", hash, parentHash: hash }
+const receipt = { blockNumber: block.number, blockHash: hash, logs: [], logsBloom: `0x${"0".repeat(512)}` }
 const megabyte = Buffer.alloc(1e6, "a")
 
-function* largeAnswer(megabytes: number): Generator<Buffer | string> {
-  yield `{"jsonrpc":"2.0","id":1,"result":"`
-  for (let sent = 0; sent < megabytes; sent++) yield megabyte
-  yield `"}`
+/** Yields the text of a reply of so many megabytes. In a batch, it is the first and only reply. */
+function* largeAnswer(id: unknown, megabytes: number, isBatch: boolean): Generator<Buffer | string> {
+  yield `${isBatch ? "[" : ""}{"jsonrpc":"2.0","id":${id},"result":"`
+  for (let sent = 0; sent < megabytes; sent++) yield megabyte.subarray(0, 1e6 * (megabytes - sent))
+  yield isBatch ? `"}]` : `"}`
 }
 
+const resultOf = (method: string): unknown =>
+  method.startsWith("eth_getBlock") ? block : method.endsWith("Receipt") ? receipt : "0x1"
+
+/** Answers `eth_getCode` with as many megabytes as its address says, and never answers `eth_call`. */
 const standInNode: RequestListener = (incoming, response) => {
   let body = ""
   incoming.on("data", (chunk) => body += chunk).on("end", () => {
-    const { id, method, params } = JSON.parse(body)
+    const json = JSON.parse(body)
+    const isBatch = Array.isArray(json)
+    const { id, method, params } = isBatch ? json[0] : json
     response.setHeader("content-type", "application/json")
-    if (method === "bench_megabytes") Readable.from(largeAnswer(params[0]), { objectMode: false }).pipe(response)
-    else response.end(JSON.stringify({ jsonrpc: "2.0", id, result: method.startsWith("eth_getBlock") ? block : "0x1" }))
+    if (method === "eth_getCode")
+      Readable.from(largeAnswer(id, Number(params[0]), isBatch), { objectMode: false }).pipe(response)
+    else if (method !== "eth_call") response.end(JSON.stringify({ jsonrpc: "2.0", id, result: resultOf(method) }))
   })
 }
 

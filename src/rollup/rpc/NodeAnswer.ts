@@ -1,11 +1,13 @@
 /**
- * Receives one answer of the L2 node, and holds it until the proxy has decided where it goes.
+ * Receives one answer of the L2 node: either streamed to the client, or held until it has been checked.
  *
- * This is a handler of undici and no stream, because a stream for each call would cost a third of the throughput.
+ * These are handlers of undici and no streams, because a stream for each call would cost a third of the throughput.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http"
 import type { Dispatcher } from "undici"
 import { tooLarge } from "../../platform/net/AnswerLimit.ts"
+import { type Exchange, mebibyte } from "./Load.ts"
+import { countChunk } from "./UsedChunks.ts"
 
 /**
  * The response headers that reach the client. `location` is left out, because a client that followed a redirect would
@@ -13,141 +15,128 @@ import { tooLarge } from "../../platform/net/AnswerLimit.ts"
  */
 const passedHeaders = /^(content-(type|length|encoding)|vary|www-authenticate|retry-after|access-control-.*)$/
 
-/** The maximum bytes that are held without a receiver. Beyond it, the node's response is paused. */
-const maxHeldBytes = 2 ** 16
+/** The largest answer that is held. */
+export const maxHeldBytes = 64 * mebibyte
 
-interface Receiver {
-  /** Returns false if the node must wait. */
-  readonly write: (chunk: Buffer) => boolean
-  readonly end: () => void
-  readonly fail: (error: Error) => void
-}
+export class AnswerTooLarge extends Error {}
 
-/** Holds back an answer's last byte, and sends it only if a check passes. Otherwise the client's connection breaks. */
-const checkingReceiver = (response: ServerResponse, check: () => Promise<boolean>): Receiver => {
-  let lastByte = Buffer.alloc(0)
-  return {
-    write: (chunk) => {
-      const bytes = Buffer.concat([lastByte, chunk])
-      lastByte = bytes.subarray(-1)
-      return response.write(bytes.subarray(0, -1))
-    },
-    end: async () => {
-      const hasPassed = await check().catch(() => false)
-      if (hasPassed) response.end(lastByte)
-      else response.destroy()
-    },
-    fail: () => response.destroy()
-  }
-}
-
-export class NodeAnswer implements Dispatcher.DispatchHandler {
+export abstract class NodeAnswer implements Dispatcher.DispatchHandler {
   status = 0
   /** The headers that the client may see. */
   readonly headers: OutgoingHttpHeaders = {}
-  readonly #start = Promise.withResolvers<NodeAnswer>()
+  readonly #end = Promise.withResolvers<void>()
   #controller: Dispatcher.DispatchController | undefined
-  #receiver: Receiver | undefined
-  #held: Array<Buffer> = []
-  #heldBytes = 0
-  #end: "complete" | Error | undefined
+  #outcome: "complete" | Error | undefined
 
-  /** Resolves once the status and the headers have arrived. */
-  get started(): Promise<NodeAnswer> {
-    return this.#start.promise
-  }
-
-  /** Whether the whole body has arrived. */
-  get isComplete(): boolean {
-    return this.#end === "complete"
+  /** Resolves after the body's last byte. Rejects if the request fails, breaks off or is cancelled. */
+  get ended(): Promise<void> {
+    return this.#end.promise
   }
 
   /** Keeps undici's controller, and aborts the request if it was cancelled before it began. */
   onRequestStart(controller: Dispatcher.DispatchController): void {
     this.#controller = controller
-    if (this.#end instanceof Error) controller.abort(this.#end)
+    if (this.#outcome instanceof Error) controller.abort(this.#outcome)
   }
 
-  /** Stores the status and the headers that the client may see, and resolves `started`. Ignores 1xx responses. */
+  /** Stores the status and the headers that the client may see. Ignores 1xx responses. */
   onResponseStart(_: unknown, status: number, headers: Record<string, string | Array<string> | undefined>): void {
     if (status < 200) return
     this.status = status
     for (const name in headers) if (passedHeaders.test(name)) this.headers[name] = headers[name]
-    this.#start.resolve(this)
   }
 
-  /**
-   * Passes a chunk to the receiver, or buffers it until there is one. Pauses the node's response if there is no room.
-   */
-  onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
-    if (this.#receiver === undefined) {
-      this.#held.push(chunk)
-      this.#heldBytes += chunk.length
-    }
-    const hasRoom = this.#receiver?.write(chunk) ?? this.#heldBytes <= maxHeldBytes
-    if (!hasRoom) controller.pause()
-  }
+  abstract onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void
 
   onResponseEnd(): void {
-    this.#end = "complete"
-    this.#receiver?.end()
+    this.#outcome = "complete"
+    this.#end.resolve()
   }
 
   onResponseError(_: unknown, error: Error): void {
-    this.#end = error
-    this.#start.reject(error)
-    this.#receiver?.fail(error)
+    this.#outcome = error
+    this.#end.reject(error)
   }
 
   /** Ends the request to the node, unless it has ended. */
-  cancel(): void {
-    if (this.#end !== undefined) return
-    this.#end = new Error("the answer is no longer needed")
-    this.#controller?.abort(this.#end)
+  cancel(reason?: Error): void {
+    if (this.#outcome !== undefined) return
+    const error = reason ?? new Error("the answer is no longer needed")
+    this.onResponseError(undefined, error)
+    this.#controller?.abort(error)
+  }
+}
+
+/** Sends an answer to the client as it arrives, at the client's pace. */
+export class StreamedAnswer extends NodeAnswer {
+  readonly #response: ServerResponse
+
+  constructor(response: ServerResponse) {
+    super()
+    this.#response = response
   }
 
-  /** Sends the answer at the client's pace. If the node breaks off, the client's connection breaks too. */
-  streamTo(response: ServerResponse): void {
-    response.writeHead(this.status, this.headers)
-    if (this.#end === "complete") return void response.end(Buffer.concat(this.#held))
-    response.on("drain", () => this.#controller?.resume())
-    this.#deliverTo({
-      write: (chunk) => response.write(chunk),
-      end: () => response.end(),
-      fail: () => response.destroy()
-    })
+  override onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
+    countChunk(chunk)
+    if (this.#begin().write(chunk)) return
+    controller.pause()
+    this.#response.once("drain", () => controller.resume())
   }
 
-  /** Like `streamTo`, but the client gets a whole answer only if a check passes after the node has finished. */
-  streamChecked(response: ServerResponse, check: () => Promise<boolean>): void {
-    response.writeHead(this.status, this.headers)
-    response.on("drain", () => this.#controller?.resume())
-    this.#deliverTo(checkingReceiver(response, check))
+  override onResponseEnd(): void {
+    super.onResponseEnd()
+    this.#begin().end()
   }
 
-  /** Resolves to the whole body. Rejects if it exceeds the limit, or breaks off. */
-  read(maxBytes: number): Promise<Buffer> {
-    return new Promise((resolve, reject) => {
-      const chunks: Array<Buffer> = []
-      let size = 0
-      const write = (chunk: Buffer): boolean => {
-        chunks.push(chunk)
-        size += chunk.length
-        if (size <= maxBytes) return true
-        reject(new Error(tooLarge(maxBytes)))
-        this.cancel()
-        return false
-      }
-      this.#deliverTo({ write, end: () => resolve(Buffer.concat(chunks)), fail: reject })
-    })
+  /** Sends the status and the headers, unless they are sent, and returns the response. */
+  #begin(): ServerResponse {
+    return this.#response.headersSent ? this.#response : this.#response.writeHead(this.status, this.headers)
+  }
+}
+
+/**
+ * The size from which a client's answer is held in a resizable buffer. That buffer grows without a copy, and its memory
+ * is freed as soon as the answer is sent. V8 would let the chunks of several answers pile up.
+ */
+const resizableFromBytes = mebibyte
+
+/** Collects an answer, and pauses the node's response while the budget of answers has no room. */
+export class HeldAnswer extends NodeAnswer {
+  /** Undefined for lignum's own checks, which never wait for clients. */
+  readonly #exchange: Exchange | undefined
+  readonly #chunks: Array<Buffer> = []
+  #resizable: ArrayBuffer | undefined
+  #size = 0
+
+  constructor(exchange?: Exchange) {
+    super()
+    this.#exchange = exchange
   }
 
-  /** Sends the buffered chunks and all later ones to a receiver, followed by the answer's end or error. */
-  #deliverTo(receiver: Receiver): void {
-    this.#receiver = receiver
-    for (const chunk of this.#held.splice(0)) receiver.write(chunk)
-    if (this.#end === undefined) this.#controller?.resume()
-    else if (this.#end === "complete") receiver.end()
-    else receiver.fail(this.#end)
+  override onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
+    countChunk(chunk)
+    this.#size += chunk.length
+    if (this.#size > maxHeldBytes) return this.cancel(new AnswerTooLarge(tooLarge(maxHeldBytes)))
+    this.#chunks.push(chunk)
+    if (this.#exchange === undefined) return
+    if (this.#size >= resizableFromBytes) this.#moveChunks(this.#resizable ??= this.#exchange.allocate(maxHeldBytes))
+    if (!this.#exchange.holdAnswerBytes(chunk.length, () => controller.resume())) controller.pause()
+  }
+
+  /** The received bytes. They are valid only until the exchange ends. */
+  get body(): Buffer {
+    if (this.#resizable !== undefined) return Buffer.from(this.#resizable, 0, this.#size)
+    if (this.#chunks.length !== 1) this.#chunks.push(Buffer.concat(this.#chunks.splice(0)))
+    return this.#chunks[0]!
+  }
+
+  /** Appends the collected chunks to a resizable buffer. */
+  #moveChunks(target: ArrayBuffer): void {
+    let end = target.byteLength
+    target.resize(this.#size)
+    for (const chunk of this.#chunks.splice(0)) {
+      new Uint8Array(target).set(chunk, end)
+      end += chunk.length
+    }
   }
 }

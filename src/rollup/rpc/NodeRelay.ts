@@ -6,14 +6,16 @@
  * requested.
  */
 import { Effect, Schema } from "effect"
-import type { IncomingHttpHeaders, ServerResponse } from "node:http"
+import type { IncomingHttpHeaders } from "node:http"
 import { type Dispatcher, EnvHttpProxyAgent, Pool } from "undici"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { proxyEnv } from "../../platform/net/GzipFetch.ts"
 import { isOwnHost } from "../../platform/net/OwnMachine.ts"
 import { passwordInHeader } from "../../platform/net/PasswordClient.ts"
 import { type Call, faultOfCall, resultOf } from "../sources/JsonRpc.ts"
-import { NodeAnswer } from "./NodeAnswer.ts"
+import type { Exchange } from "./Load.ts"
+import { HeldAnswer, type NodeAnswer, StreamedAnswer } from "./NodeAnswer.ts"
+import { sendHeadersAhead } from "./Responses.ts"
 
 /**
  * The request headers that reach the node. Others are dropped, because a proxy before the node may trust them, as it
@@ -30,8 +32,11 @@ const requestHeaders = [
   "user-agent"
 ]
 
-/** The maximum size of the answer to a check, which asks only for a block without its transactions' bodies. */
-const maxCheckBytes = 2 ** 26
+/** The time after which a held answer counts as slow. */
+const slowAnswerMillis = 1_000
+
+/** Keeps a socket from reading ahead of a paused answer, which would triple the memory of each such answer. */
+const connect = { highWaterMark: 0 } as Pool.Options["connect"] & object
 
 export class NodeRelay {
   readonly #url: URL
@@ -43,34 +48,41 @@ export class NodeRelay {
     this.#url = url
     this.#ownHeaders = Object.fromEntries(new Headers(init?.headers))
     this.#dispatcher = proxyEnv === undefined || isOwnHost(url.hostname)
-      ? new Pool(url.origin)
-      : new EnvHttpProxyAgent()
+      ? new Pool(url.origin, { connect })
+      : new EnvHttpProxyAgent({ connect })
+  }
+
+  /** Sends a body for a client, and streams the node's answer to that client. Resolves after the last byte. */
+  stream(exchange: Exchange, body: Buffer | string): Promise<void> {
+    return this.#sendFor(exchange, body, true, new StreamedAnswer(exchange.response))
   }
 
   /**
-   * Sends a body with the client's method and headers, and resolves when the node's answer begins. If the client hangs
-   * up, the request to the node is cancelled.
+   * Sends a body for a client, and resolves to the node's whole answer. The headers of a slow answer go ahead, because
+   * clients and load balancers wait less long for headers than for a body.
    *
    * @param mayCompress whether the node may compress its answer, if the client accepts that
    */
-  send(response: ServerResponse, body: Buffer | string, mayCompress: boolean): Promise<NodeAnswer> {
-    const { headers: given, method } = response.req
-    const headers: IncomingHttpHeaders = {}
-    for (const name of requestHeaders) if (name in given) headers[name] = given[name]
-    if (mayCompress && "accept-encoding" in given) headers["accept-encoding"] = given["accept-encoding"]
+  async fetch(exchange: Exchange, body: string, mayCompress: boolean): Promise<HeldAnswer> {
+    const answer = new HeldAnswer(exchange)
+    const timer = setInterval(() => sendHeadersAhead(exchange.response, answer), slowAnswerMillis)
+    await this.#sendFor(exchange, body, mayCompress, answer).finally(() => clearInterval(timer))
+    return answer
+  }
 
-    const answer = this.#dispatch(method!, headers, body)
-    if (response.closed) answer.cancel()
-    response.on("close", () => answer.cancel())
-    return answer.started
+  /** Like `fetch`, for an answer that only the proxy reads. */
+  async lookUp(exchange: Exchange, body: string): Promise<HeldAnswer> {
+    const answer = new HeldAnswer(exchange)
+    await this.#sendFor(exchange, body, false, answer)
+    return answer
   }
 
   /** Makes one of lignum's own calls. It is not repeated, because clients wait for it, and can repeat theirs. */
   readonly call: Call = (result, method, params) =>
     Effect.callback<readonly [number, Buffer], { readonly reason: string }>((resume) => {
-      const answer = this.#dispatch("POST", this.#ownHeaders, JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }))
-      answer.started.then(() => answer.read(maxCheckBytes)).then(
-        (body) => resume(Effect.succeed([answer.status, body])),
+      const answer = new HeldAnswer()
+      this.#dispatch("POST", this.#ownHeaders, JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }), answer).then(
+        () => resume(Effect.succeed([answer.status, answer.body])),
         (error) => resume(Effect.fail({ reason: innermostReason(error) }))
       )
       return Effect.sync(() => answer.cancel())
@@ -80,12 +92,21 @@ export class NodeRelay {
       Effect.mapError((error) => faultOfCall(this.#url.href, method, "reason" in error ? error.reason : error.message))
     )
 
-  /** Starts an HTTP request to the L2 node's URL, and returns the handler that receives its answer. */
-  #dispatch(method: string, headers: IncomingHttpHeaders, body: Buffer | string): NodeAnswer {
+  /** Sends a body with the client's method and headers, and cancels it if the client hangs up. */
+  #sendFor(exchange: Exchange, body: Buffer | string, mayCompress: boolean, answer: NodeAnswer): Promise<void> {
+    const { headers: given, method } = exchange.request
+    const headers: IncomingHttpHeaders = {}
+    for (const name of requestHeaders) if (name in given) headers[name] = given[name]
+    if (mayCompress && "accept-encoding" in given) headers["accept-encoding"] = given["accept-encoding"]
+    exchange.cancelOnClose(() => answer.cancel())
+    return this.#dispatch(method!, headers, body, answer)
+  }
+
+  /** Sends an HTTP request to the L2 node's URL, and resolves when the handler has received the whole answer. */
+  #dispatch(method: string, headers: IncomingHttpHeaders, body: Buffer | string, answer: NodeAnswer): Promise<void> {
     const { origin, pathname, search } = this.#url
-    const answer = new NodeAnswer()
     this.#dispatcher.dispatch({ origin, path: pathname + search, method, headers, body }, answer)
-    return answer
+    return answer.ended
   }
 
   close(): Promise<void> {

@@ -83,9 +83,10 @@ export const rpcFamilies: Families<RpcState> = {
 /** Returns the routes of the welcome text, `/metrics` and the health probes. */
 export const monitorRoutes = (state: Effect.Effect<RpcState>): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
   const metrics = Effect.flatMap(state, (now) => formatMetrics({ ...rpcFamilies, ...processFamilies }, now))
-  const welcome = "lignum rpc: send JSON-RPC by POST. /readyz and /metrics show the tags' state.\n"
+  const welcome = "lignum rpc: send JSON-RPC by POST, to / or to /settled. /readyz and /metrics show the tags' state.\n"
   return Layer.mergeAll(
     HttpRouter.add("GET", "/", HttpServerResponse.text(welcome)),
+    HttpRouter.add("GET", "/settled", HttpServerResponse.text(welcome)),
     HttpRouter.add(
       "GET",
       "/metrics",

@@ -1,65 +1,41 @@
 /**
- * Answers a JSON-RPC request from the L2 node, with the tags `finalized` and `safe` replaced by settled blocks.
+ * Answers a JSON-RPC request from the L2 node. At the path `/`, the tags `finalized` and `safe` name settled blocks.
+ * `SettledPath.ts` has the other path.
  *
- * A request that cannot have a tag is not even parsed, and every answer is streamed unless one of its calls must fail.
- * This path uses `node:http` without Effect, because it runs for each of an indexer's calls.
+ * At `/`, a request that cannot have a tag is not even parsed, and an answer without a tag is streamed. No byte of any
+ * other answer's body leaves before its check. This path uses `node:http` without Effect, because it runs for each of
+ * an indexer's calls.
  */
 import { Result } from "effect"
-import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
-import { errorCodes, errorReply, repliesWithFailures } from "./FailedCalls.ts"
-import type { NodeAnswer } from "./NodeAnswer.ts"
+import { repliesWithFailures } from "./FailedCalls.ts"
+import { type Exchange, mebibyte } from "./Load.ts"
+import { AnswerTooLarge, maxHeldBytes } from "./NodeAnswer.ts"
 import type { NodeRelay } from "./NodeRelay.ts"
+import { splitReplies } from "./NodeReplies.ts"
+import { parseRequest, readBody } from "./RequestBody.ts"
+import { errorCodes, errorReply, Refusal, type Reply, sendAnswer, sendRefusal, sendReplies } from "./Responses.ts"
+import { answerSettled } from "./SettledPath.ts"
 import type { SettledTags, TaggedBlock } from "./SettledTags.ts"
-import {
-  bodyWithHeights,
-  parseLossless,
-  parseTaggedRequest,
-  type SettledTag,
-  type TaggedRequest
-} from "./TaggedRequest.ts"
-
-const mebibyte = 2 ** 20
-
-/** The largest request, which is also geth's limit. */
-export const maxRequestBytes = 5 * mebibyte
-
-/** The largest answer to a batch in which some calls fail. Only such an answer is held in memory. */
-const maxBufferedBytes = 64 * mebibyte
+import { bodyWithHeights, findTags, mayHaveTag, type SettledTag, type TaggedRequest } from "./TaggedRequest.ts"
 
 export const outcomes = ["passed", "replaced", "tag_unknown", "node_failed", "refused"] as const
 export type Outcome = typeof outcomes[number]
 
-const sendJson = (response: ServerResponse, status: number, json: unknown, headers: OutgoingHttpHeaders = {}): void => {
-  const text = JSON.stringify(json)
-  const own = { "content-type": "application/json", "content-length": Buffer.byteLength(text) }
-  const { "content-encoding": _, ...passed } = headers
-  response.writeHead(status, { ...passed, ...own }).end(text)
-}
+/** Its first words are those of the OP Stack's proxyd, by which indexers know to ask for fewer blocks. */
+const answerTooLarge = new Refusal(
+  200,
+  errorCodes.limit,
+  `backend response too large: lignum holds at most ${maxHeldBytes / mebibyte} MiB of an answer for its check. ` +
+    "Ask for fewer blocks, or name the block's number at the path /"
+)
 
-/** Answers with a JSON-RPC error that is about the whole request. */
-export const refuse = (response: ServerResponse, status: number, code: number, message: string): "refused" => {
-  sendJson(response, status, errorReply(null, code, message))
-  return "refused"
-}
-
-/** Reads a request's body. Resolves to undefined as soon as it exceeds the limit, and discards the rest. */
-const readBody = (request: IncomingMessage): Promise<Buffer | undefined> =>
-  new Promise((resolve, reject) => {
-    const chunks: Array<Buffer> = []
-    let size = 0
-    request.on("data", (chunk: Buffer) => {
-      size += chunk.length
-      if (size <= maxRequestBytes) chunks.push(chunk)
-      else resolve(undefined)
-    })
-    request.on("end", () => resolve(Buffer.concat(chunks))).on("error", reject)
-  })
-
-/** Reads the replies of a batch. Returns none if the answer is too large, or is no list. */
-const readReplies = async (answer: NodeAnswer): Promise<ReadonlyArray<unknown>> => {
-  const json = await answer.read(maxBufferedBytes).then((body) => parseLossless(body.toString())).catch(() => undefined)
-  return Array.isArray(json) ? json : []
+/** Converts what has ended a request into the error for its client. */
+const refusalFor = (error: unknown): Refusal => {
+  if (error instanceof Refusal) return error
+  if (error instanceof AnswerTooLarge) return answerTooLarge
+  const reason = `lignum's request to the L2 node has failed: ${innermostReason(error)}. Check that node`
+  return new Refusal(502, errorCodes.unavailable, reason)
 }
 
 export class RpcProxy {
@@ -72,62 +48,62 @@ export class RpcProxy {
   }
 
   /** Answers one request. Never rejects. */
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<Outcome> {
+  async answer(exchange: Exchange, path: "/" | "/settled"): Promise<Outcome> {
+    const { request, response } = exchange
+    let id: unknown
     try {
-      const body = await readBody(request)
-      if (body === undefined) {
-        const message = `the request has more than ${maxRequestBytes / mebibyte} MiB. Split the batch`
-        return refuse(response, 413, errorCodes.limit, message)
-      }
-      const parsed = parseTaggedRequest(body)
-      // A lenient node might read it, and answer with its own tags.
-      if (Result.isFailure(parsed)) return refuse(response, 400, errorCodes.parse, "the request is no JSON in UTF-8")
-      if (parsed.success !== undefined) return await this.#answerTagged(parsed.success, response)
-      const answer = await this.#node.send(response, body, true)
-      answer.streamTo(response)
-      return "passed"
+      const body = await readBody(exchange)
+      // A browser's preflight needs no body, and a node might execute one.
+      if (request.method === "OPTIONS") return await this.#stream(exchange, "")
+      if (path === "/" && !mayHaveTag(body)) return await this.#stream(exchange, body)
+      const parsed = parseRequest(body, exchange)
+      if (!parsed.isBatch) id = parsed.calls[0]!["id"]
+      if (path === "/settled") return await answerSettled(this.#node, this.#tags, exchange, parsed)
+      const tagged = findTags(parsed)
+      if (tagged.tags.length > 0) return await this.#answerTagged(exchange, tagged)
+      // The node gets what the proxy has read, because the two might choose differently between duplicate keys.
+      return await this.#stream(exchange, bodyWithHeights(tagged, () => undefined))
     } catch (error) {
-      const message = `lignum's request to the L2 node has failed: ${innermostReason(error)}. Check that node`
-      refuse(response, 502, errorCodes.unavailable, message)
-      return "node_failed"
+      const refusal = refusalFor(error)
+      if (response.headersSent && refusal !== answerTooLarge) response.destroy()
+      else sendRefusal(response, refusal, id)
+      return refusal.status === 502 ? "node_failed" : "refused"
     }
+  }
+
+  async #stream(exchange: Exchange, body: Buffer | string): Promise<Outcome> {
+    await this.#node.stream(exchange, body)
+    return "passed"
   }
 
   /**
    * Sends a request to the node with block numbers in the place of its tags. A call gets an error if its tag is unknown
    * or would be stored, or if the node no longer has the tag's block after answering.
    */
-  async #answerTagged(request: TaggedRequest, response: ServerResponse): Promise<Outcome> {
+  async #answerTagged(exchange: Exchange, request: TaggedRequest): Promise<Outcome> {
     const blocks = new Map<SettledTag, TaggedBlock>()
-    const reasons = new Map<SettledTag, string>()
+    const failures = new Map<SettledTag, Reply>()
+    const fail = (tag: SettledTag, message: string): void =>
+      void failures.set(tag, errorReply({ code: errorCodes.unavailable, message }))
     for (const tag of request.tags) {
       const block = await this.#tags.resolve(tag)
       if (Result.isSuccess(block)) blocks.set(tag, block.success)
-      else reasons.set(tag, block.failure)
+      else fail(tag, block.failure)
     }
 
     const body = bodyWithHeights(request, (tag) => blocks.get(tag)?.height)
-    const answer = await this.#node.send(response, body, !request.isBatch)
-    const confirmBlocks = async (): Promise<boolean> => {
-      for (const [tag, { confirm }] of blocks) {
-        const confirmed = await confirm()
-        if (Result.isFailure(confirmed)) reasons.set(tag, confirmed.failure)
-      }
-      return reasons.size === 0
-    }
+    const answer = await this.#node.fetch(exchange, body, !request.isBatch)
     // A node may still read its chain while it writes, so only a check after the last byte covers the whole answer.
-    const wasComplete = answer.isComplete
-    const hasRefusedCall = request.calls.some(({ storesTag }) => storesTag)
-    if ((await confirmBlocks()) && !hasRefusedCall) {
-      if (wasComplete) answer.streamTo(response)
-      else answer.streamChecked(response, confirmBlocks)
+    for (const [tag, { confirm }] of blocks) {
+      const confirmed = await confirm()
+      if (Result.isFailure(confirmed)) fail(tag, confirmed.failure)
+    }
+    if (failures.size === 0 && !request.calls.some(({ storesTag }) => storesTag)) {
+      sendAnswer(exchange, answer)
       return "replaced"
     }
-
-    const nodeReplies = request.isBatch ? await readReplies(answer) : []
-    if (!wasComplete) await confirmBlocks()
-    const status = answer.status < 400 ? 200 : answer.status
-    sendJson(response, status, repliesWithFailures(request, reasons, nodeReplies), answer.headers)
+    const nodeReplies = request.isBatch ? splitReplies(answer) : []
+    sendReplies(exchange, answer, request.isBatch, repliesWithFailures(request, failures, nodeReplies))
     return "tag_unknown"
   }
 }

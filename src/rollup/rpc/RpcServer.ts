@@ -6,16 +6,23 @@
 import { Effect, type Scope } from "effect"
 import { once } from "node:events"
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from "node:http"
-import type { AddressInfo } from "node:net"
+import { type AddressInfo, Server as NetServer } from "node:net"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { refusalOf } from "../../platform/monitor/RequestGuard.ts"
-import { admitFairly } from "../../platform/net/FairAdmission.ts"
 import { type Address, ListenFailed } from "../../platform/net/SecureSocket.ts"
-import { errorCodes } from "./FailedCalls.ts"
-import { type Outcome, refuse, type RpcProxy } from "./RpcProxy.ts"
+import { Connections } from "./Connections.ts"
+import { Exchange, Load, maxConcurrency } from "./Load.ts"
+import { errorCodes, Refusal, sendRefusal } from "./Responses.ts"
+import type { Outcome, RpcProxy } from "./RpcProxy.ts"
 
-/** The maximum number of connections, and of requests in flight. */
-export const maxConcurrency = 1_024
+/** The maximum number of connections. It exceeds that of requests, so that a client too many can be told so. */
+export const maxConnections = 4 * maxConcurrency
+
+/** How long a stop waits for the calls under way. */
+const stopTimeout = "10 seconds"
+
+const rootPath = /^\/(\?|$)/
+const settledPath = /^\/settled\/?(\?|$)/
 
 /** How long a connection may transfer nothing. A node can take minutes to trace a block. */
 const silenceMillis = 300_000
@@ -42,28 +49,48 @@ const findRefusal = (
   }
   if (method === "GET" || method === "HEAD") return undefined
   if (method !== "POST" && method !== "OPTIONS") return [405, "lignum rpc takes JSON-RPC only by POST"]
-  if (url !== "/" && !url!.startsWith("/?")) return [404, "lignum rpc takes JSON-RPC only at the path /"]
+  const isKnownPath = rootPath.test(url!) || settledPath.test(url!)
+  if (!isKnownPath) return [404, "lignum rpc takes JSON-RPC only at the paths / and /settled"]
   const isCompressed = (headers["content-encoding"] ?? "identity") !== "identity"
   return isCompressed ? [415, "lignum rpc cannot read a compressed request. Send it uncompressed"] : undefined
 }
 
 /** Returns the HTTP handler that refuses bad or excess requests, gives GETs to the monitor, and proxies the rest. */
-const makeListener = ({ hostNames, monitor, onOutcome, proxy }: RpcServerParts): RequestListener => {
-  let underWay = 0
-  const onClose = (): number => underWay--
+const makeListener = (
+  { hostNames, monitor, onOutcome, proxy }: RpcServerParts,
+  connections: Connections
+): RequestListener => {
+  const load = new Load()
+  const crowded = `${maxConcurrency} requests already wait for the L2 node. Try again later`
+  const refuse = (response: ServerResponse, status: number, code: number, reason: string): void => {
+    connections.track(response)
+    sendRefusal(response, new Refusal(status, code, reason))
+    onOutcome("refused")
+  }
   return (request: IncomingMessage, response: ServerResponse): void => {
     const refusal = findRefusal(request, hostNames)
-    if (refusal !== undefined) return onOutcome(refuse(response, refusal[0], errorCodes.invalidRequest, refusal[1]))
-    if (request.method === "GET" || request.method === "HEAD") return monitor(request, response)
-    if (underWay >= maxConcurrency) {
-      const message = `${maxConcurrency} requests already wait for the L2 node. Try again later`
-      return onOutcome(refuse(response, 429, errorCodes.limit, message))
+    if (refusal !== undefined) return refuse(response, refusal[0], errorCodes.invalidRequest, refusal[1])
+    if (request.method === "GET" || request.method === "HEAD") {
+      connections.track(response)
+      return monitor(request, response)
     }
-    underWay++
-    response.on("close", onClose)
-    void proxy.answer(request, response).then(onOutcome)
+    if (load.requests >= maxConcurrency) return refuse(response, 429, errorCodes.limit, crowded)
+    const exchange = new Exchange(load, response)
+    connections.track(response, () => exchange.onClosed())
+    void proxy.answer(exchange, settledPath.test(request.url!) ? "/settled" : "/").then((outcome) => {
+      exchange.onProcessed()
+      onOutcome(outcome)
+    })
   }
 }
+
+/** Stops listening, lets the calls under way end within `stopTimeout`, and then closes all connections. */
+const stopServer = Effect.fnUntraced(function*(server: Server, connections: Connections): Effect.fn.Return<void> {
+  // The HTTP server's own `close` would cut the answers that are complete, but that their clients still read.
+  NetServer.prototype.close.call(server)
+  yield* Effect.timeoutOption(Effect.promise(() => connections.drain()), stopTimeout)
+  server.close().closeAllConnections()
+})
 
 /** Returns the http:// URL at which a server listens. */
 const urlOf = (server: Server): string => {
@@ -76,19 +103,20 @@ export const listenRpc = Effect.fnUntraced(function*(
   parts: RpcServerParts,
   at: Address
 ): Effect.fn.Return<string, ListenFailed, Scope.Scope> {
+  const connections = new Connections(maxConnections)
   const server = createServer({
     headersTimeout: 10_000,
     requestTimeout: 30_000,
     connectionsCheckingInterval: 1_000,
     keepAliveTimeout: 120_000,
     shouldUpgradeCallback: () => false
-  }, makeListener(parts))
-  server.setTimeout(silenceMillis).on("connection", admitFairly(maxConcurrency))
+  }, makeListener(parts, connections))
+  server.setTimeout(silenceMillis).on("connection", (socket) => connections.onConnection(socket))
   // The system may fail to accept a connection, as when it lacks memory. The server listens on.
   server.on("error", () => {})
-  yield* Effect.addFinalizer(() => Effect.sync(() => server.close().closeAllConnections()))
+  yield* Effect.addFinalizer(() => stopServer(server, connections))
   yield* Effect.tryPromise({
-    try: () => once(server.listen(at), "listening"),
+    try: () => once(server.listen({ ...at, backlog: maxConnections }), "listening"),
     catch: (error) => new ListenFailed({ address: at, reason: innermostReason(error) })
   })
   return urlOf(server)

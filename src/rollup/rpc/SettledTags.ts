@@ -24,6 +24,8 @@ export interface TaggedBlock {
   readonly height: number
   /** Checks that the node's chain still has the block. Call it after the node has answered for that height. */
   readonly confirm: () => Promise<TagResult<unknown>>
+  /** A cache of hashes that are known to be of this block or of its ancestors. */
+  readonly ancestors: Set<string>
 }
 
 /** For how long a passed check also serves as the check before a call. The check after a call is always new. */
@@ -45,6 +47,7 @@ const explain = (tag: SettledTag, reason: string): string => `lignum cannot tell
 /** Checks that the node's chain has one header's block. Concurrent calls share their requests to the node. */
 class BlockCheck {
   readonly header: Header
+  readonly ancestors = new Set<string>()
   /** Returns the block's height, by a check that begins after the call. */
   readonly checkNow: () => Promise<Result.Result<number, SourceFault>>
   readonly #clock: Clock.Clock
@@ -91,11 +94,15 @@ export class SettledTags {
     this.#readings.set(tag, reading)
   }
 
-  /** The reading that a tag uses. A finalized L1 block is safe too, so `safe` takes the newer of the two. */
+  /**
+   * The reading that a tag uses. A finalized L1 block is safe too, so `safe` takes the newer of the two, and never a
+   * kept header that is older than that of `finalized`.
+   */
   readingOf(tag: SettledTag): OpenHeaderReading | undefined {
     const own = this.#readings.get(tag)
     const finalized = this.#readings.get("finalized")
-    return (finalized?.l1Block.number ?? -1n) > (own?.l1Block.number ?? -1n) ? finalized : own
+    const isOvertaken = own?.unavailable !== undefined && (finalized?.header?.number ?? -1) > own.header!.number
+    return isOvertaken || (finalized?.l1Block.number ?? -1n) > (own?.l1Block.number ?? -1n) ? finalized : own
   }
 
   /** Returns the block that a tag refers to now. It asks the L2 node, and never L1. */
@@ -116,7 +123,7 @@ export class SettledTags {
     const height = checked.success
     if (height < highest) return Result.fail(explain(tag, reasons.takenBack(height, highest)))
     this.#highest.set(tag, Math.max(height, this.#highest.get(tag) ?? 0))
-    return Result.succeed({ height, confirm })
+    return Result.succeed({ height, confirm, ancestors: check.ancestors })
   }
 
   /** Returns the tag's cached `BlockCheck`, or a new one if the tag's header has changed. */

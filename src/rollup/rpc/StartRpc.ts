@@ -5,6 +5,7 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Deferred, Effect, Result, Schedule, type Scope } from "effect"
 import { HttpRouter } from "effect/http"
 import type { Address, ListenFailed } from "../../platform/net/SecureSocket.ts"
+import { useLittleMemory } from "../../platform/process/Memory.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { evmSource } from "../sources/Evm.ts"
@@ -29,8 +30,11 @@ export interface RpcOptions {
 /** The interval at which L1 is polled: one L1 block. */
 const pollInterval = "12 seconds"
 
-/** How long the start waits for L1. Without L1, the calls that have no tag still work. */
-const firstReadingTimeout = "10 seconds"
+/**
+ * How long the start waits for L1. Without L1, the calls that have no tag still work. It exceeds the wait for silent
+ * validators, after which a kept header serves.
+ */
+const firstReadingTimeout = "15 seconds"
 
 /** Keeps one tag's reading current until the scope closes. Returns the tag's state for the probes and the metrics. */
 const followTag = Effect.fnUntraced(function*(
@@ -44,11 +48,13 @@ const followTag = Effect.fnUntraced(function*(
   let movedAt = readAt
   const poll = Effect.gen(function*() {
     const next = yield* readOpenHeader(tag, reading)
-    readAt = yield* uptime
-    if (next !== reading) movedAt = readAt
+    if (next !== reading) movedAt = yield* uptime
     reading = next
     tags.onReading(tag, next)
     yield* Deferred.succeed(hasRead, undefined)
+    // The tag stands still at a kept header, and the validators are asked again.
+    if (next.unavailable !== undefined) return yield* next.unavailable
+    readAt = yield* uptime
   })
   yield* Effect.sandbox(poll).pipe(
     retryForever({
@@ -72,6 +78,7 @@ const followTag = Effect.fnUntraced(function*(
 export const startRpc = Effect.fnUntraced(function*(
   options: RpcOptions
 ): Effect.fn.Return<{ readonly url: string; readonly state: Effect.Effect<RpcState> }, ListenFailed, Scope.Scope> {
+  yield* useLittleMemory
   const scope = yield* Effect.scope
   const node = new NodeRelay(options.nodeUrl)
   yield* Effect.addFinalizer(() => Effect.promise(() => node.close()))

@@ -1,42 +1,16 @@
 // @module-tag realtime
 /** `lignum rpc` over real sockets and in virtual time. The L2 node and the readings of L1 are STAND-INS. */
-import { assert, it } from "@effect/vitest"
-import { Effect, Logger } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
 import { TestClock } from "effect/testing"
+import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { request } from "node:http"
 import { Readable } from "node:stream"
-import { maxRequestBytes } from "../../../src/rollup/rpc/RpcProxy.ts"
-import { startRpc } from "../../../src/rollup/rpc/StartRpc.ts"
-import { batches, call, forkOf, post, startModelNode, trueChain } from "./modelNode.ts"
-
-const test = (name, body) =>
-  it.effect(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(Logger.layer([]))))
-
-const start = Effect.fnUntraced(function*(password = "") {
-  const node = yield* startModelNode
-  const l1 = { finalized: 2, safe: 3, block: 100n, readings: 0, isDown: false }
-  const readOpenHeader = (tag, previous) =>
-    Effect.suspend(() => {
-      l1.readings++
-      if (l1.isDown) return Effect.fail(new Error("L1 is down"))
-      const l1Block = { number: tag === "safe" ? l1.block + 32n : l1.block, timestamp: l1.block }
-      if (previous?.l1Block.number === l1Block.number) return Effect.succeed(previous)
-      return Effect.succeed({ l1Block, header: batches[l1[tag]]?.header })
-    })
-  const nodeUrl = new URL(`${node.url.replace("//", `//${password}`)}/key`)
-  const listen = { host: "127.0.0.1", port: 0 }
-  const { url } = yield* startRpc({ nodeUrl, readOpenHeader, listen, hostNames: ["rpc.example"] })
-  const advance = (changes) => {
-    Object.assign(l1, changes).block++
-    return TestClock.adjust("13 seconds")
-  }
-  /** The block's hash that a call with the tag is answered for, or the error's message. */
-  const blockAt = (tag) =>
-    Effect.map(post(url, call("eth_getBalance", "0x1", tag)), ({ json }) => json.result ?? json.error.message)
-  const get = (path) => Effect.promise(() => fetch(url + path).then(async (got) => `${got.status} ${await got.text()}`))
-  return { node, l1, url, advance, blockAt, get }
-})
+import { gzipSync } from "node:zlib"
+import { maxRequestBytes } from "../../../src/rollup/rpc/RequestBody.ts"
+import { call, forkOf, post, trueChain } from "./modelNode.ts"
+import { start, test } from "./modelRpc.ts"
 
 const send = (url, options, body = "{}") =>
   Effect.promise(async () => {
@@ -98,47 +72,63 @@ test("a rollback or a lag fails only the calls with a tag, also if it happens du
   assert.strictEqual(yield* blockAt("finalized"), trueChain[6].hash)
 })
 
-test("an answer that the node still writes breaks off if the node changes forks meanwhile", function*() {
+test("no answer of another fork leaves, in any order of the answer's bytes, the checks and a fork", function*() {
+  const moments = ["first check", "call", "first byte", "last byte", "second check", "never"]
+  const logs = call("eth_getLogs", { toBlock: "finalized" })
+  const requests = [
+    ["/", logs],
+    ["/", [logs, { ...call("eth_newFilter", { toBlock: "finalized" }), id: 2 }]],
+    ["/settled", logs],
+    ["/settled", [logs, call("eth_blockNumber")]]
+  ]
   const { node, url } = yield* start()
-  const first = `{"id":1,`
-  const rest = `"result":"late"}`
-  const ask = (headers, chainAtEnd) =>
-    Effect.promise(async () => {
-      node.follow(trueChain)
-      let nodeResponse
-      node.intercept = (_, response, body) => {
-        if (!body.includes("trace_")) return false
-        nodeResponse = response.writeHead(200, headers)
-        return nodeResponse.write(first)
-      }
-      const answer = await fetch(url, { method: "POST", body: JSON.stringify(call("trace_block", "finalized")) })
-      node.follow(chainAtEnd)
-      nodeResponse.end(rest)
-      return answer.text().catch(() => "broken off")
-    })
-  for (const headers of [{}, { "content-length": first.length + rest.length }]) {
-    assert.strictEqual(yield* ask(headers, trueChain), first + rest)
-    assert.strictEqual(yield* ask(headers, rolledBack), "broken off")
+  for (const [[path, json], moment, size] of requests.flatMap((each) =>
+    moments.flatMap((at) => [[each, at, 10], [each, at, 2e5]])
+  )) {
+    node.follow(trueChain)
+    yield* TestClock.adjust("2 seconds")
+    const reach = (now) => now === moment && node.follow(rolledBack)
+    let hasAnswered = false
+    node.onCall = () => reach(hasAnswered ? "second check" : "first check")
+    node.intercept = ({ headers }, response, body) => {
+      if (!body.includes("eth_getLogs")) return false
+      reach("call")
+      const replies = [JSON.parse(body)].flat().map(({ id }) => ({ id, result: [randomBytes(size).toHex()] }))
+      // As geth does, the node ends its JSON with a newline, and compresses it for a client that asks.
+      const text = `${JSON.stringify(Array.isArray(json) ? replies : replies[0])}\n`
+      const isCompressed = "accept-encoding" in headers
+      const bytes = isCompressed ? gzipSync(text) : Buffer.from(text)
+      response.writeHead(200, isCompressed ? { "content-encoding": "gzip" } : {})
+      response.write(bytes.subarray(0, 20), () => {
+        reach("first byte")
+        response.write(bytes.subarray(20), () => {
+          reach("last byte")
+          hasAnswered = true
+          response.end()
+        })
+      })
+      return true
+    }
+    const [{ error, result }] = [(yield* post(url + path, json)).json].flat()
+    if (moment === "never") assert.lengthOf(result[0], 2 * size)
+    else assert.deepStrictEqual([result, /another fork/.test(error?.message)], [undefined, true], `${path}, ${moment}`)
   }
 })
 
-test("a batch with one unknown tag has its other tag checked after the node's last byte", function*() {
-  const { advance, blockAt, node, url } = yield* start()
-  yield* blockAt("safe")
-  yield* advance({ safe: 2 })
-  let nodeResponse
-  node.intercept = (_, response, body) => body.includes("trace_") && (nodeResponse = response).write("[")
-  node.onCall = () => {
-    const begun = nodeResponse
-    nodeResponse = undefined
-    if (begun === undefined) return
-    setImmediate(() => {
-      node.follow(rolledBack)
-      begun.end(`{"id":1,"result":"of the rollback"}]`)
-    })
+test("the node gets no form that the proxy has not understood", function*() {
+  const { node, url } = yield* start()
+  const before = node.requests.length
+  const asList = `["2.0","eth_getBlockByNumber",["finalized",false],1]`
+  const deep = `{"method":"m","params":${"[".repeat(100)}"safe"${"]".repeat(100)}}`
+  for (const path of ["/", "/settled"]) {
+    for (const body of [asList, `[${asList}]`, `[[{"params":["safe"]}]]`, `"safe"`, `[1.5,{"p":"safe"}]`, deep]) {
+      assert.match(yield* send(url + path, {}, body), /^400 /, body)
+    }
   }
-  const { json } = yield* post(url, [call("trace_block", "finalized"), { ...call("trace_block", "safe"), id: 2 }])
-  assert.include(json[0].error?.message, "on another fork")
+  assert.strictEqual(node.requests.length, before)
+  // A node that takes the first of two keys would see the tag.
+  yield* post(url, `{"id":1,"method":"m","params":["finalized"],"params":[]}`)
+  assert.strictEqual(node.requests.at(-1).body, `{"id":1,"method":"m","params":[]}`)
 })
 
 test("a filter that would store a tag is refused, and the other calls of its batch go on", function*() {
@@ -181,7 +171,7 @@ test("it opens no more of the node than the node does", function*() {
   assert.match(yield* send(url, { headers: { host: "rpc.example", connection: "upgrade", upgrade: "h2c" } }), /^401 /)
 })
 
-test("it streams an answer at the client's pace, and breaks off where the node does", function*() {
+test("it streams an answer without a tag at the client's pace, and breaks off where the node does", function*() {
   const { node, url } = yield* start()
   let written = 0
   function* endless() {
@@ -191,7 +181,7 @@ test("it streams an answer at the client's pace, and breaks off where the node d
   node.intercept = (_, response, body) =>
     body.includes("debug_") && Readable.from(endless(), { objectMode: false }).pipe(nodeResponse = response)
   yield* Effect.promise(async () => {
-    const sent = request(url, { method: "POST" }).end(JSON.stringify(call("debug_traceBlockByNumber", "finalized")))
+    const sent = request(url, { method: "POST" }).end(JSON.stringify(call("debug_traceBlockByNumber", "latest")))
     const [answer] = await once(sent, "response")
     await new Promise((done) => setTimeout(done, 300))
     assert.isBelow(written, 64)

@@ -4,6 +4,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Result, Schema } from "effect"
 import { once } from "node:events"
 import { createServer, request } from "node:http"
+import { Exchange, Load } from "../../../src/rollup/rpc/Load.ts"
 import { NodeRelay } from "../../../src/rollup/rpc/NodeRelay.ts"
 import { RpcProxy } from "../../../src/rollup/rpc/RpcProxy.ts"
 import { call, post, startModelNode } from "./modelNode.ts"
@@ -16,7 +17,11 @@ const start = Effect.gen(function*() {
   const relay = new NodeRelay(new URL(`${node.url.replace("//", "//user:secret@")}/rpc?key=7`))
   const proxy = new RpcProxy(relay, tags)
   const outcomes = []
-  const server = createServer((asked, response) => outcomes.push(proxy.answer(asked, response)))
+  const server = createServer((_, response) => {
+    const exchange = new Exchange(new Load(), response)
+    response.on("close", () => exchange.onClosed())
+    outcomes.push(proxy.answer(exchange, "/"))
+  })
   yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
   yield* Effect.addFinalizer(() => Effect.promise(() => (server.close().closeAllConnections(), relay.close())))
   return { node, relay, outcome: Effect.promise(() => outcomes[0]), url: `http://127.0.0.1:${server.address().port}` }

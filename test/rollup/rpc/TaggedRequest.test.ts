@@ -1,9 +1,9 @@
-import { Result } from "effect"
 import { expect, it } from "vitest"
 import { repliesWithFailures } from "../../../src/rollup/rpc/FailedCalls.ts"
-import { bodyWithHeights, parseTaggedRequest } from "../../../src/rollup/rpc/TaggedRequest.ts"
+import { parseRequest } from "../../../src/rollup/rpc/RequestBody.ts"
+import { bodyWithHeights, findTags, mayHaveTag } from "../../../src/rollup/rpc/TaggedRequest.ts"
 
-const parse = (text) => Result.getOrThrow(parseTaggedRequest(Buffer.from(text)))
+const parse = (text) => findTags(parseRequest(Buffer.from(text), { reserveRequestBytes: () => true }))
 const heights = { finalized: 10, safe: 11 }
 const rewritten = (text) => bodyWithHeights(parse(text), (tag) => heights[tag])
 
@@ -15,28 +15,30 @@ it.each([
   [`{"method":"a_newMethod","PARAMS":[[{"at":"safe"}]]}`, `[[{"at":"0xb"}]]`],
   [`{"method":"web3_sha3","METHOD":"eth_getBalance","params":["0x1","safe"]}`, `"0x1","0xb"]`],
   [String.raw`{"method":"eth_getCode","params":["\u0073afe"]}`, `["0xb"]`],
-  [`[1,null,{"method":"m","params":["safe"]}]`, `[1,null,{"method":"m","params":["0xb"]}]`],
   [`{"id":"safe","method":"m","params":["safe"]}`, `{"id":"safe","method":"m","params":["0xb"]}`],
   [
     `{"id":18446744073709551615,"method":"m","params":[1.50,"safe"]}`,
     `18446744073709551615,"method":"m","params":[1.50,`
   ]
-])("replaces the tags of %s", (text, expected) => expect(rewritten(text)).toContain(expected))
+])("replaces the tags of %s", (text, expected) => {
+  expect(mayHaveTag(Buffer.from(text))).toBe(true)
+  expect(rewritten(text)).toContain(expected)
+})
 
 it.each([
   `{"method":"eth_blockNumber"}`,
-  `no JSON, and no tag`,
   `{"id":"finalized","method":"eth_getBalance","params":["0x1","latest"]}`,
   `{"method":"personal_unlockAccount","params":["0x1","safe"]}`,
   `{"method":"eth_signTypedData_v4","params":["0x1",{"message":{"status":"finalized"}}]}`,
   `{"method":"m","params":["unsafe"]}`
-])("leaves %s alone", (text) => expect(parse(text)).toBeUndefined())
+])("leaves %s alone", (text) => expect(parse(text).tags).toEqual([]))
 
 it.each([
   Buffer.from(`{"method":"m","params":['finalized'],}`),
   Buffer.from(`{"method":"m","params":["safe"]}`, "utf16le")
 ])("refuses a body that only a lenient node could read: %#", (body) => {
-  expect(Result.isFailure(parseTaggedRequest(body))).toBe(true)
+  expect(mayHaveTag(body)).toBe(true)
+  expect(() => parse(body)).toThrow(expect.objectContaining({ status: 400 }))
 })
 
 it.each([
@@ -47,7 +49,7 @@ it.each([
     `{"method":"my_admin_x","p":"0xb"}`
   ],
   ["a method that is no text", `{"method":["admin_x"],"p":"safe"}`, `{"method":["admin_x"],"p":"0xb"}`],
-  ["tags down to depth 8", `{"p":[[[[[[["safe",["safe"]]]]]]]]}`, `{"p":[[[[[[["0xb",["safe"]]]]]]]]}`],
+  ["tags at any depth", `{"p":[[[[[[["safe",["safe"]]]]]]]]}`, `{"p":[[[[[[["0xb",["0xb"]]]]]]]]}`],
   ["the first unsafe integer", `{"id": -9007199254740993,"p":"safe"}`, `{"id":-9007199254740993,"p":"0xb"}`],
   ["a number with an exponent", `{"p":[12E400,"safe"]}`, `{"p":[12E400,"0xb"]}`]
 ])("rewrites %s", (_, text, expected) => expect(rewritten(text)).toBe(expected))
@@ -79,13 +81,13 @@ it("passes on only the replies that are certainly of good calls", () => {
     [4, "latest"]
   ]
   const request = parse(JSON.stringify(calls.map(([id, tag]) => ({ id, method: "m", params: [tag] }))))
-  const nodeReplies = ["1", 3, 3, 2, 1].map((id) => ({ id, result: "of the node" }))
-  const replies = repliesWithFailures(request, new Map([["finalized", "a fork"]]), nodeReplies)
-  expect(replies.map(({ error, id, result }) => [id, result ?? error.message.slice(0, 11)])).toEqual([
+  const nodeReplies = ["1", 3, 3, 2, 1].map((id) => ({ id: JSON.stringify(id), value: "of the node" }))
+  const replies = repliesWithFailures(request, new Map([["finalized", { value: "a fork" }]]), nodeReplies)
+  expect(replies.map(([id, { value }]) => [id, value])).toEqual([
     [1, "a fork"],
     [2, "of the node"],
     [3, "a fork"],
     [3, "a fork"],
-    [4, "the L2 node"]
+    [4, expect.stringContaining("no readable reply")]
   ])
 })

@@ -1,0 +1,129 @@
+/**
+ * Counts the requests under way, and the memory that they and their answers hold, so that the limits hold together.
+ *
+ * A request that finds no room is refused, because it has not reached the node yet. An answer that finds no room waits,
+ * because its call cannot be taken back. One answer at a time may exceed the budget, so that waiting answers cannot
+ * block each other.
+ */
+import type { IncomingMessage, ServerResponse } from "node:http"
+
+export const mebibyte = 2 ** 20
+
+/** The maximum number of requests under way. */
+export const maxConcurrency = 1_024
+
+/** The memory that all requests under way share, and the memory that all held answers share. */
+export const requestBudgetBytes = 64 * mebibyte
+export const answerBudgetBytes = 32 * mebibyte
+
+/** The bytes of each request and answer that no budget counts, so that large calls cannot lock small ones out. */
+const freeBytes = 2 ** 14
+
+/** Returns by how much a budget's use grows when a holder of `held` bytes takes `more`. */
+const countedBytes = (held: number, more: number): number =>
+  Math.max(held + more - freeBytes, 0) - Math.max(held - freeBytes, 0)
+
+/** The totals of one server. Only its exchanges change them. */
+export class Load {
+  requests = 0
+  requestBytes = 0
+  answerBytes = 0
+  /** The exchange whose answer may exceed the budget. */
+  overBudget: Exchange | undefined
+  /** The exchanges whose answers wait for room, oldest first, each with the function that resumes its answer. */
+  readonly waiting = new Map<Exchange, () => void>()
+}
+
+/** One request with its response, and its share of the load. */
+export class Exchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly #load: Load
+  #requestBytes = 0
+  #answerBytes = 0
+  #isClosed = false
+  #isProcessed = false
+  #cancel: (() => void) | undefined
+  readonly #buffers: Array<ArrayBuffer> = []
+
+  constructor(load: Load, response: ServerResponse) {
+    this.request = response.req
+    this.response = response
+    this.#load = load
+    load.requests++
+  }
+
+  /** Whether an answer of this exchange uses the budget. */
+  get holdsLargeAnswer(): boolean {
+    return this.#answerBytes > freeBytes
+  }
+
+  /** Counts more memory for the request. Returns false, and counts nothing, if the budget has no room. */
+  reserveRequestBytes(bytes: number): boolean {
+    const counted = countedBytes(this.#requestBytes, bytes)
+    if (this.#load.requestBytes + counted > requestBudgetBytes) return false
+    this.#load.requestBytes += counted
+    this.#requestBytes += bytes
+    return true
+  }
+
+  /** Counts a received chunk of an answer. Returns false if the answer must pause until `resume` is called. */
+  holdAnswerBytes(bytes: number, resume: () => void): boolean {
+    this.#load.answerBytes += countedBytes(this.#answerBytes, bytes)
+    this.#answerBytes += bytes
+    if (!this.holdsLargeAnswer || this.#takeRoom()) return true
+    this.#load.waiting.set(this, resume)
+    return false
+  }
+
+  /** Returns an empty buffer that can grow, and whose memory is freed when this exchange ends. */
+  allocate(maxByteLength: number): ArrayBuffer {
+    const buffer = new ArrayBuffer(0, { maxByteLength })
+    this.#buffers.push(buffer)
+    return buffer
+  }
+
+  /** Sets the function that cancels the current step if the client hangs up. Calls it at once if the client is gone. */
+  cancelOnClose(cancel: () => void): void {
+    this.#cancel = cancel
+    if (this.#isClosed) cancel()
+  }
+
+  /** Records that the response is sent, or that the client has hung up. */
+  onClosed(): void {
+    this.#isClosed = true
+    this.#cancel?.()
+    if (this.#isProcessed) this.#release()
+  }
+
+  /** Records that the proxy no longer holds the request, which it may do for longer than the client stays. */
+  onProcessed(): void {
+    this.#isProcessed = true
+    if (this.#isClosed) this.#release()
+  }
+
+  /** Returns whether this exchange's answer may grow. Makes it the one that exceeds the budget, if there is none. */
+  #takeRoom(): boolean {
+    const load = this.#load
+    if (load.answerBytes <= answerBudgetBytes) return true
+    // A pipelined response has no socket until the earlier ones are sent, so it must not make them wait.
+    if (this.response.socket !== null) load.overBudget ??= this
+    return load.overBudget === this
+  }
+
+  /** Returns this exchange's share, and resumes the waiting answers that then have room. */
+  #release(): void {
+    const load = this.#load
+    for (const buffer of this.#buffers) buffer.resize(0)
+    load.requests--
+    load.requestBytes -= countedBytes(0, this.#requestBytes)
+    load.answerBytes -= countedBytes(0, this.#answerBytes)
+    load.waiting.delete(this)
+    if (load.overBudget === this) load.overBudget = undefined
+    for (const [exchange, resume] of load.waiting) {
+      if (!exchange.#takeRoom()) continue
+      load.waiting.delete(exchange)
+      resume()
+    }
+  }
+}
