@@ -1060,13 +1060,31 @@ groups:
           description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: RollupProgramDown
-        expr: "up{job=~\"lignum-(watch|post|validator)\"} == 0"
+        expr: "up{job=~\"lignum-(watch|post|validator|rpc)\"} == 0"
         for: 5m
         labels:
           severity: blocking
         annotations:
           summary: "Prometheus cannot read the metrics of {{ $labels.job }}."
           description: "See whether the program runs: `systemctl status {{ $labels.job }}`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: RpcTagNotCurrent
+        expr: "lignum_rpc_tag_current == 0"
+        for: 5m
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The tag {{ $labels.tag }} of `lignum rpc` fails or stands still, so its clients see no new settled block."
+          description: "Read the reason at `/readyz`. Check the L2 node, L1's providers and the rollup's validators."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: RpcRequestsFailing
+        expr: "sum without (outcome) (rate(lignum_rpc_requests_total{outcome=~\"node_failed|refused\"}[5m])) > 0.1 * sum without (outcome) (rate(lignum_rpc_requests_total[5m]))"
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "More than 10 % of the requests to `lignum rpc` are refused, or get no answer from the L2 node."
+          description: "Read the error that the clients get. Check that the L2 node keeps up with them."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: RollupUnwatched
         expr: "time() - lignum_rollup_read_time_seconds > 600"

@@ -28,3 +28,9 @@ scrape_configs:
     static_configs:
       # List all validators: their metrics are public.
       - targets: ["127.0.0.1:4600"]
+
+  - job_name: lignum-rpc
+    scrape_interval: 15s
+    static_configs:
+      # If you use a host name here, pass it with `--host-name`.
+      - targets: ["127.0.0.1:4545"]

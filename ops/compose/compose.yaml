@@ -93,6 +93,20 @@ services:
     volumes: ["./validator:/var/lib/lignum"]
     ports: ["4600:4600"]
 
+  rpc:
+    <<: *lignum
+    profiles: [rpc]
+    entrypoint: *with-options
+    command: [rpc, "--join=${LINK:-join.json}", --host=0.0.0.0, --host-name=rpc]
+    environment:
+      OPTIONS: ${OPTIONS:-}
+      LIGNUM_L1_URL: ${L1_URL:-}
+      LIGNUM_SOURCE_URL: ${SOURCE_URL:-}
+    volumes: ["./rpc:/var/lib/lignum"]
+    # The calls under way get ten seconds, which is all that Docker would wait.
+    stop_grace_period: 20s
+    ports: ["127.0.0.1:4545:4545"]
+
   prometheus:
     <<: *restricted
     image: prom/prometheus:v3.5.0

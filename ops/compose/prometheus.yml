@@ -14,3 +14,5 @@ scrape_configs:
     static_configs: [{ targets: ["post:4500"] }]
   - job_name: lignum-validator
     static_configs: [{ targets: ["validator:4600"] }]
+  - job_name: lignum-rpc
+    static_configs: [{ targets: ["rpc:4545"] }]

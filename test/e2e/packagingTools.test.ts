@@ -7,7 +7,15 @@ import { servicesWith } from "./containers/compose.ts"
 import { textOf } from "./documents/pages.ts"
 
 it("Docker Compose reads all services of ops/compose, once it has an owner", { tags: ["compose"] }, () => {
-  assert.hasAllKeys(servicesWith({ OWNER: "1000:1000" }), ["node", "join", "up", "post", "validator", "prometheus"])
+  assert.hasAllKeys(servicesWith({ OWNER: "1000:1000" }), [
+    "node",
+    "join",
+    "up",
+    "post",
+    "validator",
+    "rpc",
+    "prometheus"
+  ])
   assert.throws(() => servicesWith({}), /set it to the owner of the folders/)
 })
 

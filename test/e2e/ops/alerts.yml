@@ -92,6 +92,31 @@ tests:
           - { labels: '{alertname="RollupUnwatched"}', value: 1 }
           - { labels: '{alertname="RollupProgramDown"}', value: 1 }
 
+  - name: lignum rpc reports a tag that is not current, failing requests and its absence
+    interval: 1m
+    input_series:
+      - series: lignum_rpc_tag_current{instance="forked",tag="finalized"}
+        values: 1x5 0x20
+      - series: lignum_rpc_tag_current{instance="well",tag="finalized"}
+        values: 1x15 0 0 1x8
+      - series: lignum_rpc_requests_total{instance="well",outcome="passed"}
+        values: 0+100x25
+      - series: lignum_rpc_requests_total{instance="well",outcome="refused"}
+        values: 0+5x25
+      - series: lignum_rpc_requests_total{instance="crowded",outcome="passed"}
+        values: 0+100x25
+      - series: lignum_rpc_requests_total{instance="crowded",outcome="refused"}
+        values: 0+50x25
+      - series: up{instance="away",job="lignum-rpc"}
+        values: 1x5 0x20
+    promql_expr_test:
+      - expr: count by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[25m]))
+        eval_time: 24m
+        exp_samples:
+          - { labels: '{alertname="RpcTagNotCurrent",instance="forked"}', value: 1 }
+          - { labels: '{alertname="RpcRequestsFailing",instance="crowded"}', value: 1 }
+          - { labels: '{alertname="RollupProgramDown",instance="away"}', value: 1 }
+
   - name: a chain that is final seven hours late, in bursts, raises no alert, and a standstill does
     interval: 5m
     input_series:
