@@ -2,8 +2,8 @@
  * Counts the requests under way, and the memory that they and their answers hold, so that the limits hold together.
  *
  * A request that finds no room is refused, because it has not reached the node yet. An answer that finds no room waits,
- * because its call cannot be taken back. One answer at a time may exceed the budget, so that waiting answers cannot
- * block each other.
+ * because its call cannot be taken back. One answer at a time is held beside the budget, so that waiting answers
+ * cannot block each other.
  */
 import type { IncomingMessage, ServerResponse } from "node:http"
 
@@ -28,7 +28,7 @@ export class Load {
   requests = 0
   requestBytes = 0
   answerBytes = 0
-  /** The exchange whose answer may exceed the budget. */
+  /** The exchange whose answer is held beside the budget. */
   overBudget: Exchange | undefined
   /** The exchanges whose answers wait for room, oldest first, each with the function that resumes its answer. */
   readonly waiting = new Map<Exchange, () => void>()
@@ -51,6 +51,11 @@ export class Exchange {
     this.response = response
     this.#load = load
     load.requests++
+  }
+
+  /** The bytes of all held answers of this exchange, which include those of its lookups. */
+  get answerBytes(): number {
+    return this.#answerBytes
   }
 
   /** Whether an answer of this exchange uses the budget. */
@@ -102,10 +107,11 @@ export class Exchange {
     if (this.#isClosed) this.#release()
   }
 
-  /** Returns whether this exchange's answer may grow. Makes it the one that exceeds the budget, if there is none. */
+  /** Returns whether this exchange's answer may grow. Makes it the one beside the budget, if there is none. */
   #takeRoom(): boolean {
     const load = this.#load
-    if (load.answerBytes <= answerBudgetBytes) return true
+    const exempt = load.overBudget === undefined ? 0 : countedBytes(0, load.overBudget.#answerBytes)
+    if (load.answerBytes - exempt <= answerBudgetBytes) return true
     // A pipelined response has no socket until the earlier ones are sent, so it must not make them wait.
     if (this.response.socket !== null) load.overBudget ??= this
     return load.overBudget === this

@@ -15,7 +15,7 @@ import { countChunk } from "./UsedChunks.ts"
  */
 const passedHeaders = /^(content-(type|length|encoding)|vary|www-authenticate|retry-after|access-control-.*)$/
 
-/** The largest answer that is held. */
+/** The most bytes that are held for one request. */
 export const maxHeldBytes = 64 * mebibyte
 
 export class AnswerTooLarge extends Error {}
@@ -115,8 +115,9 @@ export class HeldAnswer extends NodeAnswer {
 
   override onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     countChunk(chunk)
+    const heldBytes = (this.#exchange?.answerBytes ?? this.#size) + chunk.length
+    if (heldBytes > maxHeldBytes) return this.cancel(new AnswerTooLarge(tooLarge(maxHeldBytes)))
     this.#size += chunk.length
-    if (this.#size > maxHeldBytes) return this.cancel(new AnswerTooLarge(tooLarge(maxHeldBytes)))
     this.#chunks.push(chunk)
     if (this.#exchange === undefined) return
     if (this.#size >= resizableFromBytes) this.#moveChunks(this.#resizable ??= this.#exchange.allocate(maxHeldBytes))

@@ -68,7 +68,8 @@ const sendChunks = (
 }
 
 /** Sends JSON that the proxy has written. It is compressed only if the headers that have gone ahead say so. */
-const sendOwnJson: typeof sendChunks = (response, status, { "content-encoding": _, ...headers }, chunks) => {
+const sendOwnJson: typeof sendChunks = (response, status, nodeHeaders, chunks) => {
+  const { "content-encoding": _, ...headers } = nodeHeaders
   const encoded = response.hasHeader("content-encoding") ? [gzipSync(Buffer.concat(chunks))] : chunks
   sendChunks(response, status, { ...headers, "content-type": "application/json" }, encoded)
 }

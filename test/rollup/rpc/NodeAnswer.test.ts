@@ -81,11 +81,14 @@ it("beyond the budget, one large answer goes on, the others wait in turn, and sm
   ])
   expect([first.receive(bytes(1)), small.receive(bytes(10_000))]).toEqual(["paused", "flowing"])
   second.end()
-  expect([first.controller.state, ...states()]).toEqual(["paused", "flowing", "flowing"])
-  third.end()
-  expect(first.controller.state).toBe("flowing")
-  for (const { end } of [first, small]) end()
+  expect([first.controller.state, ...states()]).toEqual(["flowing", "flowing", "flowing"])
+  for (const { end } of [first, third, small]) end()
   expect(load).toEqual(new Load())
+})
+
+it("one client that does not read the largest answer makes no other answer wait", () => {
+  const load = new Load()
+  expect([maxHeldBytes, 1e6, 1e6].map((size) => holdFor(load).receive(bytes(size)))).toEqual(Array(3).fill("flowing"))
 })
 
 it("a pipelined answer does not make the one before it wait", () => {
