@@ -121,7 +121,7 @@ describe("lignum node", () => {
       await refused(/or set `proving\.developmentKeys` in the node's configuration/)
       amend(config, (json) => json.proving.developmentKeys = true)
       amend(addresses, (json) => json.chainId = mainnet.id)
-      await refused(/Ethereum is no testnet/)
+      await refused(/chain 1 is neither Sepolia nor Hoodi/)
 
       amend(addresses, (json) => json.chainId = sepolia.id)
       const { child, ended } = await running(config)

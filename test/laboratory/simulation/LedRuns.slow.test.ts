@@ -229,6 +229,21 @@ describe("ST-12, OC-6: leaders and their helpers", () => {
   )
 
   virtual(
+    "nodes that start after an outage, and find each other late, blame no leader for the blocks that have waited",
+    () =>
+      Effect.gen(function*() {
+        yield* bookFirstRuns(0, 1)
+        yield* pass(5 * minute)
+        yield* (yield* MemoryNetwork).connect(() => false)
+        const nodes = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 12 }))
+        yield* settledTo(12)
+        yield* pass(minute)
+        assert.isAtLeast((yield* begunBy(nodes[1])).length, 8)
+        assert.notInclude(yield* alarmsOf(nodes[1]), "LeaderShunned")
+      }).pipe(inWorld({ run: 12, length: 12, blockTime: 30, checkpointInterval: 12 }))
+  )
+
+  virtual(
     "a leader is blamed by its run's checkpoint, also if the run is longer than the lead",
     () =>
       Effect.gen(function*() {

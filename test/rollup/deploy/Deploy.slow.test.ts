@@ -335,10 +335,12 @@ describe("deployment on a real chain", () => {
       assert.strictEqual(refusal.step, "checking the proving keys")
       assert.match(
         refusal.reason,
-        /for development only.*docs\/rollup\/ceremony\.md.*`developmentKeys` if chain 11155111 is a testnet/
+        /for development only.*docs\/rollup\/ceremony\.md.*`developmentKeys` to accept that on this testnet/
       )
-      const real = yield* Effect.flip(deploy({ ...here.options, chainId: mainnet.id, developmentKeys: true }))
-      assert.match(real.reason, /Ethereum is no testnet/)
+      for (const chainId of [mainnet.id, 987_654_321]) {
+        const real = yield* Effect.flip(deploy({ ...here.options, chainId, developmentKeys: true }))
+        assert.match(real.reason, /is neither Sepolia nor Hoodi/)
+      }
 
       const file = `${yield* fs.makeTempDirectoryScoped()}/addresses.json`
       yield* writeDeployment(file, yield* deploy({ ...here.options, developmentKeys: true }))

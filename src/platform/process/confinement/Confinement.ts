@@ -3,10 +3,10 @@
  * the kernel's Landlock enforces that. SECURITY.md says what stays open.
  */
 import { Context, Effect, type Scope } from "effect"
-import { mkdirSync } from "node:fs"
 import { delimiter, join, resolve, sep } from "node:path"
 import { fileURLToPath } from "node:url"
 import { type WriteFailed, writeFailed } from "../../files/HashedFile.ts"
+import { makeFolderSync } from "../../files/Ownership.ts"
 import { foldersIn, lastingScratchFolder, temporaryDisk } from "../../files/ScratchFolder.ts"
 import { moduleUrl } from "../ModuleUrl.ts"
 import { runProgram } from "../RunProgram.ts"
@@ -147,7 +147,7 @@ export const openSandbox = Effect.fnUntraced(function*(
   const prepareLaunch = (temporary: string): Launch => {
     const home = join(temporary, "..", "home")
     const exchange = join(temporary, "..", exchangeName)
-    for (const each of [home, exchange]) mkdirSync(each, { recursive: true, mode: 0o700 })
+    for (const each of [home, exchange]) makeFolderSync(each, 0o700)
     const chosen = chooseVariables(process.env, allowVariables)
     const variables = { HOME: home, TMPDIR: temporary, ...chosen }
     if (!isConfined) return { command, variables }
