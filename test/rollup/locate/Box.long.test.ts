@@ -73,7 +73,12 @@ it.live(
       expect(counts.times).toBeGreaterThan(0)
 
       // `up` would restart a prover that has stopped, so each new one is stopped too.
-      const signalProver = (signal) => Effect.ignore(Effect.try(() => process.kill(team.pids()[2], signal)))
+      const signalProver = (signal) =>
+      Effect.ignore(Effect.try(() => {
+        // Between two provers there is no id, and 0 would signal this process's own group.
+        const [, , pid] = team.pids()
+        if (pid > 0) process.kill(pid, signal)
+      }))
       const lateBefore = counts.late
       yield* Effect.raceFirst(
         askUntil(() => counts.late > lateBefore + 30),
