@@ -8,9 +8,9 @@
  * node says "requested 281474976711156, head 700", the client reads "requested 500, head 492".
  */
 import { Option, Schema } from "effect"
-import { numberToHex } from "viem/utils"
+import { hexToBytes, numberToHex } from "viem/utils"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { isJsonList, isJsonNull, type NodeReply, splitFields, splitJson } from "./NodeReplies.ts"
+import { isJsonList, type NodeReply, splitFields, splitJson } from "./NodeReplies.ts"
 import { harmlessCall, isJsonObject, type JsonObject } from "./RequestBody.ts"
 import { errorCodes, errorReply, Refusal, type Reply } from "./Responses.ts"
 import { type BlockUse, settledMethods } from "./SettledMethods.ts"
@@ -50,6 +50,12 @@ const refuseMethod = (method: string): Reply => {
 const decodeError = Schema.decodeUnknownOption(
   Schema.fromJsonString(Schema.Struct({ code: Schema.Int, message: Schema.String }))
 )
+
+/** Whether a result is one of those by which nodes say that they lack something. */
+const isEmptyResult = (text: Buffer): boolean => text.length <= 4 && ["null", "[]", `"0x"`].includes(`${text}`)
+
+/** Matches a hash, as digits or as Go prints its bytes, or a number. */
+const hashOrNumber = /\b(0x)?([0-9a-f]{64})\b|(\[\d+(?: \d+){31}\])|\b(?:0x[0-9a-f]+|\d+)\b/gi
 
 /** Whether a log's text has a `blockNumber` of at most `height`. */
 const isLogUpTo = (log: Buffer, height: number): boolean =>
@@ -128,9 +134,8 @@ export class SettledCall {
     if (this.use === "head") return { field, value: `"${numberToHex(this.#height)}"` }
     // A node that has the settled block has the whole chain of this path.
     if (this.use === "syncing") return { field, value: "false" }
-    if (!this.#asksForMissing || isJsonNull(value)) return reply
-    if (!isJsonList(value)) return notFound
-    if (this.use !== "filter") return splitJson(value).next().done ? reply : notFound
+    if (!this.#asksForMissing || isEmptyResult(value)) return reply
+    if (this.use !== "filter" || !isJsonList(value)) return notFound
     // Some nodes end a range at their head, where others refuse it.
     const logs = splitJson(value).filter((log) => isLogUpTo(log, this.#height))
     let end = 1
@@ -199,14 +204,13 @@ export class SettledCall {
     const error = Option.getOrUndefined(decodeError(`${text}`))
     if (error === undefined) return notFound
     const height = BigInt(this.#height)
-    const message = error.message.replace(/\b(0x)?([0-9a-f]{64})\b|\b(?:0x[0-9a-f]+|\d+)\b/gi, (word, prefix, hash) => {
-      if (hash !== undefined) return (prefix ?? "") + (this.named?.hash ?? missingHash).slice(2)
+    const digits = (this.named?.hash ?? missingHash).slice(2)
+    const message = error.message.replace(hashOrNumber, (word, prefix = "", hash, bytes) => {
+      if (hash !== undefined) return prefix + digits
+      if (bytes !== undefined) return `[${hexToBytes(`0x${digits}`).join(" ")}]`
       const number = BigInt(word)
-      const shown = number >= 2n * missingOffset || number <= height
-        ? number
-        : number >= missingOffset
-        ? number - missingOffset
-        : height
+      if (number <= height || number >= 2n * missingOffset) return word
+      const shown = number >= missingOffset ? number - missingOffset : height
       return /x/i.test(word) ? numberToHex(shown) : `${shown}`
     })
     return errorReply({ code: error.code, message })

@@ -5,6 +5,10 @@ import { toHex } from "viem"
 import { compareSettled } from "../../rollup/rpc/compareSettled.ts"
 import { startChain } from "./chain.ts"
 
+/** geth refuses every range of logs from a tag of its head to a number, even to the head's own number. */
+const startsAtHead = ({ method, params: [filter] }) =>
+  method === "eth_getLogs" && /^(0x|earliest)/.test(filter.toBlock) && !/^(0x|earliest)/.test(filter.fromBlock)
+
 it.live.each([1, 2])(
   "/settled answers as a geth whose chain ends at the settled block, with seed %d",
   (seed) =>
@@ -14,6 +18,11 @@ it.live.each([1, 2])(
       const transact = async ({ value = 0, ...fields }) =>
         (await geth.makeBlock([{ ...fields, value: BigInt(value) }]))[0]
       const rewind = (height) => client.request({ method: "debug_setHead", params: [toHex(height)] })
-      yield* compareSettled({ url, transact, mark: () => client.getBlockNumber(), rewind }, seed, 900)
+      yield* compareSettled(
+        { url, transact, mark: () => client.getBlockNumber(), rewind },
+        seed,
+        900,
+        (call) => !startsAtHead(call)
+      )
     }).pipe(Effect.scoped)
 )

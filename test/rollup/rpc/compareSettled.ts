@@ -127,7 +127,7 @@ export const compareSettled = Effect.fnUntraced(function*(node, seed, count, isC
   const expected = new Map(direct.map((reply) => [reply.id, reply]))
   const differing = calls.filter((each) => isComparable(each, expected.get(each.id), chain.height)).flatMap((each) =>
     [alone[each.id], batched[each.id]].filter((got) => !isDeepStrictEqual(got, expected.get(each.id)))
-      .map((got) => [each, got, expected.get(each.id)].map((json) => JSON.stringify(json).slice(0, 300)))
+      .map((got) => [each, got, expected.get(each.id)].map((json) => JSON.stringify(json).slice(0, 300)).join("\n"))
   )
   assert.deepStrictEqual(differing, [])
   const kinds = Object.groupBy(direct, ({ error, result }) => error ? "error" : result === null ? "null" : "result")
