@@ -3,10 +3,10 @@
  * itself, and the development keys and setups that lignum has made.
  */
 import { Effect, Result } from "effect"
-import { existsSync } from "node:fs"
+import { globSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
-import { resolveInside } from "../platform/files/ResolveInside.ts"
+import { followLinks, resolveInside } from "../platform/files/ResolveInside.ts"
 import { buildFolder, packageRoot } from "../platform/process/Folders.ts"
 
 /** Whether lignum has shipped or built a folder. A devnet's `join.json` names such folders. */
@@ -14,8 +14,8 @@ const isBuiltIn = (folder: string): boolean =>
   [join(packageRoot, "circuits"), buildFolder].some((own) => Result.isSuccess(resolveInside(own, folder)))
 
 /**
- * Returns the absolute path of a folder in a `join.json`. Fails if it leads out of that file's folder, or if it is a
- * setup with a prover of its own, which would run unconfined.
+ * Returns the absolute path of a folder in a `join.json`. Fails unless it lies below that file's folder, which has the
+ * node's keys. Also fails for a setup whose links lead elsewhere, or that has a prover, which would run unconfined.
  */
 export const findJoinFolder = Effect.fnUntraced(function*(
   joinPath: string,
@@ -30,6 +30,12 @@ export const findJoinFolder = Effect.fnUntraced(function*(
     return new ConfigurationUnusable({ path: joinPath, reason })
   }
   yield* Effect.mapError(Effect.fromResult(resolveInside(dirname(joinPath), name)), ({ message }) => refuse(message))
-  if (field === "setup" && existsSync(join(folder, "bb"))) return yield* refuse(`${folder} has a program`)
+  if (followLinks(folder) === followLinks(dirname(resolve(joinPath))))
+    return yield* refuse(`${folder} is the one that has this file`)
+  if (field === "keys") return folder
+  for (const file of globSync("*", { cwd: folder })) {
+    if (file === "bb") return yield* refuse(`${folder} has a program`)
+    yield* Effect.mapError(Effect.fromResult(resolveInside(folder, file)), ({ message }) => refuse(message))
+  }
   return folder
 })

@@ -158,6 +158,11 @@ it.each([
     "env/lib path py/bin py/lib"
   ],
   ["only the tool beside a key", ["path/tool -> ops/tool", "ops/tool *", "ops/cold.key"], "ops/tool path"],
+  [
+    "only the tools and libraries of a folder with further folders",
+    ["path/tool -> ops/tool", "ops/tool *", "ops/helper *", "ops/a.so.1", "ops/lib/a", "ops/notes", "ops/main/l1.key"],
+    "ops/a.so.1 ops/helper ops/lib ops/tool path"
+  ],
   ["only the tool in the home folder", ["path/tool -> home/tool", "home/tool *", "home/notes"], "home/tool path"],
   ["only the tools of a folder with a key", ["path/tool *", "path/l1.key *", "path/notes"], "path/tool"],
   ["no plain file or folder", ["path/a -> other/notes", "path/b -> other", "other/notes", "path/c -> gone"], "path"],

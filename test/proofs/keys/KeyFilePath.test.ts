@@ -96,6 +96,10 @@ it("join.json names only folders beside it or lignum's own, and no setup with a 
   for (const name of ["../other/keys", at("other/keys"), "linked"]) {
     expect(await refusalOf(find("keys", name))).toMatch(/outside the folder.*--keys/)
   }
+  expect(await refusalOf(find("keys", "."))).toMatch(/the one that has this file/)
+  write("node/points/bn254_g1.dat", "")
+  link("node/points/bn254_g2.dat", "../l1.key")
+  expect(await refusalOf(find("setup", "points"))).toMatch(/outside the folder/)
   expect(await refusalOf(find("setup", "setup"))).toMatch(/has a program.*`proving\.setup`/)
   expect(await run(Effect.all([find("keys", "keys"), find("keys", devnetKeysDirectory), find("setup", "crs")])))
     .toEqual([at("node/keys"), devnetKeysDirectory, at("node/crs")])

@@ -74,11 +74,11 @@ it.live(
 
       // `up` would restart a prover that has stopped, so each new one is stopped too.
       const signalProver = (signal) =>
-      Effect.ignore(Effect.try(() => {
-        // Between two provers there is no id, and 0 would signal this process's own group.
-        const [, , pid] = team.pids()
-        if (pid > 0) process.kill(pid, signal)
-      }))
+        Effect.ignore(Effect.try(() => {
+          // Between two provers there is no id, and 0 would signal this process's own group.
+          const [, , pid] = team.pids()
+          if (pid > 0) process.kill(pid, signal)
+        }))
       const lateBefore = counts.late
       yield* Effect.raceFirst(
         askUntil(() => counts.late > lateBefore + 30),

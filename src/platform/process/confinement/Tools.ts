@@ -58,53 +58,58 @@ const listInstallation = (programs: string): Paths => {
 
 const mayBeSecret = ({ name }: Dirent): boolean => isNamedLikeSecret(name) || /\.(key|pem)$|^\.(ssh|git)$/.test(name)
 
+/** Whether an entry is a link, or a file that runs or that every user may read. */
+const isPublicFile = (entry: Dirent): boolean =>
+  entry.isSymbolicLink() ||
+  entry.isFile() && ((attempt(() => statSync(join(entry.parentPath, entry.name)))?.mode ?? 0) & 0o115) !== 0
+
 /**
- * Lists these folders of tools, and the folders to which their links and scripts lead, each with its installation. Of a
- * folder that may have a secret, it lists only the tools. The caller must still leave out private paths.
+ * Lists what a program may read of a folder with tools. A script's folder may be the operator's own, with a key far
+ * below it. So unless the folder is plainly one of tools, only its executables and libraries count.
+ */
+const listReadable = (
+  folder: string,
+  entries: ReadonlyArray<Dirent>,
+  isPrivate: boolean,
+  isOfTools: boolean
+): Paths => {
+  if (!isPrivate && !entries.some(mayBeSecret) && (isOfTools || entries.every(isPublicFile))) return [folder]
+  return entries.filter((entry) => !entry.isSymbolicLink() && !mayBeSecret(entry))
+    .map(({ name }) => join(folder, name))
+    .filter((path) => /\.so(\.\d+)*$/.test(path) || !isPrivate && /\/lib(64|exec)?$/.test(path) || isExecutable(path))
+}
+
+/**
+ * Lists what the tools in these folders need, and these executables. That includes the places to which their links and
+ * scripts lead. The caller must still leave out private paths.
  */
 export const listTools = (searched: Paths, executables: Paths, { isOpen, isPrivate }: ToolPlaces): Paths => {
-  const found = new Set<string>()
-  const visited = new Set<string>()
+  // A folder that is a link finds its libraries beside that link, too.
+  const found = searched.flatMap(listInstallation)
+  const visited = new Set(searched.map(followLinks))
 
-  const visitFolder = (folder: string, isSearched: boolean): void => {
+  const visitFolder = (folder: string, isOfTools: boolean): void => {
     const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []
-    if (!isPrivate(folder) && !entries.some(mayBeSecret)) found.add(folder)
-    for (const part of listInstallation(folder)) found.add(part)
-    if (!isSearched) return
-    for (const entry of entries) {
-      if (entry.isSymbolicLink() || !packaged.test(folder) && !mayBeSecret(entry)) visitTool(join(folder, entry.name))
-    }
+    found.push(...listReadable(folder, entries, isPrivate(folder), isOfTools), ...listInstallation(folder))
+    const tools = entries.filter((entry) => isOfTools && (entry.isSymbolicLink() || !packaged.test(folder)))
+    for (const { name } of tools) visitTool(join(folder, name))
   }
 
   const visitTool = (path: string): void => {
     const target = followLinks(path)
-    if (visited.has(target) || packaged.test(dirname(target)) || !isExecutable(target)) return
-    visited.add(target)
     const folder = dirname(target)
-    if (!isOpen(folder) && !found.has(folder)) {
-      visit(folder, basename(folder) === "bin")
-      if (!found.has(folder)) found.add(target)
-    }
+    if (visited.has(target) || packaged.test(folder) || !isExecutable(target)) return
+    const isNewFolder = !isOpen(folder) && !visited.has(folder)
+    visited.add(target).add(folder)
+    if (isNewFolder) visitFolder(folder, basename(folder) === "bin")
     const interpreter = readInterpreter(target)
     if (interpreter === undefined) return
     // The interpreter of a virtual environment is a link, and finds its libraries beside that link.
-    for (const part of listInstallation(dirname(interpreter))) found.add(part)
+    found.push(...listInstallation(dirname(interpreter)))
     visitTool(interpreter)
   }
 
-  const visit = (folder: string, isSearched: boolean): void => {
-    if (visited.has(folder)) return
-    visited.add(folder)
-    visitFolder(folder, isSearched)
-  }
-
-  for (const folder of searched) {
-    // A folder that is a link finds its libraries beside that link, too.
-    for (const part of listInstallation(folder)) found.add(part)
-  }
-  const folders = searched.map(followLinks)
-  for (const folder of folders) visited.add(folder)
-  for (const folder of new Set(folders)) visitFolder(folder, true)
+  for (const folder of Array.from(visited)) visitFolder(folder, true)
   executables.forEach(visitTool)
-  return [...found]
+  return found
 }
