@@ -40,7 +40,7 @@ export const useLittleMemory: Effect.Effect<void, never, Scope.Scope> = Effect.s
   )
 })
 
-/** Bytes of a stream between two collections. */
+/** Received bytes between two collections. */
 const collectEvery = 8 * 2 ** 20
 
 let collector: NodeJS.GCFunction | undefined
@@ -51,18 +51,19 @@ const takeCollector = (): NodeJS.GCFunction => {
   return runInNewContext("gc")
 }
 
+let uncollectedBytes = 0
+
 /**
- * Frees the used chunks of a long stream early. They lie outside the heap and hardly fill it, so V8 would
+ * Counts a received chunk, and frees the used ones early. They lie outside the heap and hardly fill it, so V8 would
  * let some 100 MiB of them pile up. A collection of the new objects takes a few milliseconds.
  */
+export const countChunk = ({ length }: Uint8Array): void => {
+  if ((uncollectedBytes += length) < collectEvery) return
+  uncollectedBytes = 0
+  collector ??= takeCollector()
+  collector({ type: "minor" })
+}
+
+/** Frees the used chunks of a long stream early. */
 export const freeingChunks = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>): Stream.Stream<Uint8Array, E, R> =>
-  Stream.suspend(() => {
-    let waiting = 0
-    return Stream.tap(bytes, ({ length }) =>
-      Effect.sync(() => {
-        if ((waiting += length) < collectEvery) return
-        waiting = 0
-        collector ??= takeCollector()
-        collector({ type: "minor" })
-      }))
-  })
+  Stream.tap(bytes, (chunk) => Effect.sync(() => countChunk(chunk)))

@@ -7,7 +7,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from "node:http"
 import type { Dispatcher } from "undici"
 import { tooLarge } from "../../platform/net/AnswerLimit.ts"
 import { type Exchange, mebibyte } from "./Load.ts"
-import { countChunk } from "./UsedChunks.ts"
+import { countChunk } from "../../platform/process/Memory.ts"
 
 /**
  * The response headers that reach the client. `location` is left out, because a client that followed a redirect would

@@ -5,7 +5,7 @@
 import { Predicate } from "effect"
 import { type Exchange, mebibyte } from "./Load.ts"
 import { errorCodes, Refusal } from "./Responses.ts"
-import { countChunk } from "./UsedChunks.ts"
+import { countChunk } from "../../platform/process/Memory.ts"
 
 export type JsonObject = Record<string, unknown>
 
