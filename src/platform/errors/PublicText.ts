@@ -19,9 +19,11 @@ const places = [
   /\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b/,
   /\b[a-z][\w.-]*:\d{2,5}\b/,
   // Node names a host without its port in the errors of DNS and TLS.
-  /(?<=\b(ENOTFOUND|EAI_AGAIN|Host:) |\bDNS:)[\w.-]*\w/,
+  /(?<=\b(ENOTFOUND|EAI_\w+|Host:) |\bDNS:)[\w.-]*\w/,
   /(?<=\bport )\d+/,
-  /(?<![\w./…])(\/[^\s/"'`,:;()]+){2,}(?<!\.)/
+  // A path in quotes may have spaces.
+  /(?<=['"])\.{0,2}\/[^'"\n]+(?=['"])/,
+  /(?<![\w./…])\.{0,2}(\/[^\s/"'`,:;()]+){2,}(?<!\.)/
 ].map(({ source }) => source)
 
 /** Returns the host of a URL, or the text itself if it is none. */
@@ -29,7 +31,9 @@ const hostIn = (text: string): string => text.includes("://") ? URL.parse(text)?
 
 /** Returns a function that removes secrets and private places from a text. */
 export const makePublicText = ({ own, published }: Addresses): (text: string) => string => {
-  const names = own.flatMap((url) => URL.parse(url)?.hostname ?? []).map((name) => `\\b${RegExp.escape(name)}\\b`)
+  // A host of one word, such as `l1` or `node`, is also an ordinary word.
+  const hosts = own.flatMap((url) => URL.parse(url)?.hostname ?? []).filter((name) => name.includes("."))
+  const names = hosts.map((name) => `\\b${RegExp.escape(name)}\\b`)
   const pattern = new RegExp([...places, ...names].join("|"), "gi")
   const kept = new Set(published.map(hostIn))
   return (text) => withoutSecrets(text, own).replace(pattern, (place) => kept.has(hostIn(place)) ? place : "…")

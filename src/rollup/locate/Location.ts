@@ -193,7 +193,7 @@ export const locate = Effect.fnUntraced(
     const { plannedWait, wait } = summary.progress
     const codes = [...new Set(alarms.map(({ code }) => code))]
     const head = place.stage === "unbatched" && blockHash === null ? yield* findHead(sources) : height
-    const isStalled = place.stage !== "checkpointed" && codes.some((code) => stallAlarms.includes(code))
+    const isStalled = place.stage !== "checkpointed" && (hasFork || codes.some((code) => stallAlarms.includes(code)))
     const grounds = head === null || head < height ? "none" : isStalled ? "stalled" : "sound"
     const location = {
       ...place,

@@ -84,15 +84,16 @@ const finalityText = ({ isFinal, stage }: Facts, { hasFork, informant }: Circums
 /** Returns the sentences on a block's stage, its finality or expected settlement, and any fork or delay. */
 export const explainLocation = (facts: Facts, circumstances: Circumstances): ReadonlyArray<string> => {
   const { hasFork, head, informant, overdue } = circumstances
+  const fork = hasFork ? ["A validator reports that the L2 has forked."] : []
   if (head !== null && head < facts.block) {
     const by = informant === undefined ? "" : `, as ${informant} reports`
-    return [`The L2 has no block ${facts.block} yet. Its newest block is ${head}${by}.`]
+    return [`The L2 has no block ${facts.block} yet. Its newest block is ${head}${by}.`, ...fork]
   }
   const isSettled = facts.stage === "start" || facts.stage === "settled"
   const delays = facts.alarms.filter((code) => code !== "SourceForked")
   return [
     placeText(facts, circumstances),
-    ...hasFork ? ["A validator reports that the L2 has forked."] : [],
+    ...fork,
     isSettled ? finalityText(facts, circumstances) : outlookText(facts, circumstances),
     ...isSettled || informant === undefined ? [] : [`Without --source, this is the word of ${informant}.`],
     ...overdue === undefined ? [] : [`Settlement is overdue: ${overdue}.`],

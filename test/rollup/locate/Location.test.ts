@@ -223,6 +223,7 @@ it.effect("a block gets no time if it does not exist, or if no checkpoints come"
     const source = { ...makeNode().source, head: Effect.succeed({ height: 199 }) }
     assert.isAbove((yield* locateIn({ height: 199 }, { source, summary })).settledIn, 0)
     assert.deepInclude(yield* locateIn({ height: 999_999 }, { source, summary }), timeless)
+    assert.deepInclude(yield* locateIn({ height: 199 }, { source, summary, ...forkReport }), timeless)
     assert.deepInclude(yield* locateIn({ height: 32 }, { summary: summaryWith({ heights: { head: null } }) }), timeless)
     assert.deepInclude(yield* locateIn({ height: 32 }, { summary, alarms: [{ code: "FinalityStalled" }] }), timeless)
   }))

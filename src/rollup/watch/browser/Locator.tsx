@@ -3,14 +3,17 @@
  */
 import { useSignal } from "@preact/signals"
 import type { VNode } from "preact"
-import { useEffect } from "preact/hooks"
+import { useEffect, useRef } from "preact/hooks"
 import { plainText } from "../../../platform/errors/PlainText.ts"
 import { sentence } from "../../../platform/monitor/browser/Readable.ts"
+import { overdueBy } from "../../../platform/monitor/Health.ts"
+import type { Status } from "../Status.ts"
 
 /** Asks the validator's `/locate` about a hash or a block number, and returns its answer or an error as text. */
-const fetchLocation = async (block: string): Promise<string> => {
+const fetchLocation = async (block: string, cancel: AbortSignal): Promise<string> => {
   try {
-    const response = await fetch(`locate?${new URLSearchParams({ block })}`, { signal: AbortSignal.timeout(30_000) })
+    const signal = AbortSignal.any([cancel, AbortSignal.timeout(30_000)])
+    const response = await fetch(`locate?${new URLSearchParams({ block })}`, { signal })
     const { reason, text } = await response.json()
     if (response.status === 400) return "That is no hash and no block's number. Copy it again from your wallet."
     return plainText(response.ok ? text.join(" ") : `${sentence(reason)}.`)
@@ -21,39 +24,54 @@ const fetchLocation = async (block: string): Promise<string> => {
 
 interface Answer {
   readonly question: object
-  readonly moment: string
+  readonly situation: string
   readonly text: string
 }
 
 interface LocatorProps {
   readonly takesHashes: boolean
-  /** Changes with each new reading of L1 that the page shows. */
-  readonly moment: string
+  readonly status: Status
+  /** Fetches the status at once. */
   readonly refresh: () => Promise<void>
 }
 
+/** Sums up the parts of a status that an answer could contradict. */
+const situationOf = ({ alarms, isStale, rollup }: Status): string =>
+  JSON.stringify([
+    isStale,
+    alarms.map(({ code }) => code),
+    rollup?.settling.settledBlock,
+    rollup?.settling.checkpointedBlock,
+    overdueBy(rollup?.progress.dueIn) !== undefined
+  ])
+
 /**
- * Renders the form in which a visitor enters a hash or a block number, and learns whether it is settled. It shows an
- * answer only beside the reading for which it has asked, and asks again after each new one.
+ * Renders the form in which a visitor enters a hash or a block number, and learns whether it is settled. It asks again
+ * after each reading of L1, and shows an answer only while the rest of the page is in the same situation.
  */
-export const Locator = ({ moment, refresh, takesHashes }: LocatorProps): VNode => {
+export const Locator = ({ refresh, status, takesHashes }: LocatorProps): VNode => {
   const typed = useSignal("")
   const question = useSignal<{ readonly block: string } | undefined>(undefined)
   const answer = useSignal<Answer | undefined>(undefined)
   const asked = question.value
+  const situation = situationOf(status)
+  const isAnswered = answer.value?.question === asked && answer.value?.situation === situation
+  /** A further reading does not interrupt the first request, which may take longer than a reading lasts. */
+  const answeredReading = useRef<number | null>(null)
+  if (isAnswered) answeredReading.current = status.readAt
   useEffect(() => {
     if (asked === undefined) return undefined
-    let isCurrent = true
-    void fetchLocation(asked.block).then(async (text) => {
+    const request = new AbortController()
+    void fetchLocation(asked.block, request.signal).then(async (text) => {
       // The validator may have answered from a newer reading than the page has.
-      await refresh()
-      if (isCurrent) answer.value = { question: asked, moment, text }
+      if (!request.signal.aborted) await refresh()
+      if (!request.signal.aborted) answer.value = { question: asked, situation, text }
     })
-    return () => (isCurrent = false)
-  }, [asked, moment])
-  const isAnswered = answer.value?.question === asked && answer.value?.moment === moment
+    return () => request.abort()
+  }, [asked, situation, answeredReading.current])
   const onSubmit = (event: Event): void => {
     event.preventDefault()
+    answeredReading.current = status.readAt
     question.value = { block: typed.value }
   }
   const onInput = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {

@@ -117,9 +117,7 @@ export const Welcome = ({ about, isOld, refresh, status }: WelcomeProps): VNode 
     )}
     <div class="panels wide">
       <Joining about={about} summary={isOld ? null : status.rollup} />
-      {about.locates !== null && (
-        <Locator takesHashes={about.locates === "hashes"} moment={`${status.readAt} ${isOld}`} refresh={refresh} />
-      )}
+      {about.locates !== null && <Locator takesHashes={about.locates === "hashes"} status={status} refresh={refresh} />}
     </div>
   </div>
 )
