@@ -6,7 +6,7 @@ import { Argument, Command } from "effect/cli"
 import { backUpDatabase } from "../platform/sql/backup/Requests.ts"
 import { withPlainLog } from "./support/log.ts"
 import { json, print } from "./support/output.ts"
-import { relateCopies } from "../platform/sql/backup/Ancestry.ts"
+import { explainUnrelated, relateCopies } from "../platform/sql/backup/Ancestry.ts"
 
 const file = Argument.String("file").pipe(
   Argument.withDefault("ledger.db"),
@@ -21,7 +21,7 @@ export const backup = Command.make(
     const { unrelated } = yield* Effect.promise(() => relateCopies(file, copy))
     yield* print(json, { file, copy }, [
       `${copy} is a checked copy of ${file}. Copy it to another machine.`,
-      ...unrelated.map((other) => `${other} is kept, because it may have data that ${file} lacks. If not, delete it.`)
+      ...unrelated.map((other) => explainUnrelated(file, other))
     ])
   }, withPlainLog)
 ).pipe(

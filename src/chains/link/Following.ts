@@ -66,6 +66,23 @@ const interleave = (lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<
 }
 
 /**
+ * Returns the listed ledger servers, with one address of each validator before the second address of any. A validator's
+ * URL counts as its own address, whoever lists it. A single listing keeps its order.
+ */
+const orderLedgers = (validators: NonNullable<JoinFile["validators"]>, facts: Facts): ReadonlyArray<string> => {
+  const ledgersIn = ({ listing }: Knowledge["unsigned"]) => listing.ledgers.filter((url) => !facts.refused.has(url))
+  const listings = countingListings(facts)
+  const listed = listings.flatMap(ledgersIn)
+  if (listings.length === 1) return interleave([listed])
+  const isOther = (url: string): boolean => !validators.some((each) => each.url === url)
+  const ofValidators = validators.map(({ publicKey, url }) => [
+    ...listed.includes(url) ? [url] : [],
+    ...facts.announcements.filter((each) => each.publicKey === publicKey).flatMap(ledgersIn).filter(isOther)
+  ])
+  return interleave([listings.includes(facts.unsigned) ? ledgersIn(facts.unsigned) : [], ...ofValidators])
+}
+
+/**
  * Chooses a validator's URL. The validator's own listing decides. Otherwise a listed URL that answers is preferred, and
  * then the one that the link's server lists, so that another validator cannot divert it. Undefined if none is listed.
  */
@@ -123,14 +140,12 @@ export const decideCopy = (copy: JoinFile, facts: Facts): JoinFile => {
   const seatedCopy = new JoinFile({ ...withSignedValues(copy, facts), ...copy.source && { validators } })
   if (listings.length === 0) return seatedCopy
 
-  const unionOf = (kind: "ledgers" | "peers"): ReadonlyArray<string> =>
-    interleave(listings.map((listing) => listing[kind].filter((address) => !facts.refused.has(address))))
   // A node cannot start without a ledger, so the last servers stay until a listing has others.
-  const url = unionOf("ledgers").join(",") || copy.ledger?.url
+  const url = orderLedgers(validators, facts).join(",") || copy.ledger?.url
   return new JoinFile({
     ...seatedCopy,
     ...url !== undefined && { ledger: { url, ...witnessLimitOf(listings) } },
-    bootstrap: unionOf("peers"),
+    bootstrap: interleave(listings.map(({ peers }) => peers.filter((address) => !facts.refused.has(address)))),
     l1: withConfirmations(copy, facts)
   })
 }

@@ -6,7 +6,7 @@
  */
 import { Effect, FileSystem, type PlatformError } from "effect"
 import { open, readdir, rename } from "node:fs/promises"
-import { dirname, join } from "node:path"
+import { dirname, join, relative } from "node:path"
 import { passToOwner } from "./Ownership.ts"
 
 /** Opens a file or folder, and flushes it to the disk with fsync. */
@@ -54,12 +54,11 @@ export const publishFile = async (unfinished: string, file: string): Promise<voi
 
 /** Gives a finished folder its final name, once all of its files are on the disk. */
 export const publishFolder = async (unfinished: string, folder: string): Promise<void> => {
-  passToOwner(unfinished, dirname(folder))
-  for (const entry of await readdir(unfinished, { recursive: true, withFileTypes: true })) {
-    passToOwner(join(entry.parentPath, entry.name), unfinished)
-    await (entry.isFile() ? flush : flushFolder)(join(entry.parentPath, entry.name))
-  }
+  const entries = await readdir(unfinished, { recursive: true, withFileTypes: true })
+  for (const entry of entries) await (entry.isFile() ? flush : flushFolder)(join(entry.parentPath, entry.name))
   await flushFolder(unfinished)
   await rename(unfinished, folder)
+  passToOwner(folder)
+  for (const { name, parentPath } of entries) passToOwner(join(folder, relative(unfinished, parentPath), name))
   await flushFolder(dirname(folder))
 }

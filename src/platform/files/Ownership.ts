@@ -5,8 +5,8 @@
  * service out. The process stays root, because that user may not be able to read lignum's code or the operator's keys.
  */
 import { Effect, FileSystem, type PlatformError } from "effect"
-import { existsSync, lchownSync, lstatSync, mkdirSync, statSync } from "node:fs"
-import { dirname, join, relative, resolve, sep } from "node:path"
+import { existsSync, lchownSync, lstatSync, mkdirSync, realpathSync, statSync } from "node:fs"
+import { basename, dirname, join, relative, resolve, sep } from "node:path"
 
 /** The mode bit of a folder that all users share, such as /tmp. */
 const sticky = 0o1000
@@ -15,17 +15,21 @@ const sticky = 0o1000
  * Gives a file or folder that root has created to the owner of `model`. Does nothing for another user, and ignores a
  * failure: a container or a network file system may forbid the change.
  *
- * @param model a file whose owner should get it. If that file is missing or root's, the owner of the folder gets it
+ * @param model a file whose owner gets it, if both are in the same folder. Otherwise, or if that file is missing or
+ * root's, the owner of the real folder gets it, because a link may lead to a folder that the other user must not enter
  */
 export const passToOwner = (path: string, model?: string): void => {
   if (process.geteuid!() !== 0) return
   try {
-    const ofModel = model === undefined ? undefined : lstatSync(model, { throwIfNoEntry: false })
-    const { gid, mode, uid } = ofModel !== undefined && ofModel.uid !== 0 ? ofModel : statSync(dirname(resolve(path)))
-    const created = lstatSync(path)
+    const folder = realpathSync.native(dirname(resolve(path)))
+    const real = join(folder, basename(path))
+    const isBeside = model !== undefined && realpathSync.native(dirname(resolve(model))) === folder
+    const ofModel = isBeside ? lstatSync(model, { throwIfNoEntry: false }) : undefined
+    const { gid, mode, uid } = ofModel !== undefined && ofModel.uid !== 0 ? ofModel : statSync(folder)
+    const created = lstatSync(real)
     // The folder's owner may have put a hard link to a file of the system in its place.
     const isLinked = !created.isDirectory() && created.nlink > 1
-    if (uid !== 0 && (mode & sticky) === 0 && created.uid === 0 && !isLinked) lchownSync(path, uid, gid)
+    if (uid !== 0 && (mode & sticky) === 0 && created.uid === 0 && !isLinked) lchownSync(real, uid, gid)
   } catch {
     // The file stays root's.
   }

@@ -4,6 +4,8 @@
  */
 import { Context, Effect } from "effect"
 import { rmSync } from "node:fs"
+import type { DatabaseSync } from "node:sqlite"
+import { formatTable } from "../formats/Format.ts"
 
 /** The start of a program. Outside of one, a database is always kept. */
 export const CurrentStart = Context.Reference<{ readonly hasSucceeded: boolean }>("lignum/CurrentStart", {
@@ -21,7 +23,20 @@ export const removeNewDatabasesIfRefused = <A, E, R>(starting: Effect.Effect<A, 
     return Effect.tap(Effect.provideService(starting, CurrentStart, start), succeed)
   })
 
-/** Deletes a database file with its logs. */
-export const removeDatabase = (file: string): void => {
-  for (const ending of ["", "-wal", "-shm", "-journal"]) rmSync(file + ending, { force: true })
+/** Whether a database has a row, other than its format and its migrations. */
+const hasRows = (database: DatabaseSync): boolean =>
+  database.prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name != ? AND name NOT GLOB '*migrations'")
+    .all(formatTable)
+    .some(({ name }) => database.prepare(`SELECT 1 FROM "${name}"`).get() !== undefined)
+
+/**
+ * Deletes an open database's file with its logs, and leaves any link to it. The caller must then close the database.
+ *
+ * A database that other processes may write to is first locked, and stays if it has rows. Throws if it is in use. SQLite
+ * refuses a later write of a process that still has the deleted file open.
+ */
+export const removeDatabase = (database: DatabaseSync, isShared: boolean): void => {
+  if (isShared) database.exec("PRAGMA journal_mode = DELETE; BEGIN EXCLUSIVE")
+  if (isShared && hasRows(database)) return
+  for (const ending of ["", "-wal", "-shm", "-journal"]) rmSync(database.location()! + ending, { force: true })
 }

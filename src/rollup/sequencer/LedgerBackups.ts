@@ -3,6 +3,7 @@
  */
 import { Clock, Effect } from "effect"
 import { stat } from "node:fs/promises"
+import { explainUnrelated, relateCopies } from "../../platform/sql/backup/Ancestry.ts"
 import { listCopies, timeOfCopy } from "../../platform/sql/backup/Copies.ts"
 import { backUpDatabase } from "../../platform/sql/backup/Requests.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -20,13 +21,21 @@ export const keepBackups = Effect.fnUntraced(function*(file: string): Effect.fn.
   const alarms = yield* Alarms
   /** The uptime of this process's last copy. A copy's name may be in the future, after the clock was set back. */
   let copiedAt = -Infinity
+  const logged = new Set<string>()
+  const logUnrelated = Effect.fnUntraced(function*(newest: string): Effect.fn.Return<void> {
+    const { unrelated } = yield* Effect.promise(() => relateCopies(file, newest))
+    for (const copy of new Set(unrelated).difference(logged)) {
+      logged.add(copy)
+      yield* Effect.logWarning(explainUnrelated(file, copy))
+    }
+  })
   while (true) {
     const now = yield* Clock.currentTimeMillis
     const began = yield* uptime
     const interval = backupIntervalMillis(yield* Effect.promise(() => stat(file).then(({ size }) => size, () => 0)))
     const newestAge = now - timeOfCopy((yield* Effect.promise(() => listCopies(file))).at(-1) ?? "")
     const hasRecentCopy = copiedAt === -Infinity ? newestAge >= 0 && newestAge < interval : began - copiedAt < interval
-    const failure = hasRecentCopy ? undefined : yield* Effect.match(backUpDatabase(file), {
+    const failure = hasRecentCopy ? undefined : yield* Effect.match(Effect.tap(backUpDatabase(file), logUnrelated), {
       onSuccess: () => void (copiedAt = began),
       onFailure: ({ reason }) => ({ _tag: "BackupSkipped" as const, file, reason })
     })

@@ -3,14 +3,19 @@ import { Clock, Duration, Effect, Random, Stream, SubscriptionRef } from "effect
 import { expect, test } from "vitest"
 import { LedgerSource, LedgerUnavailable } from "../../../src/chains/ledger/LedgerSource.ts"
 import { followLedger } from "../../../src/chains/ledger/MovingLedger.ts"
+import { decideCopy } from "../../../src/chains/link/Following.ts"
+import { emptyListing, keyIdOf, maxListed } from "../../../src/chains/link/Listing.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
+import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
 import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
+import { joinWith } from "../../chains/link/whole.ts"
 import { quietly } from "./virtual.ts"
 import { said, worldOf } from "./world.ts"
 
+const keys = validatorKeys("one of four", 4)
 const blocks = 12
 const blockSeconds = 30
 const proofTime = Duration.seconds(20)
@@ -57,6 +62,9 @@ const faults = {
   "has witnesses that the prover refuses": spoiling("refused"),
   "has witnesses on which the prover crashes": spoiling("crash"),
   "has wrong witnesses, and a new address every 15 seconds": spoiling("refused"),
+  "turns to wrong witnesses just before a checkpoint": (ledger) => ({
+    witness: (number) => (number < 4 ? ledger : spoiling("crash")(ledger)).witness(number)
+  }),
   "has witnesses with wrong parents": (ledger) => ({
     witness: Effect.fnUntraced(function*(number) {
       const witness = yield* ledger.witness(number)
@@ -85,11 +93,46 @@ const checking = (model) => ({
   }
 })
 
+/**
+ * Returns the `ledger.url` that a link's reader makes of two announcements. The team's validator lists all four, and the
+ * faulty one as many addresses of its own as it may.
+ */
+const announce = (faultySeat, address) => {
+  const seated = keys.map(({ publicKey }) => publicKey)
+  const hosts = ["b", "c", "d"].toSpliced(faultySeat, 0, "faulty")
+  const validators = seated.map((publicKey, seat) => ({ keyId: keyIdOf(publicKey), url: `http://${hosts[seat]}` }))
+  const team = { ...emptyListing, validators, ledgers: validators.map(({ url }) => url) }
+  const ledgers = Array.from({ length: maxListed }, (_, place) => `http://faulty-${address}-${place}`)
+  const faulty = {
+    ...emptyListing,
+    ledgers,
+    validators: validators.map((each, seat) => ({ ...each, url: ledgers[seat] }))
+  }
+  const listings = { b: team, faulty }
+  return decideCopy(joinWith({}), {
+    announcements: seated.map((publicKey, seat) => ({ publicKey, listing: listings[hosts[seat]] ?? emptyListing })),
+    unsigned: { listing: team, time: 0 },
+    isLinkSigned: true,
+    now: 0,
+    fingerprint: "",
+    seated,
+    refused: new Set(),
+    unreachable: new Set(),
+    ownConfirmations: 0
+  }).ledger.url
+}
+
+/** Each makes the list of servers from a number, which changes when the faulty validator moves. */
+const lists = {
+  "the first server": (address) => [`faulty-${address}`, "b", "c", "d"].map((host) => `http://${host}`).join(),
+  "the first validator, with 16 addresses,": (address) => announce(0, address),
+  "the last validator, with 16 addresses,": (address) => announce(3, address)
+}
+
 /** Returns the seconds from each block to its update. */
-const play = async (name, seed) => {
+const play = async (name, listWith, seed = "one of four") => {
   const program = Effect.gen(function*() {
     const ledger = yield* LedgerSource
-    const listWith = (address) => [`faulty-${address}`, "b", "c", "d"].map((host) => `http://${host}`).join()
     const urls = yield* SubscriptionRef.make(listWith(0))
     const move = Effect.delay(Effect.flatMap(anew, (n) => SubscriptionRef.set(urls, listWith(n))), "15 seconds")
     if (name.includes("new address")) yield* Effect.forkScoped(Effect.forever(move))
@@ -122,10 +165,12 @@ const meanOf = (waits) => waits.reduce((sum, wait) => sum + wait) / waits.length
 
 let usual
 
-test.each(Object.keys(faults))("blocks settle within twice their usual time if the first server %s", async (name) => {
-  usual ??= await play("no fault", "one of four")
+const plays = Object.keys(lists).flatMap((who) => Object.keys(faults).map((name) => [who, name]))
+
+test.each(plays)("blocks settle within twice their usual time if %s %s", async (who, name) => {
+  usual ??= await play("no fault", lists["the first server"])
   expect(meanOf(usual)).toBeLessThan(2 * blockSeconds)
-  const waits = await play(name, "one of four")
+  const waits = await play(name, lists[who])
   for (const [place, wait] of waits.entries()) expect(wait).toBeLessThanOrEqual(2 * usual[place])
   expect(waits.at(-1), "in the end, the fault costs nothing").toBe(usual.at(-1))
 })

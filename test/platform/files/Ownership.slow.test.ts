@@ -56,6 +56,15 @@ describe.skipIf(process.geteuid() !== 0)("root, which only a run as root can tes
     expect(listFilesOfRoot()).toEqual(["other.json"])
   })
 
+  test("gives a service no backup in a folder of root's to which it has made a link", function*() {
+    write("private/secret", "")
+    write("service/notes", "")
+    give("service")
+    yield* Effect.scoped(Layer.build(layerSqlite(at("service/ledger.db"))))
+    symlinkSync(at("private"), at("service/backups"))
+    expect(lstatSync(yield* backUpDatabase(at("service/ledger.db"))).uid).toBe(0)
+  })
+
   it("passes on no file behind a link, and none in a folder that all users share", () => {
     give(".")
     symlinkSync(write("secret", ""), at("soft"))

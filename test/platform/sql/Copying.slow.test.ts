@@ -1,6 +1,6 @@
 /** Backups of small databases on a real disk, in virtual time. Each backup starts a worker thread. */
 import { expect, it } from "@effect/vitest"
-import { Effect, Queue } from "effect"
+import { Effect, Logger, Queue } from "effect"
 import { SqlClient } from "effect/sql"
 import { TestClock } from "effect/testing"
 import { copyFileSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs"
@@ -82,6 +82,27 @@ it.effect.each([
       expect(listBackups().flatMap(readBlocks)).toEqual(kept)
     })
 )
+
+it.effect("old copies are deleted although the operator moves the newest one away each time", () =>
+  Effect.gen(function*() {
+    for (const first of [1, 3, 5]) rmSync((yield* backUpBlocks([first, first + 1])).at(-1))
+    expect(listBackups().flatMap(readBlocks)).toEqual([5])
+  }))
+
+it.effect("a sequencer logs each copy that it keeps as unrelated once", () =>
+  Effect.gen(function*() {
+    yield* openLedger([nameAt("09-00")])
+    const reports = yield* Queue.unbounded()
+    const observe = (_, seen) => Queue.offer(reports, seen)
+    const lines = []
+    const logger = Logger.layer([Logger.make(({ message }) => lines.push(...message))])
+    yield* Effect.forkChild(
+      Effect.provide(Effect.provideService(keepBackups(at("ledger.db")), Alarms, { observe }), logger)
+    )
+    yield* Effect.all([Queue.take(reports), TestClock.adjust("10 minutes")])
+    while (listBackups().length < 3) yield* Effect.andThen(Queue.take(reports), TestClock.adjust("1 minute"))
+    expect(lines).toEqual([expect.stringContaining(`${nameAt("09-00")} is kept`)])
+  }))
 
 it.effect("the newest copy sorts last, and a sequencer keeps its interval, after the clock was set back", () =>
   Effect.gen(function*() {

@@ -4,9 +4,8 @@
  */
 import { DatabaseSync } from "node:sqlite"
 import { parentPort, workerData } from "node:worker_threads"
-import type { Ancestry } from "./Ancestry.ts"
 
-const { id, mark, parent, path } = workerData as Ancestry & { readonly path: string; readonly mark: string }
+const { mark, path, recordId } = workerData as Readonly<Record<"mark" | "path" | "recordId", string>>
 
 /** Leaves WAL mode, marks the database as a copy, and returns the result of `quick_check`: "ok" if it is intact. */
 const checkCopy = (): unknown => {
@@ -14,9 +13,8 @@ const checkCopy = (): unknown => {
   // A copy inherits the mode of write-ahead logs, in which a file alone may be incomplete.
   copy.exec("PRAGMA journal_mode = DELETE")
   copy.exec(`BEGIN;
-    DROP TABLE IF EXISTS ${mark};
-    CREATE TABLE ${mark} AS SELECT ${parent} AS parent;
-    PRAGMA application_id = ${id};
+    CREATE TABLE IF NOT EXISTS ${mark} (unused);
+    ${recordId}
     COMMIT`)
   return copy.prepare("PRAGMA quick_check(1)").get()?.quick_check
 }

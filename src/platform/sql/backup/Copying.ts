@@ -14,7 +14,7 @@ import { publishFile } from "../../files/DurableFile.ts"
 import { expectFree, minFreeBytes } from "../../files/FreeSpace.ts"
 import { moduleUrl } from "../../process/ModuleUrl.ts"
 import { BackupFailed, backupFolderOf, copyMark, nextCopyPath } from "./Copies.ts"
-import { type Ancestry, chooseAncestry, readLastCopyId, recordCopy, relateCopies } from "./Ancestry.ts"
+import { chooseCopyId, recordCopy, relateCopies, sqlToRecordCopy } from "./Ancestry.ts"
 import { passToOwner } from "../../files/Ownership.ts"
 
 /** The pages that one backup step copies, which are 2 MB. The connection waits while a step runs. */
@@ -39,7 +39,7 @@ const explainFailure = (error: { readonly errcode?: number }): string =>
 /** Copies an open database to a new file with SQLite's online backup, and flushes each step. Retries a failed start. */
 const copyPages = async (database: DatabaseSync, file: string, path: string, signal: AbortSignal): Promise<void> => {
   await using target = await open(path, "wx", (await stat(file)).mode)
-  passToOwner(path, file)
+  passToOwner(path)
   let hasBegun = false
   const progress = (): void => {
     hasBegun = true
@@ -57,9 +57,9 @@ const copyPages = async (database: DatabaseSync, file: string, path: string, sig
 }
 
 /** Marks a new backup and checks its integrity in a worker thread. Rejects if it is damaged. */
-const checkCopy = async (path: string, ancestry: Ancestry, signal: AbortSignal): Promise<void> => {
+const checkCopy = async (path: string, id: number, signal: AbortSignal): Promise<void> => {
   const script = moduleUrl("./CopyCheckWorker.ts", import.meta.url)
-  await using checker = new Worker(script, { workerData: { ...ancestry, path, mark: copyMark } })
+  await using checker = new Worker(script, { workerData: { path, mark: copyMark, recordId: sqlToRecordCopy(id) } })
   const [finding] = await once(checker, "message", { signal })
   if (finding !== "ok") throw new Error(explainDamage(finding))
 }
@@ -102,12 +102,12 @@ export const copyDatabase = Effect.fnUntraced(function*(
 
   const now = yield* Clock.currentTimeMillis
   const copy = yield* step(() => nextCopyPath(file, now))
-  const ancestry = yield* chooseAncestry(yield* step(async () => readLastCopyId(database)))
+  const id = yield* chooseCopyId
   const write = step(async (signal) => {
     await copyPages(database, file, unfinished, signal)
-    await checkCopy(unfinished, ancestry, signal)
+    await checkCopy(unfinished, id, signal)
     await publishFile(unfinished, copy)
-    recordCopy(database, ancestry)
+    recordCopy(database, id)
     await deleteOlderCopies(file, copy)
   })
   yield* Effect.onError(write, () => Effect.ignore(removeUnfinished))

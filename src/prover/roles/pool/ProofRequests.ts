@@ -46,6 +46,7 @@ export class ProofRequests {
         Effect.flatMap((witness) => ProofJobs.blockJob(system, witness, account)),
         Effect.map((spec) => system === systems[0] ? spec : new JobSpec({ ...spec, priority: ProofJobs.leastPriority }))
       ))
+    this.#parts.readWitness.onProven(block.number)
     return yield* this.#keep(output)
   })
 
