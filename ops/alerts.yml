@@ -899,11 +899,19 @@ groups:
           description: "If other L2 nodes have later final blocks, repair the validator's L2 node and its connection to L1. Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`. Runbook: docs/rollup/recovery.md#the-chains-finality-stops"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorSilent
-        expr: "lignum_condition{code=\"ValidatorSilent\"} == 1"
+        expr: "lignum_condition{code=\"ValidatorSilent\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks."
+          summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks. The alarm is blocking if the other validators are no quorum."
+          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumValidatorSilent
+        expr: "lignum_condition{code=\"ValidatorSilent\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks. The alarm is blocking if the other validators are no quorum."
           description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL2Unreadable

@@ -29,6 +29,7 @@ const printers = {
   "chains/l1/account/Registration.ts": ["register", "join", "up"],
   "chains/l1/accounting/": ["statement", "rewards"],
   "chains/l1/logs/Commands.ts": ["statement", "rewards"],
+  "chains/JoinFolders.ts": ["join", "init", "node"],
   "chains/link/": ["join", "init", "node", "validator run", "watch"],
   "cli/books/": ["statement", "rewards"],
   "cli/check/CheckPurse.ts": ["check prover"],

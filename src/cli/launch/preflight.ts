@@ -11,7 +11,7 @@ import { NodeUnfit } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { expectAcceptedCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
-import { expectSafeProgram } from "../../prover/node/ProgramSafety.ts"
+import { refuseExposedMoney } from "../../prover/node/ProgramSafety.ts"
 import { missingTools } from "../init/provingTools.ts"
 import { Unavailable } from "./keepTrying.ts"
 
@@ -60,7 +60,7 @@ export const checkNode = Effect.fnUntraced(function*({ address, node, rollup }: 
   const [missingTool] = yield* missingTools(node.proving)
   if (missingTool !== undefined) return yield* Effect.fail(new Error(missingTool))
   yield* expectAcceptedCommands(node.data, keyFolders(node.proving), node.proving.acceptCommand)
-  yield* expectSafeProgram(node, rollup.chainId)
+  yield* refuseExposedMoney(node, rollup.chainId)
   yield* Effect.mapError(expectFreePorts(node), ({ message }) => new Unavailable({ reason: message }))
   yield* expectAccountUnused(node.l1.url, rollup.chainId, address)
   yield* checkRemoteSigner(node.l1)

@@ -20,6 +20,8 @@ export interface KeyPlaces {
   readonly l1?: (SignerConfig & Pick<NodeConfig["l1"], "prover">) | undefined
 }
 
+type ProvingNode = KeyPlaces & { readonly proving: Allowances & Pick<NodeConfig["proving"], "keys"> }
+
 /** Lists the data folder, and each configured file with a secret. */
 export const surroundingsOf = (config: KeyPlaces): Surroundings => ({
   data: config.data,
@@ -60,16 +62,16 @@ export const explainExposure = ({ problem }: Exposure): string =>
 
 /**
  * Refuses a proving-key folder's program that could reach a key or a remote signer, if it could take more than the
- * node's gas on a chain with real money. Otherwise such a program runs with a warning.
+ * node's gas on a chain with real money. Otherwise it returns what stays open, if anything does.
  */
-export const expectSafeProgram = Effect.fnUntraced(function*(
-  node: KeyPlaces & { readonly proving: Allowances & Pick<NodeConfig["proving"], "keys"> },
+export const refuseExposedMoney = Effect.fnUntraced(function*(
+  node: ProvingNode,
   chainId: number
-): Effect.fn.Return<void, ConfigurationUnusable, FileSystem.FileSystem> {
-  if (!(yield* hasCommand(keyFolders(node.proving)))) return
+): Effect.fn.Return<Exposure | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
+  if (!(yield* hasCommand(keyFolders(node.proving)))) return undefined
   const teamSigners = (yield* readRollupField(node, "l1.signer.url")).map(({ value }) => value)
   const exposure = yield* findExposure(node.proving, [...node.l1?.signer ? [node.l1.signer.url] : [], ...teamSigners])
-  if (exposure === undefined) return
+  if (exposure === undefined) return undefined
   const refuse = (exposed: string, otherwise: string): ConfigurationUnusable => {
     const reason = `${explainExposure(exposure)}, so the program could take ${exposed}. ${exposure.cure}. ` +
       `Or ${otherwise}: docs/prover/confinement.md`
@@ -83,5 +85,15 @@ export const expectSafeProgram = Effect.fnUntraced(function*(
     const otherKey = yield* findOtherKey(node)
     if (otherKey !== undefined) return yield* refuse(otherKey, "move that key to another machine")
   }
+  return exposure
+})
+
+/** Like {@link refuseExposedMoney}, for a program that is about to run. It warns of what stays open. */
+export const expectSafeProgram = Effect.fnUntraced(function*(
+  node: ProvingNode,
+  chainId: number
+): Effect.fn.Return<void, ConfigurationUnusable, FileSystem.FileSystem> {
+  const exposure = yield* refuseExposedMoney(node, chainId)
+  if (exposure === undefined) return
   yield* Effect.logWarning(`${explainExposure(exposure)}, so the program could use the node's key. ${exposure.cure}`)
 })
