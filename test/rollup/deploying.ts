@@ -9,7 +9,6 @@ import { createTestClient, createWalletClient, http, publicActions, toHex } from
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { Header } from "../../src/domain/Block.ts"
-import { defaultScheme } from "../../src/domain/QuorumCertificate.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { devnetGenesis, DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { devnetValidatorRegistration } from "../../src/devnet/ledger/Validators.ts"
@@ -22,6 +21,7 @@ import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 
 const ledger = new DevnetLedgerConfig({})
+const { possessions, publicKeys } = devnetValidatorRegistration(ledger)
 export const account = mnemonicToAccount("test test test test test test test test test test test junk")
 /** How many transactions a deployment has: one for each contract, and the payment to the protocol reserve. */
 export const transactions = 7
@@ -35,8 +35,7 @@ export const writeAddresses = Effect.fnUntraced(function*(at: (name: string) => 
 })
 
 /** A folder with the configuration of a rollup for a running L1. */
-export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, scheme = defaultScheme, url }) {
-  const { possessions, publicKeys } = devnetValidatorRegistration(ledger, scheme)
+export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }: { chainId?: number; url: string }) {
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-deploy-"))),
     (path) => Effect.sync(() => rmSync(path, { recursive: true }))
@@ -72,7 +71,6 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, schem
     configure,
     configuration,
     deploy: deployRollup(at("rollup.json")),
-    scheme,
     url,
     refusal: Effect.map(Effect.flip(deployRollup(at("rollup.json"))), ({ message }) => message),
     sent: Effect.promise(() => chain.getTransactionCount({ address: account.address })),
@@ -81,24 +79,14 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, schem
 })
 
 /** An L1, and a folder with the configuration of a rollup for it. */
-const settingOf = (scheme?) =>
-  Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ scheme, url }))
-export const setting = settingOf()
+export const setting = Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ url }))
 
 /** A test with such a setting. */
 export const live = (
   name: string,
-  test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>,
-  scheme?
+  test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>
 ) =>
   it.live(
     name,
-    () =>
-      Effect.flatMap(settingOf(scheme), test).pipe(
-        Effect.scoped,
-        Effect.provide([NodeServices.layer, Logger.layer([])])
-      )
+    () => Effect.flatMap(setting, test).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])]))
   )
-
-/** A test whose setting has BLS validators, as the contracts of a release up to 0.12.0 need. */
-export const liveWithBls = (name, test) => live(name, test, "BLS12-381")

@@ -141,8 +141,5 @@ export const callOf = ({ decision, validUntil }: Proposal, { signature, signers 
 
 export { timeOf } from "../../domain/SpanText.ts"
 
-/**
- * Returns an address whole. Abbreviates a longer key to its last 16 bytes, which are too many to find another key that
- * has them.
- */
-export const shortKey = (key: ValidatorKey): string => key.length <= 42 ? key : `…${key.slice(-32)}`
+/** Abbreviates a validator's key to its last 16 bytes, which are too many to find another key that has them. */
+export const shortKey = (key: ValidatorKey): string => `…${key.slice(-32)}`

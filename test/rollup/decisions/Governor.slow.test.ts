@@ -101,8 +101,7 @@ governed(
       const args = [...what, 2n ** 40n]
       const { signature, signers } = certifyDigest(
         await read(registry, digestName, ...args),
-        new Map([[0, pairs[0].secretKey]]),
-        "Decision"
+        new Map([[0, pairs[0].secretKey]])
       )
       return its.send({ ...registry, functionName, args: [...args, signers, signature] })
     }

@@ -109,8 +109,7 @@ const startRollup = Effect.fnUntraced(function*(name) {
     const keys = new Map(devnetValidatorKeys(world.config).map(({ secretKey }, index) => [index, secretKey]))
     const { signature, signers } = certifyDigest(
       yield* read(ofRegistry("successorDigest", stateUpdate, 2n ** 40n)),
-      keys,
-      "Decision"
+      keys
     )
     yield* send(world, ofRegistry("nameSuccessor", stateUpdate, 2n ** 40n, signers, signature))
     yield* wait(yield* read(ofRegistry("successionDelay")))

@@ -46,12 +46,7 @@ export const playedRollup = Effect.gen(function*() {
     if (status !== "success") throw new Error(`${functionName} has reverted`)
   }
   const certify = async (functionName, args) => {
-    const digest = await chain.readContract({ ...registry, functionName, args })
-    const { signature, signers } = certifyDigest(
-      digest,
-      keys,
-      functionName === "checkpointDigest" ? "Checkpoint" : "Decision"
-    )
+    const { signature, signers } = certifyDigest(await chain.readContract({ ...registry, functionName, args }), keys)
     return [signers, signature]
   }
   /** The checkpoint of the tip, and those that wait. */

@@ -106,9 +106,7 @@ export class DecisionL1 {
     const certificate = new QuorumCertificate({ signers, signature })
     const domain = domainIn(blocks)
     const signed = (digest) => {
-      const signatureHolds = Result.isSuccess(
-        Quorum.verifyQuorum(validatorsIn(blocks), digest, certificate, "Decision")
-      )
+      const signatureHolds = Result.isSuccess(Quorum.verifyQuorum(validatorsIn(blocks), digest, certificate))
       return { validUntil, certificate, signatureHolds }
     }
     if (functionName === "handOver") {
