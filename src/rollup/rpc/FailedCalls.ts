@@ -25,11 +25,13 @@ const keyOf = (id: unknown): string | undefined => JSON.stringify(id)
  * cannot slip through where calls share an id, or where the node changes one.
  *
  * @param tagFailures the reply to a call with each unknown tag
+ * @param fallback the error for a call whose reply is missing
  */
 export const repliesWithFailures = (
   { calls, isBatch }: TaggedRequest,
   tagFailures: ReadonlyMap<SettledTag, Reply>,
-  nodeReplies: ReadonlyArray<NodeReply>
+  nodeReplies: ReadonlyArray<NodeReply>,
+  fallback: Reply = missingReply
 ): RepliesWithIds => {
   const failureOf = ({ storesTag, tags }: RpcCall): Reply | undefined =>
     storesTag ? storedTagReply : tags.map((tag) => tagFailures.get(tag)).find(Boolean)
@@ -39,6 +41,6 @@ export const repliesWithFailures = (
     ({ id }) => keyOf(Result.getOrUndefined(Result.try(() => parseLossless(id))))
   )
   return calls.filter(({ id }) => id !== undefined || !isBatch).map(({ id }) => {
-    return [id ?? null, failures.get(keyOf(id)) ?? repliesById.get(keyOf(id))?.pop() ?? missingReply]
+    return [id ?? null, failures.get(keyOf(id)) ?? repliesById.get(keyOf(id))?.pop() ?? fallback]
   })
 }

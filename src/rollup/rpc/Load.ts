@@ -3,7 +3,7 @@
  *
  * A request that finds no room is refused, because it has not reached the node yet. An answer that finds no room waits,
  * because its call cannot be taken back. One answer at a time is held beside the budget, so that waiting answers
- * cannot block each other.
+ * cannot block each other. If that one's client reads slowly, the waiting answers are refused after a timeout.
  */
 import type { IncomingMessage, ServerResponse } from "node:http"
 
@@ -16,12 +16,25 @@ export const maxConcurrency = 1_024
 export const requestBudgetBytes = 64 * mebibyte
 export const answerBudgetBytes = 32 * mebibyte
 
+/** The further memory that only small answers may use, so that slow readers of large answers do not delay them. */
+export const smallAnswerReserveBytes = 8 * mebibyte
+const smallAnswerBytes = mebibyte
+
+/** How long an answer waits in a queue that does not move. geth drops an answer that it cannot write in 30 seconds. */
+export const maxWaitMillis = 10_000
+
 /** The bytes of each request and answer that no budget counts, so that large calls cannot lock small ones out. */
 const freeBytes = 2 ** 14
 
 /** Returns by how much a budget's use grows when a holder of `held` bytes takes `more`. */
 const countedBytes = (held: number, more: number): number =>
   Math.max(held + more - freeBytes, 0) - Math.max(held - freeBytes, 0)
+
+/** An answer that is paused until the budget has room. */
+interface Wait {
+  readonly resume: () => void
+  readonly timeout: NodeJS.Timeout
+}
 
 /** The totals of one server. Only its exchanges change them. */
 export class Load {
@@ -30,8 +43,8 @@ export class Load {
   answerBytes = 0
   /** The exchange whose answer is held beside the budget. */
   overBudget: Exchange | undefined
-  /** The exchanges whose answers wait for room, oldest first, each with the function that resumes its answer. */
-  readonly waiting = new Map<Exchange, () => void>()
+  /** The exchanges whose answers wait for room, oldest first. */
+  readonly waiting = new Map<Exchange, Wait>()
 }
 
 /** One request with its response, and its share of the load. */
@@ -72,12 +85,13 @@ export class Exchange {
     return true
   }
 
-  /** Counts a received chunk of an answer. Returns false if the answer must pause until `resume` is called. */
-  holdAnswerBytes(bytes: number, resume: () => void): boolean {
+  /** Counts a received chunk of an answer. Returns false if the answer must pause until a callback is called. */
+  holdAnswerBytes(bytes: number, resume: () => void, onTimeout: () => void): boolean {
     this.#load.answerBytes += countedBytes(this.#answerBytes, bytes)
     this.#answerBytes += bytes
     if (!this.holdsLargeAnswer || this.#takeRoom()) return true
-    this.#load.waiting.set(this, resume)
+    this.#stopWaiting()
+    this.#load.waiting.set(this, { resume, timeout: setTimeout(onTimeout, maxWaitMillis) })
     return false
   }
 
@@ -111,10 +125,16 @@ export class Exchange {
   #takeRoom(): boolean {
     const load = this.#load
     const exempt = load.overBudget === undefined ? 0 : countedBytes(0, load.overBudget.#answerBytes)
-    if (load.answerBytes - exempt <= answerBudgetBytes) return true
+    const reserve = this.#answerBytes < smallAnswerBytes ? smallAnswerReserveBytes : 0
+    if (load.answerBytes - exempt <= answerBudgetBytes + reserve) return true
     // A pipelined response has no socket until the earlier ones are sent, so it must not make them wait.
     if (this.response.socket !== null) load.overBudget ??= this
     return load.overBudget === this
+  }
+
+  #stopWaiting(): void {
+    clearTimeout(this.#load.waiting.get(this)?.timeout)
+    this.#load.waiting.delete(this)
   }
 
   /** Returns this exchange's share, and resumes the waiting answers that then have room. */
@@ -124,11 +144,14 @@ export class Exchange {
     load.requests--
     load.requestBytes -= countedBytes(0, this.#requestBytes)
     load.answerBytes -= countedBytes(0, this.#answerBytes)
-    load.waiting.delete(this)
-    if (load.overBudget === this) load.overBudget = undefined
-    for (const [exchange, resume] of load.waiting) {
+    this.#stopWaiting()
+    if (load.overBudget === this) {
+      load.overBudget = undefined
+      for (const { timeout } of load.waiting.values()) timeout.refresh()
+    }
+    for (const [exchange, { resume }] of load.waiting) {
       if (!exchange.#takeRoom()) continue
-      load.waiting.delete(exchange)
+      exchange.#stopWaiting()
       resume()
     }
   }

@@ -20,6 +20,9 @@ export const maxHeldBytes = 64 * mebibyte
 
 export class AnswerTooLarge extends Error {}
 
+/** An answer has waited for room until the timeout, or until the node dropped it. */
+export class NoRoomForAnswer extends Error {}
+
 export abstract class NodeAnswer implements Dispatcher.DispatchHandler {
   status = 0
   /** The headers that the client may see. */
@@ -107,6 +110,7 @@ export class HeldAnswer extends NodeAnswer {
   readonly #chunks: Array<Buffer> = []
   #resizable: ArrayBuffer | undefined
   #size = 0
+  #hasWaited = false
 
   constructor(exchange?: Exchange) {
     super()
@@ -121,7 +125,15 @@ export class HeldAnswer extends NodeAnswer {
     this.#chunks.push(chunk)
     if (this.#exchange === undefined) return
     if (this.#size >= resizableFromBytes) this.#moveChunks(this.#resizable ??= this.#exchange.allocate(maxHeldBytes))
-    if (!this.#exchange.holdAnswerBytes(chunk.length, () => controller.resume())) controller.pause()
+    const onTimeout = (): void => this.cancel(new NoRoomForAnswer())
+    if (this.#exchange.holdAnswerBytes(chunk.length, () => controller.resume(), onTimeout)) return
+    this.#hasWaited = true
+    controller.pause()
+  }
+
+  /** Blames the lack of room, and not the node, if an answer breaks off after a pause. */
+  override onResponseError(_: unknown, error: Error): void {
+    super.onResponseError(_, this.#hasWaited && !(error instanceof AnswerTooLarge) ? new NoRoomForAnswer() : error)
   }
 
   /** The received bytes. They are valid only until the exchange ends. */

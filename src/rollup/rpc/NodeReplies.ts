@@ -2,8 +2,9 @@
  * Splits the L2 node's answer into its replies, without parsing their results. Parsing an answer would need several
  * times its size in memory.
  */
+import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { HeldAnswer } from "./NodeAnswer.ts"
-import type { Reply } from "./Responses.ts"
+import { errorCodes, errorReply, missingReply, type Reply } from "./Responses.ts"
 
 const [quote, backslash, comma, colon, openList, closeList, openObject, closeObject] = Buffer.from(`"\\,:[]{}`)
 
@@ -78,3 +79,24 @@ export const splitReplies = ({ body: whole }: HeldAnswer): ReadonlyArray<NodeRep
   }
   return replies
 }
+
+/** How much of a refusal's body is read for its reason. */
+const reasonBytes = 2 ** 12
+
+/**
+ * Returns the error for each of `count` calls that has no reply of its own. A node refuses a whole request by an error
+ * without an id, by a lone error for a longer batch, or by an HTTP status. The body of a successful answer is never
+ * quoted, because it may have unchecked results.
+ */
+export const findFallbackReply = (answer: HeldAnswer, replies: ReadonlyArray<NodeReply>, count: number): Reply => {
+  const isLone = replies.length === 1 && count > 1
+  const general = replies.find(({ field, id }) => field === "error" && (isLone || id === "null"))
+  if (general !== undefined) return general
+  if (answer.status < 300 || replies.length > 0) return missingReply
+  const reason = excerpt(answer.body.toString("utf8", 0, reasonBytes)) || "no reason given"
+  const message = `the L2 node has refused the request with the status ${answer.status}: ${reason}`
+  return errorReply({ code: errorCodes.unavailable, message })
+}
+
+/** Whether a reply is the node's, and not one that the proxy has written. */
+export const isNodeReply = (reply: Reply): reply is NodeReply => "id" in reply

@@ -10,9 +10,9 @@ import { Result } from "effect"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { repliesWithFailures } from "./FailedCalls.ts"
 import { type Exchange, mebibyte } from "./Load.ts"
-import { AnswerTooLarge, maxHeldBytes } from "./NodeAnswer.ts"
+import { AnswerTooLarge, maxHeldBytes, NoRoomForAnswer } from "./NodeAnswer.ts"
 import type { NodeRelay } from "./NodeRelay.ts"
-import { splitReplies } from "./NodeReplies.ts"
+import { findFallbackReply, splitReplies } from "./NodeReplies.ts"
 import { parseRequest, readBody } from "./RequestBody.ts"
 import { errorCodes, errorReply, Refusal, type Reply, sendAnswer, sendRefusal, sendReplies } from "./Responses.ts"
 import { answerSettled } from "./SettledPath.ts"
@@ -30,10 +30,17 @@ const answerTooLarge = new Refusal(
     "Ask for fewer blocks, or name the block's number at the path /"
 )
 
+const noRoomForAnswer = new Refusal(
+  429,
+  errorCodes.limit,
+  "lignum has no memory for this answer, because other clients are still reading large ones. Try again later"
+)
+
 /** Converts what has ended a request into the error for its client. */
 const refusalFor = (error: unknown): Refusal => {
   if (error instanceof Refusal) return error
   if (error instanceof AnswerTooLarge) return answerTooLarge
+  if (error instanceof NoRoomForAnswer) return noRoomForAnswer
   const reason = `lignum's request to the L2 node has failed: ${innermostReason(error)}. Check that node`
   return new Refusal(502, errorCodes.unavailable, reason)
 }
@@ -65,15 +72,20 @@ export class RpcProxy {
       return await this.#stream(exchange, bodyWithHeights(tagged, () => undefined))
     } catch (error) {
       const refusal = refusalFor(error)
-      if (response.headersSent && refusal !== answerTooLarge) response.destroy()
-      else sendRefusal(response, refusal, id)
+      if (!response.destroyed) sendRefusal(response, refusal, id)
       return refusal.status === 502 ? "node_failed" : "refused"
     }
   }
 
+  /** Streams the node's answer. Closes the connection if the answer breaks off, because no error can follow it. */
   async #stream(exchange: Exchange, body: Buffer | string): Promise<Outcome> {
-    await this.#node.stream(exchange, body)
-    return "passed"
+    try {
+      await this.#node.stream(exchange, body)
+      return "passed"
+    } catch (error) {
+      if (exchange.response.headersSent) exchange.response.destroy()
+      throw error
+    }
   }
 
   /**
@@ -103,7 +115,8 @@ export class RpcProxy {
       return "replaced"
     }
     const nodeReplies = request.isBatch ? splitReplies(answer) : []
-    sendReplies(exchange, answer, request.isBatch, repliesWithFailures(request, failures, nodeReplies))
+    const fallback = findFallbackReply(answer, nodeReplies, request.calls.length)
+    sendReplies(exchange, answer, request.isBatch, repliesWithFailures(request, failures, nodeReplies, fallback))
     return "tag_unknown"
   }
 }

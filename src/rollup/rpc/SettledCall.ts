@@ -35,6 +35,8 @@ const invalidHash = invalidParams("the hash is not 0x and 64 hexadecimal digits"
 const invalidFilter = invalidParams("a filter has address, topics, and either blockHash or fromBlock and toBlock")
 const namedParams = invalidParams("/settled takes parameters only as a list")
 const notFound = errorReply({ code: errorCodes.invalidInput, message: "not found in the settled chain" })
+/** In geth's words. */
+const rangeBeyondHead = invalidParams("block range extends beyond current head block")
 
 /** Returns the reply to a method that the table lacks. */
 const refuseMethod = (method: string): Reply => {
@@ -56,6 +58,9 @@ const isEmptyResult = (text: Buffer): boolean => text.length <= 4 && ["null", "[
 
 /** Matches a hash, as digits or as Go prints its bytes, or a number. */
 const hashOrNumber = /\b(0x)?([0-9a-f]{64})\b|(\[\d+(?: \d+){31}\])|\b(?:0x[0-9a-f]+|\d+)\b/gi
+
+/** Matches an error that says that a range of blocks is too long, and captures the node's limit if that follows. */
+const rangeLimit = /(?:max(?:imum)? (?:block )?range|range (?:is )?(?:too|limit))\D*(\d*)/i
 
 /** Whether a log's text has a `blockNumber` of at most `height`. */
 const isLogUpTo = (log: Buffer, height: number): boolean =>
@@ -80,6 +85,8 @@ export class SettledCall {
   readonly #params: Array<unknown> = []
   #height = 0
   #asksForMissing = false
+  /** The client's `toBlock` minus its `fromBlock`. Set only if the range begins in the settled chain, and leaves it. */
+  #crossingRangeLength: number | undefined
   /** The object or list that has the named hash, and the hash's key in it. */
   #hashSlot: readonly [holder: JsonObject, key: string | number] | undefined
 
@@ -160,9 +167,17 @@ export class SettledCall {
   #confineFilter(filter: unknown): void {
     if (!isJsonObject(filter)) return void (this.failure = invalidFilter)
     this.#keepFields(filter, filterFields, invalidFilter)
-    if (!("blockHash" in filter)) { for (const end of ["fromBlock", "toBlock"]) this.#confineNumber(filter, end) }
+    if (!("blockHash" in filter)) this.#confineRange(filter)
     else if ("fromBlock" in filter || "toBlock" in filter) this.failure = invalidFilter
     else this.#nameHash(filter, "blockHash", "block")
+  }
+
+  #confineRange(filter: JsonObject): void {
+    const { toBlock } = filter
+    for (const end of ["fromBlock", "toBlock"]) this.#confineNumber(filter, end)
+    if (this.failure !== undefined || !this.#asksForMissing) return
+    const from = filter["fromBlock"] === "earliest" ? 0 : Number(filter["fromBlock"])
+    if (from <= this.#height) this.#crossingRangeLength = Number(toBlock) - from
   }
 
   /** Removes an object's null fields, and fails the call for an unknown one, which a node might read as a block. */
@@ -198,18 +213,22 @@ export class SettledCall {
 
   /**
    * Returns the node's error for a missing block, with the client's own number or hash in it. Any other number above
-   * the settled height may be the node's head, and becomes that height.
+   * the settled height may be the node's head, and becomes that height. A limit on ranges is kept, because indexers
+   * shrink their ranges to it. If only the offset has exceeded that limit, the error is that of a missing block.
    */
   #rewordError(text: Buffer): Reply {
     const error = Option.getOrUndefined(decodeError(`${text}`))
     if (error === undefined) return notFound
+    const limit = rangeLimit.exec(error.message)?.[1]
+    const length = this.#crossingRangeLength
+    if (limit !== undefined && length !== undefined && length <= Number(limit || Infinity)) return rangeBeyondHead
     const height = BigInt(this.#height)
     const digits = (this.named?.hash ?? missingHash).slice(2)
     const message = error.message.replace(hashOrNumber, (word, prefix = "", hash, bytes) => {
       if (hash !== undefined) return prefix + digits
       if (bytes !== undefined) return `[${hexToBytes(`0x${digits}`).join(" ")}]`
       const number = BigInt(word)
-      if (number <= height || number >= 2n * missingOffset) return word
+      if (number <= height || number >= 2n * missingOffset || (word === limit && number < missingOffset)) return word
       const shown = number >= missingOffset ? number - missingOffset : height
       return /x/i.test(word) ? numberToHex(shown) : `${shown}`
     })

@@ -7,7 +7,7 @@
  */
 import { Option, Schema } from "effect"
 import { numberToHex } from "viem/utils"
-import { isJsonNull, type NodeReply } from "./NodeReplies.ts"
+import { isJsonNull, isNodeReply } from "./NodeReplies.ts"
 import { missingReply, type Reply } from "./Responses.ts"
 import type { NamedHash } from "./SettledCall.ts"
 import type { TaggedBlock } from "./SettledTags.ts"
@@ -15,7 +15,7 @@ import type { TaggedBlock } from "./SettledTags.ts"
 /** Sends calls to the node, and resolves to the reply to each. */
 export type AskNode = (
   calls: ReadonlyArray<readonly [method: string, ...params: ReadonlyArray<unknown>]>
-) => Promise<ReadonlyArray<NodeReply | undefined>>
+) => Promise<ReadonlyArray<Reply>>
 
 /** Whether something is on the settled chain, or the error reply if the node has not said. */
 export type Finding = boolean | Reply
@@ -39,8 +39,8 @@ interface BlockId {
  * Reads the block that a reply is of. Returns false if the node lacks the block or the transaction, or if that is
  * pending, and the error reply if the node has not said.
  */
-const readBlockId = (kind: NamedHash["kind"], reply: NodeReply | undefined): BlockId | false | Reply => {
-  if (reply?.field !== "result") return reply ?? missingReply
+const readBlockId = (kind: NamedHash["kind"], reply: Reply): BlockId | false | Reply => {
+  if (!isNodeReply(reply) || reply.field === "error") return reply
   if (isJsonNull(reply.value)) return false
   const found = Option.getOrUndefined(decodeFields(`${reply.value}`))
   if (found === undefined) return missingReply
@@ -71,13 +71,13 @@ export class SettledHashes {
         kind === "block" ? ["eth_getBlockByHash", hash, false] : ["eth_getTransactionReceipt", hash]
       )
     )
-    const findings = await this.#checkBlocks(asked.map(({ kind }, index) => readBlockId(kind, replies[index])))
+    const findings = await this.#checkBlocks(asked.map(({ kind }, index) => readBlockId(kind, replies[index]!)))
     const byKey = new Map(asked.map((each, index) => [keyOf(each), findings[index]!]))
     return named.map((each) => byKey.get(keyOf(each)) ?? true)
   }
 
   /** Returns a finding for each reply with a transaction or a receipt. It makes at most one request. */
-  checkTransactions(replies: ReadonlyArray<NodeReply | undefined>): Promise<ReadonlyArray<Finding>> {
+  checkTransactions(replies: ReadonlyArray<Reply>): Promise<ReadonlyArray<Finding>> {
     return this.#checkBlocks(replies.map((reply) => readBlockId("transaction", reply)))
   }
 
@@ -102,7 +102,7 @@ export class SettledHashes {
     )
     const heights = [...new Set(open.filter(isBlockId).map(({ height }) => height))]
     const replies = await this.#ask(heights.map((height) => ["eth_getBlockByNumber", numberToHex(height), false]))
-    const onChain = new Map(heights.map((height, index) => [height, readBlockId("block", replies[index])]))
+    const onChain = new Map(heights.map((height, index) => [height, readBlockId("block", replies[index]!)]))
     return open.map((block) => {
       if (!isBlockId(block)) return block
       const own = onChain.get(block.height)!

@@ -9,9 +9,9 @@ import { Result } from "effect"
 import type { Exchange } from "./Load.ts"
 import type { HeldAnswer } from "./NodeAnswer.ts"
 import type { NodeRelay } from "./NodeRelay.ts"
-import { type NodeReply, splitReplies } from "./NodeReplies.ts"
+import { findFallbackReply, isNodeReply, splitReplies } from "./NodeReplies.ts"
 import type { JsonObject, RpcRequest } from "./RequestBody.ts"
-import { errorCodes, errorReply, missingReply, type Reply, sendAnswer, sendReplies } from "./Responses.ts"
+import { errorCodes, errorReply, type Reply, sendAnswer, sendReplies } from "./Responses.ts"
 import { SettledCall } from "./SettledCall.ts"
 import { type AskNode, SettledHashes } from "./SettledHashes.ts"
 import type { SettledTags, TaggedBlock, TagResult } from "./SettledTags.ts"
@@ -21,14 +21,12 @@ const nullReply: Reply = { field: "result", value: "null" }
 const writeBody = (isBatch: boolean, calls: ReadonlyArray<JsonObject>): string =>
   JSON.stringify(isBatch ? calls : calls[0])
 
-/**
- * Returns the reply to each of `count` calls whose ids were their positions. An error without an id, by which a node
- * refuses a whole request, is the reply to each call that has none.
- */
-const splitRepliesInOrder = (answer: HeldAnswer, count: number): ReadonlyArray<NodeReply | undefined> => {
-  const byId = new Map(splitReplies(answer).map((reply) => [reply.id, reply]))
-  const general = byId.get("null")?.field === "error" ? byId.get("null") : undefined
-  return Array.from({ length: count }, (_, position) => byId.get(`${position}`) ?? general)
+/** Returns the reply to each of `count` calls whose ids were their positions. */
+const splitRepliesInOrder = (answer: HeldAnswer, count: number): ReadonlyArray<Reply> => {
+  const replies = splitReplies(answer)
+  const byId = new Map(replies.map((reply) => [reply.id, reply]))
+  const fallback = findFallbackReply(answer, replies, count)
+  return Array.from({ length: count }, (_, position) => byId.get(`${position}`) ?? fallback)
 }
 
 /** Makes lookups with the client's own headers, so that the node judges them as it does the client's calls. */
@@ -63,11 +61,11 @@ const convertReplies = async (
 ): Promise<ReadonlyArray<Reply>> => {
   const nodeReplies = splitRepliesInOrder(answer, calls.length)
   const replies = nodeReplies.map((reply, at) =>
-    calls[at]!.failure ?? (reply ? calls[at]!.convertReply(reply) : missingReply)
+    calls[at]!.failure ?? (isNodeReply(reply) ? calls[at]!.convertReply(reply) : reply)
   )
   const positions = calls.flatMap(({ needsBlock, use }, position) => needsBlock && use === "result" ? [position] : [])
   if (positions.length === 0) return replies
-  const findings = await hashes!.checkTransactions(positions.map((position) => nodeReplies[position]))
+  const findings = await hashes!.checkTransactions(positions.map((position) => nodeReplies[position]!))
   findings.forEach((finding, index) => {
     if (finding !== true) replies[positions[index]!] = finding || nullReply
   })

@@ -6,6 +6,7 @@ import { TestClock } from "effect/testing"
 import { EventEmitter, once } from "node:events"
 import { request } from "node:http"
 import { connect } from "node:net"
+import { json as readJson } from "node:stream/consumers"
 import { setTimeout } from "node:timers/promises"
 import { Connections } from "../../../src/rollup/rpc/Connections.ts"
 import { maxConcurrency } from "../../../src/rollup/rpc/Load.ts"
@@ -108,6 +109,30 @@ test("an answer beyond the limit gets an error with the call's id, and large ans
   answer = Buffer.from(reply(15e6))
   const sizes = Array.from({ length: 5 }, () => sizeOf(begin(url, slow("finalized"))))
   assert.deepStrictEqual(yield* Effect.promise(() => Promise.all(sizes)), Array(5).fill(answer.length))
+})
+
+test("a slow reader cuts no other call, although the node has a write deadline", function*() {
+  const { node, url } = yield* start()
+  const held = holdCalls(node)
+  const large = Buffer.from(reply(4e7))
+  const answerWith = Effect.fnUntraced(function*(body) {
+    const answer = begin(`${url}/settled`, slow("latest"))
+    yield* waitUntil(() => held.length > 0)
+    const atNode = held.pop().end(body)
+    return { atNode, response: yield* Effect.promise(() => answer) }
+  })
+  const unread = yield* answerWith(large)
+  yield* Effect.promise(() => once(unread.response, "readable"))
+  // A paused answer's headers go ahead, so its response begins.
+  const waiting = yield* answerWith(Buffer.from(reply(6e7)))
+  const small = yield* answerWith(reply(1e5))
+  assert.strictEqual(yield* Effect.promise(() => sizeOf(small.response)), reply(1e5).length)
+  // The node's deadline passes.
+  waiting.atNode.destroy()
+  assert.strictEqual(yield* Effect.promise(() => sizeOf(unread.response)), large.length)
+  const { error, id } = yield* Effect.promise(() => readJson(waiting.response))
+  assert.deepStrictEqual([id, error.code], [1, -32_005])
+  assert.include(error.message, "Try again")
 })
 
 test("a stop lets calls and downloads end, takes no new call, and cuts the rest after ten seconds", function*() {

@@ -1,7 +1,22 @@
 import { EventEmitter } from "node:events"
-import { expect, it } from "vitest"
-import { answerBudgetBytes, Exchange, Load } from "../../../src/rollup/rpc/Load.ts"
-import { AnswerTooLarge, HeldAnswer, maxHeldBytes, StreamedAnswer } from "../../../src/rollup/rpc/NodeAnswer.ts"
+import { afterEach, beforeEach, expect, it, vi } from "vitest"
+import {
+  answerBudgetBytes,
+  Exchange,
+  Load,
+  maxWaitMillis,
+  smallAnswerReserveBytes
+} from "../../../src/rollup/rpc/Load.ts"
+import {
+  AnswerTooLarge,
+  HeldAnswer,
+  maxHeldBytes,
+  NoRoomForAnswer,
+  StreamedAnswer
+} from "../../../src/rollup/rpc/NodeAnswer.ts"
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
 
 /** A STAND-IN for undici's controller of a request. */
 const makeController = () => ({
@@ -84,6 +99,28 @@ it("beyond the budget, one large answer goes on, the others wait in turn, and sm
   expect([first.controller.state, ...states()]).toEqual(["flowing", "flowing", "flowing"])
   for (const { end } of [first, third, small]) end()
   expect(load).toEqual(new Load())
+})
+
+it("answers under 1 MiB pass a full budget, until their reserve is used", () => {
+  const load = new Load()
+  for (const _ of ["beside the budget", "waiting"]) holdFor(load).receive(bytes(answerBudgetBytes + 1e5))
+  const count = Math.floor(smallAnswerReserveBytes / 1e6)
+  const states = Array.from({ length: count + 1 }, () => holdFor(load).receive(bytes(1e6)))
+  expect(states).toEqual([...Array(count).fill("flowing"), "paused"])
+})
+
+it("a wait ends only if the queue has not moved until the timeout", async () => {
+  const load = new Load()
+  const [first, second, third] = Array.from({ length: 3 }, () => holdFor(load))
+  for (const { receive } of [first, second, third]) receive(bytes(answerBudgetBytes + 1e5))
+  const states = () => [second, third].map(({ controller }) => controller.state)
+  vi.advanceTimersByTime(maxWaitMillis - 1)
+  first.end()
+  vi.advanceTimersByTime(maxWaitMillis - 1)
+  expect(states()).toEqual(["flowing", "paused"])
+  vi.advanceTimersByTime(1)
+  expect(states()).toEqual(["flowing", "aborted"])
+  await expect(third.answer.ended).rejects.toBeInstanceOf(NoRoomForAnswer)
 })
 
 it("one client that does not read the largest answer makes no other answer wait", () => {

@@ -181,3 +181,42 @@ test("the node's password guards the lookups and the proxy's own replies too", f
     assert.deepStrictEqual([answer.status, answer.json.result], [401, undefined])
   }
 })
+
+test("a node's limit on ranges of logs applies to the client's own range, and keeps its number", function*() {
+  const { ask, node } = yield* startSettled
+  const tooLong = "exceed maximum block range 1000"
+  const beyond = "block range extends beyond current head block"
+  node.intercept = (_, response, body) => {
+    const { id, method, params: [{ fromBlock, toBlock }] } = JSON.parse(body)
+    const message = toBlock - (Number(fromBlock) || 0) > 1_000 ? tooLong : beyond
+    return method === "eth_getLogs" && response.end(JSON.stringify({ id, error: { code: -32_602, message } }))
+  }
+  const ranges = [[0, 7], ["earliest", 1_000], ["latest", 1_006], [7, 9], [0, 1_001], [7, 1_008]]
+  const messages = yield* Effect.forEach(ranges, ([fromBlock, toBlock]) => ask("eth_getLogs", { fromBlock, toBlock }))
+  assert.deepStrictEqual(messages, [beyond, beyond, beyond, beyond, tooLong, tooLong])
+})
+
+test("each call gets the reason for which the node has refused the whole request", function*() {
+  const { node, url } = yield* startSettled
+  const { hash, transaction } = trueChain[5]
+  const batch = [
+    call("eth_blockNumber"),
+    call("eth_getBalance", "0x1", "0x7"),
+    call("eth_getBlockByHash", hash, false),
+    call("eth_getTransactionReceipt", transaction)
+  ]
+  const atRoot = [call("eth_newFilter", { toBlock: "safe" }), { ...call("eth_chainId"), id: 2 }]
+  const refusals = [
+    [415, "invalid content type\n", "the L2 node has refused the request with the status 415: invalid content type"],
+    [503, "", "the L2 node has refused the request with the status 503: no reason given"],
+    [200, `[{"id":0,"error":{"code":-32600,"message":"batch too large"}}]`, "batch too large"],
+    [200, "unchecked text", "the L2 node's answer has no readable reply to this call. Send the call alone"]
+  ]
+  for (const [status, body, expected] of refusals) {
+    node.intercept = ({ headers }, response) => "origin" in headers && response.writeHead(status).end(body)
+    const settled = yield* post(url, batch, { origin: "refused" })
+    const root = yield* post(new URL("/", url), atRoot, { origin: "refused" })
+    const messages = [...settled.json, root.json[1]].map(({ error }) => error.message)
+    assert.deepStrictEqual([settled.status, messages], [status, Array(5).fill(expected)])
+  }
+})
