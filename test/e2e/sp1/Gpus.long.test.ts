@@ -2,7 +2,11 @@
 /** `lignum-sp1` with STAND-INS for SP1's GPU server. No GPU takes part. */
 import { beforeAll, describe, expect, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Schema } from "effect"
+import fs from "node:fs"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { WitnessParts } from "../../../src/proofs/command/MissingParts.ts"
+import { WitnessFiles } from "../../../src/proofs/WitnessFile.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { alice, quiet } from "../../proofs/fixture.ts"
@@ -64,6 +68,21 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
         "all servers have ended",
         Effect.sync(() => !stage.events("start").some(({ pid }) => isRunning(pid)))
       )
+    }))
+
+  it.live("the confined command starts its dry run", () =>
+    Effect.gen(function*() {
+      const stage = yield* openStage("--quick", "--dry-run", "evm-dry-run")
+      yield* useCards("9000")
+      fs.writeFileSync(stage.at("witness"), Uint8Array.of(1))
+      const file = { size: 1, sha256: toHex32(0n) }
+      const ofSource = new BlockWitness({ ...witness, data: { source: {} }, file })
+      const built = yield* Layer.build(CommandProofs.layer({ keys: stage.keys, workers: 1, ...allowStage(stage.keys) }))
+      const proving = Context.get(built, ProofSystem).proveBlock(ofSource, alice, quiet).pipe(
+        Effect.provideService(WitnessFiles, () => Effect.succeed(stage.at("witness"))),
+        Effect.provideService(WitnessParts, () => Effect.die("no part is missing"))
+      )
+      expect((yield* proving).statement.leaves).toMatchObject([{ blockHash: witness.header.hash }])
     }))
 
   it.live("a broken card takes no work from the others, and a second node cannot have a card", () =>

@@ -23,7 +23,7 @@ export const standIn = join(bin, "sp1-stand-in")
 /** With `LIGNUM_TEST_BUILT`, the tests use the programs that are there. */
 export const buildEngines = () => {
   if (process.env.LIGNUM_TEST_BUILT === undefined)
-    run(join(packageRoot, "examples/sp1/build.sh"), "stand-in", "programs", "tests")
+    run(join(packageRoot, "examples/sp1/build.sh"), "prover", "stand-in", "programs", "tests")
 }
 
 /** Sets variables for the commands that start from now on, until the scope closes. */

@@ -6,6 +6,7 @@ import { keccak256, toHex } from "viem"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { settledMethods } from "../../../src/rollup/rpc/SettledMethods.ts"
 import { startRpc } from "../../../src/rollup/rpc/StartRpc.ts"
+import { until } from "../../support/until.ts"
 import { call, post } from "./modelNode.ts"
 
 /** Starts `lignum rpc` with a settled block's hash, and returns the URL of `/settled`. */
@@ -108,6 +109,13 @@ export const compareSettled = Effect.fnUntraced(function*(node, seed, count, isC
     transactions: [...receipts.map((each) => each.transactionHash), keccak256("0x02")]
   }
 
+  // geth indexes transactions in the background, and meanwhile gives an error for each that it does not find.
+  const isIndexed = until(
+    "the node has indexed its transactions",
+    post(node.url, call("eth_getTransactionByHash", chain.transactions.at(-1))),
+    { holds: ({ json }) => json.result === null }
+  )
+  yield* isIndexed
   const url = yield* startSettledAt(node.url, blockHash)
   const random = seededRandom(seed)
   const pick = (list) => list[random.integer(list.length)]
@@ -122,6 +130,7 @@ export const compareSettled = Effect.fnUntraced(function*(node, seed, count, isC
   })
   const batched = (yield* post(url, calls)).json
   yield* Effect.promise(() => node.rewind(mark))
+  yield* isIndexed
   // The node's own `safe` and `finalized` are other blocks than its head.
   const direct = (yield* post(node.url, JSON.stringify(calls).replace(/"(safe|finalized)"/g, `"latest"`))).json
   const expected = new Map(direct.map((reply) => [reply.id, reply]))
