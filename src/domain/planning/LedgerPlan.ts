@@ -56,7 +56,7 @@ export interface LedgerPlannerSettings {
 }
 
 /** The data of a block that planning needs. */
-export type PlannedBlock = Pick<Header, "ref" | "proverFees" | "proverGasUsed">
+export type PlannedBlock = Pick<Header, "ref" | "proverFees" | "proverGasUsed"> & Partial<Pick<Header, "timestamp">>
 
 /** What to prove: a block, or one proof of neighbours. */
 export type PlannedWork =
