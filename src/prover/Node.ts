@@ -96,11 +96,11 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
     sharesAccount: false
   }
   return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), runRolesInProcess(data, api, rpc)), own)
-}, removeNewDatabasesIfRefused)
+})
 
 /** Starts a node, which runs until the scope closes. Returns what {@link buildNode} returns. */
 export const startNode = Effect.fnUntraced(function*<E = never>(config: NodeConfig, options: NodeOptions<E> = {}) {
   if (config.cluster === undefined) return yield* startSingleNode(config, options)
   const { startFirstHost } = yield* Effect.promise(() => import("./cluster/OperatorHost.ts"))
   return yield* startFirstHost(config, config.cluster, awaitDeployment(config.l1), options)
-})
+}, removeNewDatabasesIfRefused)
