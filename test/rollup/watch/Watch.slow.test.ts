@@ -143,7 +143,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
         { after: 0 }
       )
     )
-    expect(await validator.text("/readyz")).toBe("https://…@l1.example/…: refused\n")
+    expect(await validator.text("/readyz")).toBe("…: refused\n")
     expect(await validator.text("/status")).not.toContain("secret")
   })
 

@@ -136,7 +136,12 @@ export const listPathRules = (needs: Needs): PathRules => {
     !isWithin(followLinks(each), folder)
   )
   const tools = listTools(searched, needs.isInstalled ? [needs.program] : [], { isOpen, isPrivate })
-  const needed = guessed([needs.program, ...tools, ...listNamedPaths(needs.variables), ...listPackages(folder)])
+  const needed = guessed([
+    needs.program,
+    ...new Set(tools),
+    ...listNamedPaths(needs.variables),
+    ...listPackages(folder)
+  ])
   const hasGpu = usesGpu(needs.variables)
 
   return {

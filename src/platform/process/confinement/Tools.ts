@@ -6,7 +6,7 @@
  *
  * Example: `~/.cargo/bin/r0vm` is a link to `~/.risc0/3.0/r0vm`, so the program may also read `~/.risc0/3.0`.
  */
-import { closeSync, type Dirent, globSync, openSync, readdirSync, readSync, statSync } from "node:fs"
+import { closeSync, type Dirent, existsSync, globSync, openSync, readdirSync, readSync, statSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 import { followLinks, isNamedLikeSecret } from "../../files/ResolveInside.ts"
 
@@ -56,6 +56,21 @@ const listInstallation = (programs: string): Paths => {
   return basename(programs) === "bin" ? ["lib", "lib64", "libexec", "pyvenv.cfg"].map((part) => join(prefix, part)) : []
 }
 
+const knownLinks = new Map<string, { readonly version: string; readonly targets: Paths }>()
+
+/**
+ * Lists where the links in one of the distribution's folders lead. It keeps the list until that folder or Debian's
+ * alternatives change, because hundreds of links would slow down each start.
+ */
+const listPackagedLinks = (folder: string, entries: ReadonlyArray<Dirent>): Paths => {
+  const version = [folder, "/etc/alternatives"].map((each) => attempt(() => statSync(each).mtimeMs)).join()
+  if (knownLinks.get(folder)?.version !== version) {
+    const all = entries.filter((entry) => entry.isSymbolicLink()).map(({ name }) => followLinks(join(folder, name)))
+    knownLinks.set(folder, { version, targets: all.filter((target) => !packaged.test(dirname(target))) })
+  }
+  return knownLinks.get(folder)!.targets
+}
+
 const mayBeSecret = ({ name }: Dirent): boolean => isNamedLikeSecret(name) || /\.(key|pem)$|^\.(ssh|git)$/.test(name)
 
 /** Whether an entry is a link, or a file that runs or that every user may read. */
@@ -87,29 +102,38 @@ export const listTools = (searched: Paths, executables: Paths, { isOpen, isPriva
   // A folder that is a link finds its libraries beside that link, too.
   const found = searched.flatMap(listInstallation)
   const visited = new Set(searched.map(followLinks))
+  const interpreters = new Set<string>()
 
-  const visitFolder = (folder: string, isOfTools: boolean): void => {
+  const visitFolder = (folder: string, isSearched: boolean): void => {
     const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []
-    found.push(...listReadable(folder, entries, isPrivate(folder), isOfTools), ...listInstallation(folder))
-    const tools = entries.filter((entry) => isOfTools && (entry.isSymbolicLink() || !packaged.test(folder)))
-    for (const { name } of tools) visitTool(join(folder, name))
+    const isOfTools = isSearched || basename(folder) === "bin"
+    if (!isOpen(folder)) found.push(...listReadable(folder, entries, isPrivate(folder), isOfTools))
+    found.push(...listInstallation(folder))
+    // A virtual environment's scripts may start its interpreter, which is a link, by a path of their own making.
+    if (!isSearched && !existsSync(join(folder, "..", "pyvenv.cfg"))) return
+    const tools = packaged.test(folder)
+      ? listPackagedLinks(folder, entries)
+      : entries.map((entry) =>
+        entry.isSymbolicLink() ? followLinks(join(folder, entry.name)) : join(folder, entry.name)
+      )
+    tools.forEach(visitTool)
   }
 
-  const visitTool = (path: string): void => {
-    const target = followLinks(path)
+  const visitTool = (target: string): void => {
     const folder = dirname(target)
     if (visited.has(target) || packaged.test(folder) || !isExecutable(target)) return
     const isNewFolder = !isOpen(folder) && !visited.has(folder)
     visited.add(target).add(folder)
-    if (isNewFolder) visitFolder(folder, basename(folder) === "bin")
+    if (isNewFolder) visitFolder(folder, false)
     const interpreter = readInterpreter(target)
-    if (interpreter === undefined) return
+    if (interpreter === undefined || interpreters.has(interpreter)) return
+    interpreters.add(interpreter)
     // The interpreter of a virtual environment is a link, and finds its libraries beside that link.
     found.push(...listInstallation(dirname(interpreter)))
-    visitTool(interpreter)
+    visitTool(followLinks(interpreter))
   }
 
   for (const folder of Array.from(visited)) visitFolder(folder, true)
-  executables.forEach(visitTool)
+  executables.map(followLinks).forEach(visitTool)
   return found
 }
