@@ -104,9 +104,8 @@ it.live("ST-9: it is the newest one with a checkpoint as of the block tag, whate
     )
 
     const options = { program: "watch", url: provider.url, join: { chainId, registry, ledger: { url: honest } } }
-    const watch = yield* listen(
-      watchRoutes(options, Effect.never, Effect.never, yield* makeVisitorRoutes(options, Effect.never, 600_000))
-    )
+    const visitorRoutes = yield* makeVisitorRoutes(options, Effect.succeed({ rollup: null }), 600_000)
+    const watch = yield* listen(watchRoutes(options, Effect.never, Effect.never, visitorRoutes))
     const get = (query) =>
       Effect.promise(() =>
         fetch(`${watch}/open-header${query}`).then(async (got) => ({ status: got.status, ...await got.json() }))

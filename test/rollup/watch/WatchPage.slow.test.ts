@@ -21,7 +21,8 @@ const open = async (status, options = {}) => {
   const stop = () => Effect.runPromise(Scope.close(scope, Exit.void))
   const about = { l2: null, bond: "1", leaveDelay: hour, fingerprint: "ab", isFingerprintValid: null, locates: null }
   const visitorRoutes = HttpRouter.add("GET", "/about", HttpServerResponse.jsonUnsafe(about))
-  const routes = watchRoutes({ program: "watch" }, Effect.sync(status), Effect.never, visitorRoutes)
+  const watched = { program: "watch", join: {}, url: "http://l1.example" }
+  const routes = watchRoutes(watched, Effect.sync(status), Effect.never, visitorRoutes)
   const url = await Effect.runPromise(
     Scope.provide(listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 16 }), scope)
   )
