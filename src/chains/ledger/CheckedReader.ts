@@ -24,7 +24,7 @@ import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
  */
 const idleLimitSeconds = { atFirst: 10, afterAll: 25 }
 
-/** A server that is behind a checkpoint must send so many headers a second, while another server can take over. */
+/** The minimum headers a second from a server that is behind a checkpoint, if another server can take over. */
 const minHeadersPerSecond = 20
 
 /** How often a server may replace blocks before the reader leaves it. Each time, the proofs of those blocks are lost. */

@@ -67,7 +67,7 @@ const interleave = (lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<
 
 /**
  * Returns the listed ledger servers, with one address of each validator before the second address of any. A validator's
- * URL counts as its own address, whoever lists it. A single listing keeps its order.
+ * URL counts as its own address, in any listing. A single listing keeps its order.
  */
 const orderLedgers = (validators: NonNullable<JoinFile["validators"]>, facts: Facts): ReadonlyArray<string> => {
   const ledgersIn = ({ listing }: Knowledge["unsigned"]) => listing.ledgers.filter((url) => !facts.refused.has(url))

@@ -40,7 +40,8 @@ const placeText = (
   const checkpointed = settledHeight === null || batch === null
     ? "is not settled, because L1 can open no batch until the next update"
     : batch <= acceptedBatch
-    ? `is in batch ${batch}, which L1 has accepted. It counts as settled after the next update, when a bridge can open it`
+    ? `is in batch ${batch}, which L1 has accepted. ` +
+      "It counts as settled after the next update, when a bridge can open it"
     : `is in batch ${batch}, which has a checkpoint on L1, and waits for the provers`
   const places = {
     start: "is not after the rollup's start, whose state L1 took without a proof",

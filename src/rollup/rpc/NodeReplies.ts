@@ -66,7 +66,7 @@ export interface NodeReply extends Reply {
   readonly value: Buffer
 }
 
-/** Returns the replies of an uncompressed answer to a call or a batch. Skips whatever is no reply. */
+/** Returns the replies of an uncompressed answer to a call or a batch. Skips values that are no reply. */
 export const splitReplies = ({ body: whole }: HeldAnswer): ReadonlyArray<NodeReply> => {
   const body = sliceTrimmed(whole, 0, whole.length)
   const replies: Array<NodeReply> = []

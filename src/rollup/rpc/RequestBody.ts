@@ -23,7 +23,7 @@ export const maxValues = 500_000
 /** The memory that is counted for each parsed value. */
 const valueBytes = 64
 
-/** The deepest nesting of a request that is parsed. That of `eth_simulateV1`, the deepest known one, is about 10. */
+/** The deepest nesting of a request that is parsed. `eth_simulateV1`, the deepest known, has about 10 levels. */
 const maxDepth = 64
 
 const noRoom = (): Refusal =>

@@ -15,7 +15,7 @@ import { Exchange, Load, maxConcurrency } from "./Load.ts"
 import { errorCodes, Refusal, sendRefusal } from "./Responses.ts"
 import type { Outcome, RpcProxy } from "./RpcProxy.ts"
 
-/** The maximum number of connections. It exceeds that of requests, so that a client too many can be told so. */
+/** The maximum number of connections. It exceeds the limit of requests, so that a further client gets 429. */
 export const maxConnections = 4 * maxConcurrency
 
 /** How long a stop waits for the calls under way. */
