@@ -13,7 +13,7 @@ export class Network {
   /** For some hosts, what hears each offer that they get, with the validator's name. */
   readonly onOffer = new Map<string, (validator: string, offer: unknown) => void>()
 
-  constructor(isCut: (host: string) => boolean, faultOf: (host: string) => string | undefined) {
+  constructor(isCut: (host: string) => boolean, faultOf: (host: string) => string | undefined = () => undefined) {
     this.#isCut = isCut
     this.#faultOf = faultOf
   }
