@@ -72,8 +72,8 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
       bars: [
         { id: "update-8-blocks-at-checkpoint", value: of(four, "atCheckpoint"), unit: "gas", atMost: 785_000 },
         { id: "update-8-blocks-with-ancestry", value: of(four, "withAncestry"), unit: "gas", atMost: 890_000 },
-        { id: "checkpoint-4-validators", value: of(four, "checkpoint"), unit: "gas", atMost: 215_000 },
-        { id: "checkpoint-64-validators", value: of(sixtyFour, "checkpoint"), unit: "gas", atMost: 299_999 }
+        { id: "checkpoint-4-validators", value: of(four, "checkpoint"), unit: "gas", atMost: 110_000 },
+        { id: "checkpoint-64-validators", value: of(sixtyFour, "checkpoint"), unit: "gas", atMost: 450_000 }
       ],
       details: { blocks: blockCount, checkpointsPassed: 2, four, sixtyFour }
     } satisfies Measurements

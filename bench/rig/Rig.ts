@@ -22,7 +22,7 @@ import { plainLine } from "../../src/cli/support/log.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { l1Account, operatorAccount } from "../../src/devnet/Chain.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
-import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { provePossession, type ValidatorKeyPair, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { complete } from "../../src/platform/config/ConfigurationFields.ts"
 import { writeJson } from "../../src/platform/config/ConfigurationFile.ts"
 import { writePrivateFile } from "../../src/platform/config/PrivateFile.ts"
@@ -78,6 +78,10 @@ export interface Rig extends Surroundings, SyntheticLedger, Settlements {
 /** The rollup's only validator. */
 export const rigValidator = validatorKeyPairFrom("rig")
 
+/** Returns the validator of a rollup with these options. The releases that deploy one take only BLS keys. */
+const validatorFor = ({ deployer }: RigOptions): ValidatorKeyPair =>
+  deployer === undefined ? rigValidator : rigValidator.deriveFor!("BLS12-381")
+
 const makeFolder = Effect.gen(function*() {
   const fs = yield* FileSystem.FileSystem
   const isKept = process.env["RIG_KEEP"] !== undefined
@@ -107,6 +111,7 @@ const startAnvil = Effect.gen(function*() {
 const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, l1: RigL1, options: RigOptions) {
   const { chainId, fund, url } = l1
   const { deployer, rollup: fields = {} } = options
+  const validator = validatorFor(options)
   yield* fund(l1Account(0).account.address)
   const path = join(folder, "rollup.json")
   yield* writePrivateFile(join(folder, "rollup.key"), l1Account(0).privateKey)
@@ -115,7 +120,7 @@ const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, l1: R
     complete(withStatedMarket(fields), {
       l1: { url, chainId, keyFile: "rollup.key" },
       genesis: { stateRoot: toHex32(0n) },
-      validators: [{ publicKey: rigValidator.publicKey, possession: provePossession(rigValidator) }],
+      validators: [{ publicKey: validator.publicKey, possession: provePossession(validator) }],
       proofSystems: [{ keys }],
       // With led runs, the default is a week of fees for half-full blocks, which no prover of a rig can pay.
       parameters: { bond: "1 ETH" },
@@ -149,7 +154,9 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     if (typeof prover !== "string") writeStandIn(keys, prover)
     const l1 = given ?? (yield* startAnvil)
     const rollup = yield* deployIn(folder, keys, l1, options)
-    const ledger = hasLedger ? yield* startLedger(rollup, rigValidator) : { addBlock: noLedger, addBlocks: noLedger }
+    const ledger = hasLedger
+      ? yield* startLedger(rollup, validatorFor(options))
+      : { addBlock: noLedger, addBlocks: noLedger }
     const surroundings: Surroundings = { folder, keys, url: l1.url, deployment: rollup.deployment }
     const settlements = readSettlements(rollup)
     const provers: Array<Prover> = []

@@ -5,6 +5,7 @@ import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
 import {Governed} from "./Governed.sol";
 import {Parameters} from "./Parameters.sol";
 import {Succession} from "./Succession.sol";
+import {TypedData} from "./TypedData.sol";
 import {Checkpoint, CheckpointRecord, FIELD_ORDER, checkpointId} from "./Types.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
@@ -46,8 +47,8 @@ contract CheckpointRegistry is Succession {
 
     /// @notice Starts the chain at genesis and installs the first validator set.
     /// @param genesis Checkpoint of the genesis block; its parent id is zero.
-    /// @param keys Keys of the first validator set, 256 bytes each.
-    /// @param possessions Their proofs of possession, 128 bytes each.
+    /// @param keys Keys of the first validator set, 20 bytes each.
+    /// @param possessions Their proofs of possession, 65 bytes each.
     /// @param provers_ The registry of the provers that take turns (ST-6, RW-4).
     /// @param stateUpdate_ The first `StateUpdate` contract. It may be deployed later.
     /// @param parameters The protocol's parameters.
@@ -65,7 +66,7 @@ contract CheckpointRegistry is Succession {
         provers = provers_;
         floor = genesis.number;
         genesisId = _append(genesis, 0, 0, "");
-        _install(keys, possessions, 0);
+        _install(BUILT_IN_SCHEME, keys, possessions, 0);
     }
 
     /// @inheritdoc ICheckpointRegistry
@@ -84,7 +85,7 @@ contract CheckpointRegistry is Succession {
         id = checkpointId(checkpoint);
         // A certificate stays valid after a revert, but must not register the same checkpoint again.
         if (_records[id].registeredAt != 0) revert CP4_Reverted(id);
-        _requireCertificate(_checkpointDigest(id), signers, signature);
+        _requireCertificate(TypedData.CHECKPOINT, _checkpointDigest(id), signers, signature);
         parent.continuedAt = uint40(block.timestamp);
         parent.continuedAmong = SafeCastLib.toUint32(provers.count());
         _records[head] = parent;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {TypedData} from "./TypedData.sol";
 import {Validators} from "./Validators.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
@@ -73,7 +74,8 @@ abstract contract Succession is Validators {
         _requireUnexpired(validUntil);
         // Validators may notice a false proof first, and a switch-off lets no false state in.
         if (!_isCaller(governor)) {
-            _requireCertificate(switchOffDigest(stateUpdate_, system, validUntil), signers, signature);
+            bytes32 digest = switchOffDigest(stateUpdate_, system, validUntil);
+            _requireCertificate(TypedData.DECISION, digest, signers, signature);
         }
         IStateUpdate(stateUpdate_).switchOff(system);
     }

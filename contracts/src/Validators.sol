@@ -4,31 +4,33 @@ pragma solidity 0.8.37;
 import {LibBit} from "solady/utils/LibBit.sol";
 import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
 import {SSTORE2} from "solady/utils/SSTORE2.sol";
-import {BLS} from "./BLS.sol";
 import {Governed} from "./Governed.sol";
+import {Secp256k1} from "./Secp256k1.sol";
+import {TypedData} from "./TypedData.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
+import {ISignatureScheme} from "./interfaces/ISignatureScheme.sol";
 
-/// @title The validator set and its certificates (CP-2, CP-3)
+/// @title The validator set and its certificates (CP-2, CP-3, CP-8)
 /// @notice More than two thirds of the current set certify every checkpoint. Without a governor, they also make every
 /// decision, including that on the next set.
 abstract contract Validators is Governed {
     /// @dev A validator set, packed into one storage slot, so that a registration reads all of it at once.
     struct ValidatorSet {
-        address keys;
+        /// @dev The contract whose code is the address of the scheme, followed by the keys.
+        address store;
         uint64 epoch;
         uint8 validators;
     }
 
-    /// @notice Largest validator set. More proofs of possession exceed the gas limit of a transaction (EIP-7825: 16.7
-    /// M).
+    /// @notice Largest validator set.
     uint256 public constant MAX_VALIDATORS = 64;
 
     bytes32 private constant CHECKPOINT_TAG = keccak256("lignum.checkpoint.v1");
     bytes32 private constant HAND_OVER_TAG = keccak256("lignum.handover.v2");
-    /// @dev Each kind of digest contains its own tag. Possession is signed under another domain, so a proof of
-    /// possession cannot be used as a certificate.
-    bytes private constant CERTIFICATE_DOMAIN = "LIGNUM-CHECKPOINT-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_";
-    bytes private constant POSSESSION_DOMAIN = "LIGNUM-POSSESSION-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_";
+    bytes32 private constant SCHEME_TAG = keccak256("lignum.scheme.v1");
+    /// @dev Stands for `Secp256k1` in the place of a scheme's address.
+    address internal constant BUILT_IN_SCHEME = address(0);
+    uint256 private constant ADDRESS_LENGTH = 20;
 
     ValidatorSet private _set;
 
@@ -41,7 +43,25 @@ abstract contract Validators is Governed {
         bytes calldata signature
     ) external {
         _requireDecision(HAND_OVER_TAG, keccak256(keys), validUntil, signers, signature);
-        _install(keys, possessions, _set.epoch + 1);
+        _install(signatureScheme(), keys, possessions, _set.epoch + 1);
+    }
+
+    /// @inheritdoc ICheckpointRegistry
+    function changeScheme(
+        address scheme,
+        bytes calldata keys,
+        bytes calldata possessions,
+        uint64 validUntil,
+        uint256 signers,
+        bytes calldata signature
+    ) external {
+        _requireDecision(SCHEME_TAG, _schemeDecisionHash(scheme, keys), validUntil, signers, signature);
+        _install(scheme, keys, possessions, _set.epoch + 1);
+    }
+
+    /// @inheritdoc ICheckpointRegistry
+    function signatureScheme() public view returns (address) {
+        return address(bytes20(SSTORE2.read(_set.store, 0, ADDRESS_LENGTH)));
     }
 
     /// @inheritdoc ICheckpointRegistry
@@ -50,8 +70,8 @@ abstract contract Validators is Governed {
     }
 
     /// @inheritdoc ICheckpointRegistry
-    function validatorKeys() external view returns (bytes memory) {
-        return SSTORE2.read(_set.keys, BLS.KEY_LENGTH);
+    function validatorKeys() public view returns (bytes memory) {
+        return SSTORE2.read(_set.store, ADDRESS_LENGTH);
     }
 
     /// @inheritdoc ICheckpointRegistry
@@ -64,35 +84,25 @@ abstract contract Validators is Governed {
         return _decisionDigest(HAND_OVER_TAG, keccak256(keys), validUntil);
     }
 
-    /// @dev Checks each key's proof of possession, and installs the keys as the validator set. Without those proofs, a
-    /// validator could choose its key as a multiple of the generator minus the other keys, and sign for the whole set
-    /// alone.
-    function _install(bytes memory keys, bytes memory possessions, uint64 epoch) internal {
-        uint256 validators = keys.length / BLS.KEY_LENGTH;
-        if (keys.length % BLS.KEY_LENGTH != 0 || possessions.length != validators * BLS.SIGNATURE_LENGTH) {
-            revert CP3_KeysMalformed(keys.length, possessions.length);
-        }
-        if (validators == 0 || validators > MAX_VALIDATORS) revert CP3_ValidatorCount(validators, MAX_VALIDATORS);
+    /// @inheritdoc ICheckpointRegistry
+    function changeSchemeDigest(address scheme, bytes calldata keys, uint64 validUntil)
+        external
+        view
+        returns (bytes32)
+    {
+        return _decisionDigest(SCHEME_TAG, _schemeDecisionHash(scheme, keys), validUntil);
+    }
 
-        bytes32[] memory hashes = new bytes32[](validators);
-        bytes memory total = new bytes(BLS.KEY_LENGTH);
-        for (uint256 i; i < validators; ++i) {
-            bytes memory key = _slice(keys, i * BLS.KEY_LENGTH, BLS.KEY_LENGTH);
-            hashes[i] = keccak256(key);
-            for (uint256 j; j < i; ++j) {
-                if (hashes[j] == hashes[i]) revert CP3_DuplicateKey(j, i);
-            }
-            bytes memory possession = _slice(possessions, i * BLS.SIGNATURE_LENGTH, BLS.SIGNATURE_LENGTH);
-            if (!BLS.verify(possession, key, abi.encodePacked(hashes[i]), POSSESSION_DOMAIN)) {
-                revert CP3_PossessionInvalid(i);
-            }
-            total = BLS.addKeys(total, key);
-        }
-        // The sum of all keys is stored first. A certificate subtracts the keys of the absent signers, who are the
-        // minority.
-        address stored = SSTORE2.write(bytes.concat(total, keys));
-        _set = ValidatorSet({keys: stored, epoch: epoch, validators: SafeCastLib.toUint8(validators)});
+    /// @dev Has the scheme check the keys, and installs both as the validator set.
+    function _install(address scheme, bytes memory keys, bytes memory possessions, uint64 epoch) internal {
+        uint256 validators = scheme == BUILT_IN_SCHEME
+            ? Secp256k1.checkKeys(keys, possessions)
+            : ISignatureScheme(scheme).checkKeys(keys, possessions);
+        if (validators == 0 || validators > MAX_VALIDATORS) revert CP3_ValidatorCount(validators, MAX_VALIDATORS);
+        address store = SSTORE2.write(abi.encodePacked(scheme, keys));
+        _set = ValidatorSet({store: store, epoch: epoch, validators: SafeCastLib.toUint8(validators)});
         emit ValidatorSetChanged(epoch, validators, keys);
+        if (scheme != BUILT_IN_SCHEME) emit SchemeNamed(epoch, scheme);
     }
 
     /// @dev Reverts unless a decision is authorized: by a call from the governor or, in a rollup without one, by a
@@ -103,7 +113,7 @@ abstract contract Validators is Governed {
     {
         _requireUnexpired(validUntil);
         if (governor != address(0)) _requireGovernor();
-        else _requireCertificate(_decisionDigest(tag, what, validUntil), signers, signature);
+        else _requireCertificate(TypedData.DECISION, _decisionDigest(tag, what, validUntil), signers, signature);
     }
 
     function _checkpointDigest(bytes32 id) internal view returns (bytes32) {
@@ -114,43 +124,26 @@ abstract contract Validators is Governed {
         return keccak256(abi.encode(tag, block.chainid, address(this), _set.epoch, what, validUntil));
     }
 
-    /// @dev Reverts unless more than two thirds of the set signed the digest (CP-2).
-    function _requireCertificate(bytes32 digest, uint256 signers, bytes calldata signature) internal view {
-        ValidatorSet memory set = _set;
-        uint256 validators = set.validators;
+    /// @dev Reverts unless more than two thirds of the set signed the digest under an EIP-712 type (CP-2).
+    function _requireCertificate(bytes32 typeHash, bytes32 digest, uint256 signers, bytes calldata signature)
+        internal
+        view
+    {
+        uint256 validators = _set.validators;
         if (signers >> validators != 0) revert CP2_UnknownSigner(signers, validators);
         uint256 needed = validators * 2 / 3 + 1;
         uint256 count = LibBit.popCount(signers);
         if (count < needed) revert CP2_QuorumNotReached(count, needed);
-        bytes memory key = _aggregateKey(set.keys, validators, signers);
-        if (!BLS.verify(signature, key, abi.encodePacked(digest), CERTIFICATE_DOMAIN)) revert CP2_SignatureInvalid();
+        bytes32 message = TypedData.hash(typeHash, digest);
+        address scheme = signatureScheme();
+        bool isValid = scheme == BUILT_IN_SCHEME
+            ? Secp256k1.verify(validatorKeys(), signers, message, signature)
+            : ISignatureScheme(scheme).verify(validatorKeys(), signers, message, signature);
+        if (!isValid) revert CP2_SignatureInvalid();
     }
 
-    /// @dev The sum of all keys minus the absent signers' keys. `BLS.verify` refuses an infinite result.
-    function _aggregateKey(address keys, uint256 validators, uint256 signers)
-        private
-        view
-        returns (bytes memory total)
-    {
-        total = _storedKey(keys, 0);
-        uint256 absent = ~signers & ((1 << validators) - 1);
-        if (absent == 0) return total;
-        bytes memory sum = new bytes(BLS.KEY_LENGTH);
-        for (; absent != 0; absent &= absent - 1) {
-            sum = BLS.addKeys(sum, _storedKey(keys, LibBit.ffs(absent) + 1));
-        }
-        BLS.negateKey(sum);
-        return BLS.addKeys(total, sum);
-    }
-
-    function _storedKey(address keys, uint256 position) private view returns (bytes memory) {
-        return SSTORE2.read(keys, position * BLS.KEY_LENGTH, (position + 1) * BLS.KEY_LENGTH);
-    }
-
-    function _slice(bytes memory data, uint256 start, uint256 length) private pure returns (bytes memory part) {
-        part = new bytes(length);
-        assembly ("memory-safe") {
-            mcopy(add(part, 32), add(add(data, 32), start), length)
-        }
+    /// @dev The hash that identifies a decision on a scheme and its first validators.
+    function _schemeDecisionHash(address scheme, bytes calldata keys) private pure returns (bytes32) {
+        return keccak256(abi.encode(scheme, keccak256(keys)));
     }
 }

@@ -9,6 +9,7 @@ interface Vm {
         address emitter;
     }
 
+    function addr(uint256) external pure returns (address);
     function assertEq(uint256, uint256) external pure;
     function assertEq(bytes32, bytes32) external pure;
     function assertEq(address, address) external pure;
@@ -20,6 +21,7 @@ interface Vm {
     function chainId(uint256) external;
     function computeCreateAddress(address, uint256) external pure returns (address);
     function deal(address, uint256) external;
+    function eip712HashTypedData(string calldata) external pure returns (bytes32);
     function envOr(string calldata, string calldata) external view returns (string memory);
     function etch(address, bytes calldata) external;
     function expectEmit(bool, bool, bool, bool, address) external;
@@ -29,9 +31,13 @@ interface Vm {
     function getNonce(address) external view returns (uint64);
     function getRecordedLogs() external returns (Log[] memory);
     function prank(address) external;
+    function publicKeyP256(uint256) external pure returns (uint256, uint256);
     function recordLogs() external;
+    function sign(uint256, bytes32) external pure returns (uint8, bytes32, bytes32);
+    function signP256(uint256, bytes32) external pure returns (bytes32, bytes32);
     function snapshotGasLastCall(string calldata, string calldata) external returns (uint256);
     function snapshotValue(string calldata, string calldata, uint256) external;
+    function toString(bytes32) external pure returns (string memory);
     function warp(uint256) external;
 }
 

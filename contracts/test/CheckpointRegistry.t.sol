@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {Secp256k1} from "../src/Secp256k1.sol";
 import {Checkpoint, CheckpointRecord, FIELD_ORDER, checkpointId} from "../src/Types.sol";
 import {ICheckpointRegistry as I} from "../src/interfaces/ICheckpointRegistry.sol";
 import {IProverRegistry} from "../src/interfaces/IProverRegistry.sol";
@@ -263,39 +264,67 @@ contract CheckpointRegistryTest is Base {
         vm.assertEq(registry.handOverDigest("new keys", UNTIL), handOver);
     }
 
-    function test_CP2_refusesInfinityAndGarbage() public {
+    /// @dev Two signatures are right. The third is missing, too long, another validator's, or altered.
+    function test_CP2_checksEverySignature() public {
         Checkpoint memory next = _next(1);
-        bytes memory refusal = abi.encodeWithSelector(I.CP2_SignatureInvalid.selector);
-        vm.expectRevert(refusal);
-        registry.register(next, 15, new bytes(128));
-        vm.expectRevert(refusal);
-        registry.register(next, 15, "");
-        bytes memory garbage = new bytes(128);
-        garbage[100] = 0x01;
-        vm.expectRevert(refusal);
-        registry.register{gas: 10_000_000}(next, 15, garbage);
+        bytes32 digest = registry.checkpointDigest(checkpointId(next));
+        bytes memory two = Signers.certify(FIRST, 3, digest);
+        (uint8 v, bytes32 r, bytes32 s) = vm.sign(Signers.secret(FIRST + 2), Signers.message("Checkpoint", digest));
+        bytes[10] memory wrong = [
+            bytes(""),
+            abi.encodePacked(r, s),
+            abi.encodePacked(r, s, v, uint8(0)),
+            abi.encodePacked(r, s, v, Signers.certify(FIRST, 8, digest)),
+            abi.encodePacked(r, s, v - 27),
+            // The other signature of the same key and message, which `ecrecover` accepts.
+            abi.encodePacked(r, Signers.ORDER - uint256(s), 55 - v),
+            new bytes(65),
+            Signers.certify(FIRST, 2, digest),
+            Signers.certify(SECOND, 4, digest),
+            Signers.decide(FIRST, 4, digest)
+        ];
+        for (uint256 i; i < wrong.length; ++i) {
+            vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
+            registry.register(next, 7, bytes.concat(two, wrong[i]));
+        }
+        vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
+        registry.register(next, 7, abi.encodePacked(r, s, v, two));
+        registry.register(next, 7, abi.encodePacked(two, r, s, v));
     }
 
-    /// @dev Two colluding validators can prove possession of opposite keys. Alone they sign for nothing: their sum is
-    /// infinity, which only the infinite signature matches, and that is refused.
-    function test_CP2_oppositeKeysSignNothing() public {
-        uint256 secretKey = Signers.secret(1);
-        bytes memory one = Signers.publicKey(secretKey);
-        bytes memory other = Signers.publicKey(Signers.ORDER - secretKey);
-        registry = _deploy(
-            bytes.concat(one, other),
-            bytes.concat(Signers.possession(secretKey, one), Signers.possession(Signers.ORDER - secretKey, other))
-        );
+    /// forge-config: default.fuzz.runs = 64
+    function testFuzz_CP2_refusesAnyFlippedBit(uint256 place, uint8 bit) public {
         Checkpoint memory next = _next(1);
+        bytes memory signature = Signers.certify(FIRST, 15, registry.checkpointDigest(checkpointId(next)));
+        signature[place % signature.length] ^= bytes1(uint8(1 << bit % 8));
         vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
-        registry.register(next, 3, new bytes(128));
+        registry.register(next, 15, signature);
+    }
+
+    /// @dev The largest s is half the order, rounded down. Any r and s are a signature of some address.
+    function test_CP2_takesSUpToHalfTheOrder() public pure {
+        bytes32 message = keccak256("any message");
+        (uint8 v, bytes32 r,) = vm.sign(1, message);
+        for (uint256 excess; excess < 2; ++excess) {
+            bytes32 s = bytes32(Signers.ORDER / 2 + excess);
+            bytes memory key = abi.encodePacked(ecrecover(message, v, r, s));
+            vm.assertTrue(Secp256k1.verify(key, 1, message, abi.encodePacked(r, s, v)) == (excess == 0));
+        }
+    }
+
+    /// @dev A validator's account may delegate to code (EIP-7702), which has no say.
+    function test_CP2_ignoresTheCodeOfAValidatorsAccount() public {
+        vm.etch(vm.addr(Signers.secret(FIRST)), abi.encodePacked(hex"ef0100", provers));
+        Checkpoint memory next = _next(1);
+        _register(next, 7);
+        vm.assertEq(registry.headId(), checkpointId(next));
     }
 
     // CP-3
 
     function test_CP3_handsOver() public {
         (bytes memory newKeys, bytes memory newPossessions) = Signers.set(SECOND, 3);
-        bytes memory signature = Signers.certify(FIRST, 14, registry.handOverDigest(newKeys, UNTIL));
+        bytes memory signature = Signers.decide(FIRST, 14, registry.handOverDigest(newKeys, UNTIL));
         vm.expectEmit(true, true, true, true, address(registry));
         emit I.ValidatorSetChanged(1, 3, newKeys);
         registry.handOver(newKeys, newPossessions, UNTIL, 14, signature);
@@ -316,7 +345,7 @@ contract CheckpointRegistryTest is Base {
     function test_CP3_aHandOverExpires() public {
         (bytes memory newKeys, bytes memory newPossessions) = Signers.set(SECOND, 3);
         uint64 validUntil = uint64(block.timestamp) + 1 days;
-        bytes memory signature = Signers.certify(FIRST, 15, registry.handOverDigest(newKeys, validUntil));
+        bytes memory signature = Signers.decide(FIRST, 15, registry.handOverDigest(newKeys, validUntil));
         vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
         registry.handOver(newKeys, newPossessions, validUntil + 1, 15, signature);
         vm.warp(validUntil + 1);
@@ -328,10 +357,10 @@ contract CheckpointRegistryTest is Base {
 
     function test_CP3_aHandOverCannotBeReplayed() public {
         (bytes memory newKeys, bytes memory newPossessions) = Signers.set(SECOND, 3);
-        bytes memory signature = Signers.certify(FIRST, 15, registry.handOverDigest(newKeys, UNTIL));
+        bytes memory signature = Signers.decide(FIRST, 15, registry.handOverDigest(newKeys, UNTIL));
         registry.handOver(newKeys, newPossessions, UNTIL, 15, signature);
         // Back to the first set: its old certificate for the second one must be worth nothing now.
-        registry.handOver(keys, possessions, UNTIL, 7, Signers.certify(SECOND, 7, registry.handOverDigest(keys, UNTIL)));
+        registry.handOver(keys, possessions, UNTIL, 7, Signers.decide(SECOND, 7, registry.handOverDigest(keys, UNTIL)));
         vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
         registry.handOver(newKeys, newPossessions, UNTIL, 15, signature);
     }
@@ -339,36 +368,42 @@ contract CheckpointRegistryTest is Base {
     function test_CP3_needsTheCurrentSetsQuorum() public {
         (bytes memory newKeys, bytes memory newPossessions) = Signers.set(SECOND, 3);
         bytes32 digest = registry.handOverDigest(newKeys, UNTIL);
-        bytes memory few = Signers.certify(FIRST, 3, digest);
+        bytes memory few = Signers.decide(FIRST, 3, digest);
         vm.expectRevert(abi.encodeWithSelector(I.CP2_QuorumNotReached.selector, 2, 3));
         registry.handOver(newKeys, newPossessions, UNTIL, 3, few);
-        bytes memory own = Signers.certify(SECOND, 7, digest);
+        bytes memory own = Signers.decide(SECOND, 7, digest);
         vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
         registry.handOver(newKeys, newPossessions, UNTIL, 7, own);
     }
 
     function test_CP3_aCheckpointCertificateIsNoHandOver() public {
         (bytes memory newKeys, bytes memory newPossessions) = Signers.set(SECOND, 3);
-        bytes memory signature = Signers.certify(FIRST, 15, registry.checkpointDigest(keccak256(newKeys)));
+        bytes memory signature = Signers.decide(FIRST, 15, registry.checkpointDigest(keccak256(newKeys)));
+        vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
+        registry.handOver(newKeys, newPossessions, UNTIL, 15, signature);
+        signature = Signers.certify(FIRST, 15, registry.handOverDigest(newKeys, UNTIL));
         vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
         registry.handOver(newKeys, newPossessions, UNTIL, 15, signature);
     }
 
     function test_CP3_refusesMalformedKeys() public {
         bytes memory longer = bytes.concat(keys, hex"00");
-        vm.expectRevert(abi.encodeWithSelector(I.CP3_KeysMalformed.selector, 1025, 512));
+        vm.expectRevert(abi.encodeWithSelector(I.CP3_KeysMalformed.selector, 81, 260));
         _deploy(longer, possessions);
-        bytes memory more = bytes.concat(possessions, new bytes(128));
-        vm.expectRevert(abi.encodeWithSelector(I.CP3_KeysMalformed.selector, 1024, 640));
+        bytes memory more = bytes.concat(possessions, new bytes(65));
+        vm.expectRevert(abi.encodeWithSelector(I.CP3_KeysMalformed.selector, 80, 325));
         _deploy(keys, more);
+        vm.expectRevert(abi.encodeWithSelector(I.CP3_KeysMalformed.selector, 80, 0));
+        _deploy(keys, "");
     }
 
     function test_CP3_refusesEmptyAndOversizedSets() public {
         vm.expectRevert(abi.encodeWithSelector(I.CP3_ValidatorCount.selector, 0, 64));
         _deploy("", "");
+        (bytes memory most, bytes memory proofs) = Signers.set(FIRST, 65);
         vm.expectRevert(abi.encodeWithSelector(I.CP3_ValidatorCount.selector, 65, 64));
-        _deploy(new bytes(65 * 256), new bytes(65 * 128));
-        (bytes memory most, bytes memory proofs) = Signers.set(FIRST, 64);
+        _deploy(most, proofs);
+        (most, proofs) = Signers.set(FIRST, 64);
         (, uint256 validators) = _deploy(most, proofs).validatorSet();
         vm.assertEq(validators, 64);
     }
@@ -377,32 +412,29 @@ contract CheckpointRegistryTest is Base {
         (bytes memory one, bytes memory proof) = Signers.set(SECOND, 1);
         vm.expectRevert(abi.encodeWithSelector(I.CP3_DuplicateKey.selector, 4, 5));
         _deploy(bytes.concat(keys, one, one), bytes.concat(possessions, proof, proof));
+        vm.expectRevert(abi.encodeWithSelector(I.CP3_DuplicateKey.selector, 0, 5));
+        _deploy(bytes.concat(one, keys, one), bytes.concat(proof, possessions, proof));
     }
 
-    /// @dev The rogue key: it cancels the honest validators' keys and leaves the attacker's. Without proof of
-    /// possession the attacker alone would sign for everybody.
-    function test_CP3_refusesARogueKey() public {
-        uint256 sum;
-        for (uint256 i; i < 4; ++i) {
-            sum = addmod(sum, Signers.secret(FIRST + i), Signers.ORDER);
-        }
-        uint256 attacker = Signers.secret(666);
-        bytes memory rogue = Signers.publicKey(addmod(attacker, Signers.ORDER - sum, Signers.ORDER));
-        bytes memory forged = Signers.possession(attacker, rogue);
+    function test_CP3_refusesAnotherKeysPossession() public {
+        (bytes memory one,) = Signers.set(SECOND, 1);
+        bytes memory proof = Signers.sign(Signers.secret(666), Signers.message("Possession", keccak256(one)));
         vm.expectRevert(abi.encodeWithSelector(I.CP3_PossessionInvalid.selector, 4));
-        _deploy(bytes.concat(keys, rogue), bytes.concat(possessions, forged));
+        _deploy(bytes.concat(keys, one), bytes.concat(possessions, proof));
+        vm.expectRevert(abi.encodeWithSelector(I.CP3_PossessionInvalid.selector, 0));
+        _deploy(bytes.concat(one, keys), bytes.concat(proof, possessions));
     }
 
-    function test_CP3_refusesAnInfiniteKey() public {
+    /// @dev `ecrecover` returns the zero address for a malformed signature, so anyone could sign in that seat.
+    function test_CP3_refusesTheZeroAddress() public {
         vm.expectRevert(abi.encodeWithSelector(I.CP3_PossessionInvalid.selector, 4));
-        _deploy(bytes.concat(keys, new bytes(256)), bytes.concat(possessions, new bytes(128)));
+        _deploy(bytes.concat(keys, new bytes(20)), bytes.concat(possessions, new bytes(65)));
     }
 
-    /// @dev A certificate is signed under another domain than a proof of possession, even over the same bytes.
+    /// @dev A certificate has another type than a proof of possession, even over the same bytes.
     function test_CP3_aCertificateIsNoPossession() public {
-        uint256 secretKey = Signers.secret(SECOND);
-        bytes memory key = Signers.publicKey(secretKey);
-        bytes memory signature = Signers.sign(secretKey, abi.encodePacked(keccak256(key)), Signers.CERTIFICATE_DOMAIN);
+        (bytes memory key,) = Signers.set(SECOND, 1);
+        bytes memory signature = Signers.certify(SECOND, 1, keccak256(key));
         vm.expectRevert(abi.encodeWithSelector(I.CP3_PossessionInvalid.selector, 0));
         _deploy(key, signature);
     }
@@ -412,20 +444,20 @@ contract CheckpointRegistryTest is Base {
     function test_gas_registerWithFourValidators() public {
         _register(_next(1), 15);
         _register(_next(2), 7);
-        assertGasBelow("CheckpointRegistry", "register, 3 of 4 validators", 260_000);
+        assertGasBelow("CheckpointRegistry", "register, 3 of 4 validators", 110_000);
         _register(_next(3), 15);
-        assertGasBelow("CheckpointRegistry", "register, 4 of 4 validators", 260_000);
+        assertGasBelow("CheckpointRegistry", "register, 4 of 4 validators", 110_000);
     }
 
     function test_gas_registerWithSixtyFourValidators() public {
         (bytes memory k, bytes memory p) = Signers.set(FIRST, 64);
-        registry.handOver(k, p, UNTIL, 15, Signers.certify(FIRST, 15, registry.handOverDigest(k, UNTIL)));
-        assertGasBelow("CheckpointRegistry", "hand over to 64 validators", 16_777_216);
+        registry.handOver(k, p, UNTIL, 15, Signers.decide(FIRST, 15, registry.handOverDigest(k, UNTIL)));
+        assertGasBelow("CheckpointRegistry", "hand over to 64 validators", 1_200_000);
         _register(_next(1), type(uint64).max);
         _register(_next(2), (1 << 43) - 1);
-        assertGasBelow("CheckpointRegistry", "register, 43 of 64 validators", 300_000);
+        assertGasBelow("CheckpointRegistry", "register, 43 of 64 validators", 330_000);
         _register(_next(3), type(uint64).max);
-        assertGasBelow("CheckpointRegistry", "register, 64 of 64 validators", 300_000);
+        assertGasBelow("CheckpointRegistry", "register, 64 of 64 validators", 450_000);
     }
 
     function _deploy(bytes memory keys_, bytes memory possessions_) private returns (I) {

@@ -194,7 +194,7 @@ contract GovernorTest is Settlement {
         (proven,,) = I(registry.stateUpdate()).boundary(hash);
     }
 
-    function _stolen(bytes32 digest) private view returns (bytes memory) {
-        return Signers.certify(FIRST_VALIDATOR, 15, digest);
+    function _stolen(bytes32 digest) private pure returns (bytes memory) {
+        return Signers.decide(FIRST_VALIDATOR, 15, digest);
     }
 }

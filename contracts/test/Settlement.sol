@@ -169,7 +169,7 @@ abstract contract Settlement is World {
 
     function _name(IStateUpdate next) private {
         bytes32 digest = registry.successorDigest(address(next), type(uint64).max);
-        registry.nameSuccessor(address(next), type(uint64).max, 7, Signers.certify(FIRST_VALIDATOR, 7, digest));
+        registry.nameSuccessor(address(next), type(uint64).max, 7, Signers.decide(FIRST_VALIDATOR, 7, digest));
         vm.warp(block.timestamp + 7 days);
     }
 

@@ -135,7 +135,7 @@ contract SuccessionTest is Settlement {
     }
 
     function test_ST10_onlyTheQuorumNamesASuccessor() public {
-        bytes memory certificate = Signers.certify(FIRST_VALIDATOR, 3, registry.successorDigest(address(next), FOREVER));
+        bytes memory certificate = Signers.decide(FIRST_VALIDATOR, 3, registry.successorDigest(address(next), FOREVER));
         vm.expectRevert(abi.encodeWithSelector(Registry.CP2_QuorumNotReached.selector, 2, 3));
         registry.nameSuccessor(address(next), FOREVER, 3, certificate);
         uint64 over = uint64(time - 1);
@@ -280,8 +280,8 @@ contract SuccessionTest is Settlement {
         return Deploy.stateUpdate(registry, vault, provers, genesis, verifiers, Defaults.parameters());
     }
 
-    function _certify(bytes32 digest) private view returns (bytes memory) {
-        return Signers.certify(FIRST_VALIDATOR, 7, digest);
+    function _certify(bytes32 digest) private pure returns (bytes memory) {
+        return Signers.decide(FIRST_VALIDATOR, 7, digest);
     }
 
     function _name(address successor) private {

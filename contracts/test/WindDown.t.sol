@@ -140,7 +140,7 @@ contract WindDownTest is Settlement {
     function _nameAnother() private {
         end = IWindDown(Deploy.create("WindDown", abi.encode(vault, TEAM, 2)));
         bytes32 digest = registry.successorDigest(address(end), type(uint64).max);
-        registry.nameSuccessor(address(end), type(uint64).max, 7, Signers.certify(FIRST_VALIDATOR, 7, digest));
+        registry.nameSuccessor(address(end), type(uint64).max, 7, Signers.decide(FIRST_VALIDATOR, 7, digest));
         vm.warp(block.timestamp + 7 days);
     }
 

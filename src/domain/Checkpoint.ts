@@ -91,9 +91,9 @@ export const nextCheckpoint = (parent: CheckpointId, header: Header, totals: Pro
     totalProverGas: totals.gas
   })
 
-/** A BLS aggregate over a checkpoint's digest and who signed. */
+/** The signatures of a checkpoint's or a decision's digest, and who signed. */
 export class QuorumCertificate extends Schema.Class<QuorumCertificate>("lignum/QuorumCertificate")({
-  /** G1 point in EIP-2537 encoding, 128 bytes. */
+  /** 65 bytes for each signer, in the order of the set. For BLS12-381, one aggregate of 128 bytes. */
   signature: HexBytes,
   /** Bit i stands for validator i of the set in force. */
   signers: Schema.BigIntFromString

@@ -1,18 +1,16 @@
-import { bls12_381 } from "@noble/curves/bls12-381.js"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Result, Schema } from "effect"
-import { concat, keccak256, stringToHex, toHex } from "viem"
+import { Result, Schema } from "effect"
+import { keccak256, stringToHex } from "viem"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
-import { BlockHash, CheckpointId, type HexBytes, StateRoot, toAddress, toHex32 } from "../../src/domain/Hash.ts"
+import { BlockHash, CheckpointId, StateRoot, toAddress, toHex32 } from "../../src/domain/Hash.ts"
 import {
-  aggregateSignatures,
+  addSignature,
+  certificateOfSeat,
   certifyDigest,
-  decodeG1,
-  decodeG2,
-  encodeG1,
-  encodeG2,
+  deriveValidatorKeyPair,
   handOverDigest,
+  joinCertificates,
   provePossession,
   quorumOf,
   signDigest,
@@ -24,9 +22,6 @@ import {
   verifyQuorum
 } from "../../src/domain/QuorumCertificate.ts"
 
-const pairs = [0, 1, 2, 3].map((i) => validatorKeyPairFrom(`test/${i}`))
-const keys = [pairs[0]!.publicKey, ...pairs.slice(1).map((pair) => pair.publicKey)] as const
-const set = new ValidatorSet({ epoch: 0n, publicKeys: keys })
 const domain = { chainId: 31337n, registry: toAddress("0x00000000000000000000000000000000000000aa"), epoch: 0n }
 const checkpoint = new Checkpoint({
   parent: CheckpointId.make(`0x${"0".repeat(64)}`),
@@ -37,73 +32,16 @@ const checkpoint = new Checkpoint({
   totalProverGas: 10n
 })
 const digest = checkpointDigest(domain, checkpoint.id)
-const certify = (over: HexBytes, ...indices: ReadonlyArray<number>) =>
-  certifyDigest(over, new Map(indices.map((i) => [i, pairs[i]!.secretKey])))
-const certificate = certify(digest, 0, 2, 3)
 const tagOf = (result: Result.Result<unknown, { readonly _tag: string }>) =>
   Result.isFailure(result) ? result.failure._tag : "ok"
 
-const g1Generator = "0x" +
-  "0000000000000000000000000000000017f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb" +
-  "0000000000000000000000000000000008b3f481e3aaa0f1a09e30ed741d8ae4fcf5e095d5d00af600db18cb2c04b3edd03cc744a2888ae40caa232946c5e7e1"
-const g2Generator = "0x" +
-  "00000000000000000000000000000000024aa2b2f08f0a91260805272dc51051c6e47ad4fa403b02b4510b647ae3d1770bac0326a805bbefd48056c8c121bdb8" +
-  "0000000000000000000000000000000013e02b6052719f607dacd3a088274f65596bd0d09920b61ab5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e" +
-  "000000000000000000000000000000000ce5d527727d6e118cc9cdc6da2e351aadfd9baa8cbdd3a76d429a695160d12c923ac9cc3baca289e193548608b82801" +
-  "000000000000000000000000000000000606c4a02ea734cc32acd2b02bc28b99cb3e287e85a763af267492ab572e99ab3f370d275cec1da1aaa9075ff05f79be"
+describe.each(["secp256k1", "BLS12-381"])("CP-2: quorum certificates of %s", (scheme) => {
+  const pairs = [0, 1, 2, 3].map((i) => deriveValidatorKeyPair(`test/${i}`, scheme))
+  const keys = pairs.map((pair) => pair.publicKey)
+  const set = new ValidatorSet({ epoch: 0n, publicKeys: keys })
+  const certify = (over, ...indices) => certifyDigest(over, new Map(indices.map((i) => [i, pairs[i].secretKey])))
+  const certificate = certify(digest, 0, 2, 3)
 
-describe("encodings of EIP-2537", () => {
-  it("the generators come out as the EIP prints them, and back", () => {
-    assert.strictEqual(encodeG1(bls12_381.G1.Point.BASE), g1Generator)
-    assert.strictEqual(encodeG2(bls12_381.G2.Point.BASE), g2Generator)
-    assert.isTrue(Result.getOrThrow(decodeG1(encodeG1(bls12_381.G1.Point.BASE))).equals(bls12_381.G1.Point.BASE))
-    assert.isTrue(Result.getOrThrow(decodeG2(encodeG2(bls12_381.G2.Point.BASE))).equals(bls12_381.G2.Point.BASE))
-  })
-
-  it.effect.prop(
-    "every point survives the round trip",
-    [Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 1n, maximum: 1n << 250n }))],
-    ([k]) =>
-      Effect.sync(() => {
-        const g1 = bls12_381.G1.Point.BASE.multiply(k)
-        const g2 = bls12_381.G2.Point.BASE.multiply(k)
-        assert.isTrue(Result.getOrThrow(decodeG1(encodeG1(g1))).equals(g1))
-        assert.isTrue(Result.getOrThrow(decodeG2(encodeG2(g2))).equals(g2))
-      }),
-    { arbitrary: { runs: 10 } }
-  )
-
-  it("refuses infinity, points off the curve, points outside the subgroup, unreduced coordinates and other lengths", () => {
-    const reason = (result: Result.Result<unknown, { readonly reason: string }>) =>
-      Result.isFailure(result) ? result.failure.reason : "ok"
-    const fp = (value: bigint) => toHex(value, { size: 64 })
-    const { Fp, Fp2 } = bls12_381.fields
-    assert.match(reason(decodeG1(`0x${"0".repeat(256)}`)), /infinity/)
-    assert.match(reason(decodeG2(`0x${"0".repeat(512)}`)), /infinity/)
-    assert.match(reason(decodeG1(concat([fp(1n), fp(1n)]))), /subgroup/)
-    assert.match(reason(decodeG1(concat([fp(0n), fp(2n)]))), /subgroup/, "(0, 2) lies on the curve and has order 3")
-    const onTwist = Array.from({ length: 50 }, (_, i) => ({ c0: BigInt(i + 1), c1: 0n })).map((x) => {
-      const y2 = Fp2.add(Fp2.mul(Fp2.sqr(x), x), { c0: 4n, c1: 4n })
-      try {
-        return { x, y: Fp2.sqrt(y2) }
-      } catch {
-        return undefined
-      }
-    }).find((found) => found !== undefined)!
-    assert.match(
-      reason(decodeG2(concat([fp(onTwist.x.c0), fp(onTwist.x.c1), fp(onTwist.y.c0), fp(onTwist.y.c1)]))),
-      /subgroup/
-    )
-    const { x, y } = bls12_381.G1.Point.BASE.toAffine()
-    assert.match(reason(decodeG1(concat([fp(x + Fp.ORDER), fp(y)]))), /modulus/)
-    assert.match(reason(decodeG1(`0x01${g1Generator.slice(4)}`)), /modulus/, "the padding is part of the number")
-    assert.match(reason(decodeG1(fp(x))), /64 bytes instead of 128/)
-    assert.match(reason(decodeG2(g1Generator as HexBytes)), /128 bytes instead of 256/)
-    assert.match(reason(decodeG1("0x")), /0 bytes/)
-  })
-})
-
-describe("CP-2: quorum certificates", () => {
   it("a certificate of more than two thirds verifies, by three of four and by all", () => {
     assert.strictEqual(tagOf(verifyCertificate(set, domain, checkpoint, certificate)), "ok")
     assert.strictEqual(tagOf(verifyCertificate(set, domain, checkpoint, certify(digest, 0, 1, 2, 3))), "ok")
@@ -139,15 +77,6 @@ describe("CP-2: quorum certificates", () => {
     assert.strictEqual(tagOf(verifyCertificate(set, domain, checkpoint, claimed)), "SignatureInvalid")
   })
 
-  it("a malformed signature is refused before the pairing", () => {
-    for (const signature of [`0x${"0".repeat(256)}`, "0x", `0x${"f".repeat(256)}`] as const) {
-      assert.strictEqual(
-        tagOf(verifyCertificate(set, domain, checkpoint, new QuorumCertificate({ ...certificate, signature }))),
-        "PointMalformed"
-      )
-    }
-  })
-
   it("the digest is separated by chain, registry, epoch and every field of the checkpoint", () => {
     const other = toAddress("0x00000000000000000000000000000000000000bb")
     for (const changed of [{ ...domain, chainId: 1n }, { ...domain, registry: other }]) {
@@ -172,14 +101,14 @@ describe("CP-2: quorum certificates", () => {
     }
   })
 
-  it("aggregating is order-free and refuses malformed parts", () => {
-    const signatures = pairs.map((pair) => signDigest(pair.secretKey, digest))
-    assert.strictEqual(Result.getOrThrow(aggregateSignatures(signatures)), certify(digest, 0, 1, 2, 3).signature)
-    assert.strictEqual(
-      Result.getOrThrow(aggregateSignatures(signatures)),
-      Result.getOrThrow(aggregateSignatures([...signatures].reverse()))
+  it("joining is order-free and refuses malformed parts", () => {
+    const parts = [certify(digest, 3, 0), certify(digest, 2), certify(digest, 1)]
+    assert.deepStrictEqual(joinCertificates(scheme, parts).success, certify(digest, 0, 1, 2, 3))
+    assert.deepStrictEqual(
+      addSignature(set, digest, certificate, 1, pairs[1].secretKey).success,
+      certify(digest, 0, 1, 2, 3)
     )
-    assert.strictEqual(tagOf(aggregateSignatures([...signatures, "0x00"])), "PointMalformed")
+    assert.isTrue(Result.isFailure(joinCertificates(scheme, [certificate, certificateOfSeat(1, "0x00")])))
   })
 
   it("a set names each validator once and has 1 to 64 of them", () => {
@@ -193,64 +122,14 @@ describe("CP-2: quorum certificates", () => {
     assert.isTrue(Result.isFailure(decode({ epoch: "0", publicKeys: ["0x00"] })))
   })
 
-  it("a key outside the subgroup fails with the validator's index", () => {
-    const broken = new ValidatorSet({
-      epoch: 0n,
-      publicKeys: [encodeG2(bls12_381.G2.Point.ZERO), ...keys.slice(1)] as const
-    })
-    const result = verifyCertificate(broken, domain, checkpoint, certificate)
-    assert.isTrue(
-      Result.isFailure(result) && result.failure._tag === "PointMalformed" &&
-        result.failure.point === "key of validator 0"
-    )
-  })
-})
-
-it("messages are hashed to the curve as in RFC 9380, appendix J.9.1", () => {
-  const domain = "QUUX-V01-CS02-with-BLS12381G1_XMD:SHA-256_SSWU_RO_"
-  for (
-    const [message, x, y] of [
-      [
-        "",
-        "052926add2207b76ca4fa57a8734416c8dc95e24501772c814278700eed6d1e4e8cf62d9c09db0fac349612b759e79a1",
-        "08ba738453bfed09cb546dbb0783dbb3a5f1f566ed67bb6be0e8c67e2e81a4cc68ee29813bb7994998f3eae0c9c6a265"
-      ],
-      [
-        "abc",
-        "03567bc5ef9c690c2ab2ecdf6a96ef1c139cc0b2f284dca0a9a7943388a49a3aee664ba5379a7655d3c68900be2f6903",
-        "0b9c15f3fe6e5cf4211f346271d7b01c8f3b28be689c8429c85b67af215533311f0b8dfaaa154fa6b88176c229f2885d"
-      ],
-      [
-        "abcdef0123456789",
-        "11e0b079dea29a68f0383ee94fed1b940995272407e3bb916bbf268c263ddd57a6a27200a784cbc248e84f357ce82d98",
-        "03a87ae2caf14e8ee52e51fa2ed8eefe80f02457004ba4d486d6aa1f517c0889501dc7413753f9599b099ebcbbd2d709"
-      ],
-      [
-        `q128_${"q".repeat(128)}`,
-        "15f68eaa693b95ccb85215dc65fa81038d69629f70aeee0d0f677cf22285e7bf58d7cb86eefe8f2e9bc3f8cb84fac488",
-        "1807a1d50c29f430b8cafc4f8638dfeeadf51211e1602a5f184443076715f91bb90a48ba1e370edce6ae1062f5e6dd38"
-      ],
-      [
-        `a512_${"a".repeat(512)}`,
-        "082aabae8b7dedb0e78aeb619ad3bfd9277a2f77ba7fad20ef6aabdc6c31d19ba5a6d12283553294c1825c4b3ca2dcfe",
-        "05b84ae5a942248eea39e1d91030458c40153f3b654ab7872d779ad1e942856a20c438e8d99bc8abfbf74729ce1f7ac8"
-      ]
-    ] as const
-  ) {
-    const hashed = bls12_381.shortSignatures.hash(new TextEncoder().encode(message), domain)
-    assert.strictEqual(encodeG1(hashed), `0x${"0".repeat(32)}${x}${"0".repeat(32)}${y}`)
-  }
-})
-
-describe("proof of possession", () => {
-  it("verifies for its own key only", () => {
+  it("a proof of possession verifies for its own key only", () => {
     const a = pairs[0]!
     const b = pairs[1]!
     assert.strictEqual(tagOf(verifyPossession(a.publicKey, provePossession(a))), "ok")
     assert.strictEqual(tagOf(verifyPossession(b.publicKey, provePossession(a))), "SignatureInvalid")
   })
 
-  it("is separated from checkpoint signatures by its tag", () => {
+  it("a checkpoint's signature is no proof of possession", () => {
     const pair = pairs[0]!
     assert.strictEqual(
       tagOf(verifyPossession(pair.publicKey, signDigest(pair.secretKey, keccak256(pair.publicKey)))),
@@ -258,32 +137,25 @@ describe("proof of possession", () => {
     )
   })
 
-  it("stops a rogue key: the owner of a key made of others' keys cannot show possession", () => {
-    const a = pairs[0]!
-    const b = pairs[1]!
-    const rogue = encodeG2(Result.getOrThrow(decodeG2(b.publicKey)).subtract(Result.getOrThrow(decodeG2(a.publicKey))))
-    const forged = new ValidatorSet({ epoch: 0n, publicKeys: [a.publicKey, rogue] })
-    const alone = new QuorumCertificate({ signature: signDigest(b.secretKey, digest), signers: 3n })
-    assert.strictEqual(
-      tagOf(verifyQuorum(forged, digest, alone)),
-      "ok",
-      "the attack works where possession is not checked"
-    )
-    assert.strictEqual(tagOf(verifyPossession(rogue, provePossession({ ...b, publicKey: rogue }))), "SignatureInvalid")
-  })
-})
-
-describe("CP-3: hand-over", () => {
-  it("is certified by the set in force over the new keys", () => {
+  it("CP-3: a hand-over is certified by the set in force over the new keys", () => {
     const next = [validatorKeyPairFrom("next").publicKey]
     const over = handOverDigest(domain, next, 9n)
-    assert.strictEqual(tagOf(verifyQuorum(set, over, certify(over, 1, 2, 3))), "ok")
+    const approved = certifyDigest(over, new Map(pairs.map(({ secretKey }, seat) => [seat, secretKey])), "Decision")
+    assert.strictEqual(tagOf(verifyQuorum(set, over, approved, "Decision")), "ok")
     assert.strictEqual(
-      tagOf(verifyQuorum(set, handOverDigest(domain, keys, 9n), certify(over, 1, 2, 3))),
+      tagOf(verifyQuorum(set, handOverDigest(domain, keys, 9n), approved, "Decision")),
       "SignatureInvalid"
     )
     assert.notStrictEqual(over, handOverDigest({ ...domain, epoch: 1n }, next, 9n))
     assert.notStrictEqual(over, handOverDigest(domain, next, 10n))
     assert.notStrictEqual(over, keccak256(stringToHex("lignum.handover.v1")))
   })
+})
+
+it("a text gives each scheme its own secret, and a set has one scheme", () => {
+  const pair = validatorKeyPairFrom("a")
+  const old = pair.deriveFor("BLS12-381")
+  assert.deepStrictEqual([pair.secretKey.scheme, old.secretKey.scheme], ["secp256k1", "BLS12-381"])
+  assert.notDeepEqual(pair.secretKey.bytes, old.secretKey.bytes)
+  assert.isFalse(Schema.is(ValidatorSet.fields.publicKeys)([pair.publicKey, old.publicKey]))
 })

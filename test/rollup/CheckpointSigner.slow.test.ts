@@ -164,7 +164,7 @@ describe("lignum validator", () => {
           Effect.map(Effect.flip(certify(keyFile, line)), ({ message }) => message)
         assert.match(
           yield* refusal(keyFiles[2]!, certified.replace(`"signers":"13"`, `"signers":"1"`)),
-          /was not signed: the aggregate signature does not verify/
+          /was not signed: the signature does not verify/
         )
         yield* create(at("stranger.key"))
         assert.match(yield* refusal(at("stranger.key"), request), /is not in L1's current validator set/)

@@ -9,6 +9,7 @@ import { createTestClient, createWalletClient, http, publicActions, toHex } from
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { Header } from "../../src/domain/Block.ts"
+import { defaultScheme } from "../../src/domain/QuorumCertificate.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { devnetGenesis, DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { devnetValidatorRegistration } from "../../src/devnet/ledger/Validators.ts"
@@ -21,7 +22,6 @@ import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 
 const ledger = new DevnetLedgerConfig({})
-const { possessions, publicKeys } = devnetValidatorRegistration(ledger)
 export const account = mnemonicToAccount("test test test test test test test test test test test junk")
 /** How many transactions a deployment has: one for each contract, and the payment to the protocol reserve. */
 export const transactions = 7
@@ -35,7 +35,8 @@ export const writeAddresses = Effect.fnUntraced(function*(at: (name: string) => 
 })
 
 /** A folder with the configuration of a rollup for a running L1. */
-export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }: { chainId?: number; url: string }) {
+export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, scheme = defaultScheme, url }) {
+  const { possessions, publicKeys } = devnetValidatorRegistration(ledger, scheme)
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-deploy-"))),
     (path) => Effect.sync(() => rmSync(path, { recursive: true }))
@@ -71,6 +72,7 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }
     configure,
     configuration,
     deploy: deployRollup(at("rollup.json")),
+    scheme,
     url,
     refusal: Effect.map(Effect.flip(deployRollup(at("rollup.json"))), ({ message }) => message),
     sent: Effect.promise(() => chain.getTransactionCount({ address: account.address })),
@@ -79,14 +81,24 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }
 })
 
 /** An L1, and a folder with the configuration of a rollup for it. */
-export const setting = Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ url }))
+const settingOf = (scheme?) =>
+  Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ scheme, url }))
+export const setting = settingOf()
 
 /** A test with such a setting. */
 export const live = (
   name: string,
-  test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>
+  test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>,
+  scheme?
 ) =>
   it.live(
     name,
-    () => Effect.flatMap(setting, test).pipe(Effect.scoped, Effect.provide([NodeServices.layer, Logger.layer([])]))
+    () =>
+      Effect.flatMap(settingOf(scheme), test).pipe(
+        Effect.scoped,
+        Effect.provide([NodeServices.layer, Logger.layer([])])
+      )
   )
+
+/** A test whose setting has BLS validators, as the contracts of a release up to 0.12.0 need. */
+export const liveWithBls = (name, test) => live(name, test, "BLS12-381")

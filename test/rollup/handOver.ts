@@ -22,7 +22,8 @@ export const handOver = (
     const digest = await chain.readContract({ ...registry, functionName: "handOverDigest", args: [keys, validUntil] })
     const { signature, signers } = certifyDigest(
       digest,
-      new Map(before.map(({ secretKey }, index) => [index, secretKey]))
+      new Map(before.map(({ secretKey }, index) => [index, secretKey])),
+      "Decision"
     )
     const args = [keys, concat(after.map(provePossession)), validUntil, signers, signature] as const
     return await wallet.writeContract({ ...registry, functionName: "handOver", args })

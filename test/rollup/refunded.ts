@@ -42,7 +42,7 @@ export const assertCovered = ({ gas, refund }) => {
 }
 
 /** Registers three provers. Returns a function that settles the next blocks, and tells their gas and its refund. */
-export const startSettling = async (url, joinFile, genesis) => {
+export const startSettling = async (url, joinFile, genesis, scheme?) => {
   const client = createWalletClient({ transport: http(url), cacheTime: 0, pollingInterval: 50 }).extend(publicActions)
   const registry = { address: joinFile.registry, abi: abis.checkpointRegistryAbi }
   const vault = { address: joinFile.vault, abi: abis.rewardVaultAbi }
@@ -65,7 +65,7 @@ export const startSettling = async (url, joinFile, genesis) => {
     while (chain.at(-1).number < end) {
       const next = checkpointOf(chain.at(-1), headerOf(chain.at(-1).number + interval))
       const digest = await client.readContract({ ...registry, functionName: "checkpointDigest", args: [next.id] })
-      const args = [encodeCheckpoint(next), 1n, signDigest(pairs[0].secretKey, digest)]
+      const args = [encodeCheckpoint(next), 1n, signDigest(pairs[0].deriveFor(scheme).secretKey, digest)]
       await send({ ...registry, functionName: "register", args })
       chain.push(next)
     }

@@ -5,8 +5,11 @@ import {Checkpoint, CheckpointRecord} from "../Types.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";
 
 /// @notice The single chain of L1 checkpoints, and the validator set that certifies them (CP-1 to CP-4) and appoints
-/// the `StateUpdate` contract (ST-10, ST-11). If there is a governor, it calls `handOver` and `nameSuccessor` in the
-/// validators' place, and may call `switchOff`. It passes no signers and an empty signature (CP-5).
+/// the `StateUpdate` contract (ST-10, ST-11). If there is a governor, it calls `handOver`, `changeScheme` and
+/// `nameSuccessor` in the validators' place, and may call `switchOff`. It passes no signers and an empty signature
+/// (CP-5).
+/// @dev Lengths are those of the built-in signature scheme. A registry from before version 0.13.0 has BLS keys of 256
+/// bytes and BLS signatures of 128 bytes, and lacks the functions for schemes (CP-8).
 interface ICheckpointRegistry {
     /// @notice A checkpoint was registered. The event has its preimage and certificate, so a watcher can verify both
     /// from events alone.
@@ -18,7 +21,7 @@ interface ICheckpointRegistry {
     /// @param totalProverFees Prover fees of all blocks up to it, in wei (RW-8).
     /// @param totalProverGas Prover gas of the same blocks (RW-8).
     /// @param signers Bit i is set if validator i of the current set signed; zero for genesis.
-    /// @param signature Aggregate signature, a G1 point in EIP-2537 encoding; empty for genesis.
+    /// @param signature Their signatures, as `register` took them; empty for genesis.
     event CheckpointRegistered(
         bytes32 indexed id,
         bytes32 indexed parentId,
@@ -34,8 +37,13 @@ interface ICheckpointRegistry {
     /// @notice A new validator set is in force, from deployment (epoch 0) or by a hand-over (CP-3).
     /// @param epoch Number of the set.
     /// @param validators Its number of validators.
-    /// @param keys Their public keys in order, 256 bytes each (G2 points in EIP-2537 encoding).
+    /// @param keys Their public keys in order, 20 bytes each.
     event ValidatorSetChanged(uint64 indexed epoch, uint256 validators, bytes keys);
+    /// @notice A contract checks the signatures of this validator set (CP-8). The event follows `ValidatorSetChanged`
+    /// of every such set. A set of the built-in scheme has none.
+    /// @param epoch Number of the set.
+    /// @param scheme The contract, an `ISignatureScheme`.
+    event SchemeNamed(uint64 indexed epoch, address indexed scheme);
 
     /// @notice The chain was reverted because its oldest unsettled checkpoint exceeded its deadline (CP-4). No
     /// checkpoint after the new head can be proven or continued any more.
@@ -80,14 +88,14 @@ interface ICheckpointRegistry {
     error CP2_SignatureInvalid();
     /// @notice The decision expired at this L1 time. Propose it again.
     error CP3_DecisionExpired(uint64 validUntil);
-    /// @notice Wrong length: there must be 256 bytes per key, 128 bytes per proof of possession, and equally many of
+    /// @notice Wrong length: there must be 20 bytes per key, 65 bytes per proof of possession, and equally many of
     /// both.
     error CP3_KeysMalformed(uint256 keyBytes, uint256 possessionBytes);
     /// @notice A set has 1 to `most` validators.
     error CP3_ValidatorCount(uint256 given, uint256 most);
     /// @notice Validators `first` and `second` have the same key. Each validator needs its own.
     error CP3_DuplicateKey(uint256 first, uint256 second);
-    /// @notice Validator `index` has no valid proof of possession, or its key is not in the right subgroup.
+    /// @notice Validator `index` has no valid proof of possession.
     error CP3_PossessionInvalid(uint256 index);
 
     /// @notice The checkpoint was registered before and reverted (CP-4). Build other blocks on the last settled block.
@@ -112,20 +120,35 @@ interface ICheckpointRegistry {
     /// @notice Appends a certified checkpoint to the chain (CP-1, CP-2). Anyone may relay it.
     /// @param checkpoint The next checkpoint: its parent is the head, its number above the head's.
     /// @param signers Bit i is set if validator i of the current set signed.
-    /// @param signature Aggregate of their signatures over `checkpointDigest`, a G1 point in EIP-2537 encoding (128
-    /// bytes).
+    /// @param signature Their signatures of `checkpointDigest`, 65 bytes each, in the order of the bitmap.
     /// @return id Key of the checkpoint, the new head.
     function register(Checkpoint calldata checkpoint, uint256 signers, bytes calldata signature)
         external
         returns (bytes32 id);
 
-    /// @notice Replaces the validator set, with a certificate of the current one (CP-3).
-    /// @param keys The new keys, 256 bytes each, in the order of the bitmap.
-    /// @param possessions Proofs of possession, 128 bytes each, in the same order.
+    /// @notice Replaces the validator set, with a certificate of the current one (CP-3). The signature scheme stays.
+    /// @param keys The new keys, 20 bytes each, in the order of the bitmap.
+    /// @param possessions Proofs of possession, 65 bytes each, in the same order.
     /// @param validUntil Last L1 time at which the hand-over is valid, so that an abandoned one expires.
     /// @param signers Bit i is set if validator i of the *current* set signed.
-    /// @param signature Aggregate of their signatures over `handOverDigest`.
+    /// @param signature Their signatures of `handOverDigest`.
     function handOver(
+        bytes calldata keys,
+        bytes calldata possessions,
+        uint64 validUntil,
+        uint256 signers,
+        bytes calldata signature
+    ) external;
+
+    /// @notice Replaces the validator set and its signature scheme, with a certificate of the current set (CP-8).
+    /// @param scheme An `ISignatureScheme`; zero for the built-in scheme.
+    /// @param keys The new keys, in that scheme's encoding and in the order of the bitmap.
+    /// @param possessions Proofs of possession, in the same order.
+    /// @param validUntil Last L1 time at which the decision is valid.
+    /// @param signers Bit i is set if validator i of the *current* set signed.
+    /// @param signature Their signatures of `changeSchemeDigest`, by the *current* scheme.
+    function changeScheme(
+        address scheme,
         bytes calldata keys,
         bytes calldata possessions,
         uint64 validUntil,
@@ -138,7 +161,7 @@ interface ICheckpointRegistry {
     /// @param successor_ The next `StateUpdate` contract; zero to withdraw the one that is named.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @param signers Bit i is set if validator i of the current set signed.
-    /// @param signature Aggregate of their signatures over `successorDigest`.
+    /// @param signature Their signatures of `successorDigest`.
     function nameSuccessor(address successor_, uint64 validUntil, uint256 signers, bytes calldata signature) external;
 
     /// @notice Activates the named successor once its delay is over, and within the same time again (ST-10). Anyone may
@@ -151,7 +174,7 @@ interface ICheckpointRegistry {
     /// @param system Id of the proof system.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @param signers Bit i is set if validator i of the current set signed.
-    /// @param signature Aggregate of their signatures over `switchOffDigest`.
+    /// @param signature Their signatures of `switchOffDigest`.
     function switchOff(address stateUpdate_, uint8 system, uint64 validUntil, uint256 signers, bytes calldata signature)
         external;
 
@@ -231,32 +254,43 @@ interface ICheckpointRegistry {
     /// @return validators Its number of validators.
     function validatorSet() external view returns (uint64 epoch, uint256 validators);
 
+    /// @notice The signature scheme of the current set (CP-8).
+    /// @return The address of an `ISignatureScheme`; zero for the built-in scheme.
+    function signatureScheme() external view returns (address);
+
     /// @notice Public keys of the current set.
-    /// @return 256 bytes each, in the order of the bitmap.
+    /// @return 20 bytes each, in the order of the bitmap.
     function validatorKeys() external view returns (bytes memory);
 
     /// @notice The digest that the current validators sign for a checkpoint (CP-2).
     /// @param id Key of the checkpoint.
-    /// @return 32 bytes, the message to hash to the curve.
+    /// @return The value of the EIP-712 type `Checkpoint(bytes32 digest)`.
     function checkpointDigest(bytes32 id) external view returns (bytes32);
 
     /// @notice The digest that the current validators sign for a hand-over (CP-3).
-    /// @param keys The new keys, 256 bytes each.
+    /// @param keys The new keys, 20 bytes each.
     /// @param validUntil Last L1 time at which the hand-over is valid.
-    /// @return 32 bytes, the message to hash to the curve.
+    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`.
     function handOverDigest(bytes calldata keys, uint64 validUntil) external view returns (bytes32);
+
+    /// @notice The digest that the current validators sign for a change of the signature scheme (CP-8).
+    /// @param scheme The next scheme; zero for the built-in one.
+    /// @param keys The new keys.
+    /// @param validUntil Last L1 time at which the decision is valid.
+    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`.
+    function changeSchemeDigest(address scheme, bytes calldata keys, uint64 validUntil) external view returns (bytes32);
 
     /// @notice The digest that the current validators sign to name a successor (ST-10). It changes with each such
     /// decision.
     /// @param successor_ The next `StateUpdate` contract; zero to withdraw the one that is named.
     /// @param validUntil Last L1 time at which the decision is valid.
-    /// @return 32 bytes, the message to hash to the curve.
+    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`.
     function successorDigest(address successor_, uint64 validUntil) external view returns (bytes32);
 
     /// @notice The digest that the current validators sign to switch off a verifier (ST-11).
     /// @param stateUpdate_ The active `StateUpdate` contract or its named successor.
     /// @param system Id of the proof system.
     /// @param validUntil Last L1 time at which the decision is valid.
-    /// @return 32 bytes, the message to hash to the curve.
+    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`.
     function switchOffDigest(address stateUpdate_, uint8 system, uint64 validUntil) external view returns (bytes32);
 }

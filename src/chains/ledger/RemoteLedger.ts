@@ -30,7 +30,7 @@ import { canResume, type Resumable, resuming } from "./Resuming.ts"
 /** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
 const maxAnswer = 16 * 1024 * 1024
 
-/** The longest line of a stream. Headers and checkpoints have less than 2 KiB. */
+/** The longest line of a stream. Headers and checkpoints have less than 10 KiB. */
 const maxLine = 64 * 1024
 
 /** Time limit for each MiB of an answer. So a slow line brings a long one, but a server cannot drip one for ever. */

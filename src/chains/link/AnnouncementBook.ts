@@ -3,6 +3,7 @@
  */
 import { Clock, Effect, Equal } from "effect"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import type { UnknownScheme } from "../../domain/signatures/SignatureScheme.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { JoinFile } from "../JoinFile.ts"
 import type { L1Client } from "../l1/L1Client.ts"
@@ -43,6 +44,8 @@ export class AnnouncementBook {
   readonly #newest = new Map<ValidatorKey, Announcement>()
   #seated: ReadonlyArray<ValidatorKey>
   #seatsReadAt = -Infinity
+  /** Whether this version cannot verify L1's validators. The keys in `#seated` are then former ones (CP-8). */
+  #isSchemeUnknown = false
 
   /** Creates an empty book. The keys in `join` count as L1's validator set until that is read. */
   constructor(join: JoinFile) {
@@ -71,6 +74,7 @@ export class AnnouncementBook {
     offered: ReadonlyArray<SignedAnnouncement>
   ): Effect.fn.Return<ReadonlySet<Verdict>> {
     const verdicts = new Set<Verdict>()
+    if (this.#isSchemeUnknown) return verdicts
     for (const signed of new Map(offered.map((each) => [each.publicKey, each])).values()) {
       const now = yield* Clock.currentTimeMillis
       const verdict = judgeAnnouncement(signed, {
@@ -100,11 +104,21 @@ export class AnnouncementBook {
     const now = yield* uptime
     const isDue = now - this.#seatsReadAt >= seatsTtlMillis || stated.some((keys) => !Equal.equals(keys, this.#seated))
     if (!isDue || this.#join.source === undefined) return
-    const reading = Effect.sandbox(Effect.timeout(readSeated(this.#join), "30 seconds"))
+    const read = Effect.tapErrorTag(readSeated(this.#join), "UnknownScheme", (error) => this.#forgetAll(error))
+    const reading = Effect.sandbox(Effect.timeout(read, "30 seconds"))
     const seated = yield* Effect.orElseSucceed(reading, () => undefined)
     if (seated === undefined) return
     this.#seated = seated
     this.#seatsReadAt = now
+    this.#isSchemeUnknown = false
     for (const publicKey of this.#newest.keys()) if (!seated.includes(publicKey)) this.#newest.delete(publicKey)
   })
+
+  /** Forgets all announcements, and takes no more until L1 has a known scheme again. Logs the cause once. */
+  #forgetAll({ message }: UnknownScheme): Effect.Effect<void> {
+    const isNews = !this.#isSchemeUnknown
+    this.#isSchemeUnknown = true
+    this.#newest.clear()
+    return isNews ? Effect.logError(`cannot follow the rollup's link, because ${message}`) : Effect.void
+  }
 }

@@ -5,24 +5,29 @@ import { Effect, Equal, Record, Result } from "effect"
 import { concat, pad } from "viem/utils"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import { UnknownScheme } from "../../domain/signatures/SignatureScheme.ts"
 import { JoinFile } from "../JoinFile.ts"
 import { L1StepFailed } from "../l1/account/AccountSteps.ts"
 import { CreationSearch } from "../l1/contracts/CreationSearch.ts"
 import { requirementsOf } from "../l1/contracts/DeploymentCheck.ts"
-import { readOne, registryGetters } from "../l1/contracts/Getters.ts"
+import { validatorsAt } from "../l1/contracts/Getters.ts"
 import { readParameters } from "../l1/contracts/UpgradableParameters.ts"
 import { readLineage, readVerifierAddress } from "../l1/contracts/Successors.ts"
 import { type L1Client, l1Reader, readL1 } from "../l1/L1Client.ts"
-import { decodeValidators } from "../l1/logs/EventDecoder.ts"
 
 const step = "comparing the link's join.json with L1"
 
-/** Reads the keys in L1's validator set, with one request. */
-export const readSeated = (join: JoinFile): Effect.Effect<ReadonlyArray<ValidatorKey>, L1StepFailed, L1Client> =>
-  readL1(step, async (client) => {
-    const keys = await readOne(client, "latest", registryGetters(join).validatorKeys)
-    return decodeValidators({ epoch: 0n, keys }).publicKeys
-  })
+/** Reads the keys in L1's validator set. */
+export const readSeated = Effect.fnUntraced(function*(
+  join: JoinFile
+): Effect.fn.Return<ReadonlyArray<ValidatorKey>, L1StepFailed | UnknownScheme, L1Client> {
+  const found = yield* readL1(step, (client) =>
+    validatorsAt(client, "latest", join).catch((error: unknown) => {
+      if (error instanceof UnknownScheme) return error
+      throw error
+    }))
+  return found instanceof UnknownScheme ? yield* found : found.publicKeys
+})
 
 export interface ConfirmOptions {
   /** The reader's current file. */

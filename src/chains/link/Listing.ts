@@ -32,7 +32,7 @@ export type Listing = typeof Listing.Type
 
 export const emptyListing: Listing = { validators: [], ledgers: [], peers: [] }
 
-/** Returns a short name for a validator's key, which has 256 bytes. */
+/** Returns a short name for a validator's key, which has up to 256 bytes. */
 export const keyIdOf = (publicKey: ValidatorKey): string => keccak256(publicKey).slice(2, 34)
 
 /** Returns all of a listing's validator URLs, ledger URLs and peer addresses. */

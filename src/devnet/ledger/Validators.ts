@@ -5,19 +5,20 @@ import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import {
   certifyDigest,
+  deriveValidatorKeyPair,
   provePossession,
   quorumOf,
   type ValidatorKey,
   type ValidatorKeyPair,
-  validatorKeyPairFrom,
   ValidatorSet
 } from "../../domain/QuorumCertificate.ts"
+import type { SchemeName } from "../../domain/signatures/SignatureScheme.ts"
 import type { DevnetLedgerConfig } from "./DevnetLedgerConfig.ts"
 import { seededRandom } from "./SeededRandom.ts"
 
-/** The validators' key pairs, in the order of the signer bitmap. */
-export const devnetValidatorKeys = (config: DevnetLedgerConfig): ReadonlyArray<ValidatorKeyPair> =>
-  Array.from({ length: config.validators }, (_, index) => validatorKeyPairFrom(`${config.seed}/${index}`))
+/** The validators' key pairs, in the order of the signer bitmap. A stored devnet may have another scheme. */
+export const devnetValidatorKeys = (config: DevnetLedgerConfig, scheme?: SchemeName): ReadonlyArray<ValidatorKeyPair> =>
+  Array.from({ length: config.validators }, (_, index) => deriveValidatorKeyPair(`${config.seed}/${index}`, scheme))
 
 /** The validator set as a verifier needs it. */
 export const devnetValidatorSet = (config: DevnetLedgerConfig, epoch = 0n): ValidatorSet => {
@@ -27,9 +28,10 @@ export const devnetValidatorSet = (config: DevnetLedgerConfig, epoch = 0n): Vali
 
 /** What the registry on L1 is deployed with: the public keys and a proof of possession for each, in order. */
 export const devnetValidatorRegistration = (
-  config: DevnetLedgerConfig
+  config: DevnetLedgerConfig,
+  scheme?: SchemeName
 ): { readonly publicKeys: ReadonlyArray<ValidatorKey>; readonly possessions: ReadonlyArray<HexBytes> } => {
-  const pairs = devnetValidatorKeys(config)
+  const pairs = devnetValidatorKeys(config, scheme)
   return { publicKeys: pairs.map((pair) => pair.publicKey), possessions: pairs.map(provePossession) }
 }
 

@@ -2,6 +2,7 @@
  * Conditions of L1, its providers and the rollup's contracts.
  */
 import { Schema } from "effect"
+import { unknownSchemeRemedy } from "../signatures/SignatureScheme.ts"
 import { BlockNumber } from "../Amount.ts"
 import { ether } from "../Ether.ts"
 import { Address } from "../Hash.ts"
@@ -35,6 +36,7 @@ export const chainConditions = {
     facts: { reason: Schema.String },
     message: ({ reason }) => reason,
     cure: ({ reason }, { self }) => {
+      if (reason.includes(unknownSchemeRemedy)) return "Upgrade lignum to the version that the rollup's team names."
       const first = accessCure(reason, "the provider's URL") ?? "Check the L1 provider and its limits"
       return `${first}, or configure another one. The ${self} keeps asking.`
     }

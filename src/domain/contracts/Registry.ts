@@ -170,13 +170,13 @@ export const handOver = (
 ): Result.Result<Outcome<Registry>, Refusal> =>
   Result.gen(function*() {
     yield* requireDecision(registry, { ...signed, validUntil }, now)
-    if (validators.length === 0 || validators.length > maxValidators) {
-      return yield* refuse("CP3_ValidatorCount", BigInt(validators.length), BigInt(maxValidators))
-    }
     for (const [index, { key, possessionHolds }] of validators.entries()) {
       const first = validators.findIndex((each) => each.key === key)
       if (first < index) return yield* refuse("CP3_DuplicateKey", BigInt(first), BigInt(index))
       if (!possessionHolds) return yield* refuse("CP3_PossessionInvalid", BigInt(index))
+    }
+    if (validators.length === 0 || validators.length > maxValidators) {
+      return yield* refuse("CP3_ValidatorCount", BigInt(validators.length), BigInt(maxValidators))
     }
     const epoch = registry.epoch + 1n
     return {

@@ -1,24 +1,21 @@
 /**
  * The validators' signatures of one digest.
  *
- * Checking a signature takes two pairings, so 64 of them would take seconds. Checking their sum takes the same two. So
- * signatures wait until a caller needs the verdict, and only a wrong sum is halved until the wrong signers are found.
+ * Checking a BLS signature takes two pairings, and checking the sum of 64 takes the same two. So signatures wait until
+ * a caller needs the verdict, and only a wrong sum is halved until the wrong signers are found.
  * Wrong signatures that cancel each other out do no harm, because a valid sum is never taken apart.
  */
 import { Result } from "effect"
-import { QuorumCertificate } from "../Checkpoint.ts"
+import type { QuorumCertificate } from "../Checkpoint.ts"
 import type { Bytes32, HexBytes } from "../Hash.ts"
-import { aggregateSignatures, type ValidatorSet, verifySum } from "../QuorumCertificate.ts"
-
-/** Returns the signers' bitmap, in which bit i is set for seat i. */
-const bitmapOf = (seats: ReadonlyArray<number>): bigint => seats.reduce((bits, seat) => bits | 1n << BigInt(seat), 0n)
+import { certificateOfSeat, joinCertificates, type ValidatorSet, verifySum } from "../QuorumCertificate.ts"
 
 export class SignatureSum {
   readonly #validators: ValidatorSet
   readonly #digest: Bytes32
   readonly #unchecked = new Map<number, HexBytes>()
   readonly #validSeats = new Set<number>()
-  readonly #validSums: Array<HexBytes> = []
+  readonly #validSums: Array<QuorumCertificate> = []
 
   constructor(validators: ValidatorSet, digest: Bytes32) {
     this.#validators = validators
@@ -54,18 +51,17 @@ export class SignatureSum {
 
   /** The sum of the checked signatures. */
   get certificate(): QuorumCertificate {
-    const signature = Result.getOrThrow(aggregateSignatures(this.#validSums))
-    return new QuorumCertificate({ signature, signers: bitmapOf([...this.#validSeats]) })
+    return Result.getOrThrow(joinCertificates(this.#validators.scheme, this.#validSums))
   }
 
   /**
    * Verifies the aggregate of some seats' signatures, and keeps it if valid. Otherwise bisects to find the valid ones.
    */
   #keepValid(seats: ReadonlyArray<number>): void {
-    const signature = Result.getOrUndefined(aggregateSignatures(seats.map((seat) => this.#unchecked.get(seat)!)))
-    const sum = signature && new QuorumCertificate({ signature, signers: bitmapOf(seats) })
+    const parts = seats.map((seat) => certificateOfSeat(seat, this.#unchecked.get(seat)!))
+    const sum = Result.getOrUndefined(joinCertificates(this.#validators.scheme, parts))
     if (sum !== undefined && verifySum(this.#validators, this.#digest, sum)) {
-      this.#validSums.push(sum.signature)
+      this.#validSums.push(sum)
       for (const seat of seats) this.#validSeats.add(seat)
     } else if (seats.length > 1) {
       const half = Math.floor(seats.length / 2)

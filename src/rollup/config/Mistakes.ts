@@ -1,10 +1,12 @@
 /**
  * Finds values in a `rollup.json` that are valid, and probably a mistake. `configure` and `deploy` both use it.
  */
-import { Effect, FileSystem } from "effect"
+import { Array, Effect, FileSystem, Redacted } from "effect"
+import { privateKeyToAddress } from "viem/accounts"
 import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
 import { isDevelopmentChain, isPublicTestnet } from "../../domain/DevelopmentChain.ts"
 import { shortAmount } from "../../domain/Ether.ts"
+import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import type { RollupFile } from "./RollupFile.ts"
 
@@ -36,14 +38,16 @@ function* witnessWarnings({ developmentKeys, l1: { chainId }, source }: RollupFi
 }
 
 /**
- * Whether a key file holds a validator's key. Both kinds of key are 32 bytes in hex, so only the public key
- * distinguishes them.
+ * Whether a key file holds a validator's key: as the validator's own file, or as the bare number of its address.
  */
 const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }: RollupFile) {
   // A pipe gives its key only once.
   if ((yield* (yield* FileSystem.FileSystem).stat(path)).type !== "File") return false
-  const { publicKey } = yield* readValidatorKey(path)
-  return validators.some((validator) => validator.publicKey === publicKey)
+  const keys = yield* Effect.all([
+    Effect.option(Effect.map(readValidatorKey(path), ({ publicKey }): string => publicKey)),
+    Effect.option(Effect.map(readPrivateKey(path), (key) => privateKeyToAddress(Redacted.value(key)).toLowerCase()))
+  ])
+  return validators.some(({ publicKey }) => Array.getSomes(keys).includes(publicKey))
 }, Effect.orElseSucceed(() => false))
 
 const sharedKey = "`l1.keyFile` is a validator's key, so that validator could spend the rollup's ether, and the " +

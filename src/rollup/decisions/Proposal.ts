@@ -141,5 +141,8 @@ export const callOf = ({ decision, validUntil }: Proposal, { signature, signers 
 
 export { timeOf } from "../../domain/SpanText.ts"
 
-/** Abbreviates a validator's key to its last 16 bytes, which are too many to find another key that has them. */
-export const shortKey = (key: ValidatorKey): string => `…${key.slice(-32)}`
+/**
+ * Returns an address whole. Abbreviates a longer key to its last 16 bytes, which are too many to find another key that
+ * has them.
+ */
+export const shortKey = (key: ValidatorKey): string => key.length <= 42 ? key : `…${key.slice(-32)}`

@@ -10,6 +10,7 @@ import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import {
   quorumOf,
+  schemeOf,
   signDigest,
   type ValidatorKey,
   type ValidatorKeyPair,
@@ -51,8 +52,8 @@ export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built" 
 }
 
 /**
- * Returns the review's lines on which validators leave, stay and join. Fails if the set is unchanged or a proof of
- * possession is wrong.
+ * Returns the review's lines on which validators leave, stay and join. Fails if the set is unchanged, a key is of
+ * another signature scheme, or a proof of possession is wrong.
  */
 const describeHandOver = Effect.fnUntraced(function*(
   { deployment, registry, validator }: Reviewer & Review,
@@ -62,6 +63,15 @@ const describeHandOver = Effect.fnUntraced(function*(
   const after = keysOf(validators)
   if (before.join() === after.join()) {
     return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
+  }
+  const { scheme } = registry.validators
+  const unfit = after.find((key) => schemeOf(key) !== scheme)
+  if (unfit !== undefined) {
+    return yield* refuse(
+      `${shortKey(unfit)} is a ${schemeOf(unfit)} key, and this rollup's validators sign with ${scheme}. ` +
+        "Its owner must make a new key file with `lignum validator create`, in a folder that has this rollup's " +
+        "join.json. A rollup with its own sequencer needs its rollup.json and addresses.json there"
+    )
   }
   const unproven = validators.find(({ possession, publicKey }) =>
     Result.isFailure(verifyPossession(publicKey, possession))
@@ -194,5 +204,5 @@ export const reviewProposal = Effect.fnUntraced(
 export const approvalOf = (proposal: Proposal, { publicKey, secretKey }: ValidatorKeyPair): Approval => ({
   proposal,
   validator: publicKey,
-  signature: signDigest(secretKey, digestOf(proposal))
+  signature: signDigest(secretKey, digestOf(proposal), "Decision")
 })

@@ -15,10 +15,10 @@ import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 import type { Unit } from "../../domain/BatchWords.ts"
 
 /**
- * The extra gas for each validator that has not signed. The registry reads and subtracts its key, which takes about
- * 2,200.
+ * The most gas by which one signer changes a registration, with room for a dearer `ecrecover`. A signature of secp256k1
+ * adds about 5,500. With BLS, it is an absent signer that adds about 2,200.
  */
-const absentSignerGas = 4_000n
+const signerGas = 10_000n
 
 /** Returns the transaction that registers a certified checkpoint, with its step name for logs. */
 const callFor = (registry: Address, { certificate, checkpoint }: CertifiedCheckpoint, unit: Unit): TxCandidate => {
@@ -45,8 +45,8 @@ export const estimateFirstRegistration = (
 }
 
 /**
- * Returns the transactions that register a chain. Each gets the gas estimate of the first one, plus `absentSignerGas`
- * for each signer that it has fewer.
+ * Returns the transactions that register a chain. Each gets the gas estimate of the first one, plus `signerGas` for
+ * each signer that it has more or fewer.
  *
  * A registration cannot be estimated before its parent is included, and a fixed gas limit would fail when L1 reprices
  * storage. All write the same number of storage slots.
@@ -60,8 +60,8 @@ export const registrationsOf = Effect.fnUntraced(function*(
   )
   const unit = yield* currentBlockNoun
   return chain.map((certified) => {
-    const moreAbsent = BigInt(Math.max(signersOf(chain[0]) - signersOf(certified), 0))
-    const estimate = Effect.map(firstGas, (gas) => gas + moreAbsent * absentSignerGas)
+    const difference = BigInt(Math.abs(signersOf(chain[0]) - signersOf(certified)))
+    const estimate = Effect.map(firstGas, (gas) => gas + difference * signerGas)
     return { ...callFor(registry, certified, unit), estimate }
   })
 })

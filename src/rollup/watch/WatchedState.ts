@@ -77,9 +77,9 @@ export const readWatchedState = async (
   const registry = registryGetters(contracts)
   const vault = vaultGetters(contracts)
   const { count, proverAt } = proverGetters(contracts)
-  const { genesis, successionDelay, successor, ...lasting } = await readAt(client, block, {
+  const { genesis, knownScheme: _, successionDelay, successor, ...lasting } = await readAt(client, block, {
     ...Struct.pick(registry, ["stateUpdate", "headId", "successor", "successionDelay"]),
-    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor", "epoch"]),
+    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor", "epoch", "knownScheme"]),
     genesis: registry.record(contracts.genesis),
     ...Struct.pick(vault, ["owed", "fund"]),
     reverts: registry.generation,

@@ -12,7 +12,7 @@ import {
 import { fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
 import { decideCopy } from "../../../src/chains/link/Following.ts"
 import { emptyListing, keyIdOf } from "../../../src/chains/link/Listing.ts"
-import { checkpointDst, decodeG1, decodeG2, verifyWith } from "../../../src/domain/QuorumCertificate.ts"
+import { verifySignature } from "../../../src/domain/QuorumCertificate.ts"
 import { isSignedStatement } from "../../../src/domain/ValidatorStatement.ts"
 import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { agreedTerms, signTerms } from "../../../src/rollup/terms/ValidatorTerms.ts"
@@ -60,11 +60,8 @@ it("LK-1: a signature holds for one rollup, one key and one kind of message", ()
     parseAbiParameters("uint256, address, bytes32, string"),
     [BigInt(whole.chainId), whole.registry, whole.genesis, signed.message]
   ))
-  const holdsUnder = (tag) => {
-    return Result.isSuccess(verifyWith(decodeG1(signed.signature).success, digest, tag, decodeG2(a).success))
-  }
-  const tags = ["LIGNUM-ANNOUNCEMENT-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_", checkpointDst]
-  expect(tags.map(holdsUnder)).toEqual([true, false])
+  const holdsFor = (purpose) => Result.isSuccess(verifySignature([a], digest, signed.signature, purpose))
+  expect(["Announcement", "Checkpoint"].map(holdsFor)).toEqual([true, false])
 })
 
 it("LK-6: terms count once for each seated key that has signed them", () => {

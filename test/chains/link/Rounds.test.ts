@@ -40,6 +40,21 @@ test("LK-2: a book keeps each seated key's newest announcement, and nothing afte
   expect([book.seated, times()]).toEqual([keys, [6]])
 })
 
+test("CP-8: a book takes no announcement while L1 has an unknown scheme", function*(world) {
+  const book = new AnnouncementBook(yield* readJoinFile(world.path))
+  const logged = []
+  const logger = Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))])
+  yield* book.add([ofTeam])
+  world.scheme = whole.vault
+  yield* Effect.provide(Effect.replicateEffect(book.updateSeats([]), 2), logger)
+  expect([yield* book.add([ofTeam]), book.announcements]).toEqual([new Set(), []])
+  expect(logged).toEqual([expect.stringContaining("upgrade lignum")])
+
+  world.scheme = undefined
+  yield* book.updateSeats([])
+  expect(yield* book.add([ofTeam])).toEqual(new Set(["newest"]))
+})
+
 test("a book checks only a key's last announcement in an answer, and keeps no early one", function*(world) {
   const book = new AnnouncementBook(yield* readJoinFile(world.path))
   const verdicts = yield* book.add([ofTeam, announce(0, start + 60 * minute, {})])

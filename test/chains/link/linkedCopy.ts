@@ -17,6 +17,7 @@ import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { linkOf } from "../../../src/rollup/link/Link.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { joinWith, keys, whole } from "./whole.ts"
+import { seatsReader } from "./seats.ts"
 
 export const minute = 60_000
 export const start = 100 * minute
@@ -75,6 +76,7 @@ export const test = (name, body) =>
       )
       // This L1 has only the validators' keys. It confirms no upgrade, because it is of another chain.
       const reader = {
+        ...seatsReader(world),
         getChainId: async () => void world.upgradeChecks++,
         readContract: async ({ functionName }) => {
           if (functionName !== "validatorKeys") throw new Error("no such contract")

@@ -32,8 +32,8 @@ import { serveLedger } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { startPeer } from "../../prover/checks/peer.ts"
-import { commandsIn, entries, word } from "../../rollup/deciding.ts"
-import { account, live, writeAddresses } from "../../rollup/deploying.ts"
+import { blsEntry, commandsIn, word } from "../../rollup/deciding.ts"
+import { account, liveWithBls, writeAddresses } from "../../rollup/deploying.ts"
 import { lastLine, lignumHere } from "../lignum.ts"
 
 const contracts = releasedContracts("a59f82e")
@@ -72,7 +72,7 @@ const deployContracts = Effect.fnUntraced(function*(options) {
   return deployment
 })
 
-live(
+liveWithBls(
   "check deployment accepts the first revision's contracts, and names what they lack",
   ({ at, deploy, url }) =>
     Effect.gen(function*() {
@@ -103,7 +103,7 @@ live(
     })
 )
 
-live(
+liveWithBls(
   "ST-10: the present state update succeeds the first revision's, and does not take its word that a block is proven",
   ({ at, chain, url }) =>
     Effect.gen(function*() {
@@ -135,11 +135,11 @@ live(
     })
 )
 
-live("the commands wind the first revision's contracts down, and upgrade them", (its) =>
+liveWithBls("the commands wind the first revision's contracts down, and upgrade them", (its) =>
   Effect.gen(function*() {
     const { at, chain, configure, url } = its
     const { checking, json, ok, pass, passDays } = commandsIn(its)
-    configure({ validators: [entries[0]] })
+    configure({ validators: [blsEntry()] })
     const options = { ...(yield* readRollup(at("rollup.json"))).contracts, contracts, url, chainId: 31_337, account }
     yield* writeAddresses(at, yield* deployContracts(options))
     yield* its.deploy
@@ -206,7 +206,7 @@ const revisions = [
 ]
 
 for (const { commit, market, name, relayed = "submit", vaultRevision } of revisions) {
-  live(
+  liveWithBls(
     `ST-1: commands work on the ${name} revision, and a lost race reverts after an upgrade`,
     (its) =>
       Effect.gen(function*() {
@@ -214,7 +214,7 @@ for (const { commit, market, name, relayed = "submit", vaultRevision } of revisi
         const { checking, deploying, joined, ok, pass, passDays } = commandsIn(its)
         // Any open port is a peer that can be reached.
         const bootstrap = [yield* startPeer]
-        configure({ validators: [entries[0]], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
+        configure({ validators: [blsEntry()], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
         const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
         const deployment = yield* deployContracts({ ...options, contracts: releasedContracts(commit) })
         yield* writeAddresses(at, deployment)

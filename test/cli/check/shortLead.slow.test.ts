@@ -10,8 +10,8 @@ import { withSuccessorLead } from "../../../src/rollup/decisions/SuccessorLead.t
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { withRules } from "../../../src/rollup/deploy/RollupRefunds.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
-import { commandsIn, entries, word } from "../../rollup/deciding.ts"
-import { live, writeAddresses } from "../../rollup/deploying.ts"
+import { blsEntry, commandsIn, entries, word } from "../../rollup/deciding.ts"
+import { live, liveWithBls, writeAddresses } from "../../rollup/deploying.ts"
 
 const start = { height: 1, hash: word(12), parentHash: word(11), stateRoot: word(13), gas: "0", timestamp: "1" }
 
@@ -33,13 +33,13 @@ const quietChain = {
   validators: [entries[0]]
 }
 
-live(
+liveWithBls(
   "ST-12: a rollup of 0.11.0 keeps its lead, until an upgrade with an unchanged file brings the short one",
   (its) =>
     Effect.gen(function*() {
       const { at, chain, configure } = its
       const { checking, deploying, json, ok, pass, passDays, program, proposing } = commandsIn(its)
-      configure({ ...quietChain, proofSystems: program(1) })
+      configure({ ...quietChain, proofSystems: program(1), validators: [blsEntry()] })
       const stated = yield* readDeployable(at("rollup.json"))
       const released = (change) => ({ ...withRules(stated, change).options, contracts: releasedContracts("f9dbce3c") })
       // That version refunded the booking with the fixed part.

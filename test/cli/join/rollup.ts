@@ -22,8 +22,11 @@ export const ok = Effect.fnUntraced(function*(...words: ReadonlyArray<string>) {
   return stdout
 })
 
-/** @param url of the validator */
-export const deployedRollup = Effect.fnUntraced(function*(url: string) {
+/**
+ * @param url of the validator
+ * @param run runs the commands that make the key and deploy, and returns their standard output
+ */
+export const deployedRollup = Effect.fnUntraced(function*(url: string, run = ok) {
   const l1 = (yield* Anvil.start({ port: 0, chainId: hoodi })).url
   const chain = createTestClient({ mode: "anvil", transport: http(l1), cacheTime: 0 }).extend(publicActions)
   yield* Effect.forkScoped(mineEvery(l1, "500 millis"))
@@ -36,7 +39,7 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string) {
   writeFileSync(team.at("l1.key"), key, { mode: 0o600 })
   yield* fund(privateKeyToAddress(key), "100")
   yield* writeMockKeys(team.at("mock"))
-  writeFileSync(team.at("a.json"), yield* ok("validator", "create", "--key-file", team.at("a.key"), "--url", url))
+  writeFileSync(team.at("a.json"), yield* run("validator", "create", "--key-file", team.at("a.key"), "--url", url))
   const file = {
     l1: { url: l1, chainId: hoodi, keyFile: "l1.key", confirmations: 1 },
     source: { kind: "evm", finality: "latest", witnesses: false },
@@ -63,7 +66,7 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string) {
   }
   configure()
   const config = ["--config", team.at("rollup.json")]
-  yield* ok("deploy", ...config, "--source", l2, "--yes")
+  yield* run("deploy", ...config, "--source", l2, "--yes")
   const json = team.json("join.json")
   const link = linkOf(Schema.decodeSync(JoinFile)(json))
   const registered = { address: json.provers, abi: proverRegistryAbi, eventName: "ProverRegistered", fromBlock: 0n }

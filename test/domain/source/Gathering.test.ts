@@ -81,10 +81,13 @@ it("CP-2: adds up only valid signatures", () => {
   assert.isTrue(Result.isSuccess(verifyCertificate(set, domain, checkpoint, certificate)))
 })
 
-it("checks a quorum's signatures as one, and still finds a wrong one that comes later", () => {
+it("checks a quorum's BLS signatures as one, and still finds a wrong one that comes later", () => {
   const offer = offerOf(2, 1)
-  const gathering = gathered(offer, offer, offer, offer)
-  const signatures = pairs.map(({ secretKey }) => signDigest(secretKey, checkpointDigest(domain, offer[0].id)))
+  const blsPairs = pairs.map((pair) => pair.deriveFor("BLS12-381"))
+  const blsSet = new ValidatorSet({ epoch: 0n, publicKeys: blsPairs.map(({ publicKey }) => publicKey) })
+  const gathering = new Gathering(root.id, blsSet, domain)
+  for (const seat of blsPairs.keys()) gathering.hear(seat, offer)
+  const signatures = blsPairs.map(({ secretKey }) => signDigest(secretKey, checkpointDigest(domain, offer[0].id)))
   // Two are swapped. Only a check of their sum accepts them, as L1 does.
   for (const [seat, signer] of [1, 0, 2].entries()) gathering.add(seat, offer[0], signatures[signer])
   assert.lengthOf(gathering.certified(), 1)
@@ -92,6 +95,16 @@ it("checks a quorum's signatures as one, and still finds a wrong one that comes 
   gathering.add(3, offer[0], signatures[0])
   assert.strictEqual(gathering.certified()[0].certificate.signers, 0b0111n)
   assert.isFalse(gathering.isValid(3, offer[0]))
+})
+
+it("CP-2: takes no signature from a neighbour's seat", () => {
+  const offer = offerOf(2)
+  const [first, second] = pairs.map(({ secretKey }) => signDigest(secretKey, checkpointDigest(domain, offer[0].id)))
+  for (const wrong of [[second, first], [first + second.slice(2), "0x"]]) {
+    const gathering = gathered(offer, offer, offer, offer)
+    wrong.forEach((signature, seat) => gathering.add(seat, offer[0], signature))
+    assert.deepStrictEqual([0, 1].map((seat) => gathering.isValid(seat, offer[0])), [false, false])
+  }
 })
 
 it("gives up a certificate whose signers have replaced the batch", () => {

@@ -12,7 +12,7 @@ const yes = (value: boolean) => value ? 1n : 0n
 const latest = (...times: ReadonlyArray<bigint>) => times.reduce((a, b) => a > b ? a : b)
 
 /** Bytes of a validator's key on L1. */
-const keyLength = 256
+const keyLength = 20
 
 /**
  * What the lens reads if the contracts are where an observation says.

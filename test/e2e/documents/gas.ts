@@ -88,6 +88,11 @@ ${table(["a prover's", "gas"], provers)}
 
 ${table(["a rollup's", "gas"], rollups)}
 
+A checkpoint takes about 5,500 more for each further signature. With the BLS validators of a rollup from before version 0.13.0,
+it takes ${
+  rounded(forkGas.Amsterdam.posting.checkpoint)
+}, and hardly depends on their number. lignum's forecasts and simulations use that higher figure for every rollup.
+
 ## Rare transactions
 
 These come from \`contracts/snapshots\`. forge measures them under Osaka, because it lacks Amsterdam.

@@ -4,13 +4,14 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
-import { parseEventLogs, parseGwei, toHex } from "viem"
+import { parseEventLogs, parseGwei } from "viem"
 import { rigValidator, startRig } from "../../../bench/rig/Rig.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { devnetKeysDirectory } from "../../../src/proofs/keys/CircuitManifest.ts"
 import { deployRollup } from "../../../src/rollup/deploy/DeployRollup.ts"
 import { ShowPreview } from "../../../src/rollup/deploy/Preview.ts"
 import { costOf, loadOf } from "../../../src/rollup/forecast/Forecast.ts"
+import { encodeValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
 import { commandsIn } from "../../rollup/deciding.ts"
 import { hasGo } from "../../support/go.ts"
 import { untilWith } from "../../support/until.ts"
@@ -109,7 +110,7 @@ test("RW-11: with real Groth16 proofs, the fork raises the alarm, and its remedy
     rollup: { ...rollup, ...led, parameters: { successionDelay: "90 seconds" } }
   })
   const { checking, joined, ok, pass } = commandsIn({ ...rig.rollup, url: geth.url })
-  writeFileSync(rig.rollup.at("0.key"), toHex(rigValidator.secretKey))
+  writeFileSync(rig.rollup.at("0.key"), encodeValidatorKey(rigValidator))
   const watched = Effect.promise(() => ok(["watch", ...joined, "--once", "--json"]))
   const [node] = yield* rig.startNodes(1, { config: { settling } })
   yield* booked(geth, node)

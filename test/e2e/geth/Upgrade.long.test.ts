@@ -6,11 +6,11 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
-import { toHex } from "viem"
 import { rigValidator, startRig } from "../../../bench/rig/Rig.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { conditions } from "../../../src/domain/Condition.ts"
 import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
+import { encodeValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
 import { commandsIn } from "../../rollup/deciding.ts"
 import { hasGo } from "../../support/go.ts"
 import { checkoutOf, hasRevision } from "../promises/checkout.ts"
@@ -35,7 +35,7 @@ const deployBy = Effect.fnUntraced(function*(deployer, rollup) {
   const geth = yield* startGeth("Amsterdam")
   const rig = yield* startRig({ l1: geth, prover: { merges: true }, rollup, deployer })
   const { checking, ok, pass } = commandsIn({ ...rig.rollup, url: geth.url })
-  writeFileSync(rig.rollup.at("0.key"), toHex(rigValidator.secretKey))
+  writeFileSync(rig.rollup.at("0.key"), encodeValidatorKey(rigValidator.deriveFor("BLS12-381")))
 
   /** Settles runs until each node has sent one, and the auditors agree. Returns the merge credits of each update. */
   const letEachSettle = Effect.fnUntraced(function*(nodes, auditing = nodes) {

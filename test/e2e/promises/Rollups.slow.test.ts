@@ -17,6 +17,7 @@ import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { connectionsTo } from "../../prover/store/connections.ts"
 import { execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
+import { temporaryFolder } from "../examples/guideShell.ts"
 import { impatientNode, runReleased } from "./released.ts"
 import { hashesOf, querySqlite } from "./stored.ts"
 import { addBuyer, counting, openStage, rehearsing, restoreFolder, restoreRollup, team } from "./storedRollup.ts"
@@ -208,6 +209,33 @@ describe("format 3", () => {
     stage.setHeight(108)
     yield* validating(stage, "next.key", "next")
     expect(yield* checkpointsUpTo((yield* posting(stage)).view, 4)).toEqual([2, 4])
+  })
+
+  stored("BLS validators hand over to a new BLS key, and to no other", restoreRollup(3, "validator"), function*(stage) {
+    const { at, l1, ledger } = stage
+    const config = ["--config", at("rollup.json")]
+    const proposing = ["propose", "hand-over", ...config, "--out", at("next.json")]
+    const listNewKey = Effect.fnUntraced(function*(keyFile) {
+      const { stdout } = yield* succeeding("validator", "create", "--key-file", keyFile, "--url", ledger)
+      writeFileSync(at("validator.json"), stdout)
+    })
+    yield* listNewKey(`${yield* temporaryFolder}/elsewhere.key`)
+    const { code, stderr } = yield* Effect.promise(() => lignumHere(proposing))
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/sign with BLS12-381[^]*join\.json/)])
+
+    yield* listNewKey(at("next.key"))
+    yield* succeeding(...proposing)
+    const flags = ["--key-file", at("validator.key"), "--join", at("join.json"), "--l1", l1, "--yes"]
+    writeFileSync(at("approved.json"), (yield* succeeding("validator", "approve", at("next.json"), ...flags)).stdout)
+    stage.setHeight(112)
+    yield* validating(stage, "next.key")
+    yield* succeeding("decide", at("approved.json"), ...config)
+    expect(yield* checkpointsUpTo((yield* posting(stage)).view, 6)).toEqual([2, 4, 6])
+  })
+
+  stored("a new validator of a sequencer gets the scheme from L1", restoreRollup(3, "sequencer"), function*({ at }) {
+    const { stdout } = yield* succeeding("validator", "create", "--key-file", at("next.key"))
+    expect(JSON.parse(stdout).publicKey).toHaveLength(514)
   })
 
   stored("a Safe's pending resumption is named and installed", restoreRollup(3, "governed", "then"), function*(stage) {

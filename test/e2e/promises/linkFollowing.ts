@@ -2,8 +2,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"
+import { execFile } from "node:child_process"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
+import { promisify } from "node:util"
 import { privateKeyToAddress } from "viem/accounts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { deployedRollup } from "../../cli/join/rollup.ts"
@@ -20,7 +22,11 @@ const machineOf = (folder: string, checkout?: string) =>
 export const expectFollowing = Effect.fnUntraced(function*(checkouts: { prover?: string; server?: string }) {
   const [port] = yield* freePorts(1)
   const url = `http://127.0.0.1:${port}`
-  const { fund, json, l1, l2, link, team } = yield* deployedRollup(url)
+  // A release cannot read the registry of a later version, so it deploys the rollup.
+  const main = join(checkouts.prover ?? checkouts.server, "src/main.ts")
+  const released = (...words) =>
+    Effect.promise(async () => (await promisify(execFile)(process.execPath, [main, ...words])).stdout)
+  const { fund, json, l1, l2, link, team } = yield* deployedRollup(url, released)
   const own = ["--join", "join.json", "--key-file", "a.key", "--source", l2, "--l1", l1, "--port", `${port}`]
   const validator = yield* machineOf(team.folder, checkouts.server).start("validator", "run", ...own)
   yield* validator.says(/serves the ledger/)

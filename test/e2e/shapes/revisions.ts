@@ -10,7 +10,7 @@ const blocks = 8
 /** They share a Groth16 rollup, and neither lowers the other's score. */
 export const expectSharing = Effect.fnUntraced(function*(checkout: string) {
   const { contentOf, rollup } = payments(blocks)
-  const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
+  const rig = yield* startRig({ prover: devnetKeysDirectory, rollup, deployer: checkout })
   // On a busy machine, the usual patience ends before the last proof, and a node sends a smaller update.
   const config = { settling: { profitableOnly: false, patience: "15 minutes" } }
   const startOld = yield* rig.prepareNode({ config, checkout })

@@ -55,7 +55,7 @@ it("an amount needs its unit", async () => {
 it("a mistake of a validator is named in that validator's file", async () => {
   write("validator.json", { ...validator, publicKey: validator.publicKey.slice(0, -2) })
   expect(await refusal(readRollupFile(write("rollup.json", clean)))).toMatch(
-    /validator\.json: publicKey: Expected 0x and 512 .*\(line 2\)$/
+    /validator\.json: publicKey: Expected 0x and 40 .*\(line 2\)$/
   )
 })
 

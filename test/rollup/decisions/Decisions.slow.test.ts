@@ -21,7 +21,7 @@ deployed(
 
     assert.match(
       await refused(approving(0)),
-      /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/
+      /leaves 0x\w{40} \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/
     )
     assert.include(await refused(approving(4)), "not an active validator")
     assert.include(await refused(["review", at("join.json"), ...config]), "join.json is not a proposal")

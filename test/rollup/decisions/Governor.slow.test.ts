@@ -101,7 +101,8 @@ governed(
       const args = [...what, 2n ** 40n]
       const { signature, signers } = certifyDigest(
         await read(registry, digestName, ...args),
-        new Map([[0, pairs[0].secretKey]])
+        new Map([[0, pairs[0].secretKey]]),
+        "Decision"
       )
       return its.send({ ...registry, functionName, args: [...args, signers, signature] })
     }

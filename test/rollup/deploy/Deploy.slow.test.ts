@@ -34,6 +34,8 @@ import {
   rewardVaultAbi,
   stateUpdateAbi
 } from "../../../src/chains/l1/contracts/abi.ts"
+import { L1Account } from "../../../src/chains/l1/account/L1Account.ts"
+import { registrationsOf } from "../../../src/rollup/posting/Registrations.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
@@ -260,7 +262,30 @@ describe("deployment on a real chain", () => {
       const second = checkpointAfter(first.id, 8)
       const digest = checkpointDigest(domainOf(deployment), second.id)
       const receipt = yield* register(here, deployment, registerArguments(second, digest, pairs, all.slice(21)))
-      assert.isBelow(Number(receipt.gasUsed), 300_000)
+      assert.isBelow(Number(receipt.gasUsed), 330_000)
+    }).pipe(Effect.provide(NodeServices.layer)))
+
+  it.live("CP-2: the poster's gas covers a checkpoint that has more signers than the one before it", () =>
+    Effect.gen(function*() {
+      const pairs = validators(16)
+      const here = yield* chain(pairs)
+      const deployment = yield* deploy(here.options)
+      const first = checkpointAfter(deployment.genesis, 4)
+      const certified = []
+      const used = []
+      for (const [checkpoint, count] of [[first, 11], [checkpointAfter(first.id, 8), 16]]) {
+        const digest = checkpointDigest(domainOf(deployment), checkpoint.id)
+        const args = registerArguments(checkpoint, digest, pairs, [...pairs.keys()].slice(0, count))
+        certified.push({ checkpoint, certificate: { signers: args[1], signature: args[2] } })
+        used.push((yield* register(here, deployment, args)).gasUsed)
+      }
+      const account = { estimateGas: () => Effect.succeed(used[0]) }
+      const [, second] = yield* Effect.provideService(
+        registrationsOf(deployment.registry, certified),
+        L1Account,
+        account
+      )
+      assert.isAtLeast(Number(yield* second.estimate), Number(used[1]))
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it("RW-5: no contract takes orders from its deployer", () => {
@@ -276,6 +301,7 @@ describe("deployment on a real chain", () => {
     assert.sameMembers(callable, [
       "register",
       "handOver",
+      "changeScheme",
       "nameGovernor",
       "acceptGovernor",
       "revertTo",
@@ -319,12 +345,13 @@ describe("deployment on a real chain", () => {
       assert.match(failure.message, /is chain 31337, not 1337/)
     }).pipe(Effect.provide(NodeServices.layer)))
 
-  it.live("refuses a chain that cannot verify certificates", () =>
+  it.live("refuses BLS keys", () =>
     Effect.gen(function*() {
       const here = yield* chain(validators(1))
-      const { url } = yield* Anvil.start({ port: 0, chainId, hardfork: "cancun" })
-      const failure = yield* Effect.flip(deploy({ ...here.options, url }))
-      assert.match(failure.message, /does not have the precompiles for BLS12-381/)
+      const old = validators(1)[0].deriveFor("BLS12-381")
+      const set = { publicKeys: [old.publicKey], possessions: [provePossession(old)] }
+      const failure = yield* Effect.flip(deploy({ ...here.options, validators: set }))
+      assert.match(failure.message, /validator 0 has a BLS12-381 key, and a new rollup takes secp256k1 keys/)
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it.live("refuses development keys on other chains, except on a testnet if told to", () =>

@@ -8,7 +8,6 @@ import { Duration, Effect, Layer, Random, Schema } from "effect"
 import dns from "node:dns"
 import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { HttpClient } from "effect/http"
-import { concat } from "viem/utils"
 import { afterEach, beforeEach, vi } from "vitest"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
@@ -19,6 +18,7 @@ import { askAnnouncements, LinkHttp } from "../../../src/chains/link/Requests.ts
 import { startsWith } from "../../../src/domain/source/Terms.ts"
 import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { linkOf } from "../../../src/rollup/link/Link.ts"
+import { seatsReader } from "../../chains/link/seats.ts"
 import { whole } from "../../chains/link/whole.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { refusal, test, wait } from "../validator/committee.ts"
@@ -57,7 +57,7 @@ const play = (name, body, size = 4) =>
     const stage = { network, seated: () => team.seated }
     const at = (name) => `${folder}/${name}/join.json`
     const publish = () => writeJoin(at("team"), fileNow())
-    const l1 = { chainId, urls: [l1Url], reader: { readContract: async () => concat(team.seated) } }
+    const l1 = { chainId, urls: [l1Url], reader: seatsReader(team) }
 
     yield* Effect.gen(function*() {
       mkdirSync(`${folder}/team`)

@@ -4,7 +4,6 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Logger } from "effect"
 import { HttpClient, HttpClientResponse, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
-import { concat } from "viem"
 import { L1Client } from "../../../src/chains/l1/L1Client.ts"
 import { decodeAnnouncement } from "../../../src/chains/link/Announcement.ts"
 import { emptyListing } from "../../../src/chains/link/Listing.ts"
@@ -12,6 +11,7 @@ import { LinkHttp } from "../../../src/chains/link/Requests.ts"
 import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { startRelay } from "../../../src/rollup/link/Relay.ts"
+import { seatsReader } from "../../chains/link/seats.ts"
 import { announce, at as urlAt } from "../../chains/link/linkedCopy.ts"
 import { joinWith, keys } from "../../chains/link/whole.ts"
 import { useFolder } from "../../support/files.ts"
@@ -42,7 +42,7 @@ const start = Effect.fnUntraced(function*({ key, seated = keys, served = {} }) {
       return HttpClientResponse.fromWeb(request, Response.json(served[port] ?? []))
     })
   )
-  const reader = { readContract: async () => concat(l1.seated) }
+  const reader = seatsReader(l1)
   const running = { join, stated: join }
   const routes = yield* startRelay({ path: at("join.json"), running, l1: urlAt(9), key }).pipe(
     Effect.provideService(LinkHttp, Layer.succeed(HttpClient.HttpClient, http)),

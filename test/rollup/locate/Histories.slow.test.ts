@@ -109,7 +109,8 @@ const startRollup = Effect.fnUntraced(function*(name) {
     const keys = new Map(devnetValidatorKeys(world.config).map(({ secretKey }, index) => [index, secretKey]))
     const { signature, signers } = certifyDigest(
       yield* read(ofRegistry("successorDigest", stateUpdate, 2n ** 40n)),
-      keys
+      keys,
+      "Decision"
     )
     yield* send(world, ofRegistry("nameSuccessor", stateUpdate, 2n ** 40n, signers, signature))
     yield* wait(yield* read(ofRegistry("successionDelay")))

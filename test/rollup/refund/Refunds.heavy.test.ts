@@ -10,8 +10,8 @@ import { deploy } from "../../../src/rollup/creation/Deploy.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
-import { commandsIn } from "../deciding.ts"
-import { account, genesis, live, writeAddresses } from "../deploying.ts"
+import { blsEntry, commandsIn } from "../deciding.ts"
+import { account, genesis, live, liveWithBls, writeAddresses } from "../deploying.ts"
 import { assertCovered, startSettling, usual, writeBlindKeys } from "../refunded.ts"
 
 const market = { highestBaseFee: "100 gwei" }
@@ -88,14 +88,14 @@ live(
     })
 )
 
-live(
+liveWithBls(
   "a rollup of version 0.2.0 keeps its refund, until a successor also refunds the ancestry",
   (its) =>
     Effect.gen(function*() {
       const { checking, deploying, json, ok, pass, passDays } = commandsIn(its)
       const proofSystems = yield* Effect.promise(() => writeBlindKeys(its.at("keys")))
       const parameters = { successionDelay: "10 minutes" }
-      its.configure({ ...usual, market, parameters, proofSystems, checkpointInterval: 64 })
+      its.configure({ ...usual, market, parameters, proofSystems, checkpointInterval: 64, validators: [blsEntry()] })
       const { options } = yield* readDeployable(its.at("rollup.json"))
       const deployment = yield* deploy({ ...options, contracts: releasedContracts("8ac1db2a") })
       yield* writeAddresses(its.at, deployment)
@@ -103,7 +103,7 @@ live(
         await ok(deploying)
         assert.doesNotHaveAnyKeys(json("join.json").rollup.parameters.market, ["refunds", "vaultRevision"])
         assert.include(await ok(checking()), "the refund does not cover an update")
-        const settle = await startSettling(its.url, deployment, genesis)
+        const settle = await startSettling(its.url, deployment, genesis, its.scheme)
         await settle(4, 4)
         const { deciding } = await pass("upgrade")
         await passDays(1 / 144)

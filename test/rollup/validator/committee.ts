@@ -7,14 +7,15 @@ import { sha256 } from "viem/utils"
 import { L1, L1Unavailable } from "../../../src/chains/l1/L1.ts"
 import { CertificateCheck, RollupMemory } from "../../../src/chains/l1/RollupView.ts"
 import { askJson } from "../../../src/chains/ledger/RemoteLedger.ts"
-import { Checkpoint, checkpointDigest, QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
+import { Checkpoint, checkpointDigest } from "../../../src/domain/Checkpoint.ts"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
 import { installSuccessor } from "../../../src/domain/contracts/Succession.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import {
-  aggregateSignatures,
+  certificateOfSeat,
   certifyDigest,
+  joinCertificates,
   quorumOf,
   verifyCertificate
 } from "../../../src/domain/QuorumCertificate.ts"
@@ -240,12 +241,8 @@ class Committee {
   /** Gathers signatures of a child of L1's head, by default from the first quorum. */
   *certify(number, signers = this.members.slice(0, quorumOf(this.members.length))) {
     const signed = yield* Effect.forEach(signers, ({ sign }) => sign(this.live.at(-1).id, number))
-    const signature = Result.getOrThrow(aggregateSignatures(signed.map((each) => each.signature)))
-    const bits = signers.reduce((sum, member) => sum + 2 ** this.members.indexOf(member), 0)
-    return {
-      checkpoint: signed[0].checkpoint,
-      certificate: new QuorumCertificate({ signature, signers: BigInt(bits) })
-    }
+    const parts = signed.map(({ signature }, i) => certificateOfSeat(this.members.indexOf(signers[i]), signature))
+    return { checkpoint: signed[0].checkpoint, certificate: Result.getOrThrow(joinCertificates("secp256k1", parts)) }
   }
 
   *register(certified) {

@@ -46,7 +46,12 @@ export const playedRollup = Effect.gen(function*() {
     if (status !== "success") throw new Error(`${functionName} has reverted`)
   }
   const certify = async (functionName, args) => {
-    const { signature, signers } = certifyDigest(await chain.readContract({ ...registry, functionName, args }), keys)
+    const digest = await chain.readContract({ ...registry, functionName, args })
+    const { signature, signers } = certifyDigest(
+      digest,
+      keys,
+      functionName === "checkpointDigest" ? "Checkpoint" : "Decision"
+    )
     return [signers, signature]
   }
   /** The checkpoint of the tip, and those that wait. */

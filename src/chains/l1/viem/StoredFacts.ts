@@ -1,7 +1,7 @@
 /**
  * The part of the `L1` service that reads the stored values with which a view is compared.
  */
-import { Struct } from "effect"
+import { Option, Struct } from "effect"
 import type { PublicClient } from "viem"
 import { type Address, CheckpointId, toHex32, zeroAddress } from "../../../domain/Hash.ts"
 import { feeSignalAbi } from "../contracts/abi.ts"
@@ -39,6 +39,7 @@ const gettersOf = (
   const signal = Getters.gettersOf(feeSignalAbi, options.feeSignal)
   return {
     ...Struct.pick(registry, ["headId", "generation", "floor", "epoch", "stateUpdate", "successor"]),
+    ...Struct.pick(registry, ["knownScheme", "validatorCount"]),
     ...Struct.pick(update, ["tip", "revertDueAt", "bookings", "settledFees"]),
     lines: bookings === undefined ? [] : [Getters.lineGetter(bookings, 0, comparedBookings)],
     ...Struct.pick(vault, ["unallocated", "redundancyReserve", "protocolReserve", "fund"]),
@@ -76,6 +77,7 @@ class FactsReader {
     // The keys of a large set do not fit into a request with other calls.
     const { validatorKeys } = Getters.registryGetters(options)
     const keys = question.withValidatorKeys ? await Getters.readOne(client, block, validatorKeys) : undefined
+    const set = keys && decodeValidators({ epoch: stored.epoch, validators: stored.validatorCount, keys })
     return {
       ...Struct.pick(stored, ["tip", "headId", "generation", "floor", "successor", "epoch", "proverCount", "debts"]),
       predecessors,
@@ -87,7 +89,7 @@ class FactsReader {
       vault: { credit, unallocated, redundancyReserve, protocolReserve, settlementFund: fund },
       line: stored.lines[0] ?? { page: [], length: 0 },
       ether: question.withEther ? await client.getBalance({ address: options.vault, blockNumber: block }) : undefined,
-      validatorKeys: keys && decodeValidators({ epoch: stored.epoch, keys }).publicKeys,
+      validatorKeys: set && (Option.getOrUndefined(set)?.publicKeys ?? []),
       provers: question.provers === undefined ? undefined : stored.provers
     }
   }

@@ -25,7 +25,6 @@ export const makeUncertified = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Uncertified> {
   const check = yield* CertificateCheck
   const verdicts = new WeakMap<LiveCheckpoint, boolean>()
-  let checked = 0
 
   const isInvalid = Effect.fnUntraced(function*({ validators }: RollupState, live: LiveCheckpoint) {
     const known = live.inSnapshot ?? verdicts.get(live)
@@ -35,8 +34,8 @@ export const makeUncertified = Effect.fnUntraced(function*(
     const domain = { chainId, registry, epoch }
     const holds = set !== undefined && Result.isSuccess(check(set, domain, checkpoint, certificate))
     verdicts.set(live, holds)
-    // A check takes tens of milliseconds, and after a long stop there may be hundreds. Yield to other roles.
-    if (++checked % 4 === 0) yield* Effect.yieldNow
+    // A check takes milliseconds for each signer, and after a long stop there may be hundreds. Yield to other roles.
+    yield* Effect.yieldNow
     return !holds
   })
 

@@ -40,6 +40,7 @@ const registryViews = (blocks: Blocks) => {
     governor: () => registry.governor ?? zeroAddress,
     pendingGovernor: () => zeroAddress,
     validatorSet: () => [registry.epoch, BigInt(registry.validators)],
+    signatureScheme: () => zeroAddress,
     validatorKeys: () => concat(validatorsIn(blocks).publicKeys),
     generation: () => generationOf(registry),
     headId: () => registry.headId,

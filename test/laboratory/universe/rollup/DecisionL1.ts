@@ -106,7 +106,9 @@ export class DecisionL1 {
     const certificate = new QuorumCertificate({ signers, signature })
     const domain = domainIn(blocks)
     const signed = (digest) => {
-      const signatureHolds = Result.isSuccess(Quorum.verifyQuorum(validatorsIn(blocks), digest, certificate))
+      const signatureHolds = Result.isSuccess(
+        Quorum.verifyQuorum(validatorsIn(blocks), digest, certificate, "Decision")
+      )
       return { validUntil, certificate, signatureHolds }
     }
     if (functionName === "handOver") {
