@@ -55,13 +55,14 @@ abstract contract Accounts is IReputation {
     /// once for all accounts.
     function _credit(address who, uint256 amount, uint256 gas) internal {
         Account storage account = _accounts[who];
-        // The leaves of one update have the same timestamp and count as one update.
-        if (gas != 0 && account.workedAt != block.timestamp) {
+        // The leaves of one update have the same timestamp and count as one update. The time is compared first, so
+        // that an empty stretch takes no less gas than the fund refunds for it (RW-14).
+        if (account.workedAt != block.timestamp && gas != 0) {
             uint80 left = uint80(_decayed(account.reputation, block.timestamp - account.workedAt));
             (account.reputation, account.workedAt, account.updates) =
             (left, uint40(block.timestamp), account.updates + 1);
         }
-        // An amount is below 2^80, and a block's gas below 2^64.
+        // An amount is below 2^80, and a stretch's gas below 2^128.
         unchecked {
             (amount, gas) = (amount + account.credit, gas + account.reputation);
         }

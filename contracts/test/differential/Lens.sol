@@ -74,6 +74,12 @@ contract Lens {
         }
     }
 
+    /// @dev Reads a getter that the first vault lacks.
+    function _wordOrZero(IRewardVault vault, bytes4 getter) private view returns (uint256) {
+        (bool answers, bytes memory answer) = address(vault).staticcall(abi.encodePacked(getter));
+        return answers ? abi.decode(answer, (uint256)) : 0;
+    }
+
     function _fixed(Contracts calldata at, uint256[] memory words) private view returns (uint256 next) {
         next = _chain(at, words);
         next = _turn(at, words, next);
@@ -82,8 +88,8 @@ contract Lens {
         words[next++] = at.vault.owed();
         words[next++] = at.vault.redundancyReserve();
         words[next++] = at.vault.protocolReserve();
-        words[next++] = at.vault.settlementFund();
-        words[next++] = at.vault.assignees();
+        words[next++] = _wordOrZero(at.vault, IRewardVault.settlementFund.selector);
+        words[next++] = _wordOrZero(at.vault, IRewardVault.assignees.selector);
         words[next++] = address(at.vault).balance;
         words[next++] = address(at.provers).balance;
         words[next++] = at.signal.epoch();

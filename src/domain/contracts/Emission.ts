@@ -98,6 +98,15 @@ interface EmissionArguments {
   readonly TopUpsLimited: { readonly number: BlockNumber; readonly limit: bigint }
   readonly RolledOver: { readonly amount: bigint }
   readonly Substituted: { readonly number: BlockNumber; readonly assignee: Address; readonly prover: Address }
+  /** RW-14: `number` is that of the stretch's last block. */
+  readonly StretchPaid: { readonly number: BlockNumber; readonly account: Address; readonly blocks: number }
+  readonly NothingEarned: {
+    readonly number: BlockNumber
+    readonly account: Address
+    readonly blocks: number
+    readonly pot: bigint
+    readonly proverGas: bigint
+  }
   /** RW-1 to RW-7. */
   readonly Funded: { readonly by: Address; readonly amount: bigint }
   readonly Credited: {

@@ -48,6 +48,13 @@ export const successes: ReadonlyArray<string> = [
     "MultiplierRaised"
   ].map((name) => `saw ${name}`),
   ...["RefundShort", "RolledOver", "Substituted", "TopUpsLimited", "PetitionCarried"].map((name) => `saw ${name}`),
+  "saw a stretch of several blocks",
+  "saw such a stretch with a debt",
+  "saw such a stretch with a top-up",
+  "saw such a stretch with a bonus",
+  "saw such a stretch open a redundancy turn",
+  "saw stretches refunded without a redundancy turn",
+  "saw NothingEarned",
   "saw a leader earn a booking",
   "saw a deputy settle",
   "saw a refund",

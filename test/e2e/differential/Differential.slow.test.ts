@@ -6,7 +6,7 @@ import { described, differential } from "./Differential.ts"
 
 // `npm run -s differential` plays as many histories as it is told to.
 describe("the contracts and the pure settlement", () => {
-  it.live("CP-1, CP-2, CP-3, CP-4, CP-5, CP-7, ST-1, ST-2, ST-3, ST-4, ST-5, ST-6, ST-7, RW-1, RW-2, RW-3, RW-4, RW-5, RW-6, RW-7, RW-11, RW-12, RW-13, FM-3, FM-7: agree on every call, event and word", () =>
+  it.live("CP-1, CP-2, CP-3, CP-4, CP-5, CP-7, ST-1, ST-2, ST-3, ST-4, ST-5, ST-6, ST-7, ST-13, RW-1, RW-2, RW-3, RW-4, RW-5, RW-6, RW-7, RW-11, RW-12, RW-13, RW-14, FM-3, FM-7: agree on every call, event and word", () =>
     Effect.gen(function*() {
       const { calls, coverage, failure } = yield* differential({
         histories: 75,

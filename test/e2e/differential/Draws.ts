@@ -135,11 +135,14 @@ export const drawLeaves = (draft: Draft, first: number, last: number): ReadonlyA
   const { random } = draft
   const alone = random.chance(1, 3) ? anyone(random) : undefined
   const lies = random.chance(1, 8)
+  let prover = anyone(random)
   return Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => {
     const { hash, proverFees, proverGas } = blockAt(draft, first + i)
+    // Half of the blocks continue the stretch before them (RW-14).
+    if (random.chance(1, 2)) prover = anyone(random)
     return new Leaf({
       blockHash: hash,
-      prover: alone ?? anyone(random),
+      prover: alone ?? prover,
       proverFees: lies && random.chance(1, 2) ? Wei.make(drawFees(random)) : proverFees,
       proverGas: lies && random.chance(1, 2) ? ProverGas.make(drawGas(random)) : proverGas
     })
