@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {Checkpoint, Leaf} from "../src/Types.sol";
+import {Checkpoint, Leaf, Stretch} from "../src/Types.sol";
 import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 import {Defaults} from "../test/Defaults.sol";
 import {Symbolic} from "./Symbolic.sol";
@@ -80,14 +80,26 @@ contract Solvency is Symbolic {
 
     /// @dev The block has no bonus, top-up, merge, bounty, rollover or reputation.
     function check_oneFundedBlock(uint96 fees) public balancedModulo {
+        _assumeFunded(fees);
+        Leaf[] memory leaves = new Leaf[](1);
+        leaves[0] = Leaf(0, ALICE, fees, 0);
+        vault.reward(leaves, new address[](0), new uint256[](0), 1, BOB, 0, 0);
+    }
+
+    /// @dev The same for a stretch of four blocks (RW-14).
+    function check_oneFundedStretch(uint96 fees) public balancedModulo {
+        _assumeFunded(fees);
+        Stretch[] memory stretches = new Stretch[](1);
+        stretches[0] = Stretch({blocks: 4, prover: ALICE, proverFees: fees, proverGas: 0, shortfall: 0});
+        vault.rewardStretches(stretches, new address[](0), new uint256[](0), 1, BOB, 0, 0);
+    }
+
+    function _assumeFunded(uint96 fees) private {
         _assumeNothingLapses();
         vm.assume(fees >= 0.001 ether);
         vm.assume(fees <= uint80(slotOf(address(vault), UNALLOCATED_SLOT) >> 80));
         vm.assume(slotOf(address(vault), FUND_AND_ROLLOVER_SLOT) == 0);
         vm.store(address(vault), bytes32(ALLOWANCE_SLOT), 0);
-        Leaf[] memory leaves = new Leaf[](1);
-        leaves[0] = Leaf(0, ALICE, fees, 0);
-        vault.reward(leaves, new address[](0), new uint256[](0), 1, BOB, 0, 0);
     }
 
     function _assumeNothingLapses() private view {

@@ -138,6 +138,12 @@ contract Updates is StandIns {
         assert(paidBlocks == 0 || number == uint256(from) + 3);
     }
 
+    /// @notice ST-13: a packed call that is reserved for the registry succeeds for no other sender.
+    function check_aPackedCallHasItsSendersRights(address sender) public {
+        bytes memory packed = abi.encodePacked(IStateUpdate.switchOff.selector, hex"0101");
+        assert(succeeds(sender, stateUpdate, abi.encodeCall(state.submitPacked, (packed))) == (sender == registry));
+    }
+
     function _register(address prover) private {
         vm.deal(prover, 1 ether);
         vm.prank(prover);

@@ -30,6 +30,7 @@ interface Vm {
     function getCode(string calldata) external view returns (bytes memory);
     function getNonce(address) external view returns (uint64);
     function getRecordedLogs() external returns (Log[] memory);
+    function mockCall(address, bytes calldata, bytes calldata) external;
     function prank(address) external;
     function publicKeyP256(uint256) external pure returns (uint256, uint256);
     function recordLogs() external;
@@ -39,6 +40,20 @@ interface Vm {
     function snapshotValue(string calldata, string calldata, uint256) external;
     function toString(bytes32) external pure returns (string memory);
     function warp(uint256) external;
+}
+
+/// @notice The cheatcodes for comparing two calls from one state.
+interface Snapshots {
+    function snapshotState() external returns (uint256);
+    function revertToState(uint256) external returns (bool);
+    function lastCallGas() external view returns (uint64 limit, uint64 used, uint64 memoryUsed, int64 back, uint64 left);
+}
+
+/// @notice The cheatcodes that list the storage slots which calls have written.
+interface Recording {
+    function record() external;
+    function accesses(address) external returns (bytes32[] memory reads, bytes32[] memory writes);
+    function load(address, bytes32) external view returns (bytes32);
 }
 
 /// @dev Where forge answers them.

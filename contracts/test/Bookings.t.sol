@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 import {MarketRules, RefundGas, UpdateRules} from "../src/Parameters.sol";
 import {IBookings} from "../src/interfaces/IBookings.sol";
 import {IStateUpdate as I} from "../src/interfaces/IStateUpdate.sol";
+import {Recording} from "./Base.sol";
 import {BookedRuns} from "./BookedRuns.sol";
 import {Defaults} from "./Defaults.sol";
 
@@ -167,6 +168,38 @@ contract BookingsTest is BookedRuns {
         assertLine(line(FIRST, SECOND, THIRD));
     }
 
+    /// @dev The ring has 32 slots. A revert in the middle takes back checkpoints, and no booking.
+    function test_ST12_aLineThatIsLongerThanTheRingKeepsEveryBooking() public {
+        enroll(FOURTH, 37);
+        for (uint160 i; i < 37; ++i) {
+            book(address(uint160(FOURTH) + i));
+        }
+        for (uint64 run = 1; run < 90; ++run) {
+            if (run == 45) _revertCheckpoint(8 * run + 3);
+            (IBookings.Booking[] memory before,) = state.bookings().line(0, 40);
+            vm.assertEq(before[0].leader, address(uint160(FIRST) + (run - 1) % 40));
+            extend(8 * run + 8);
+            settle(8 * run, 8 * run + 8, before[0].leader);
+            (IBookings.Booking[] memory page, uint256 length) = state.bookings().line(0, 40);
+            vm.assertEq(length, 40);
+            for (uint256 i; i < 39; ++i) {
+                vm.assertEq(abi.encode(page[i]), abi.encode(before[i + 1]));
+            }
+            vm.assertEq(page[39].leader, before[0].leader);
+        }
+    }
+
+    function test_ST12_aFreeRunDoesNotInheritTheBookingInItsSlot() public {
+        extend(8 * 34);
+        vm.warp(BEGIN + 5 hours);
+        settle(8, 8 * 33, SUBMITTER);
+        vm.warp(block.timestamp + 1 hours);
+        assertLine("");
+        // The slot of this run still has the first prover's booking.
+        book(SECOND);
+        assertLine(abi.encode(SECOND));
+    }
+
     function test_ST10_onlyTheStateUpdateInOfficeTakesBookings() public {
         I predecessor = state;
         lead(LEAD);
@@ -191,6 +224,7 @@ contract BookingsTest is BookedRuns {
         vm.assertEq(_deputyTime(48 minutes, 0), 6 minutes);
     }
 
+    /// @dev Without a fund, led runs have no stretches (RW-14), so the booking is the only difference.
     function test_gas_ledUpdate() public {
         uint256 open = _gasOfUpdate(0, "8 blocks, open race");
         uint256 led = _gasOfUpdate(LEAD, "8 blocks, led");
@@ -201,6 +235,22 @@ contract BookingsTest is BookedRuns {
         vm.assertLt(999, 24_576 - address(state).code.length, "spare bytes of code");
     }
 
+    /// @dev The ring is the first variable of `Bookings`.
+    /// forge-config: default.isolate = false
+    function test_ST12_aLineAsLongAsTheRingTakesNoNewSlot() public {
+        enroll(FOURTH, 29);
+        for (uint160 i; i < 29; ++i) {
+            book(address(uint160(FOURTH) + i));
+        }
+        Recording cheats = Recording(address(vm));
+        extend(16);
+        I.Update memory update = unproven(8, 16);
+        cheats.record();
+        submitAs(FIRST, update);
+        (, bytes32[] memory writes) = cheats.accesses(address(state.bookings()));
+        vm.assertLt(uint256(writes[0]), 32, "the slot of the booking");
+    }
+
     function test_gas_booking() public {
         enroll(FOURTH, 1);
         book(FOURTH);
@@ -209,7 +259,9 @@ contract BookingsTest is BookedRuns {
 
     /// @dev The last update draws a deputy that has earned its booking, as most do.
     function _gasOfUpdate(uint32 leadTime, string memory name) private returns (uint256) {
-        deployTrusting(Defaults.parameters(Defaults.market()));
+        MarketRules memory rules = Defaults.market();
+        (rules.refundMaxBaseFee, rules.minPot) = (0, 0);
+        deployTrusting(Defaults.parameters(rules));
         enroll(FIRST, 3);
         lead(leadTime);
         for (uint160 i; i < 3 && leadTime != 0; ++i) {
@@ -220,6 +272,14 @@ contract BookingsTest is BookedRuns {
             settle(8 * run, 8 * run + 8, address(uint160(FIRST) + run % 3));
         }
         return vm.snapshotGasLastCall("Bookings", name);
+    }
+
+    function _revertCheckpoint(uint64 number) private {
+        extend(number);
+        vm.warp(block.timestamp + 2 days);
+        state.announceRevert();
+        vm.warp(block.timestamp + 1 hours);
+        revertChain();
     }
 
     function _deputyTime(uint32 leadTime, uint32 signalIdle) private returns (uint256) {

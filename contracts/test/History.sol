@@ -7,6 +7,7 @@ import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 import {IStateUpdate} from "../src/interfaces/IStateUpdate.sol";
 import {Vm} from "./Base.sol";
 import {Settlement} from "./Settlement.sol";
+import {OPENED_BY_BLOCKS} from "./World.sol";
 
 /// @notice Drives every entry point of all contracts through random histories and keeps its own books.
 contract History is Settlement {
@@ -300,7 +301,7 @@ contract History is Settlement {
         Vm.Log[] memory logs = vm.getRecordedLogs();
         _book(logs);
         Vm.Log memory last = logs[logs.length - 1];
-        if (last.topics[0] != IStateUpdate.RedundancyOpened.selector) return;
+        if (last.topics[0] != OPENED_BY_BLOCKS) return;
         IStateUpdate.Transition memory transition;
         (, address[] memory paid, uint256[] memory shares) = abi.decode(last.data, (uint64, address[], uint256[]));
         transition.from = fromHash;

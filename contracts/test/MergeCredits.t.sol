@@ -4,15 +4,9 @@ pragma solidity 0.8.37;
 import {MarketRules, RefundGas, UpdateRules} from "../src/Parameters.sol";
 import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 import {IStateUpdate} from "../src/interfaces/IStateUpdate.sol";
-import {Vm} from "./Base.sol";
+import {Snapshots, Vm} from "./Base.sol";
 import {Defaults} from "./Defaults.sol";
 import {Settlement} from "./Settlement.sol";
-
-interface Snapshots {
-    function snapshotState() external returns (uint256);
-    function revertToState(uint256) external returns (bool);
-    function lastCallGas() external view returns (uint64 limit, uint64 used, uint64 memoryUsed, int64 back, uint64 left);
-}
 
 /// @notice The credits of mergers (RW-3), and their refund (RW-11). Runs are led but not booked. Gas costs one wei.
 /// forge-config: default.isolate = false

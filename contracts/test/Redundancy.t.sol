@@ -10,6 +10,7 @@ import {Vm} from "./Base.sol";
 import {Defaults} from "./Defaults.sol";
 import {Deploy} from "./Deploy.sol";
 import {Settlement, Trusting} from "./Settlement.sol";
+import {OPENED_BY_BLOCKS} from "./World.sol";
 
 /// @notice The turn-holder's second proof of a settled transition (RW-4).
 contract RedundancyTest is Settlement {
@@ -105,7 +106,7 @@ contract RedundancyTest is Settlement {
         submitAs(submitter, update);
         Vm.Log[] memory logs = vm.getRecordedLogs();
         Vm.Log memory last = logs[logs.length - 1];
-        bool opened = last.topics[0] == I.RedundancyOpened.selector;
+        bool opened = last.topics[0] == OPENED_BY_BLOCKS;
         if (opened) {
             address holder = address(uint160(uint256(last.topics[2])));
             vm.assertTrue(provers.isRegistered(holder) && holder != submitter);
@@ -401,7 +402,7 @@ contract RedundancyTest is Settlement {
         settle(from, to, submitter);
         Vm.Log[] memory logs = vm.getRecordedLogs();
         for (uint256 i; i < logs.length; ++i) {
-            vm.assertTrue(logs[i].topics[0] != I.RedundancyOpened.selector);
+            vm.assertTrue(logs[i].topics[0] != OPENED_BY_BLOCKS);
         }
         (, uint64 number, uint184 claim) = state.boundary(blockHash(to));
         vm.assertEq(number, to);

@@ -2,7 +2,7 @@
 pragma solidity 0.8.37;
 
 import {Parameters} from "../src/Parameters.sol";
-import {Checkpoint, Leaf, checkpointId} from "../src/Types.sol";
+import {Checkpoint, Leaf, Stretch, checkpointId} from "../src/Types.sol";
 import {ICheckpointRegistry} from "../src/interfaces/ICheckpointRegistry.sol";
 import {IGroth16BatchVerifier} from "../src/interfaces/IGroth16BatchVerifier.sol";
 import {IProofVerifier} from "../src/interfaces/IProofVerifier.sol";
@@ -14,6 +14,11 @@ import {Defaults} from "./Defaults.sol";
 import {Deploy, Vault} from "./Deploy.sol";
 import {Signers} from "./Signers.sol";
 import {SimulatedGroth16} from "./SimulatedGroth16.sol";
+
+// The topics of both forms of `RedundancyOpened`. An overloaded event has no `selector`.
+bytes32 constant OPENED_BY_BLOCKS = keccak256("RedundancyOpened(bytes32,address,uint64,address[],uint256[])");
+bytes32 constant OPENED_BY_STRETCHES =
+    keccak256("RedundancyOpened(bytes32,address,uint64,(uint64,address,uint128,uint128,uint128)[],uint256[])");
 
 /// @notice All contracts, linked as a deployment links them, and a deterministic L2 chain to settle.
 abstract contract World is Base {
@@ -207,17 +212,40 @@ abstract contract World is Base {
         submitAs(submitter, update);
         Vm.Log[] memory logs = vm.getRecordedLogs();
         Vm.Log memory last = logs[logs.length - 1];
-        require(last.topics[0] == IStateUpdate.RedundancyOpened.selector, "no redundancy turn");
         transition.holder = address(uint160(uint256(last.topics[2])));
         address[] memory paid;
         uint64 closesAt;
-        (closesAt, paid, transition.shares) = abi.decode(last.data, (uint64, address[], uint256[]));
+        (closesAt, paid, transition.shares) = _turnOf(last);
         transition.settledAt = closesAt - state.redundancyWindow();
         uint256 overlap = update.leaves.length - paid.length;
         transition.leaves = new Leaf[](paid.length);
         for (uint256 i; i < paid.length; ++i) {
             transition.leaves[i] = update.leaves[overlap + i];
             require(transition.leaves[i].prover == paid[i], "another prover was paid");
+        }
+    }
+
+    /// @dev Decodes either form of `RedundancyOpened`, with a prover and a share for each block.
+    function _turnOf(Vm.Log memory log)
+        private
+        pure
+        returns (uint64 closesAt, address[] memory paid, uint256[] memory shares)
+    {
+        if (log.topics[0] == OPENED_BY_BLOCKS) return abi.decode(log.data, (uint64, address[], uint256[]));
+        require(log.topics[0] == OPENED_BY_STRETCHES, "no redundancy turn");
+        Stretch[] memory stretches;
+        uint256[] memory each;
+        (closesAt, stretches, each) = abi.decode(log.data, (uint64, Stretch[], uint256[]));
+        uint256 blocks;
+        for (uint256 i; i < stretches.length; ++i) {
+            blocks += stretches[i].blocks;
+        }
+        (paid, shares) = (new address[](blocks), new uint256[](blocks));
+        for (uint256 i = stretches.length; i != 0; --i) {
+            for (uint256 left = stretches[i - 1].blocks; left != 0; --left) {
+                --blocks;
+                (paid[blocks], shares[blocks]) = (stretches[i - 1].prover, each[i - 1]);
+            }
         }
     }
 

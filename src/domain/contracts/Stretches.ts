@@ -49,7 +49,7 @@ export const stretchesOf = (
 }
 
 /** The gas that the fund refunds for stretches. `Refunds.sol` says why padding an update earns nothing. */
-const refunded = { stretch: 8_558n, listing: 2_145n, secondProver: 700n } as const
+const refunded = { stretch: 8_432n, listing: 2_145n, secondProver: 1_500n } as const
 
 /**
  * Returns the gas that the fund refunds for the stretches of an update, beside `refundGas`, which includes the first.

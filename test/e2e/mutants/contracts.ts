@@ -6,6 +6,7 @@ import { spawn } from "node:child_process"
 import fs from "node:fs"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
+import { assemblyTests } from "./edits.ts"
 import type { Kind } from "./Kind.ts"
 import { type ContractMutant, mutantsOf, switchSource, weave } from "./weaving.ts"
 
@@ -64,6 +65,10 @@ const copied = [
 /** The numbers of the mutants that the workshop has. */
 const numbers = new Map<ContractMutant, number>()
 
+const write = (file: string, text: string) => fs.writeFileSync(path.join(workshop, "contracts", "src", file), text)
+
+const isWoven = ({ change }: ContractMutant): boolean => change.kind !== "assembly"
+
 const prepare = async (mutants: ReadonlyArray<ContractMutant>): Promise<void> => {
   fs.rmSync(workshop, { recursive: true, force: true })
   for (const each of copied.filter((name) => fs.existsSync(path.join(root, name)))) {
@@ -72,10 +77,9 @@ const prepare = async (mutants: ReadonlyArray<ContractMutant>): Promise<void> =>
   fs.symlinkSync(path.join(root, "node_modules", "solc"), path.join(workshop, "node_modules", "solc"))
   numbers.clear()
   mutants.forEach((mutant, at) => numbers.set(mutant, at + 1))
-  const write = (file: string, text: string) => fs.writeFileSync(path.join(workshop, "contracts", "src", file), text)
   write("Mutant.sol", switchSource)
   for (const [file, source] of sources) {
-    const here = new Map([...numbers].filter(([mutant]) => mutant.file === file))
+    const here = new Map([...numbers].filter(([mutant]) => mutant.file === file && isWoven(mutant)))
     // A function's modifier may be in another file, which then needs the modifier's twin.
     const hasTwin = mutants.some(({ what }) => source.includes(`modifier ${what.split(" without ")[1]}(`))
     if (here.size > 0 || hasTwin) write(file, weave(source, here))
@@ -95,9 +99,9 @@ const roundsFor = ({ error }: ContractMutant) => {
   ]
 }
 
-/** The first test that fails with a mutant on. */
-const judge = async (mutant: ContractMutant): Promise<string | undefined> => {
-  for (const { args, env } of roundsFor(mutant)) {
+/** The first test that fails in some rounds with a mutant on. */
+const firstFailure = async (mutant: ContractMutant, rounds = roundsFor(mutant)): Promise<string | undefined> => {
+  for (const { args, env } of rounds) {
     const { output, passed } = await runTests(numbers.get(mutant)!, args, env)
     if (passed) continue
     const failed = /^\[FAIL[^]*?\b((?:test|invariant|setUp)\w*)\(/m.exec(output)?.[1]
@@ -107,8 +111,24 @@ const judge = async (mutant: ContractMutant): Promise<string | undefined> => {
   return undefined
 }
 
+const judge = async (mutant: ContractMutant): Promise<string | undefined> => {
+  const { change, file } = mutant
+  if (change.kind !== "assembly") return firstFailure(mutant)
+  const woven = fs.readFileSync(path.join(workshop, "contracts", "src", file), "utf8")
+  const source = sources.get(file)!
+  write(file, source.slice(0, change.from) + change.mutated + source.slice(change.to))
+  const args = ["--match-path", assemblyTests, "--skip", "contracts/src/StateUpdate.sol"]
+  return firstFailure(mutant, [{ args, env: fewRuns }]).finally(() => write(file, woven))
+}
+
+/** Those of assembly come last, because after each of them forge would compile `StateUpdate` again. */
+const allMutants = (): ReadonlyArray<ContractMutant> => {
+  const all = [...sources].flatMap(([file, source]) => mutantsOf(file, source)).map(withReason)
+  return [...all.filter(isWoven), ...all.filter((mutant) => !isWoven(mutant))]
+}
+
 export const contracts: Kind<ContractMutant> = {
-  mutants: () => [...sources].flatMap(([file, source]) => mutantsOf(file, source)).map(withReason),
+  mutants: allMutants,
   prepare,
   judge,
   // Forge runs the tests on all cores.

@@ -4,12 +4,13 @@
  * A compilation takes up to a minute, and a test a second. So all mutants are compiled together, each behind a switch.
  * The block's coinbase, which no contract reads, is the number of the mutant that is on.
  */
+import { assemblyEdits, type Edits, expressionEdits } from "./edits.ts"
 import type { Mutant } from "./Kind.ts"
 
 type Change =
   | { readonly kind: "modifier" | "revert"; readonly from: number; readonly to: number }
-  /** `from` and `to` enclose the condition of an `if`. */
-  | { readonly kind: "limit"; readonly from: number; readonly to: number; readonly condition: string }
+  /** `from` and `to` enclose an expression, or any text of assembly. */
+  | { readonly kind: "expression" | "assembly"; readonly from: number; readonly to: number; readonly mutated: string }
 
 export interface ContractMutant extends Mutant {
   readonly file: string
@@ -36,7 +37,7 @@ const closingBracket = (code: string, from: number): number => {
   }
 }
 
-/** A check left out, a limit that is one off, and a function without its modifier. */
+/** A check left out, a limit that is one off, a function without its modifier, and the listed edits. */
 export const mutantsOf = (file: string, source: string): ReadonlyArray<ContractMutant> => {
   const code = codeOf(source)
   const mutant = (at: number, what: string, change: Change): ContractMutant => {
@@ -54,18 +55,24 @@ export const mutantsOf = (file: string, source: string): ReadonlyArray<ContractM
     const to = closingBracket(code, from)
     const limits = [...code.slice(from, to).matchAll(/(?<=\s)(<=?|>=?)(?=\s)/g)].map(({ 0: sign, index }, which) => {
       const at = from + index
-      const condition = code.slice(from, at) + oneOff[sign] + code.slice(at + sign.length, to)
+      const mutated = code.slice(from, at) + oneOff[sign] + code.slice(at + sign.length, to)
       return mutant(at, `${call}, limit ${which + 1}: ${sign} as ${oneOff[sign]}`, {
-        kind: "limit",
+        kind: "expression",
         from,
         to,
-        condition
+        mutated
       })
     })
     const change: Change = { kind: "revert", from: match.index, to: match.index + statement.length }
     return [mutant(match.index, `${call} left out`, change), ...limits].map((each) => ({ ...each, error: error! }))
   })
-  return [...unguarded, ...unchecked]
+  const edited = (kind: "expression" | "assembly", edits: Edits) =>
+    (edits[file] ?? []).map(([text, mutated]) => {
+      const from = code.indexOf(text)
+      if (from < 0 || from !== code.lastIndexOf(text)) throw new Error(`${file} must have "${text}" exactly once`)
+      return mutant(from, `"${text}" as "${mutated}"`, { kind, from, to: from + text.length, mutated })
+    })
+  return [...unguarded, ...unchecked, ...edited("expression", expressionEdits), ...edited("assembly", assemblyEdits)]
 }
 
 /** The switch. It is declared pure, because pure functions have checks, too. */
@@ -87,7 +94,7 @@ function isMutant(uint256 number) pure returns (bool) {
 `
 
 const switched = (text: string, change: Change, number: number): string => {
-  if (change.kind === "limit") return `isMutant(${number}) ? (${change.condition}) : (${text})`
+  if (change.kind === "expression") return `(isMutant(${number}) ? (${change.mutated}) : (${text}))`
   return change.kind === "revert" ? `{ if (!isMutant(${number})) ${text} }` : `${text}Unless(${number})`
 }
 

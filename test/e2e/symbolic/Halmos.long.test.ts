@@ -29,7 +29,7 @@ const writeProject = async () => {
   }
 }
 
-it("Halmos finds no counterexample to 13 bounded properties", { timeout: 30 * 60_000 }, async ({ skip }) => {
+it("Halmos finds no counterexample to 15 bounded properties", { timeout: 30 * 60_000 }, async ({ skip }) => {
   skip(!hasVenv, "Halmos needs Python 3.15 or newer, with venv.")
   await run("python3", ["-m", "venv", venv])
   await run(join(venv, "bin/pip"), ["install", "--quiet", "--requirement", source("symbolic/requirements.txt")])
@@ -59,5 +59,5 @@ it("Halmos finds no counterexample to 13 bounded properties", { timeout: 30 * 60
   const properties = Object.values(JSON.parse(readFileSync(results, "utf8")).test_results ?? {}).flat()
   // A loop that Halmos has cut short leaves paths unexplored.
   const holding = properties.filter(({ exitcode, num_bounded_loops }) => exitcode === 0 && !num_bounded_loops)
-  expect([holding.length, properties.length], stdout + stderr).toEqual([13, 13])
+  expect([holding.length, properties.length], stdout + stderr).toEqual([15, 15])
 })

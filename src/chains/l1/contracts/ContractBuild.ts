@@ -49,7 +49,7 @@ export const compilerSettings = {
  * The optimizer's settings for the `StateUpdate` contract. With the runs of the other contracts, its code exceeds L1's
  * limit of 24,576 bytes.
  */
-export const stateUpdateOptimizer = { enabled: true, runs: 800 } as const
+export const stateUpdateOptimizer = { enabled: true, runs: 400 } as const
 
 /** The contracts do not compile. Fix the source file in the message. If a file is missing, run `npm ci`. */
 export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotCompile>()("ContractsDoNotCompile", {
