@@ -6,14 +6,16 @@ import { spawn } from "node:child_process"
 import fs from "node:fs"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
-import { assemblyTests } from "./edits.ts"
+import { assemblyTests, expressionTests } from "./edits.ts"
 import type { Kind } from "./Kind.ts"
 import { type ContractMutant, mutantsOf, switchSource, weave } from "./weaving.ts"
 
 /** Why no test can tell some mutants from the contracts, by file, function and change. */
 const equivalent: Readonly<Record<string, string>> = {
   "Groth16BatchVerifier.sol, _multiplyA: ST3_PointInvalid() left out":
-    "a point that cannot be multiplied stays as it is, and the pairing refuses it with the same error"
+    "a point that cannot be multiplied stays as it is, and the pairing refuses it with the same error",
+  "Bookings.sol, _entry: \"entry.run != run || run == 0\" as \"entry.run != run\"":
+    "the entries with which the constructor fills the ring have no leader, like the empty one"
 }
 
 const root = fileURLToPath(new URL("../../..", import.meta.url))
@@ -89,9 +91,11 @@ const prepare = async (mutants: ReadonlyArray<ContractMutant>): Promise<void> =>
   if (!passed) throw new Error(`the Solidity tests fail while no mutant is on:\n${output}`)
 }
 
-/** First the files that name the mutant's error, then all quick tests, and then all. */
-const roundsFor = ({ error }: ContractMutant) => {
-  const naming = [...tests].filter(([, text]) => error !== undefined && text.includes(error)).map(([name]) => name)
+/** First the files that name the mutant's error or test its edit, then all quick tests, and then all. */
+const roundsFor = ({ change, error }: ContractMutant) => {
+  const naming = error === undefined && change.kind === "expression"
+    ? expressionTests
+    : [...tests].filter(([, text]) => error !== undefined && text.includes(error)).map(([name]) => name)
   return [
     ...(naming.length === 0 ? [] : [{ args: ["--match-path", `contracts/test/{${naming.join(",")}}`], env: fewRuns }]),
     { args: ["--no-match-contract", "Claims|Conservation|Groth16"], env: fewRuns },

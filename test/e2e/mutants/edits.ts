@@ -39,6 +39,9 @@ export const expressionEdits: Edits = {
   ]
 }
 
+/** The tests that should notice those. */
+export const expressionTests = ["Bookings.t.sol", "LedRuns.t.sol", "Stretches.t.sol"]
+
 /** Assembly, which cannot read the switch. Each of these is compiled by itself, and judged by `assemblyTests`. */
 export const assemblyEdits: Edits = {
   "Stretches.sol": [
