@@ -13,13 +13,14 @@ import { ether } from "../domain/Ether.ts"
 import { owedLines } from "../domain/settling/Claiming.ts"
 import { hasSource } from "../prover/node/hasSource.ts"
 import { CreditGroups, creditsIn, type GasOf } from "./books/creditGroups.ts"
-import { csvCells, csvColumns, type CsvLine, JsonList, writeRows } from "./books/exports.ts"
+import { type Cell, csvCells, csvColumns, type CsvLine, JsonList, writeRows } from "./books/exports.ts"
 import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
 import { json, printLines, table } from "./support/output.ts"
 
 /** Converts a credit to a flat record for JSON or CSV, with its ISO time, L1 block and transaction hash. */
-const flattenCredit = ({ amount, at, block, kind }: Credited) => {
-  return { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction, block, kind, amount }
+const flattenCredit = ({ amount, at, block, blocks, kind }: Credited) => {
+  const place = { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction }
+  return { ...place, block, ...blocks !== undefined && { blocks }, kind, amount }
 }
 
 /**
@@ -34,6 +35,8 @@ export const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): Readon
       gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction)
     }
   })
+
+const csvRow = (line: CsvLine): ReadonlyArray<Cell> => [...csvCells(line), line.blocks ?? ""]
 
 /** Fetches the receipts of the credits' transactions, and returns a lookup of the gas that the prover paid for each. */
 const readGas = Effect.fnUntraced(
@@ -76,7 +79,7 @@ export const rewards = Command.make(
     // The output begins with the first page, so that a provider without the logs leaves it empty.
     const begin = yield* Effect.cached(Effect.suspend(() => {
       if (form === "JSON") return list.open({ prover, ...periodJson(period) }, "credits")
-      return csv ? writeRows([csvColumns]) : Effect.void
+      return csv ? writeRows([[...csvColumns, "blocks"]]) : Effect.void
     }))
     let total = 0n
 
@@ -86,7 +89,7 @@ export const rewards = Command.make(
       gaps.notePage(page)
       total = credits.reduce((sum, { amount }) => sum + amount, total)
       yield* begin
-      if (form === "CSV") yield* writeRows(csvLines(credits, gasOf).map(csvCells))
+      if (form === "CSV") yield* writeRows(csvLines(credits, gasOf).map(csvRow))
       else if (form === "JSON") yield* list.add(credits.map(flattenCredit))
       else groups.add(page.events, gasOf)
     })
@@ -106,7 +109,7 @@ export const rewards = Command.make(
     }
     if (csv) {
       for (const line of owedLines(owed)) yield* Effect.logWarning(line)
-      return yield* writeRows(groups.csvLines.map(csvCells))
+      return yield* writeRows(groups.csvLines.map(csvRow))
     }
     const unit = (yield* hasSource(node)) ? "batches" : "blocks"
     const sum = total === 0n ? "nothing" : ether(total)

@@ -14,7 +14,8 @@ import { json, printLines, table } from "./support/output.ts"
 
 type Row = ReadonlyArray<Cell>
 
-const columns: Row = [...csvColumns, "entry", "address", ...places.flatMap((place) => [`${place}Wei`, `${place}Eth`])]
+const placeColumns: Row = places.flatMap((place) => [`${place}Wei`, `${place}Eth`])
+const columns: Row = [...csvColumns, "entry", "address", ...placeColumns, "blocks"]
 
 /** Returns two CSV cells for each of the prover's balances: the amount in wei and in ETH. */
 const placeCells = (balances: Balances): Row => places.flatMap((place) => amountCells(balances[place]))
@@ -23,17 +24,18 @@ const placeCells = (balances: Balances): Row => places.flatMap((place) => amount
 const entryRow = ({ address, change, time, type, ...entry }: StatementEntry): Row => {
   const gain = gainOf(change)
   const amounts = type === "gas" ? { amount: 0n, gasCost: -gain } : { amount: gain, gasCost: 0n }
-  return [...csvCells({ ...entry, ...amounts, time: isoTime(time) }), type, address ?? "", ...placeCells(change)]
+  const common = csvCells({ ...entry, ...amounts, time: isoTime(time) })
+  return [...common, type, address ?? "", ...placeCells(change), entry.blocks ?? ""]
 }
 
 /** Returns the CSV row of the opening or closing balances, at an L1 block and its Unix time in seconds. */
 const balanceRow = (name: string, time: bigint, l1Block: number, balances: Balances): Row => {
-  return [...csvCells({ time: isoTime(time), l1Block, kind: "balance" }), name, "", ...placeCells(balances)]
+  return [...csvCells({ time: isoTime(time), l1Block, kind: "balance" }), name, "", ...placeCells(balances), ""]
 }
 
 /** Returns a CSV row without amounts, which names data that the statement lacks. */
 const missingRow = (sentence: string): Row => {
-  return [...csvCells({ time: "", kind: `"${sentence}"` }), "missing", "", ...places.flatMap(() => ["", ""])]
+  return [...csvCells({ time: "", kind: `"${sentence}"` }), "missing", "", ...places.flatMap(() => ["", ""]), ""]
 }
 
 /** An output format of the statement: CSV, JSON or text. */

@@ -99,7 +99,7 @@ describe("a prover's account", () => {
         writeFileSync(at("join.json"), JSON.stringify({ ...joined, source: { kind: "evm", start } }))
         assert.match((yield* run("rewards")).stdout, /^day +batches /)
         const [head, ...lines] = (yield* run("rewards", "--csv")).stdout.trimEnd().split("\n")
-        assert.strictEqual(head, "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth")
+        assert.strictEqual(head, "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth,blocks")
         for (const [wei, ...added] of lines.map((line) => line.split(",").slice(5)))
           assert.deepStrictEqual(added, ["wei", formatEther(BigInt(wei!)), "0", "0"], "another account paid the gas")
         assert.strictEqual(lines.reduce((sum, line) => sum + BigInt(line.split(",")[5]!), 0n), credit)

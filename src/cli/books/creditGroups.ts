@@ -1,7 +1,7 @@
 /**
  * Adds up a prover's credits for each day or each transaction.
  */
-import type { Credited, L1Event } from "../../chains/l1/logs/Events.ts"
+import { type Credited, firstBlockOf, type L1Event } from "../../chains/l1/logs/Events.ts"
 import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"
 import { dateOf, dayOf } from "../../domain/Days.ts"
 import { ether } from "../../domain/Ether.ts"
@@ -58,9 +58,10 @@ export class CreditGroups {
       const gasCost = gasOf(transaction)
       group.gasCost = gasCost === undefined || group.gasCost === undefined ? undefined : group.gasCost + gasCost
       group.updates += Number(isUpdate(own))
-      for (const { amount, block, kind } of credits) {
+      for (const credit of credits) {
+        const { amount, block, kind } = credit
         group.amounts.set(kind, (group.amounts.get(kind) ?? 0n) + amount)
-        group.firstBlock = Math.min(group.firstBlock, block)
+        group.firstBlock = Math.min(group.firstBlock, firstBlockOf(credit))
         group.lastBlock = Math.max(group.lastBlock, block)
       }
     }

@@ -39,6 +39,8 @@ export interface CsvLine {
   readonly l1Block?: number | undefined
   readonly transaction?: string | null | undefined
   readonly block?: number | undefined
+  /** Set if a credit is for the proofs of several blocks, which end with `block`. */
+  readonly blocks?: number | undefined
   readonly kind: string
   /** In wei. An amount that is not known leaves its cells empty. */
   readonly amount?: bigint | undefined

@@ -7,7 +7,7 @@
 import { min } from "effect/BigInt"
 import { creditsRefund, type MarketRules, refundedWei, refundGas, topUpDue } from "../contracts/MarketRules.ts"
 import type { GasMarket } from "../outbox/GasPolicy.ts"
-import { forkGas, type L1Fork } from "./ForkGas.ts"
+import { forkGas, type L1Fork, paidCheckpointGas } from "./ForkGas.ts"
 import { depositBatch } from "./FundDeposit.ts"
 import { averaged } from "./RefundSizing.ts"
 
@@ -59,11 +59,11 @@ export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priority
 
   const postingGas = forkGas[terms.fork].posting
   const fromFund = topUps + refunds
-  const paymentGas = proverFees > 0n ? postingGas.payment : 0n
+  const checkpointGas = paidCheckpointGas(terms.fork, rules) - (proverFees > 0n ? 0n : postingGas.payment)
   const depositGas = fromFund === 0n ? 0n : min(
     postingGas.deposit * fromFund / depositBatch(rules, baseFee),
     times(postingGas.deposit, checkpoints)
   )
-  const posting = (times(postingGas.checkpoint + paymentGas, checkpoints) + depositGas) * (baseFee + priorityFee)
+  const posting = (times(checkpointGas, checkpoints) + depositGas) * (baseFee + priorityFee)
   return { proverFees, topUps, refunds, posting, total: proverFees + fromFund + posting }
 }

@@ -33,6 +33,6 @@ export const repricedGas = (
   return {
     ...settlementGas,
     update: max(settlementGas.update, update - inBlocks),
-    checkpoint: max(settlementGas.checkpoint, paidCheckpointGas(fork))
+    checkpoint: max(settlementGas.checkpoint, paidCheckpointGas(fork, rulesOf(parameters)))
   }
 }

@@ -35,6 +35,7 @@ import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/DryRun.ts"
 import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
 import { withRules } from "../deploy/RollupRefunds.ts"
+import { readVintage } from "../../chains/l1/contracts/Revisions.ts"
 import { heldRunRisks } from "../forecast/VoteTime.ts"
 import { withSuccessorLead } from "./SuccessorLead.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
@@ -237,7 +238,8 @@ export const draftUpgrade = Effect.fnUntraced(
     const stated = yield* readDeployable(files.config, {}, payerOf(team))
     yield* checkGovernor(registry, stated)
     const deployment = yield* readDeployment(stated.at("addresses.json"))
-    const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))
+    const vintage = yield* readL1("reading the vault's revision", (client) => readVintage(client, deployment.vault))
+    const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated), vintage)
     const unit = unitOf(rollup.file.source !== undefined)
     const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt, unit) }
     const header = start.resumeAt && (yield* findHeader(files.deployment, start.resumeAt))

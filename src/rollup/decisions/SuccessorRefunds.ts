@@ -3,6 +3,7 @@
  */
 import { Effect, Option, Schema, Struct } from "effect"
 import { RefundGas } from "../../domain/contracts/MarketRules.ts"
+import type { Vintage } from "../../domain/fees/ForkGas.ts"
 import { explainRefund } from "../../domain/fees/RefundSizing.ts"
 import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import type { Deployable } from "../deploy/Deployable.ts"
@@ -15,13 +16,19 @@ const isAlike = (a: RefundGas, b: RefundGas): boolean => {
   return a.stepHeaders === b.stepHeaders && Struct.keys(a).every((part) => Math.abs(a[part] - b[part]) <= 500)
 }
 
-/** Measures a successor's refunds. An earlier run's figures stay if they still hold, so no contract is made twice. */
-export const withSuccessorRefunds = Effect.fnUntraced(function*(rollup: Deployable): FileStep<Deployable> {
+/**
+ * Measures a successor's refunds over the rollup's own vault. An earlier run's figures stay if they still hold, so no
+ * contract is made twice.
+ */
+export const withSuccessorRefunds = Effect.fnUntraced(function*(
+  rollup: Deployable,
+  vintage: Vintage
+): FileStep<Deployable> {
   if (rollup.file.market === undefined) return rollup
   const path = rollup.at("successor-refunds.json")
   const earlier = Option.getOrUndefined(yield* Effect.option(readConfigurationFile(Schema.Array(RefundGas), path)))
   const refunds: Array<RefundGas> = []
-  for (const [index, refund] of (yield* refundsOf(rollup)).entries()) {
+  for (const [index, refund] of (yield* refundsOf(withRules(rollup, vintage))).entries()) {
     const { figures, origin, warning } = refund
     const before = earlier?.[index]
     const kept = origin === "measured on L1" && before !== undefined && isAlike(before, figures) ? before : figures

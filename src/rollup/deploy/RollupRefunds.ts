@@ -8,7 +8,7 @@ import { Effect, Struct } from "effect"
 import { presentFork } from "../../chains/l1/gas/PresentFork.ts"
 import { hasShortLead } from "../../domain/contracts/Lead.ts"
 import { type MarketRules, refundFigures, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { L1Fork } from "../../domain/fees/ForkGas.ts"
+import { forkGas, L1Fork } from "../../domain/fees/ForkGas.ts"
 import { type GasTerms, hasBookings, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
 import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
@@ -58,8 +58,8 @@ export const keptRules = (rollup: ConfiguredRollup, deployed: MarketRules): Part
 })
 
 /**
- * Returns each refund to which the stated gas can have led. L1 does not record the fork whose booking was added, and
- * versions up to 0.11.0 added the booking to the fixed part.
+ * Returns each refund to which the stated gas can have led. L1 does not record the fork and the revision whose booking
+ * was added, and versions up to 0.11.0 added the booking to the fixed part.
  */
 const possibleRefunds = (
   { file: { checkpointInterval }, systems: [system] }: ConfiguredRollup,
@@ -67,7 +67,11 @@ const possibleRefunds = (
   deployed: MarketRules
 ): ReadonlyArray<RefundGas> => {
   const pace = { ...system, checkpointInterval, updateBlocks: deployed.updateBlocks }
-  const byFork = L1Fork.literals.toReversed().map((fork) => statedGas(stated, deployed, fork))
+  const byFork = L1Fork.literals.toReversed().flatMap((fork) => {
+    const gas = statedGas(stated, deployed, fork)
+    const { booking } = forkGas[fork].earlier
+    return hasBookings(deployed) ? [gas, { ...gas, update: BigInt(stated.update) + booking, booking }] : [gas]
+  })
   return [...byFork, ...byFork.map((gas) => ({ ...gas, booking: 0n }))].map((gas) => refundFor(gas, pace))
 }
 

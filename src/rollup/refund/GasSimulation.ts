@@ -15,7 +15,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { hasBookings, type UpdateGas, usualHeadersPerProof } from "../../domain/fees/ReceiptGas.ts"
 import { type Address, HexBytes } from "../../domain/Hash.ts"
 import type { Creation } from "../creation/ContractCreation.ts"
-import { standInFor } from "./StandIns.ts"
+import { standInFor, thirdVaultFront } from "./StandIns.ts"
 import { type SimulatedCall, type SimulationOptions, simulatedProvers, SimulatedRollup } from "./SimulatedRollup.ts"
 
 const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,8}$/i))
@@ -73,12 +73,20 @@ class SimulatedChain {
 
   /**
    * Installs a contract without paying for its code: runs the creation code at the contract's address, and puts the
-   * returned code there. Real creations together can exceed the gas that a provider allows for a request.
+   * returned code there. Returns that code. Real creations together can exceed the gas that a provider allows for a
+   * request.
    */
-  async create({ address, data }: Creation): Promise<void> {
-    this.#overrides[address] = { code: data }
+  async create({ address, data }: Creation): Promise<Hex> {
+    this.setCode(address, data)
     this.addBlock([{ from: simulatedProvers[0], to: address, data: "0x" }], gasLimits.creation)
-    this.#overrides[address] = { code: (await this.run()).at(-1)!.returnData }
+    const code = (await this.run()).at(-1)!.returnData
+    this.setCode(address, code)
+    return code
+  }
+
+  /** Replaces an account's code from the next block on. */
+  setCode(address: Address, code: Hex): void {
+    this.#overrides[address] = { code }
   }
 }
 
@@ -105,7 +113,17 @@ type Used = Readonly<Record<keyof typeof updates, bigint>>
 const openChain = async (client: PublicClient, rollup: SimulatedRollup): Promise<SimulatedChain> => {
   const chain = new SimulatedChain(client, (await client.getBlock()).timestamp)
   const { creations, deployment } = rollup.plan
-  for (const creation of creations) if (creation.address !== deployment.feeSignal) await chain.create(creation)
+  let vaultCode: Hex = "0x"
+  for (const creation of creations.filter(({ address }) => address !== deployment.feeSignal)) {
+    const code = await chain.create(creation)
+    if (creation.address !== deployment.vault) continue
+    vaultCode = code
+    if (!rollup.hasEarlierVault) continue
+    // Only the constructor of `StateUpdate` asks for the revision, so the front is gone before any update.
+    chain.setCode(deployment.feeSignal, code)
+    chain.setCode(deployment.vault, thirdVaultFront(deployment.feeSignal))
+  }
+  chain.setCode(deployment.vault, vaultCode)
   chain.addBlock(rollup.open())
   return chain
 }

@@ -71,8 +71,9 @@ const gasOnL1 = Effect.fnUntraced(function*(
 ): Effect.fn.Return<UpdateGas, DeploymentFailed> {
   const measured = yield* measureGas(options, system, options.checkpointInterval)
   const known = tableOf(options, system, fork)
-  // The simulation has one merger, so it measures no further credit.
-  const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits: known.credits }, system, fork, options)
+  // The simulation measures neither a further merge credit nor a further stretch.
+  const { credits, stretch } = known
+  const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits, stretch }, system, fork, options)
   const reason = `its result differs from Ethereum's gas by more than a factor of ${maxDeviation}`
   yield* requireForDeployment("measuring an update's gas", isPlausible(gas, known), reason)
   return gas

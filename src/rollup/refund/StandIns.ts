@@ -1,12 +1,12 @@
 /**
- * Verifiers that accept made-up proofs, so that L1 can tell an update's gas before the rollup has a block to prove.
- * They are never deployed: they exist only inside a simulation.
+ * Verifiers that accept made-up proofs, so that L1 can tell an update's gas before the rollup has a block to prove, and
+ * a front that passes a vault off as an earlier one. They are never deployed: they exist only inside a simulation.
  */
 import { bn254 } from "@noble/curves/bn254.js"
-import { bytesToHex, concat, encodeDeployData, type Hex } from "viem"
+import { bytesToHex, concat, encodeDeployData, type Hex, toFunctionSelector } from "viem"
 import { groth16BatchVerifierAbi, ultraHonkVerifierAbi } from "../../chains/l1/contracts/abi.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
-import { toHex32 } from "../../domain/Hash.ts"
+import { type Address, toHex32 } from "../../domain/Hash.ts"
 import type { VerifierContract } from "../creation/VerifierCode.ts"
 
 export interface StandIn {
@@ -69,3 +69,22 @@ export const standInFor = ({ id, merges }: SystemLimits): StandIn => {
   if (id === "groth16") return groth16()
   return merges ? merging : empty
 }
+
+/**
+ * Returns code that states the third revision, and delegates every other call to a vault's code. A `StateUpdate`
+ * contract that is created over it has each block paid by itself, as the earlier vaults demand. lignum has their
+ * hashes, but not their code.
+ */
+export const thirdVaultFront = (vaultCode: Address): Hex =>
+  concat([
+    // Jump to the last part if the selector is that of `revision`.
+    "0x5f3560e01c63",
+    toFunctionSelector("revision()"),
+    "0x14603557",
+    // Delegate the call, and return its answer.
+    "0x365f5f375f5f365f73",
+    vaultCode,
+    "0x5af4503d5f5f3e3d5ff3",
+    // Return 3.
+    "0x5b60035f5260205ff3"
+  ])

@@ -37,7 +37,9 @@ export const proversIn = (events: Events, { proverCount, provers }: WatchedState
   const credits = Map.groupBy(rewards, ({ account }) => account)
   const updates = Map.groupBy(only(events, "StateUpdated"), ({ submitter }) => submitter)
   const blocksIn = (some: typeof rewards): number => {
-    return new Set(some.filter(({ kind }) => kind === "leaf" || kind === "bonus").map(({ block }) => block)).size
+    // A pot can have a credit for its leaves, one for their bonus, and later ones for its debt.
+    const pots = Map.groupBy(some.filter(({ kind }) => kind === "leaf" || kind === "bonus"), ({ block }) => block)
+    return pots.values().reduce((sum, [first]) => sum + (first!.blocks ?? 1), 0)
   }
   const allBlocks = blocksIn(rewards)
   const records = Array.from(new Set([...provers, ...credits.keys(), ...updates.keys()]), (address): ProverRecord => {

@@ -72,7 +72,9 @@ const claimsFilter = ({ deployment }: History, prover: Address): LogFilter => {
  */
 const selectCredits = (history: History, prover: Address): EventSelection => {
   const address = [history.deployment.vault]
-  const credits = topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] }))
+  const credits = (["Credited", "DebtPaid"] as const).map((kind) => {
+    return { address, topics: [topicsOf([kind]), null, pad(prover)] }
+  })
   return { filters: [...credits, claimsFilter(history, prover)], isWanted: () => true }
 }
 

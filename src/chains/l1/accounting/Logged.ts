@@ -98,6 +98,7 @@ export const openLoggedEntries = Effect.fnUntraced(
             type: "credit",
             kind: event.kind,
             block: event.block,
+            ...event.blocks !== undefined && { blocks: event.blocks },
             change: { ...nothing, vault: event.amount }
           }]
         case "PotShort":

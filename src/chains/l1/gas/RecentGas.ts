@@ -64,6 +64,8 @@ export interface RecentUpdate {
   readonly system: number
   /** Its merge credits (RW-3). */
   readonly credits: number
+  /** The pots that have paid for its blocks' proofs (RW-14). */
+  readonly pots: number
   /** The number of its last block, and the id of the checkpoint that continues that block. */
   readonly end: number
   readonly checkpoint: Hash
@@ -79,7 +81,8 @@ const updatesIn = async (client: PublicClient, registry: Address, span: LogRange
   return samples.map(({ emitted, gas, log: { args: { checkpointId: checkpoint, fromNumber, system, toNumber } } }) => {
     const credited = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs: emitted })
     const credits = credited.filter(({ args }) => creditKinds[args.kind] === "merge").length
-    return { gas, blocks: Number(toNumber - fromNumber), system, credits, end: Number(toNumber), checkpoint }
+    const pots = credited.filter(({ args }) => creditKinds[args.kind] === "leaf").length
+    return { gas, blocks: Number(toNumber - fromNumber), system, credits, pots, end: Number(toNumber), checkpoint }
   })
 }
 

@@ -18,6 +18,7 @@ import { creditsRefund, hasFund, refundFigures, refundGas } from "../../../domai
 import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import { refundedCredits } from "../../../domain/contracts/MergeCredits.ts"
 import { defaultShares } from "../../../domain/contracts/Rewards.ts"
+import { stretchesGas } from "../../../domain/contracts/Stretches.ts"
 import type { L1Fork } from "../../../domain/fees/ForkGas.ts"
 import { samplesWanted } from "../../../domain/fees/MeasuredGas.ts"
 import { areReceiptsShort, fullUpdate, isKnown, isShort } from "../../../domain/fees/RefundCover.ts"
@@ -49,13 +50,14 @@ const readReceipts = async (
   const { client, deployment } = options
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const updates = await readRecentUpdates(client, deployment.registry, deployment.block)
-  return Promise.all(updates.map(async ({ blocks, checkpoint, credits: all, end, gas, system }) => {
+  return Promise.all(updates.map(async ({ blocks, checkpoint, credits: all, end, gas, pots, system }) => {
     const { number } = await client.readContract({ ...registry, functionName: "record", args: [checkpoint] })
     // Credits in a receipt show that the pots have a merge share.
     const credits = refundedCredits({ market: rules, shares: defaultShares }, { blocks, credits: all }, revision)
     const proof = { system, distance: Number(number) - end }
     // A small update that comes early gets less on purpose, so each counts as if it had come late.
-    const refund = refundGas(rules, blocks, maxUint64, proof) + creditsRefund(rules, credits).gas
+    const refund = refundGas(rules, blocks, maxUint64, proof) + creditsRefund(rules, credits).gas +
+      stretchesGas({ market: rules }, pots)
     return { verifier: system, gas, refund }
   }))
 }

@@ -108,10 +108,15 @@ export class Funded extends Schema.TaggedClass<Funded>()("Funded", { at: L1Posit
 export class Credited extends Schema.TaggedClass<Credited>()("Credited", {
   at: L1Position,
   block: BlockNumber,
+  /** Set if the credit is for the proofs of several blocks, which end with `block` (RW-14). */
+  blocks: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(1))),
   account: Address,
   kind: Schema.Literals(creditKinds),
   amount: Wei
 }) {}
+
+/** Returns the first of the blocks that a credit is for. */
+export const firstBlockOf = ({ block, blocks = 1 }: Credited): number => block - blocks + 1
 
 /** A part of the pots of a range of blocks was added to a reserve (RW-2). */
 export class Reserved extends Schema.TaggedClass<Reserved>()("Reserved", {
