@@ -1,14 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { type Abi, encodeAbiParameters, encodeEventTopics } from "viem"
 import { toAddress, toHex32 } from "../../../src/domain/Hash.ts"
 import {
   checkpointRegistryAbi,
+  creditKinds,
   feeSignalAbi,
   proverRegistryAbi,
   rewardVaultAbi,
   stateUpdateAbi
 } from "../../../src/chains/l1/contracts/abi.ts"
-import { decodeEvents, type TimedLog } from "../../../src/chains/l1/logs/EventDecoder.ts"
+import { decodeEvents, decodeEventsYielding, type TimedLog, topicsOf } from "../../../src/chains/l1/logs/EventDecoder.ts"
 
 const alice = toAddress(`0x${"a1".repeat(20)}`)
 const bob = toAddress(`0x${"b0".repeat(20)}`)
@@ -153,4 +155,53 @@ describe("events", () => {
       }
     )
   })
+})
+
+describe("RW-14: stretches", () => {
+  const paid = (number, account, blocks) => log(rewardVaultAbi, "StretchPaid", { number, account, blocks })
+  const credit = (number, account, kind) => {
+    return log(rewardVaultAbi, "Credited", { number, account, kind: creditKinds.indexOf(kind), amount: 5n })
+  }
+  const blocksIn = (events) => events.map(({ _tag, blocks }) => [_tag, blocks])
+
+  it("only the credits for a stretch's proofs have its number of blocks", () => {
+    const late = { ...credit(9n, bob, "leaf"), transactionHash: toHex32(3n) }
+    const events = decodeEvents([
+      paid(5n, alice, 5n),
+      credit(5n, alice, "leaf"),
+      credit(5n, alice, "bonus"),
+      credit(6n, alice, "leaf"),
+      paid(9n, bob, 3n),
+      credit(9n, bob, "leaf"),
+      credit(9n, bob, "merge"),
+      late
+    ])
+    const expected = [5, 5, undefined, 3, undefined, undefined]
+    assert.deepEqual(blocksIn(events), expected.map((blocks) => ["Credited", blocks]))
+  })
+
+  it.effect("no credit loses its blocks between two portions of logs", () =>
+    Effect.gen(function*() {
+      const pairs = Array.from({ length: 200 }, () => [paid(9n, bob, 3n), credit(9n, bob, "leaf")]).flat()
+      const [, ...events] = yield* decodeEventsYielding([credit(1n, alice, "leaf"), ...pairs])
+      assert.deepEqual(blocksIn(events), Array(200).fill(["Credited", 3]))
+    }))
+
+  it("a filter for credits matches both logs", () => {
+    assert.sameMembers(topicsOf(["Credited"]), [paid(9n, bob, 3n), credit(9n, bob, "leaf")].map(({ topics }) => topics[0]))
+  })
+
+  const opened = (sizes) => {
+    const abi = stateUpdateAbi.filter(({ inputs }) => inputs?.some(({ name }) => name === "stretches"))
+    const stretches = sizes.map((blocks, i) => {
+      return { blocks, prover: [alice, bob][i], proverFees: 1n, proverGas: 1n, shortfall: 0n }
+    })
+    return said(abi, "RedundancyOpened", { toHash: toHex32(4n), holder: bob, closesAt: 9n, stretches, shares: [7n, 8n] })
+  }
+
+  it("a redundancy turn lists each block of its stretches", () => {
+    assert.deepInclude(opened([2n, 1n]), { provers: [alice, alice, bob], shares: [7n, 7n, 8n] })
+  })
+
+  it("a false log cannot fill the memory", () => assert.throws(() => opened([2n ** 31n, 1n]), /out of range/))
 })

@@ -24,9 +24,7 @@ export const compare = (
       const { shape, ...receipts } = yield* settle(blocks, interval)
       const update = gasOfUpdate(market.gas, shape) - missing.update
       const lost = gasOfLostRace(market.gas, shape) - missing.lost
-      const { checkpoint, ...payments } = forkGas[fork].posting
-      expect(receipts.checkpoint, "the figure also covers BLS validators").toBeLessThan(Number(checkpoint))
-      for (const [name, gas] of Object.entries({ ...payments, update, lost })) {
+      for (const [name, gas] of Object.entries({ ...forkGas[fork].posting, update, lost })) {
         expect(Math.abs(Number(gas) / receipts[name] - 1), `${name} of ${JSON.stringify(shape)}`).toBeLessThan(0.05)
       }
     }

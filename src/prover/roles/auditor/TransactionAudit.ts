@@ -95,6 +95,7 @@ const dueOf = (
     updatedAt: update.updatedAt,
     system: update.system,
     topUpLimit: update.topUpLimit,
+    opensRedundancy: update.opensRedundancy === true,
     assignment: rulesOf(parameters).assignedBlocks ? update.assignment : undefined
   })
 }
