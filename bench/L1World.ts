@@ -2,7 +2,7 @@
  * A fresh L1 with the contracts on it, and what the black box does there, for benches and tests.
  */
 import { Context, Effect, Layer, Schedule } from "effect"
-import { type Abi, createPublicClient, createWalletClient, http, type LocalAccount } from "viem"
+import { type Abi, createPublicClient, createWalletClient, encodeFunctionData, http, type LocalAccount } from "viem"
 import { l1Accounts, operatorAccount } from "../src/devnet/Chain.ts"
 import { l1ChainId } from "../src/devnet/DevnetConfig.ts"
 import { BlockRef, type Header } from "../src/domain/Block.ts"
@@ -20,7 +20,8 @@ import type { AncestryProof, Proof } from "../src/domain/Proof.ts"
 import { gasLimit } from "../src/domain/outbox/TransactionSize.ts"
 import { certifyDigest, quorumOf } from "../src/domain/QuorumCertificate.ts"
 import { defaultParameters } from "../src/domain/contracts/ProtocolParameters.ts"
-import { checkpointRegistryAbi, proverRegistryAbi } from "../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, proverRegistryAbi, stateUpdateAbi } from "../src/chains/l1/contracts/abi.ts"
+import { pack } from "../src/chains/l1/PackedCalls.ts"
 import * as Anvil from "../src/devnet/anvil/Anvil.ts"
 import { buildContracts } from "../src/chains/l1/contracts/ContractBuild.ts"
 import type { Deployment } from "../src/chains/l1/contracts/Deployment.ts"
@@ -120,6 +121,12 @@ export const send = (
     if (status !== "success") throw new Error(`${request.functionName} was reverted`)
     return Number(gasUsed)
   })
+
+/** Returns the function and the arguments with which a node sends a proof to a `StateUpdate` contract. */
+export const packed = (functionName: "submit" | "submitRedundant", proof: unknown) => {
+  const data = encodeFunctionData({ abi: stateUpdateAbi, functionName, args: [proof] } as never)
+  return { functionName: "submitPacked", args: [pack(data)] } as const
+}
 
 /**
  * The checkpoint of a block, behind another one. The blocks between them are certified as if each was like the last.

@@ -7,10 +7,12 @@ import { Array, Effect } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { createWalletClient, http, parseEther, parseEventLogs, publicActions } from "viem"
-import { checkpointOf } from "../../bench/L1World.ts"
+import { checkpointOf, packed } from "../../bench/L1World.ts"
 import * as abis from "../../src/chains/l1/contracts/abi.ts"
+import { readRevision } from "../../src/chains/l1/contracts/Revisions.ts"
 import { operatorAccount } from "../../src/devnet/Chain.ts"
 import { encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
+import { can } from "../../src/domain/contracts/Revision.ts"
 import { signDigest } from "../../src/domain/QuorumCertificate.ts"
 import { devnetKeysDirectory, writeKeyFile } from "../../src/proofs/keys/CircuitManifest.ts"
 import { rootOf } from "../../src/rollup/creation/Deploy.ts"
@@ -58,7 +60,7 @@ export const startSettling = async (url, joinFile, genesis, scheme?) => {
   const { prove } = await Effect.runPromise(groth16)
   const chain = [rootOf(genesis)]
 
-  return async (blocks, interval, hasProof = true) => {
+  return async (blocks, interval, hasProof = true, payees?) => {
     const address = await client.readContract({ ...registry, functionName: "stateUpdate" })
     const [from, tip] = await client.readContract({ address, abi: abis.stateUpdateAbi, functionName: "tip" })
     const end = Number(tip) + blocks
@@ -71,10 +73,11 @@ export const startSettling = async (url, joinFile, genesis, scheme?) => {
     }
     const proof = hasProof ? prove(blocks, chain.at(-1).number - end) : { proof: "0x", mergers: [], ancestry: [] }
     const checkpoints = chain.filter(({ number }) => number > tip).map(encodeCheckpoint)
-    const leaves = leavesOf(Array.range(Number(tip) + 1, end))
-    const args = [{ system: 1, submitter: accounts[1].address, tooFew: 0, from, leaves, checkpoints, ...proof }]
-    const submit = { address, abi: abis.stateUpdateAbi, functionName: "submit", args }
-    const { blockNumber, gasUsed, logs } = await send(submit)
+    const leaves = leavesOf(Array.range(Number(tip) + 1, end), payees)
+    const update = { system: 1, submitter: accounts[1].address, tooFew: 0, from, leaves, checkpoints, ...proof }
+    const isPacked = can(await readRevision(client, address), "unpacksCalls")
+    const call = isPacked ? packed("submit", update) : { functionName: "submit", args: [update] }
+    const { blockNumber, gasUsed, logs } = await send({ address, abi: abis.stateUpdateAbi, ...call })
     // The vault credits the refund before the rewards.
     const [{ args: { amount } }] = parseEventLogs({ abi: vault.abi, eventName: "Credited", logs })
     const { baseFeePerGas } = await client.getBlock({ blockNumber })

@@ -6,16 +6,17 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Array, Effect, Record } from "effect"
-import { checkpointOf, freshWorld, joinTurns, register, send } from "../../../bench/L1World.ts"
+import { checkpointOf, freshWorld, joinTurns, packed, register, send } from "../../../bench/L1World.ts"
 import * as abis from "../../../src/chains/l1/contracts/abi.ts"
 import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { toAddress } from "../../../src/domain/Hash.ts"
 import { provePossession, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
 import { settingOf } from "../../laboratory/market/markets.ts"
-import { groth16, headerOf, leavesOf, ultrahonk } from "../../laboratory/market/receipts.ts"
+import { groth16, headerOf, leavesOf, readRedundancyTurn, ultrahonk } from "../../laboratory/market/receipts.ts"
 import { commandsIn, entries } from "../../rollup/deciding.ts"
 import { account, settingOn } from "../../rollup/deploying.ts"
 import { hasGo } from "../../support/go.ts"
@@ -51,6 +52,10 @@ const deployOn = Effect.fnUntraced(function*(geth, system, blocks) {
     signal: callerOf("feeSignal", abis.feeSignalAbi),
     bonds: callerOf("provers", abis.proverRegistryAbi),
     state: callerOf("stateUpdate", abis.stateUpdateAbi),
+    submit: (name, proof, sender = leader) => {
+      const { args, functionName } = packed(name, proof)
+      return callerOf("stateUpdate", abis.stateUpdateAbi)(functionName, args, { sender })
+    },
     vault: callerOf("vault", abis.rewardVaultAbi),
     certify: (number) => {
       chain.push(checkpointOf(chain.at(-1), headerOf(number)))
@@ -60,40 +65,40 @@ const deployOn = Effect.fnUntraced(function*(geth, system, blocks) {
 })
 
 /** The turn-holder has proven all blocks of the last update again. */
-const proveAgain = Effect.fnUntraced(function*({ client }, { prove, state, world }, fromNumber, { from, leaves }) {
-  const filter = { address: world.deployment.stateUpdate, abi: abis.stateUpdateAbi, eventName: "RedundancyOpened" }
-  const events = yield* Effect.promise(() => client.getContractEvents({ ...filter, fromBlock: 0n }))
-  const { args: { holder, shares }, blockNumber } = events.at(-1)
-  const { timestamp: settledAt } = yield* Effect.promise(() => client.getBlock({ blockNumber }))
+const proveAgain = Effect.fnUntraced(function*({ client }, { prove, submit, world }, fromNumber, { from, leaves }) {
+  const { at, holder, shares } = yield* Effect.promise(() => readRedundancyTurn(client, world.deployment.stateUpdate))
+  const { timestamp: settledAt } = yield* Effect.promise(() => client.getBlock({ blockNumber: BigInt(at.block) }))
   const transition = { from, fromNumber, system: 1, leaves, shares, holder, settledAt }
-  const redundancy = { transition, system: 1, provers: leaves.map(() => holder), ...prove(leaves.length, 0) }
-  return yield* state("submitRedundant", [redundancy], { sender: accounts.find(({ address }) => address === holder) })
+  const redundancy = { transition, system: 1, provers: leaves.map(() => holder), ...prove(leaves.length, 0, [holder]) }
+  return yield* submit("submitRedundant", redundancy, accounts.find(({ address }) => toAddress(address) === holder))
 })
 
 const measure = Effect.fnUntraced(function*(geth, system, blocks) {
   const rollup = yield* deployOn(geth, system, blocks)
-  const { bonds, certify, chain, prove, signal, state, vault, world } = rollup
+  const { bonds, certify, chain, prove, signal, state, submit, vault, world } = rollup
   const joined = yield* Effect.forEach(accounts, (each) => joinTurns(world, each))
   const book = yield* state("book", [leader.address])
 
   let tip = 0
-  const settleRun = Effect.fnUntraced(function*(headers) {
+  const settleRun = Effect.fnUntraced(function*(headers, provers = [leader]) {
+    const addresses = provers.map(({ address }) => address)
     const fromNumber = tip
     const end = tip += blocks
     const checkpoint = yield* certify(end + headers)
     const payment = yield* vault("fund", [], { value: 10n ** 18n })
     const deposit = yield* vault("fundSettlement", [], { value: 10n ** 18n })
-    const leaves = leavesOf(Array.range(fromNumber + 1, end))
+    const leaves = leavesOf(Array.range(fromNumber + 1, end), addresses)
     const statement = { from: headerOf(fromNumber).hash, leaves, checkpoints: [encodeCheckpoint(chain.at(-1))] }
-    const sent = { ...statement, system: 1, submitter: leader.address, tooFew: 0, ...prove(blocks, headers) }
-    const update = yield* state("submit", [sent])
-    const lost = yield* state("submit", [sent])
+    const sent = { ...statement, system: 1, submitter: leader.address, tooFew: 0, ...prove(blocks, headers, addresses) }
+    const update = yield* submit("submit", sent)
+    const lost = yield* submit("submit", sent)
     const redundant = yield* proveAgain(geth, rollup, fromNumber, statement)
     return { update, lost, redundant, checkpoint, payment, deposit }
   })
   // The first update pays for new storage.
-  yield* settleRun(0)
+  yield* settleRun(0, accounts)
   const { checkpoint, deposit, payment, ...updates } = yield* settleRun(0)
+  const { update: shared } = yield* settleRun(0, accounts)
   const { update: withAncestry } = yield* settleRun(4)
 
   const flag = yield* signal("flag")
@@ -101,7 +106,7 @@ const measure = Effect.fnUntraced(function*(geth, system, blocks) {
   const leave = yield* bonds("deregister")
   const withdraw = yield* bonds("withdraw", [leader.address])
   const others = { register: joined.at(-1), book, flag, claim, leave, withdraw, checkpoint, payment, deposit }
-  return { updates: { ...updates, withAncestry }, others }
+  return { updates: { ...updates, shared, withAncestry }, others }
 })
 
 /** By the manual's commands, so that a limit on a transaction's gas would show. */

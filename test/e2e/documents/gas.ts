@@ -35,6 +35,7 @@ const updates = {
   "the same, ending 4 blocks before a checkpoint": bySystem((small) => small.withAncestry),
   "64 blocks": bySystem((_, large) => large.update),
   "each further block": bySystem((small, large) => (large.update - small.update) / (64 - 8)),
+  "64 blocks that three provers have proven and merged in turn": bySystem((_, large) => large.shared),
   "a redundant proof of 8 blocks": bySystem((small) => small.redundant),
   "a lost race of 8 blocks": bySystem((small) => small.lost),
   "a lost race of 64 blocks": bySystem((_, large) => large.lost)
@@ -74,13 +75,20 @@ This page is generated from receipts on geth under Ethereum's fork Amsterdam
 
 ${table(["transaction", "Groth16", "merged, without its proof"], updates)}
 
-The merged proofs are UltraHonk's, and three provers have shared their merges. A leader that merges alone saves 3,000
-for each block, and a verifier that inherits WorkVerifier another 1,200.
+The leader has proven and merged all blocks, but in the row that says otherwise. Each change of the prover adds ${
+  rounded(forkGas.Amsterdam.stretch.each)
+},
+and each merge ${rounded(forkGas.Amsterdam.mergeCredit)} once a second prover has merged. The fund refunds nearly all of both.
 
-For a merged proof, add [its verifier's gas](measurements.md#the-gas-of-verifiers). An update in an
-open race takes ${
+The merged proofs are UltraHonk's. A verifier that inherits WorkVerifier saves 1,200 for each block. For a merged proof, add
+[its verifier's gas](measurements.md#the-gas-of-verifiers).
+
+In an open race, and in a rollup from before version 0.13.0, the vault pays each block by itself, which adds ${
+  rounded(forkGas.Amsterdam.stretch.savedBlock)
+} to it.
+An open race saves the ${
   rounded(forkGas.Amsterdam.booking)
-} less, and [new storage](../spec/limits.md#new-storage) costs extra.
+} of a booking. [New storage](../spec/limits.md#new-storage) costs extra.
 
 ## Other transactions
 
@@ -89,9 +97,7 @@ ${table(["a prover's", "gas"], provers)}
 ${table(["a rollup's", "gas"], rollups)}
 
 A checkpoint takes about 5,500 more for each further signature. With the BLS validators of a rollup from before version 0.13.0,
-it takes ${
-  rounded(forkGas.Amsterdam.posting.checkpoint)
-}, and hardly depends on their number. lignum's forecasts and simulations use that higher figure for every rollup.
+it takes ${rounded(forkGas.Amsterdam.earlier.checkpoint)}, and hardly depends on their number.
 
 ## Rare transactions
 

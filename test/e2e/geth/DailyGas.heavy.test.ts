@@ -7,7 +7,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { concat, keccak256, parseEther, parseEventLogs, sha256, slice, toHex } from "viem"
-import { checkpointOf, freshWorld, joinTurns, register, send } from "../../../bench/L1World.ts"
+import { checkpointOf, freshWorld, joinTurns, packed, register, send } from "../../../bench/L1World.ts"
 import { configured, sampleSpeed } from "../../../bench/market/configured.ts"
 import { chains } from "../../../bench/market/longRuns.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
@@ -73,7 +73,7 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
       ancestry: [],
       proof: concat([toHex(Uint8Array.from({ length: blocks }, (_, index) => Math.min(index, 1))), proofBytes])
     }
-    const gas = yield* send(world, { ...state, functionName: "submit", args: [update] }, leader)
+    const gas = yield* send(world, { ...state, ...packed("submit", update) }, leader)
     const logs = yield* Effect.promise(() => geth.client.getLogs({ address: vault.address, fromBlock: 0n }))
     const credits = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs })
     const { blockNumber } = credits.at(-1)
@@ -98,8 +98,8 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
 })
 
 const bars = [
-  { name: "sample", update: 2_020_000, refund: 2_400_000, day: 150e6 },
-  { name: "quiet, 1 h", update: 900_000, refund: 1_100_000, day: 60e6 }
+  { name: "sample", update: 980_000, refund: 1_200_000, day: 73e6 },
+  { name: "quiet, 1 h", update: 715_000, refund: 850_000, day: 47e6 }
 ]
 
 const expectWithin = (most) =>

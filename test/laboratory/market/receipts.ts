@@ -10,6 +10,7 @@ import { concat, keccak256, toHex } from "viem"
 import { checkpointOf, freshWorld, joinTurns, register, send, settle, settleTooLate } from "../../../bench/L1World.ts"
 import { acceptingAll, asIfMerged } from "../../../bench/MergedProof.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { decodeEvents } from "../../../src/chains/l1/logs/EventDecoder.ts"
 import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { BlockRef } from "../../../src/domain/Block.ts"
 import { genesisCheckpoint } from "../../../src/domain/Checkpoint.ts"
@@ -36,6 +37,12 @@ export const leavesOf = (numbers: ReadonlyArray<number>, payees = provers) =>
     new Leaf({ blockHash: hashOf(number), prover: payees[number % payees.length], proverFees, proverGas })
   )
 
+/** The newest redundancy turn of a `StateUpdate` contract, as a node decodes it. */
+export const readRedundancyTurn = async (client, address) => {
+  const logs = await client.getLogs({ address, fromBlock: 0n })
+  return decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).findLast(({ _tag }) => _tag === "RedundancyOpened")
+}
+
 export const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
 
 export const groth16 = Effect.map(loadVerifyingKeys(devnetKeysDirectory), (keys) => {
@@ -52,8 +59,8 @@ export const groth16 = Effect.map(loadVerifyingKeys(devnetKeysDirectory), (keys)
 
 export const ultrahonk = Effect.succeed({
   verifier: acceptingAll(ultraHonkVerifier({ blockGates: 100_000 }, "0x")),
-  prove: (blocks: number) => {
-    const { bytes, mergers } = asIfMerged(blocks, { bytes: "0x000101" }, provers)
+  prove: (blocks: number, _headers?: number, mergedBy = provers) => {
+    const { bytes, mergers } = asIfMerged(blocks, { bytes: "0x000101" }, mergedBy)
     return { proof: bytes, mergers, ancestry: [] }
   }
 })

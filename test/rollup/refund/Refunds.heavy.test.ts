@@ -5,6 +5,7 @@ import { Effect, Fiber } from "effect"
 import { readFileSync } from "node:fs"
 import { toHex } from "viem"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
+import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
 import { refundChecks } from "../../../src/prover/checks/LivenessCheck.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
@@ -12,7 +13,7 @@ import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvi
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { blsEntry, commandsIn } from "../deciding.ts"
 import { account, genesis, live, liveWithBls, writeAddresses } from "../deploying.ts"
-import { assertCovered, startSettling, usual, writeBlindKeys } from "../refunded.ts"
+import { accounts, assertCovered, startSettling, usual, writeBlindKeys } from "../refunded.ts"
 
 const market = { highestBaseFee: "100 gwei" }
 
@@ -112,6 +113,38 @@ liveWithBls(
       })
     })
 )
+
+for (const [name, test, release] of [["a new rollup", live], ["a rollup of 0.12.0", liveWithBls, "51e2d683"]]) {
+  test(`RW-14: after an upgrade of ${name}, the refund fits a led update over its own vault`, (its) =>
+    Effect.gen(function*() {
+      const { checking, deploying, json, ok, pass, passDays, program } = commandsIn(its)
+      const fields = {
+        validators: release ? [blsEntry()] : usual.validators,
+        parameters: { successionDelay: "10 minutes" },
+        settling: { blocksPerUpdate: 64, maxBlocks: 64 },
+        market: { ...market, ledRuns: true, verifierGas: { update: 100 } }
+      }
+      its.configure({ ...fields, proofSystems: program(1) })
+      if (release) {
+        const { options } = yield* readDeployable(its.at("rollup.json"))
+        yield* writeAddresses(its.at, yield* deploy({ ...options, contracts: releasedContracts(release) }))
+      }
+      yield* Effect.promise(async () => {
+        await ok(deploying)
+        const settle = await startSettling(its.url, json("join.json"), genesis, its.scheme)
+        await settle(64, 64, false)
+        its.configure({ ...fields, proofSystems: program(2) })
+        const { deciding } = await pass("upgrade")
+        await passDays(1 / 144)
+        for (const command of [deciding, deploying]) await ok(command)
+        await settle(64, 64, false)
+        const { gas, refund } = await settle(64, 64, false, [accounts[1].address])
+        // No prover has booked, so the update lacks the booking that its refund includes.
+        assertCovered({ gas: gas + Number(forkGas.Osaka.booking), refund })
+        assert.match(await ok(checking()), /^✓ the refund$/m)
+      })
+    }))
+}
 
 const withGasTimes = (factor) => async (_, ask) =>
   (await ask()).map(({ calls }) => ({

@@ -11,18 +11,24 @@ import { usual, writeBlindKeys } from "../refunded.ts"
 
 const verifier = { id: 1, system: builtInSystems.ultrahonk }
 
-for (const [name, leadTime] of [["led runs", 600], ["an open race", 0]]) {
+const markets = [
+  ["led runs", { leadTime: 600 }, [9]],
+  ["led runs over an earlier vault", { leadTime: 600, vaultRevision: 3 }, [6, 8, 9]],
+  ["an open race", { leadTime: 0 }, [6, 9]]
+]
+
+for (const [name, market, revisions] of markets) {
   live(
-    `the simulation and the table agree on a full update of either revision, with ${name}`,
+    `the simulation and the table agree on a full update of each revision, with ${name}`,
     (its) =>
       Effect.gen(function*() {
         const proofSystems = yield* Effect.promise(() => writeBlindKeys(its.at("keys")))
         its.configure({ ...usual, proofSystems, market: { highestBaseFee: "100 gwei" } })
         const { options } = yield* readDeployable(its.at("rollup.json"))
-        const rules = { ...options.parameters.market, leadTime, updateBlocks: 64 }
+        const rules = { ...options.parameters.market, ...market, updateBlocks: 64 }
         const facts = { rules, fork: "Osaka", checkpointInterval: 64 }
         const simulated = yield* simulationOf(options)(facts, verifier)
-        for (const revision of [6, 7]) {
+        for (const revision of revisions) {
           const gasBy = (measured) => Number(fullUpdate({ ...facts, revision }, verifier, measured).gas)
           expect(gasBy(simulated) / gasBy(undefined), `revision ${revision}`).toBeCloseTo(1, 1)
         }
