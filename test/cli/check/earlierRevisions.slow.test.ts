@@ -4,6 +4,7 @@ import { assert } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { decodeDeployData, decodeFunctionData, encodeDeployData, parseEther, parseTransaction } from "viem"
+import { plainCall } from "../../../src/chains/l1/Calls.ts"
 import { decodeUpdateWork } from "../../../src/chains/l1/Calls.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
@@ -188,7 +189,7 @@ const seenByNode = (deployment, name, url, sendUrl) => {
     const { data } = parseTransaction(signed.raw)
     assert.deepStrictEqual(decodeUpdateWork(data).provers, [leaf.prover])
     assert.strictEqual("petitioned" in (yield* l1.signal), name === "third")
-    return [decodeFunctionData({ abi: stateUpdateAbi, data }).functionName, (yield* l1.deployedRules).vaultRevision]
+    return [decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(data) }).functionName, (yield* l1.deployedRules).vaultRevision]
   }).pipe(Effect.provide(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), Effect.runPromise)
 }
 

@@ -9,6 +9,7 @@ import { Effect } from "effect"
 import { cpSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { createPublicClient, decodeFunctionData, http } from "viem"
+import { plainCall } from "../../../src/chains/l1/Calls.ts"
 import { stateUpdateAbi as abi } from "../../../src/chains/l1/contracts/abi.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
@@ -104,7 +105,7 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
     yield* Effect.promise(async () => {
       const { transactionHash: hash } = later.at(-1)
       const { blockNumber, from: account, input, to } = await chain.getTransaction({ hash })
-      const { args: [update], functionName } = decodeFunctionData({ abi, data: input })
+      const { args: [update], functionName } = decodeFunctionData({ abi, data: plainCall(input) })
       const send = (proof) =>
         chain.simulateContract({
           abi,

@@ -5,6 +5,7 @@
 import { max, min } from "effect/BigInt"
 import assert from "node:assert/strict"
 import { decodeFunctionData } from "viem"
+import { plainCall } from "../../../src/chains/l1/Calls.ts"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
 
@@ -47,7 +48,7 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
   ) {
     const { from, input } = await l1.getTransaction({ hash: event.transactionHash })
     const { baseFeePerGas, timestamp } = await l1.getBlock({ blockNumber: event.blockNumber })
-    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((
+    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(input) }).args.find((
       each
     ) => each.leaves)
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))

@@ -7,6 +7,7 @@ import assert from "node:assert/strict"
 import { mkdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { decodeFunctionData, keccak256, parseEther } from "viem"
+import { plainCall } from "../../../src/chains/l1/Calls.ts"
 import { stateUpdateAbi } from "../../../src/abi/index.ts"
 import { compileContract } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { recordUpdate } from "../sp1/recordUpdate.ts"
@@ -94,7 +95,7 @@ export const realRun = Effect.fnUntraced(function*({ isRehearsal }) {
   const showLogs = followLogs()
   const update = yield* until("L1 has settled both batches", () => (showLogs(), lastUpdate()), { within: "12 hours" })
   const { input } = yield* wait(l1.getTransaction({ hash: update.transactionHash }))
-  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args
+  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(input) }).args
   const headers = (yield* readBatches(0)).slice(0, 3).map(({ header }) => header)
   recordUpdate(join(built, "update.json"), { headers, sent, keys: copy.at("keys"), sp1Verifier: verifier.code })
   const { gasUsed } = yield* wait(l1.getTransactionReceipt({ hash: update.transactionHash }))

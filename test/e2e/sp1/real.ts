@@ -10,6 +10,7 @@ import { decodeFunctionData } from "viem"
 import { accountOf } from "../../../bench/chain/Network.ts"
 import { readRoot } from "../../../bench/ethereum/readRoot.ts"
 import { cpuSeconds } from "../../../bench/rig/NodeProcess.ts"
+import { plainCall } from "../../../src/chains/l1/Calls.ts"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { traffic } from "./Geth.ts"
@@ -67,7 +68,7 @@ const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, veri
     eventName: "StateUpdated",
     fromBlock: 0n
   })
-  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: (await l1.getTransaction({ hash })).input }).args
+  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall((await l1.getTransaction({ hash })).input) }).args
   const headers = [batches[0].parent, ...batches.map(({ header }) => header)]
   const fixture = recordUpdate(join(kept, "update.json"), {
     headers,
