@@ -50,7 +50,11 @@ const word = (value: number | bigint | string): string =>
 const events = [...checkpointRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi].filter((
   item
 ): item is typeof item & AbiEvent => item.type === "event")
-const selectors = new Map(events.map((event) => [event.name, toEventSelector(event)]))
+/** The history is that of an open race, whose events list each block. */
+const selectors = new Map(
+  events.filter(({ inputs }) => inputs.every(({ name }) => name !== "stretches"))
+    .map((event) => [event.name, toEventSelector(event)])
+)
 
 /** Hashes of different things differ by their tag. */
 const hashOf = (tag: number, number: number): Bytes32 => toHex32((BigInt(tag) << 64n) + BigInt(number) + 1n)

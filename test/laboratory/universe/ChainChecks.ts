@@ -51,12 +51,15 @@ const actionOf = ({ transaction: { call, sender } }: Mined, { timestamp }: Model
   }
 }
 
+/** The blocks that a credit is for. */
+export const blocksOf = ({ block, blocks = 1 }) => Array.from({ length: blocks }, (_, before) => block - before)
+
 /** Finds a payment or a transaction that happened twice. */
 export const doneTwice = (blocks: ReadonlyArray<ModelBlock>): string | undefined => {
   // The vault pays a debt in instalments, and credits each one as a leaf share (RW-9).
   const payments = blocks.flatMap(({ events }) => events.filter((_, at) => events[at - 1]?._tag !== "DebtPaid"))
     .filter(({ _tag, kind }) => _tag === "Credited" && (kind === "leaf" || kind === "redundancy"))
-    .map(({ block, kind }) => `the ${kind} share of block ${block} was paid`)
+    .flatMap((credit) => blocksOf(credit).map((block) => `the ${credit.kind} share of block ${block} was paid`))
   const actions = blocks.flatMap((block) => {
     return block.transactions.flatMap((mined) => mined.error === undefined ? actionOf(mined, block) ?? [] : [])
   })

@@ -8,7 +8,7 @@ import { aboutOf } from "../../../src/prover/jobs/ProofJobs.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import type { Earning } from "../../../src/prover/store/Store.ts"
 import type { Mined } from "../../../src/laboratory/ModelChain.ts"
-import { eventsIn } from "./ChainChecks.ts"
+import { blocksOf, eventsIn } from "./ChainChecks.ts"
 import { hadWrongVerifier } from "./Plan.ts"
 import {
   hasMet,
@@ -87,10 +87,10 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   }
   // A node deletes its proofs of earlier keys.
   const upgradedIn = eventsIn(blocks, "SuccessorInstalled").at(-1)?.at.block ?? 0
-  const recent = eventsIn(blocks.slice(upgradedIn), "Credited").filter(({ account, block, kind }) => {
-    return kind === "leaf" && account === truth.node.operator.account && isRecent(block)
-  })
-  const lost = recent.filter(({ block }) => !stored.some(({ statement }) => statement.to.number === block))
+  const recent = eventsIn(blocks.slice(upgradedIn), "Credited")
+    .filter(({ account, kind }) => kind === "leaf" && account === truth.node.operator.account)
+    .flatMap(blocksOf).filter(isRecent)
+  const lost = recent.filter((block) => !stored.some(({ statement }) => statement.to.number === block))
   return {
     "proofs of final blocks": [stored.filter(({ statement }) => statement.to.number <= settled).length, 0],
     ...!hadWrongVerifier(truth.plan, truth.node.prover) &&
@@ -109,6 +109,7 @@ const work: Part = Effect.fnUntraced(function*(truth) {
   const orphans = yield* sql`SELECT hash FROM variants WHERE outgoing NOT IN (SELECT hash FROM outgoing)
     UNION SELECT hash FROM expected_credits WHERE hash NOT IN (SELECT hash FROM outgoing)`
   const paid = eventsIn(blocks, "Credited").filter((credit) => credit.kind === "leaf" && credit.account === account)
+    .flatMap(blocksOf)
   // A redundancy turn may prove the last update's blocks again.
   const before = eventsIn(blocks, "StateUpdated").at(-1)?.from.number ?? 0
   const old = (yield* jobs.list({ states: ["done", "cancelled"], most: 1_000 }))
