@@ -170,6 +170,7 @@ describe("RW-14: stretches", () => {
       paid(5n, alice, 5n),
       credit(5n, alice, "leaf"),
       credit(5n, alice, "bonus"),
+      paid(6n, alice, 1n),
       credit(6n, alice, "leaf"),
       paid(9n, bob, 3n),
       credit(9n, bob, "leaf"),

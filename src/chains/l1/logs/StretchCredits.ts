@@ -25,7 +25,7 @@ export const foldStretches = (decoded: ReadonlyArray<L1Event | StretchPaid>): Re
   const events: Array<L1Event> = []
   let stretch: StretchPaid | undefined
   for (const event of decoded) {
-    if (event._tag === "StretchPaid") stretch = event
+    if (event._tag === "StretchPaid") stretch = event.blocks > 1 ? event : undefined
     else if (stretch && isCreditOf(stretch, event)) events.push(new Credited({ ...event, blocks: stretch.blocks }))
     else events.push(event)
   }
