@@ -53,10 +53,16 @@ abstract contract Validators is Governed {
         bytes calldata possessions,
         uint64 validUntil,
         uint256 signers,
-        bytes calldata signature
+        bytes calldata signature,
+        uint256 newSigners,
+        bytes calldata newSignature
     ) external {
         _requireDecision(SCHEME_TAG, _schemeDecisionHash(scheme, keys), validUntil, signers, signature);
+        bytes32 digest = changeSchemeDigest(scheme, keys, validUntil);
         _install(scheme, keys, possessions, _set.epoch + 1);
+        // Without a governor, a set whose certificates fail could never be replaced. The type is not that of a
+        // decision, so that a member of both sets does not approve the change by proving that it can sign.
+        if (!_isCertified(TypedData.POSSESSION, digest, newSigners, newSignature)) revert CP8_NewSignatureInvalid();
     }
 
     /// @inheritdoc ICheckpointRegistry
@@ -85,11 +91,7 @@ abstract contract Validators is Governed {
     }
 
     /// @inheritdoc ICheckpointRegistry
-    function changeSchemeDigest(address scheme, bytes calldata keys, uint64 validUntil)
-        external
-        view
-        returns (bytes32)
-    {
+    function changeSchemeDigest(address scheme, bytes calldata keys, uint64 validUntil) public view returns (bytes32) {
         return _decisionDigest(SCHEME_TAG, _schemeDecisionHash(scheme, keys), validUntil);
     }
 
@@ -129,6 +131,15 @@ abstract contract Validators is Governed {
         internal
         view
     {
+        if (!_isCertified(typeHash, digest, signers, signature)) revert CP2_SignatureInvalid();
+    }
+
+    /// @dev Whether the set's scheme accepts the signature. Reverts unless the bitmap is a quorum of the set.
+    function _isCertified(bytes32 typeHash, bytes32 digest, uint256 signers, bytes calldata signature)
+        private
+        view
+        returns (bool)
+    {
         uint256 validators = _set.validators;
         if (signers >> validators != 0) revert CP2_UnknownSigner(signers, validators);
         uint256 needed = validators * 2 / 3 + 1;
@@ -136,10 +147,9 @@ abstract contract Validators is Governed {
         if (count < needed) revert CP2_QuorumNotReached(count, needed);
         bytes32 message = TypedData.hash(typeHash, digest);
         address scheme = signatureScheme();
-        bool isValid = scheme == BUILT_IN_SCHEME
+        return scheme == BUILT_IN_SCHEME
             ? Secp256k1.verify(validatorKeys(), signers, message, signature)
             : ISignatureScheme(scheme).verify(validatorKeys(), signers, message, signature);
-        if (!isValid) revert CP2_SignatureInvalid();
     }
 
     /// @dev The hash that identifies a decision on a scheme and its first validators.

@@ -20,11 +20,33 @@ contract LaxScheme {
     }
 }
 
+/// @notice A faulty scheme that takes each byte for a key, and accepts no signature.
+contract RefusingScheme {
+    function checkKeys(bytes calldata keys, bytes calldata) external pure returns (uint256) {
+        return keys.length;
+    }
+
+    function verify(bytes calldata, uint256, bytes32, bytes calldata) external pure returns (bool) {
+        return false;
+    }
+}
+
 contract SignatureSchemeTest is Base {
     /// @dev Four validators of a scheme, with secrets that are seeded from `first` on.
     struct Set {
         address scheme;
         uint256 first;
+    }
+
+    /// @dev The arguments of `changeScheme`, but for the current set's bitmap.
+    struct Change {
+        address scheme;
+        bytes keys;
+        bytes possessions;
+        uint64 validUntil;
+        bytes signature;
+        uint256 newSigners;
+        bytes newSignature;
     }
 
     uint64 private constant UNTIL = type(uint64).max;
@@ -97,41 +119,79 @@ contract SignatureSchemeTest is Base {
     }
 
     function test_CP8_theCertificateBindsEverything() public {
-        (bytes memory keys, bytes memory possessions) = _keysOf(second);
-        (bytes memory otherKeys, bytes memory otherPossessions) = _keysOf(Set(second.scheme, 300));
-        bytes32 digest = registry.changeSchemeDigest(second.scheme, keys, UNTIL);
-        bytes memory signature = _sign(builtIn, "Decision", digest);
+        Change memory signed = _prepare(builtIn, second);
+        Change[5] memory wrong;
+        for (uint256 i; i < wrong.length; ++i) {
+            wrong[i] = _prepare(builtIn, second);
+        }
+        wrong[0].scheme = address(new LaxScheme());
+        wrong[1] = _prepare(builtIn, Set(second.scheme, 300));
+        wrong[1].signature = signed.signature;
+        wrong[2].validUntil = UNTIL - 1;
+        wrong[3].signature = _sign(builtIn, "Checkpoint", _digestOf(second));
+        wrong[4].signature = _sign(builtIn, "Decision", registry.handOverDigest(signed.keys, UNTIL));
         bytes memory refusal = abi.encodeWithSelector(I.CP2_SignatureInvalid.selector);
-
-        address lax = address(new LaxScheme());
+        for (uint256 i; i < wrong.length; ++i) {
+            vm.expectRevert(refusal);
+            _send(registry, wrong[i]);
+        }
         vm.expectRevert(refusal);
-        registry.changeScheme(lax, keys, possessions, UNTIL, 13, signature);
-        vm.expectRevert(refusal);
-        registry.changeScheme(second.scheme, otherKeys, otherPossessions, UNTIL, 13, signature);
-        vm.expectRevert(refusal);
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL - 1, 13, signature);
-        vm.expectRevert(refusal);
-        registry.handOver(keys, possessions, UNTIL, 13, signature);
+        registry.handOver(signed.keys, signed.possessions, UNTIL, 13, signed.signature);
         I twin = _deploy(address(0));
         vm.expectRevert(refusal);
-        twin.changeScheme(second.scheme, keys, possessions, UNTIL, 13, signature);
-        bytes memory asCheckpoint = _sign(builtIn, "Checkpoint", digest);
-        vm.expectRevert(refusal);
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, asCheckpoint);
-        bytes memory asHandOver = _sign(builtIn, "Decision", registry.handOverDigest(keys, UNTIL));
-        vm.expectRevert(refusal);
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, asHandOver);
+        _send(twin, signed);
 
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, signature);
+        _send(registry, signed);
         _change(second, builtIn);
         vm.expectRevert(refusal);
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, signature);
+        _send(registry, signed);
+    }
+
+    function test_CP8_refusesASchemeThatAcceptsKeysAndNoCertificate() public {
+        address scheme = address(new RefusingScheme());
+        bytes memory signature = _sign(builtIn, "Decision", registry.changeSchemeDigest(scheme, "abcd", UNTIL));
+        vm.expectRevert(abi.encodeWithSelector(I.CP8_NewSignatureInvalid.selector));
+        registry.changeScheme(scheme, "abcd", "", UNTIL, 13, signature, 13, "");
+        _register(builtIn);
+
+        registry = _deploy(GOVERNOR);
+        vm.expectRevert(abi.encodeWithSelector(I.CP8_NewSignatureInvalid.selector));
+        _changeAsGovernor(scheme, "abcd", "", "");
+        _register(builtIn);
+    }
+
+    function test_CP8_aQuorumOfTheNewSetSignsThisVeryChange() public {
+        bytes32 digest = _digestOf(second);
+        Change memory change = _prepare(builtIn, second);
+        bytes[4] memory wrong = [
+            _sign(builtIn, "Possession", digest),
+            _sign(Set(second.scheme, 300), "Possession", digest),
+            _sign(second, "Decision", digest),
+            _sign(second, "Possession", registry.changeSchemeDigest(second.scheme, change.keys, UNTIL - 1))
+        ];
+        for (uint256 i; i < wrong.length; ++i) {
+            change.newSignature = wrong[i];
+            vm.expectRevert(abi.encodeWithSelector(I.CP8_NewSignatureInvalid.selector));
+            _send(registry, change);
+        }
+        change = _prepare(builtIn, second);
+        change.newSigners = 5;
+        vm.expectRevert(abi.encodeWithSelector(I.CP2_QuorumNotReached.selector, 2, 3));
+        _send(registry, change);
+        _change(builtIn, second);
+    }
+
+    function test_CP8_theNewSetsSignatureApprovesNothing() public {
+        Change memory change = _prepare(builtIn, builtIn);
+        change.signature = change.newSignature;
+        vm.expectRevert(abi.encodeWithSelector(I.CP2_SignatureInvalid.selector));
+        _send(registry, change);
     }
 
     function test_CP8_aChangeExpires() public {
         vm.warp(8);
         vm.expectRevert(abi.encodeWithSelector(I.CP3_DecisionExpired.selector, 7));
-        registry.changeScheme(second.scheme, "", "", 7, 13, "");
+        registry.changeScheme(second.scheme, "", "", 7, 13, "", 13, "");
     }
 
     function test_CP8_theTypesStayApartUnderAnotherScheme() public {
@@ -146,10 +206,10 @@ contract SignatureSchemeTest is Base {
         registry = _deploy(GOVERNOR);
         address lax = address(new LaxScheme());
         vm.expectRevert(abi.encodeWithSelector(I.CP3_ValidatorCount.selector, 0, 64));
-        _changeAsGovernor(lax, "", "");
+        _changeAsGovernor(lax, "", "", "");
         vm.expectRevert(abi.encodeWithSelector(I.CP3_ValidatorCount.selector, 65, 64));
-        _changeAsGovernor(lax, new bytes(65), "");
-        _changeAsGovernor(lax, "abcd", "");
+        _changeAsGovernor(lax, new bytes(65), "", "");
+        _changeAsGovernor(lax, "abcd", "", "");
         (Checkpoint memory next,) = _certified(builtIn);
         vm.expectRevert(abi.encodeWithSelector(I.CP2_QuorumNotReached.selector, 2, 3));
         registry.register(next, 3, "");
@@ -165,8 +225,8 @@ contract SignatureSchemeTest is Base {
         address[3] memory wrong = [address(0xdead), address(4), address(registry)];
         for (uint256 i; i < wrong.length; ++i) {
             vm.prank(GOVERNOR);
-            (bool isDone,) =
-                address(registry).call(abi.encodeCall(I.changeScheme, (wrong[i], keys, possessions, UNTIL, 0, "")));
+            (bool isDone,) = address(registry)
+                .call(abi.encodeCall(I.changeScheme, (wrong[i], keys, possessions, UNTIL, 0, "", 13, "")));
             vm.assertFalse(isDone);
         }
         _register(builtIn);
@@ -177,16 +237,16 @@ contract SignatureSchemeTest is Base {
         (bytes memory keys, bytes memory possessions) = _keysOf(second);
         bytes memory signature = _sign(builtIn, "Decision", registry.changeSchemeDigest(second.scheme, keys, UNTIL));
         vm.expectRevert(abi.encodeWithSelector(I.CP5_OnlyGovernor.selector, GOVERNOR));
-        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, signature);
+        registry.changeScheme(second.scheme, keys, possessions, UNTIL, 13, signature, 13, "");
     }
 
     function test_CP8_aGovernorLeavesASchemeThatNoLongerWorks() public {
         registry = _deploy(GOVERNOR);
         (bytes memory keys, bytes memory possessions) = _keysOf(second);
-        _changeAsGovernor(second.scheme, keys, possessions);
+        _changeAsGovernor(second.scheme, keys, possessions, _prove(second));
         vm.etch(second.scheme, hex"fe");
         (keys, possessions) = _keysOf(builtIn);
-        _changeAsGovernor(address(0), keys, possessions);
+        _changeAsGovernor(address(0), keys, possessions, _prove(builtIn));
         _register(builtIn);
     }
 
@@ -204,15 +264,34 @@ contract SignatureSchemeTest is Base {
         );
     }
 
-    function _change(Set memory from, Set memory to) private {
+    function _prepare(Set memory from, Set memory to) private view returns (Change memory) {
         (bytes memory keys, bytes memory possessions) = _keysOf(to);
-        bytes memory signature = _sign(from, "Decision", registry.changeSchemeDigest(to.scheme, keys, UNTIL));
-        registry.changeScheme(to.scheme, keys, possessions, UNTIL, 13, signature);
+        return Change(to.scheme, keys, possessions, UNTIL, _sign(from, "Decision", _digestOf(to)), 13, _prove(to));
     }
 
-    function _changeAsGovernor(address scheme, bytes memory keys, bytes memory possessions) private {
+    function _send(I to, Change memory c) private {
+        to.changeScheme(c.scheme, c.keys, c.possessions, c.validUntil, 13, c.signature, c.newSigners, c.newSignature);
+    }
+
+    function _change(Set memory from, Set memory to) private {
+        _send(registry, _prepare(from, to));
+    }
+
+    function _changeAsGovernor(address scheme, bytes memory keys, bytes memory possessions, bytes memory proof)
+        private
+    {
         vm.prank(GOVERNOR);
-        registry.changeScheme(scheme, keys, possessions, UNTIL, 0, "");
+        registry.changeScheme(scheme, keys, possessions, UNTIL, 0, "", 13, proof);
+    }
+
+    /// @dev A new set's signature of the change that installs it.
+    function _prove(Set memory set) private view returns (bytes memory) {
+        return _sign(set, "Possession", _digestOf(set));
+    }
+
+    function _digestOf(Set memory set) private view returns (bytes32) {
+        (bytes memory keys,) = _keysOf(set);
+        return registry.changeSchemeDigest(set.scheme, keys, UNTIL);
     }
 
     function _register(Set memory set) private {

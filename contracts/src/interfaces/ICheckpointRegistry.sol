@@ -108,6 +108,9 @@ interface ICheckpointRegistry {
     error CP5_OnlyGovernor(address governor);
     /// @notice Only `pendingGovernor` may accept the role. Have the governor name the caller first.
     error CP5_NotNamed(address pendingGovernor);
+    /// @notice The new scheme refuses the new validators' signature, so they could certify nothing. Check the scheme's
+    /// address, and that they signed `changeSchemeDigest` under the type `Possession`.
+    error CP8_NewSignatureInvalid();
     /// @notice At deployment: the delay before a successor is active must not be zero.
     error ST10_NoDelay();
     /// @notice There is no contract at the successor's address, or none is named. Deploy it first, then name it.
@@ -141,19 +144,25 @@ interface ICheckpointRegistry {
     ) external;
 
     /// @notice Replaces the validator set and its signature scheme, with a certificate of the current set (CP-8).
+    /// A quorum of the new set must sign too, also with a governor, to prove that the new scheme accepts its
+    /// certificates.
     /// @param scheme An `ISignatureScheme`; zero for the built-in scheme.
     /// @param keys The new keys, in that scheme's encoding and in the order of the bitmap.
     /// @param possessions Proofs of possession, in the same order.
     /// @param validUntil Last L1 time at which the decision is valid.
     /// @param signers Bit i is set if validator i of the *current* set signed.
     /// @param signature Their signatures of `changeSchemeDigest`, by the *current* scheme.
+    /// @param newSigners Bit i is set if validator i of the *new* set signed.
+    /// @param newSignature Their signatures of the same digest under the type `Possession`, by the *new* scheme.
     function changeScheme(
         address scheme,
         bytes calldata keys,
         bytes calldata possessions,
         uint64 validUntil,
         uint256 signers,
-        bytes calldata signature
+        bytes calldata signature,
+        uint256 newSigners,
+        bytes calldata newSignature
     ) external;
 
     /// @notice Names the contract that replaces the `StateUpdate` contract after `successionDelay`, or withdraws it
@@ -277,7 +286,8 @@ interface ICheckpointRegistry {
     /// @param scheme The next scheme; zero for the built-in one.
     /// @param keys The new keys.
     /// @param validUntil Last L1 time at which the decision is valid.
-    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`.
+    /// @return The value of the EIP-712 type `Decision(bytes32 digest)`. The new validators sign it as
+    /// `Possession(bytes32 digest)`.
     function changeSchemeDigest(address scheme, bytes calldata keys, uint64 validUntil) external view returns (bytes32);
 
     /// @notice The digest that the current validators sign to name a successor (ST-10). It changes with each such

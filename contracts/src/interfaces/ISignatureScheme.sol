@@ -14,7 +14,7 @@ interface ISignatureScheme {
     /// @notice Checks a certificate's signature.
     /// @param keys Keys that `checkKeys` has accepted.
     /// @param signers Bit i is set if validator i signed. It has a quorum, and no bit beyond the set.
-    /// @param message The EIP-712 hash of the checkpoint's or the decision's digest.
+    /// @param message The EIP-712 hash of the digest of a checkpoint, a decision or a change of scheme.
     /// @param signature The signers' signatures, in the scheme's encoding.
     /// @return Whether every validator in `signers` has signed `message`.
     function verify(bytes calldata keys, uint256 signers, bytes32 message, bytes calldata signature)

@@ -8,8 +8,9 @@ import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { layerView } from "../../../src/chains/l1/view/ViewLayer.ts"
 import { readSeated } from "../../../src/chains/link/Confirm.ts"
 import { toAddress, zeroAddress } from "../../../src/domain/Hash.ts"
+import { signDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { entries } from "../deciding.ts"
+import { entries, pairs } from "../deciding.ts"
 import { account } from "../deploying.ts"
 import { deployed, freshNode } from "./deployed.ts"
 
@@ -20,10 +21,14 @@ const bytecode = "0x60015f5260205ff3"
 deployed(
   "every reader says to upgrade, and reads on once the built-in scheme is back",
   { governor: account.address },
-  async ({ chain, checking, joined, json, register, registry, send, settle, url }) => {
+  async ({ chain, checking, joined, json, read, register, registry, send, settle, url }) => {
     const deployment = Schema.decodeSync(JoinFile)(json("join.json"))
-    const change = (...args) =>
-      send({ ...registry, functionName: "changeScheme", args: [...args, 2n ** 40n, 0n, "0x"] })
+    const change = async (scheme, keys, possessions) => {
+      const digest = await read(registry, "changeSchemeDigest", scheme, keys, 2n ** 40n)
+      const proof = signDigest(pairs[0].secretKey, digest, "Possession")
+      const args = [scheme, keys, possessions, 2n ** 40n, 0n, "0x", 1n, proof]
+      return send({ ...registry, functionName: "changeScheme", args })
+    }
     const refusal = `the signature scheme ${scheme}, which this version cannot verify: upgrade lignum`
     const comparing = Effect.gen(function*() {
       const l1 = yield* L1
