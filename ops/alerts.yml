@@ -386,6 +386,14 @@ groups:
           summary: "The rollup's contract on L1 has accepted checkpoints, but this node finds their signatures invalid."
           description: "Stop the node, and ask the rollup's team: the contract on L1 or this node is wrong about who validates."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSchemeUnknown
+        expr: "lignum_condition{code=\"SchemeUnknown\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The validators sign by a scheme that this version cannot verify, or have certified the newest checkpoints by one. The program accepts nothing that was signed by that scheme."
+          description: "Upgrade lignum to the version that the rollup's team names. If the team has not planned this change, the keys of its governor or its validators are stolen: see docs/rollup/decisions.md#recover-from-stolen-keys."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClockOff
         expr: "lignum_condition{code=\"ClockOff\"} == 1"
         labels:

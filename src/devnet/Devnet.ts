@@ -7,7 +7,7 @@ import { join } from "node:path"
 import type { CertificateDomain } from "../domain/Checkpoint.ts"
 import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
-import type { SchemeName } from "../domain/signatures/SignatureScheme.ts"
+import type { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import { certificateDomainOf } from "../chains/l1/contracts/Deployment.ts"
 import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 import { L1PollInterval } from "../chains/l1/view/Follower.ts"
@@ -79,7 +79,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const folder = yield* openDataFolder(asked.data)
   yield* requireHosts(folder, tracesOf(folder), asked.hosts)
   const domain = yield* Deferred.make<CertificateDomain>()
-  const scheme = yield* Deferred.make<SchemeName>()
+  const validators = yield* Deferred.make<ValidatorSet>()
   // Check first what the processes need, so that errors appear early.
   const { mockProofTime } = asked
   yield* Effect.logInfo(
@@ -102,7 +102,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const consensus = yield* Layer.build(DevnetLedger.layer(asked.ledger, {
     filename: join(folder, "ledger.db"),
     domain: Deferred.await(domain),
-    scheme: Deferred.await(scheme),
+    validators: Deferred.await(validators),
     signals: { overdue: (time) => signals.overdue(time), multiplier: (time) => signals.multiplier(time) },
     isProvable: proofs.isProvable,
     skipsSlot: asked.gates?.skipsSlot ?? (asked.fixedPace ? undefined : brake.skipsSlot),
@@ -141,7 +141,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   yield* writeJoinFile(joinFile(folder), new JoinFile({ ...deployment, ...commonSettings(config, surroundings) }))
 
   yield* fillReserve({ ...contracts, account: l1Accounts.treasury }, config.endowment)
-  yield* Deferred.succeed(scheme, (yield* readValidators(contracts)).validators.scheme)
+  yield* Deferred.succeed(validators, (yield* readValidators(contracts)).validators)
   yield* Deferred.succeed(domain, certificateDomainOf(deployment))
   const view = yield* connectToL1({
     ...contracts,

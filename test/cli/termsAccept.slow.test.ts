@@ -2,7 +2,7 @@
 /** Which changes `lignum terms accept` writes. The validator is a STAND-IN that serves an offer. */
 import { expect, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { readFileSync } from "node:fs"
+import { existsSync, readFileSync, rmSync } from "node:fs"
 import { TermChanges } from "../../src/domain/source/Terms.ts"
 import { validatorKeys } from "../../src/laboratory/ModelCertificates.ts"
 import { signTerms } from "../../src/rollup/terms/ValidatorTerms.ts"
@@ -63,4 +63,17 @@ it.live.each([
     const { stderr, stdout } = yield* Effect.promise(() => lignumHere(["terms", "accept", "--join", join, ...flags]))
     expect(stdout + stderr).toContain(message)
     expect(decode(JSON.parse(readFileSync(terms, "utf8")).changes)).toEqual(decode(changesTo(written)))
+  }))
+
+it.live("`terms accept` believes no former key once the link's follower has found an unknown scheme", () =>
+  Effect.gen(function*() {
+    const { url } = yield* serve({ "/offer": { terms: changesTo([0.002]), newest: 3, ...signedBy(seated, [0.002]) } })
+    const join = write("join.json", { ...whole, validators: [{ publicKey: seated.publicKey, url }] })
+    const heard = write("join.announcements", { announcements: [], unknownScheme: whole.vault })
+    const terms = `${join}.terms`
+    const { stderr } = yield* Effect.promise(() =>
+      lignumHere(["terms", "accept", "--join", join, "--terms", terms, ...yes])
+    )
+    rmSync(heard)
+    expect([stderr, existsSync(terms)]).toEqual([expect.stringContaining("upgrade lignum"), false])
   }))

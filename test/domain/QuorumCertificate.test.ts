@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
+import { globSync, readFileSync } from "node:fs"
 import { keccak256, stringToHex } from "viem"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
@@ -9,6 +10,7 @@ import {
   certificateOfSeat,
   certifyDigest,
   deriveValidatorKeyPair,
+  findSigners,
   handOverDigest,
   joinCertificates,
   provePossession,
@@ -52,6 +54,13 @@ describe.each(["secp256k1", "BLS12-381"])("CP-2: quorum certificates of %s", (sc
     Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))
   ], ([n]) => {
     assert.isTrue(quorumOf(n) * 3 > n * 2 && (quorumOf(n) - 1) * 3 <= n * 2 && quorumOf(n) <= n)
+  })
+
+  it("finds the seats of pairs from a text and of pairs with bare bytes, but not of a wrong secret", () => {
+    const bare = (key, secret) => ({ publicKey: keys[key], secretKey: pairs[secret].secretKey.bytes })
+    const given = [validatorKeyPairFrom("test/3"), bare(0, 0), bare(1, 2), validatorKeyPairFrom("a stranger")]
+    const signers = findSigners(set, [...given, { publicKey: keys[2], secretKey: new Uint8Array(3) }])
+    assert.deepStrictEqual(certifyDigest(digest, signers), certify(digest, 0, 3))
   })
 
   it("two of four are no quorum", () => {
@@ -103,12 +112,12 @@ describe.each(["secp256k1", "BLS12-381"])("CP-2: quorum certificates of %s", (sc
 
   it("joining is order-free and refuses malformed parts", () => {
     const parts = [certify(digest, 3, 0), certify(digest, 2), certify(digest, 1)]
-    assert.deepStrictEqual(joinCertificates(scheme, parts).success, certify(digest, 0, 1, 2, 3))
+    assert.deepStrictEqual(joinCertificates({ scheme }, parts).success, certify(digest, 0, 1, 2, 3))
     assert.deepStrictEqual(
       addSignature(set, digest, certificate, 1, pairs[1].secretKey).success,
       certify(digest, 0, 1, 2, 3)
     )
-    assert.isTrue(Result.isFailure(joinCertificates(scheme, [certificate, certificateOfSeat(1, "0x00")])))
+    assert.isTrue(Result.isFailure(joinCertificates({ scheme }, [certificate, certificateOfSeat(1, "0x00")])))
   })
 
   it("a set names each validator once and has 1 to 64 of them", () => {
@@ -158,4 +167,18 @@ it("a text gives each scheme its own secret, and a set has one scheme", () => {
   assert.deepStrictEqual([pair.secretKey.scheme, old.secretKey.scheme], ["secp256k1", "BLS12-381"])
   assert.notDeepEqual(pair.secretKey.bytes, old.secretKey.bytes)
   assert.isFalse(Schema.is(ValidatorSet.fields.publicKeys)([pair.publicKey, old.publicKey]))
+})
+
+it("only the code that makes keys, or deploys and checks a registry, asks for the signature scheme", () => {
+  const asks = /\bschemeOf\(|\bSchemeName\b|\bderiveFor\b|(set|[vV]alidators)\.scheme\b|scheme \} = .*validators/
+  const cwd = `${import.meta.dirname}/../../src`
+  const files = globSync("**/*.ts", { cwd }).filter((file) => asks.test(readFileSync(`${cwd}/${file}`, "utf8")))
+  assert.sameMembers(files, [
+    "chains/l1/contracts/DeploymentCheck.ts",
+    "cli/validator/findScheme.ts",
+    "domain/QuorumCertificate.ts",
+    "domain/signatures/SignatureScheme.ts",
+    "rollup/ValidatorKeyFile.ts",
+    "rollup/creation/Deploy.ts"
+  ])
 })

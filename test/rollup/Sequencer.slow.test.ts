@@ -386,6 +386,15 @@ describe("a rollup with a single sequencer", () => {
       }).pipe(Effect.scoped)
   )
 
+  live("signs with key pairs whose secrets are bare bytes", () =>
+    Effect.gen(function*() {
+      const { config, registers } = yield* deployCounter("http://ledger.example")
+      const bare = validators.map(({ publicKey, secretKey }) => ({ publicKey, secretKey: secretKey.bytes }))
+      const { submit } = yield* startSequencer(config, { ...counter, validators: bare })
+      yield* submit(1n)
+      assert.isAbove((yield* registers(1n)).length, 1)
+    }).pipe(Effect.scoped))
+
   live(
     "does not start with too few validators' keys, or with a state that is not that of the genesis block",
     () =>

@@ -36,7 +36,7 @@ export const writeAddresses = Effect.fnUntraced(function*(at: (name: string) => 
 
 /** A folder with the configuration of a rollup for a running L1. */
 export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, scheme = defaultScheme, url }) {
-  const { possessions, publicKeys } = devnetValidatorRegistration(ledger, scheme)
+  const { possessions, publicKeys } = devnetValidatorRegistration(ledger, { scheme })
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-deploy-"))),
     (path) => Effect.sync(() => rmSync(path, { recursive: true }))

@@ -44,8 +44,8 @@ export class AnnouncementBook {
   readonly #newest = new Map<ValidatorKey, Announcement>()
   #seated: ReadonlyArray<ValidatorKey>
   #seatsReadAt = -Infinity
-  /** Whether this version cannot verify L1's validators. The keys in `#seated` are then former ones (CP-8). */
-  #isSchemeUnknown = false
+  #unknownScheme: string | undefined
+  #isRefusalLogged = false
 
   /** Creates an empty book. The keys in `join` count as L1's validator set until that is read. */
   constructor(join: JoinFile) {
@@ -63,6 +63,16 @@ export class AnnouncementBook {
     return this.#seated
   }
 
+  /** The scheme of L1's validators, if this version cannot verify it. `seated` has former keys then (CP-8). */
+  get unknownScheme(): string | undefined {
+    return this.#unknownScheme
+  }
+
+  /** Takes over the unknown scheme that an earlier run has found, unless this book has read a validator set. */
+  restoreUnknownScheme(scheme: string | undefined): void {
+    if (this.#seatsReadAt === -Infinity) this.#unknownScheme ??= scheme
+  }
+
   /**
    * Keeps the authentic announcements of seated keys that are newer than the held ones.
    *
@@ -74,7 +84,7 @@ export class AnnouncementBook {
     offered: ReadonlyArray<SignedAnnouncement>
   ): Effect.fn.Return<ReadonlySet<Verdict>> {
     const verdicts = new Set<Verdict>()
-    if (this.#isSchemeUnknown) return verdicts
+    if (this.#unknownScheme !== undefined) return verdicts
     for (const signed of new Map(offered.map((each) => [each.publicKey, each])).values()) {
       const now = yield* Clock.currentTimeMillis
       const verdict = judgeAnnouncement(signed, {
@@ -110,14 +120,16 @@ export class AnnouncementBook {
     if (seated === undefined) return
     this.#seated = seated
     this.#seatsReadAt = now
-    this.#isSchemeUnknown = false
+    this.#unknownScheme = undefined
+    this.#isRefusalLogged = false
     for (const publicKey of this.#newest.keys()) if (!seated.includes(publicKey)) this.#newest.delete(publicKey)
   })
 
   /** Forgets all announcements, and takes no more until L1 has a known scheme again. Logs the cause once. */
-  #forgetAll({ message }: UnknownScheme): Effect.Effect<void> {
-    const isNews = !this.#isSchemeUnknown
-    this.#isSchemeUnknown = true
+  #forgetAll({ message, scheme }: UnknownScheme): Effect.Effect<void> {
+    const isNews = !this.#isRefusalLogged
+    this.#isRefusalLogged = true
+    this.#unknownScheme = scheme
     this.#newest.clear()
     return isNews ? Effect.logError(`cannot follow the rollup's link, because ${message}`) : Effect.void
   }

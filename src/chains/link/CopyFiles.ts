@@ -30,7 +30,9 @@ const Heard = Schema.Struct({
   /**
    * The confirmations that the file had before it followed the link, or 0. If absent, they are the file's current ones.
    */
-  ownConfirmations: Schema.optional(Schema.Int)
+  ownConfirmations: Schema.optional(Schema.Int),
+  /** The scheme of L1's validators, if the reader cannot verify it. The copy's keys are former ones then (CP-8). */
+  unknownScheme: Schema.optional(Schema.String)
 })
 export type Heard = typeof Heard.Type
 
@@ -67,11 +69,11 @@ export const readHeard = (joinPath: string): Effect.Effect<Heard, never, FileSys
     Effect.orElseSucceed((): Heard => ({ announcements: [] }))
   )
 
-const isSameHeard = Schema.toEquivalence(Heard)
+/** Returns the content as text, in which an undefined field equals an absent one. */
+const heardText = (heard: Heard): string => JSON.stringify(Schema.encodeSync(Heard)(heard))
 
 /** Writes `join.announcements`, unless it has this content already. */
 export const storeHeard = Effect.fnUntraced(function*(joinPath: string, heard: Heard): Step<void> {
-  const { announcements, ownConfirmations, signingServer } = yield* readHeard(joinPath)
-  if (isSameHeard({ announcements, ownConfirmations, signingServer }, heard)) return
+  if (heardText(yield* readHeard(joinPath)) === heardText(heard)) return
   yield* writeCopyFile(announcementsPath(joinPath), Schema.encodeSync(Heard)(heard), 0o600)
 })

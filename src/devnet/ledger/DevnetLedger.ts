@@ -18,9 +18,7 @@ import type { SignedTransfer, Transfer } from "../payments/Transfer.ts"
 import type { BlockCheck } from "../../proofs/BlockCheck.ts"
 import type { SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { type DevnetLedgerConfig, devnetGenesis } from "./DevnetLedgerConfig.ts"
-import { memoize } from "../../domain/Memoize.ts"
-import { defaultScheme } from "../../domain/QuorumCertificate.ts"
-import type { SchemeName } from "../../domain/signatures/SignatureScheme.ts"
+import type { ValidatorKeyPair, ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import type { LedgerDamaged, LedgerMismatch } from "../../rollup/ledger/LedgerTables.ts"
 import { openPaymentTables, type PaymentState } from "./PaymentTables.ts"
@@ -33,8 +31,8 @@ import { certifyAsQuorum, devnetValidatorKeys } from "./Validators.ts"
 export interface DevnetLedgerInputs {
   /** The registry for which certificates are valid. Blocks are made before it is known, checkpoints are not. */
   readonly domain: Effect.Effect<CertificateDomain>
-  /** The signature scheme of that registry. Default: that of a new rollup. */
-  readonly scheme?: Effect.Effect<SchemeName>
+  /** The validators of that registry. Default: those of a new devnet. */
+  readonly validators?: Effect.Effect<ValidatorSet>
   /** What L1 says about the price of proving. Default: nothing is overdue, and no prover complains. */
   readonly signals?: PriceSignals
   /**
@@ -66,8 +64,9 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
   const { beforeSigning = Effect.void, domain, isProvable, signals = quiet, skipsSlot, tamper } = inputs
   const payments = yield* openPaymentTables(asked)
   const { config } = payments
-  const { scheme = Effect.succeed(defaultScheme) } = inputs
-  const keysOf = memoize((name: SchemeName) => devnetValidatorKeys(config, name), (name) => name)
+  const deployed: Effect.Effect<ValidatorSet | undefined> = inputs.validators ?? Effect.undefined
+  let pairs: ReadonlyArray<ValidatorKeyPair> | undefined
+  const keys = Effect.map(deployed, (set) => pairs ??= devnetValidatorKeys(config, set))
   const keyring = makeKeyring(config)
   const { append, blocks, present, rebuild, source, update } = yield* openLedger<PaymentState>({
     genesis: devnetGenesis(config).block.header,
@@ -75,7 +74,7 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
     checkpointInterval: config.checkpointInterval,
     domain,
     certify: (digest) =>
-      Effect.map(Effect.andThen(beforeSigning, scheme), (name) => certifyAsQuorum(config, keysOf(name), digest)),
+      Effect.map(Effect.andThen(beforeSigning, keys), (each) => certifyAsQuorum(config, each, digest)),
     isProvable: isProvable ?? (() => Effect.succeed(false))
   })
 

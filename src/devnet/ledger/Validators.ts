@@ -5,20 +5,28 @@ import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import {
   certifyDigest,
-  deriveValidatorKeyPair,
+  fitKeyPair,
   provePossession,
   quorumOf,
   type ValidatorKey,
   type ValidatorKeyPair,
+  validatorKeyPairFrom,
   ValidatorSet
 } from "../../domain/QuorumCertificate.ts"
-import type { SchemeName } from "../../domain/signatures/SignatureScheme.ts"
 import type { DevnetLedgerConfig } from "./DevnetLedgerConfig.ts"
 import { seededRandom } from "./SeededRandom.ts"
 
-/** The validators' key pairs, in the order of the signer bitmap. A stored devnet may have another scheme. */
-export const devnetValidatorKeys = (config: DevnetLedgerConfig, scheme?: SchemeName): ReadonlyArray<ValidatorKeyPair> =>
-  Array.from({ length: config.validators }, (_, index) => deriveValidatorKeyPair(`${config.seed}/${index}`, scheme))
+/**
+ * The validators' key pairs, in the order of the signer bitmap.
+ *
+ * @param deployed the set on L1, because a stored devnet may have other keys than a new one
+ */
+export const devnetValidatorKeys = (
+  config: DevnetLedgerConfig,
+  deployed?: Pick<ValidatorSet, "scheme">
+): ReadonlyArray<ValidatorKeyPair> =>
+  Array.from({ length: config.validators }, (_, index) => validatorKeyPairFrom(`${config.seed}/${index}`))
+    .map((pair) => deployed === undefined ? pair : fitKeyPair(deployed, pair))
 
 /** The validator set as a verifier needs it. */
 export const devnetValidatorSet = (config: DevnetLedgerConfig, epoch = 0n): ValidatorSet => {
@@ -29,9 +37,9 @@ export const devnetValidatorSet = (config: DevnetLedgerConfig, epoch = 0n): Vali
 /** What the registry on L1 is deployed with: the public keys and a proof of possession for each, in order. */
 export const devnetValidatorRegistration = (
   config: DevnetLedgerConfig,
-  scheme?: SchemeName
+  deployed?: Pick<ValidatorSet, "scheme">
 ): { readonly publicKeys: ReadonlyArray<ValidatorKey>; readonly possessions: ReadonlyArray<HexBytes> } => {
-  const pairs = devnetValidatorKeys(config, scheme)
+  const pairs = devnetValidatorKeys(config, deployed)
   return { publicKeys: pairs.map((pair) => pair.publicKey), possessions: pairs.map(provePossession) }
 }
 

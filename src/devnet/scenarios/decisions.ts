@@ -20,7 +20,7 @@ export const decideUnanimously = Effect.fnUntraced(function*(
   const sender = { account: l1Accounts.treasury, deployment, url }
   const registry = yield* withL1Client(readRegistry(sender), sender)
   const proposal = proposalOf(registry, decision, 3_600)
-  const pairs = devnetValidatorKeys(config.ledger, registry.validators.scheme)
+  const pairs = devnetValidatorKeys(config.ledger, registry.validators)
   const approvals = pairs.map((pair) => approvalOf(proposal, pair))
   yield* sendDecision(sender, proposal, certificateOf(approvals, registry.validators))
 })

@@ -21,6 +21,9 @@ const askForKeys =
   "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
   "and restart the node. Until then, this node settles nothing."
 
+const unplannedScheme = "If the team has not planned this change, the keys of its governor or its validators are " +
+  "stolen: see docs/rollup/decisions.md#recover-from-stolen-keys."
+
 const debtsAtOneGwei = ether(64n * forkGas.Amsterdam.debt * 10n ** 9n)
 
 export const chainConditions = {
@@ -63,6 +66,19 @@ export const chainConditions = {
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
     cure: (_, { self }) =>
       `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
+  }),
+  SchemeUnknown: kind({
+    severity: "blocking",
+    meaning: "The validators sign by a scheme that this version cannot verify, or have certified the newest " +
+      "checkpoints by one. The program accepts nothing that was signed by that scheme.",
+    facts: { scheme: Address, checkpoints: Schema.optionalKey(Schema.Array(BlockNumber)) },
+    message: ({ checkpoints, scheme }) =>
+      `${checkpoints ? `the checkpoints ${checkpoints.join(", ")} have` : "the validators use"} the signature scheme ` +
+      `${scheme}, which this version cannot verify`,
+    cure: ({ checkpoints }) =>
+      "Upgrade lignum to the version that the rollup's team names" +
+      (checkpoints ? ", or wait until the present validators certify a later checkpoint. " : ". ") + unplannedScheme,
+    usualCure: `Upgrade lignum to the version that the rollup's team names. ${unplannedScheme}`
   }),
   ClockOff: kind({
     severity: "warning",

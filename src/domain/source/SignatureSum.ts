@@ -51,7 +51,7 @@ export class SignatureSum {
 
   /** The sum of the checked signatures. */
   get certificate(): QuorumCertificate {
-    return Result.getOrThrow(joinCertificates(this.#validators.scheme, this.#validSums))
+    return Result.getOrThrow(joinCertificates(this.#validators, this.#validSums))
   }
 
   /**
@@ -59,7 +59,7 @@ export class SignatureSum {
    */
   #keepValid(seats: ReadonlyArray<number>): void {
     const parts = seats.map((seat) => certificateOfSeat(seat, this.#unchecked.get(seat)!))
-    const sum = Result.getOrUndefined(joinCertificates(this.#validators.scheme, parts))
+    const sum = Result.getOrUndefined(joinCertificates(this.#validators, parts))
     if (sum !== undefined && verifySum(this.#validators, this.#digest, sum)) {
       this.#validSums.push(sum)
       for (const seat of seats) this.#validSeats.add(seat)

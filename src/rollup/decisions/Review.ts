@@ -9,8 +9,8 @@ import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import {
+  explainUnfitKey,
   quorumOf,
-  schemeOf,
   signDigest,
   type ValidatorKey,
   type ValidatorKeyPair,
@@ -64,13 +64,13 @@ const describeHandOver = Effect.fnUntraced(function*(
   if (before.join() === after.join()) {
     return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
   }
-  const { scheme } = registry.validators
-  const unfit = after.find((key) => schemeOf(key) !== scheme)
-  if (unfit !== undefined) {
+  for (const key of after) {
+    const problem = explainUnfitKey(registry.validators, key)
+    if (problem === undefined) continue
     return yield* refuse(
-      `${shortKey(unfit)} is a ${schemeOf(unfit)} key, and this rollup's validators sign with ${scheme}. ` +
+      `${shortKey(key)} ${problem}. ` +
         "Its owner must make a new key file with `lignum validator create`, in a folder that has this rollup's " +
-        "join.json. A rollup with its own sequencer needs its rollup.json and addresses.json there"
+        "join.json"
     )
   }
   const unproven = validators.find(({ possession, publicKey }) =>

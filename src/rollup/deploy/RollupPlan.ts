@@ -7,7 +7,7 @@ import { concat, keccak256 } from "viem"
 import { RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { type CreationCost, measureCost } from "./DryRun.ts"
-import { type DeploymentPlan, planDeployment, startDeployment } from "../creation/Deploy.ts"
+import { type DeploymentPlan, explainUnfitValidator, planDeployment, startDeployment } from "../creation/Deploy.ts"
 import { Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
@@ -84,6 +84,12 @@ export interface RollupPlan {
 const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
   const started = (yield* fs.exists(path)) ? yield* readConfigurationFile(Started, path) : undefined
+  const unfit = started && explainUnfitValidator(stated.options)
+  if (unfit !== undefined) {
+    const reason = `an earlier version of lignum has begun this deployment, and this version cannot complete it: ` +
+      `${unfit}. Complete it with the earlier version and the same keys, and upgrade lignum afterwards`
+    return yield* new DeploymentStuck({ path, reason })
+  }
   const start = yield* startDeployment(stated.options).pipe(
     Effect.filterOrFail(
       ({ block, nonce }) =>

@@ -151,9 +151,15 @@ export class Reader {
     return ask("eth_call", () => readParameters(this.#client, { stateUpdate, vault }, rollup.parameters))
   }
 
-  /** Returns L1's validator keys, read once for each epoch. Undefined unless `readsValidators` is set. */
-  #validatorsAt({ epoch }: WatchedState, { number }: Head): Effect.Effect<Reading["validatorKeys"], L1Unavailable> {
-    if (!this.#options.readsValidators) return Effect.undefined
+  /**
+   * Returns L1's validator keys, read once for each epoch. Undefined unless `readsValidators` is set, and this version
+   * knows their scheme.
+   */
+  #validatorsAt(
+    { epoch, unknownScheme }: WatchedState,
+    { number }: Head
+  ): Effect.Effect<Reading["validatorKeys"], L1Unavailable> {
+    if (!this.#options.readsValidators || unknownScheme !== null) return Effect.undefined
     if (this.#last?.l1State.epoch === epoch) return Effect.succeed(this.#last.validatorKeys)
     return ask("eth_call", async () => (await validatorsAt(this.#client, number, this.#join)).publicKeys)
   }

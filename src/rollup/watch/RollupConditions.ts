@@ -62,6 +62,11 @@ function* progressConditions(
   }
 }
 
+/** Yields `SchemeUnknown` while this version cannot verify the validators' signatures. */
+function* schemeConditions({ governance: { unknownScheme } }: Summary): Generator<Condition> {
+  if (unknownScheme !== undefined) yield { _tag: "SchemeUnknown", scheme: unknownScheme }
+}
+
 /** Yields `BacklogGrowing`, unless updates have stopped for long. Then `TurnsNear` applies. */
 function* backlogConditions(
   { l1: { time }, settling }: Summary,
@@ -113,7 +118,7 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
 }
 
 /**
- * Returns the conditions about the contracts' deadlines, the backlog, the rollup's money and its price. `before` has
+ * Returns the conditions about the contracts' deadlines, the validators' scheme, the backlog, the rollup's money and its price. `before` has
  * the conditions of the last summary.
  */
 export const conditionsOf = (
@@ -123,6 +128,7 @@ export const conditionsOf = (
   hasSequencer: boolean = false
 ): ReadonlyArray<Condition> => [
   ...progressConditions(summary, rollup),
+  ...schemeConditions(summary),
   ...backlogConditions(summary, rollup, before.includes("BacklogGrowing")),
   ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin),
   ...priceConditions(summary, rollup, hasSequencer)
@@ -161,6 +167,7 @@ const headlinesOf = (
   ValidatorSilent: progress.heights.head === null ? l2Unknown : "not all validators report on the L2",
   SequencerSilent: "the sequencer does not answer",
   SuccessorPending: successorHeadline(successor),
+  SchemeUnknown: "the validators' signatures cannot be verified",
   CheckpointsStalled: "no new checkpoints",
   PriceRaised: "provers have voted the price up",
   PriceAtCeiling: "provers ask for more than the price ceiling",
@@ -180,6 +187,7 @@ const headlinesOf = (
 /** The alarms that take precedence in the verdict. They come with a long wait, and are more specific than its alarm. */
 const takingPrecedence: ReadonlyArray<ConditionCode> = [
   "SuccessorPending",
+  "SchemeUnknown",
   "VerifiersOff",
   "RevertNear",
   "L2Unreadable"

@@ -147,6 +147,8 @@ export interface Summary {
     readonly pendingGovernor: Address | null
     readonly validators: number
     readonly quorum: number
+    /** The validators' signature scheme, if this version cannot verify it (CP-8). */
+    readonly unknownScheme?: Address
   }
   /** For one unit of prover gas. `paidWei` is the mean of the newest checkpoint that added prover gas. */
   readonly price: {

@@ -200,11 +200,14 @@ const windowOf = ({ events, eventsUntil: to }: Reading): Summary["window"] => {
 }
 
 /** Returns the governor and the pending governor, each null if unset, and the validators' count and quorum. */
-const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedState): Summary["governance"] => ({
+const governanceOf = (
+  { governor, pendingGovernor, unknownScheme, validatorCount }: WatchedState
+): Summary["governance"] => ({
   governor: governor === zeroAddress ? null : governor,
   pendingGovernor: pendingGovernor === zeroAddress ? null : pendingGovernor,
   validators: validatorCount,
-  quorum: quorumOf(validatorCount)
+  quorum: quorumOf(validatorCount),
+  ...unknownScheme && { unknownScheme }
 })
 
 /** Returns the scheduled successor with the objections to it, or null if there is none or it has expired. */

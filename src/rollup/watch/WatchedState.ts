@@ -26,6 +26,8 @@ export interface WatchedState extends Governance {
   readonly headId: CheckpointId
   /** The number of hand-overs. */
   readonly epoch: bigint
+  /** The validators' signature scheme, if this version cannot verify it (CP-8). */
+  readonly unknownScheme: Address | null
   readonly reverts: number
   /** The tip at the last revert. */
   readonly floor: number
@@ -77,9 +79,9 @@ export const readWatchedState = async (
   const registry = registryGetters(contracts)
   const vault = vaultGetters(contracts)
   const { count, proverAt } = proverGetters(contracts)
-  const { genesis, knownScheme: _, successionDelay, successor, ...lasting } = await readAt(client, block, {
+  const { genesis, successionDelay, successor, ...lasting } = await readAt(client, block, {
     ...Struct.pick(registry, ["stateUpdate", "headId", "successor", "successionDelay"]),
-    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor", "epoch", "knownScheme"]),
+    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor", "epoch", "unknownScheme"]),
     genesis: registry.record(contracts.genesis),
     ...Struct.pick(vault, ["owed", "fund"]),
     reverts: registry.generation,

@@ -7,6 +7,7 @@ import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { afterEach, vi } from "vitest"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { AnnouncementBook, serversInTurn } from "../../../src/chains/link/AnnouncementBook.ts"
+import { readHeard } from "../../../src/chains/link/CopyFiles.ts"
 import { followLink } from "../../../src/chains/link/Follower.ts"
 import { unknownUrl } from "../../../src/chains/link/AddressForms.ts"
 import { mayConnect } from "../../../src/platform/net/Confined.ts"
@@ -53,6 +54,21 @@ test("CP-8: a book takes no announcement while L1 has an unknown scheme", functi
   world.scheme = undefined
   yield* book.updateSeats([])
   expect(yield* book.add([ofTeam])).toEqual(new Set(["newest"]))
+})
+
+test("CP-8: a follower stores an unknown scheme, also over a restart without L1, until it is gone", function*(world) {
+  const storedAfter = (refresh) => Effect.map(Effect.andThen(refresh, readHeard(world.path)), (it) => it.unknownScheme)
+  world.scheme = whole.vault
+  expect(yield* storedAfter(yield* world.restart())).toBe(whole.vault)
+
+  const { getBlockNumber } = world.reader
+  world.reader.getBlockNumber = () => Promise.reject(new Error("down"))
+  const refresh = yield* world.restart()
+  expect(yield* storedAfter(refresh)).toBe(whole.vault)
+
+  Object.assign(world.reader, { getBlockNumber })
+  world.scheme = undefined
+  expect(yield* storedAfter(refresh)).toBeUndefined()
 })
 
 test("a book checks only a key's last announcement in an answer, and keeps no early one", function*(world) {

@@ -77,10 +77,10 @@ export const test = (name, body) =>
       // This L1 has only the validators' keys. It confirms no upgrade, because it is of another chain.
       const reader = {
         ...seatsReader(world),
+        getBlockNumber: async () => BigInt(++world.seatReads),
         getChainId: async () => void world.upgradeChecks++,
         readContract: async ({ functionName }) => {
           if (functionName !== "validatorKeys") throw new Error("no such contract")
-          world.seatReads++
           return concat(world.seated)
         }
       }

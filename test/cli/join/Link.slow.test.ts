@@ -170,7 +170,7 @@ test("a published link survives a new paying account and a new promise, and repl
   const offer = { publicKey: validator.publicKey, terms: Schema.encodeSync(TermChanges)(changes) }
   const accept = ["terms", "accept", "--join", path, "--yes"]
   server.answers["/offer"] = offer
-  expect((yield* run(...accept)).stderr).toMatch(/no validator in .* has signed the terms/s)
+  expect((yield* run(...accept)).stderr).toMatch(/no known validator has signed the terms/s)
   server.answers["/offer"] = { ...offer, termsSignature: signTerms(json, validator, changes) }
   expect(yield* ok(...accept)).toContain("One validator has signed")
 })

@@ -7,6 +7,7 @@ import { parseEther } from "viem"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { planRollup, Started } from "../../../src/rollup/deploy/RollupPlan.ts"
+import { blsEntry } from "../deciding.ts"
 import { account, live } from "../deploying.ts"
 
 const planIn = (at) =>
@@ -74,5 +75,22 @@ live(
       })
       rmSync(at("deployment.json"))
       expect((yield* Effect.flip(planIn(at)))._tag).toBe("DeploymentDiffers")
+    })
+)
+
+live(
+  "a deployment that was begun with BLS validators is left to its own version",
+  ({ at, configure }) =>
+    Effect.gen(function*() {
+      const { started } = (yield* planIn(at)).creation
+      configure({ validators: [blsEntry()] })
+      expect((yield* Effect.flip(planIn(at))).message).toContain("make a new key file")
+      writeStarted(at, started)
+      const { _tag, message } = yield* Effect.flip(planIn(at))
+      expect([_tag, message]).toEqual([
+        "DeploymentStuck",
+        expect.stringContaining("Complete it with the earlier version")
+      ])
+      expect(message).not.toContain("new key file")
     })
 )

@@ -242,7 +242,10 @@ class Committee {
   *certify(number, signers = this.members.slice(0, quorumOf(this.members.length))) {
     const signed = yield* Effect.forEach(signers, ({ sign }) => sign(this.live.at(-1).id, number))
     const parts = signed.map(({ signature }, i) => certificateOfSeat(this.members.indexOf(signers[i]), signature))
-    return { checkpoint: signed[0].checkpoint, certificate: Result.getOrThrow(joinCertificates("secp256k1", parts)) }
+    return {
+      checkpoint: signed[0].checkpoint,
+      certificate: Result.getOrThrow(joinCertificates({ scheme: "secp256k1" }, parts))
+    }
   }
 
   *register(certified) {

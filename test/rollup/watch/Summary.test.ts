@@ -28,6 +28,11 @@ it.for([
   [{ after: hour / 4, head: { number: 8, registeredAt: start } }, [], "all is well"],
   [{ after: hour / 3, head: { number: 8, registeredAt: start } }, ["CheckpointsStalled"], "no new checkpoints"],
   [{ successor }, ["SuccessorPending"], "a successor is named"],
+  [
+    { successor, unknownScheme: alice },
+    ["SuccessorPending", "SchemeUnknown"],
+    "the validators' signatures cannot be verified"
+  ],
   [{ successor, after: 2 * hour }, [], "all is well"],
   [{ fund: 10_000n }, [], "all is well"],
   [{ fund: 9_999n }, ["FundRunningOut"], "the fund is running out"],

@@ -78,6 +78,7 @@ export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...
     governor: zeroAddress,
     pendingGovernor: zeroAddress,
     validatorCount: 4,
+    unknownScheme: null,
     proverCount: 1,
     provers: [alice],
     multiplier: 1_000_000n,

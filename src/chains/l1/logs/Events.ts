@@ -39,6 +39,11 @@ export class ValidatorSetChanged extends Schema.TaggedClass<ValidatorSetChanged>
   validators: ValidatorSet
 }) {}
 
+/** A contract checks the signatures of the newest validator set, so this version cannot verify them (CP-8). */
+export class SchemeNamed
+  extends Schema.TaggedClass<SchemeNamed>()("SchemeNamed", { at: L1Position, scheme: Address })
+{}
+
 /** The unsettled checkpoints will be reverted unless an update comes in time (CP-4). */
 export class RevertAnnounced extends Schema.TaggedClass<RevertAnnounced>()("RevertAnnounced", {
   at: L1Position,
@@ -261,6 +266,7 @@ export class RunBooked extends Schema.TaggedClass<RunBooked>()("RunBooked", { at
 export const L1Event = Schema.Union([
   CheckpointRegistered,
   ValidatorSetChanged,
+  SchemeNamed,
   RevertAnnounced,
   CheckpointsReverted,
   StateUpdated,

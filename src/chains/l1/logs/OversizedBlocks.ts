@@ -24,6 +24,7 @@ type Events = ReadonlyArray<L1Event>
 export const unspammableKinds: ReadonlyArray<EventKind> = [
   "CheckpointRegistered",
   "ValidatorSetChanged",
+  "SchemeNamed",
   "RevertAnnounced",
   "CheckpointsReverted",
   "StateUpdated",

@@ -39,7 +39,7 @@ const gettersOf = (
   const signal = Getters.gettersOf(feeSignalAbi, options.feeSignal)
   return {
     ...Struct.pick(registry, ["headId", "generation", "floor", "epoch", "stateUpdate", "successor"]),
-    ...Struct.pick(registry, ["knownScheme", "validatorCount"]),
+    ...Struct.pick(registry, ["unknownScheme", "validatorCount"]),
     ...Struct.pick(update, ["tip", "revertDueAt", "bookings", "settledFees"]),
     lines: bookings === undefined ? [] : [Getters.lineGetter(bookings, 0, comparedBookings)],
     ...Struct.pick(vault, ["unallocated", "redundancyReserve", "protocolReserve", "fund"]),
@@ -72,6 +72,7 @@ class FactsReader {
   async read(client: PublicClient, block: bigint, question: FactsQuestion): Promise<Facts> {
     const options = this.#options
     const { predecessors, stored } = await this.#readWithActiveContract(client, block, question)
+    Getters.requireKnownScheme(stored.unknownScheme)
     const { credit, decay, fund, multiplier, protocolReserve, redundancyReserve, unallocated } = stored
     const ids = Object.values(options.proofSystems).map(({ id }) => id)
     // The keys of a large set do not fit into a request with other calls.

@@ -162,6 +162,8 @@ const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
     ["the number of checkpoints", facts.depth, counts.checkpoints - counts.dead],
     ["the last settled block", `${facts.tip.number} (${facts.tip.hash})`, `${tip?.number} (${tip?.hash})`],
     ["the validators' epoch", facts.epoch, validators?.epoch],
+    // Facts exist only for a known scheme.
+    ["the validators' signature scheme", "built in", state.unknownScheme ?? "built in"],
     ["the time of the announced revert", facts.revertDueAt ?? "none", state.revertDueAt ?? "none"],
     ["the successor", successorText(facts.successor), successorText(state.successor)],
     ["the number of upgrades", facts.predecessors, state.predecessors],
