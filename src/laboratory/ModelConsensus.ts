@@ -2,7 +2,7 @@
  * Consensus for simulations: brings the model ledger's checkpoints to the model's L1, and lets the ledger follow
  * reverts.
  *
- * Certificates are real: validators sign with BLS keys, and L1 and every node check them (CP-2).
+ * Certificates are real: validators sign with their keys, and L1 and every node check them (CP-2).
  */
 import { Context, Duration, Effect, Layer, Queue, Ref, Stream } from "effect"
 import { Wei } from "../domain/Amount.ts"

@@ -1,12 +1,14 @@
 /** The runbooks of docs/rollup/decisions.md. */
 import assert from "node:assert/strict"
 import { DatabaseSync } from "node:sqlite"
-import { Schema } from "effect"
-import { encodeFunctionData, hexToBytes } from "viem/utils"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect, Schema } from "effect"
+import { encodeFunctionData } from "viem/utils"
 import { Header } from "../../../../src/domain/Block.ts"
 import { addBlocks, encodeCheckpoint, nextCheckpoint } from "../../../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../../../src/domain/QuorumCertificate.ts"
 import { Batch } from "../../../../src/domain/source/Batch.ts"
+import { readValidatorKey } from "../../../../src/rollup/ValidatorKeyFile.ts"
 import { each } from "./Rollup.ts"
 import * as Steps from "./steps.ts"
 
@@ -55,7 +57,8 @@ const forge = async (rollup, { header: real }, parent) => {
   }
   const { abi, address, read } = rollup.l1.registry
   const checkpoint = nextCheckpoint(await read.headId(), header, batch.totals)
-  const keys = rollup.validators.map((name) => hexToBytes(rollup.read(`${name}/${name}.key`).trim()))
+  const pairs = Effect.forEach(rollup.validators, (name) => readValidatorKey(rollup.path(`${name}/${name}.key`)))
+  const keys = (await Effect.runPromise(Effect.provide(pairs, NodeServices.layer))).map(({ secretKey }) => secretKey)
   const { signature, signers } = certifyDigest(await read.checkpointDigest([checkpoint.id]), new Map(keys.entries()))
   const data = encodeFunctionData({
     abi,
