@@ -155,8 +155,8 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     const l1 = given ?? (yield* startAnvil)
     const rollup = yield* deployIn(folder, keys, l1, options)
     const ledger = hasLedger
-      ? yield* startLedger(rollup, validatorFor(options))
-      : { addBlock: noLedger, addBlocks: noLedger }
+      ? yield* startLedger(rollup, rigValidator)
+      : { addBlock: noLedger, addBlocks: noLedger, signWith: noLedger }
     const surroundings: Surroundings = { folder, keys, url: l1.url, deployment: rollup.deployment }
     const settlements = readSettlements(rollup)
     const provers: Array<Prover> = []

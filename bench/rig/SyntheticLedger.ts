@@ -10,7 +10,7 @@ import { Header } from "../../src/domain/Block.ts"
 import { nextHeader } from "../../src/domain/fees/NextHeader.ts"
 import { proverFee } from "../../src/domain/fees/ProverPrice.ts"
 import { StateRoot, toHex32 } from "../../src/domain/Hash.ts"
-import { certifyDigest, type ValidatorKeyPair } from "../../src/domain/QuorumCertificate.ts"
+import { certifyDigest, findSigners, type ValidatorKeyPair } from "../../src/domain/QuorumCertificate.ts"
 import * as Rollup from "../../src/rollup/index.ts"
 import { headerTime } from "../../src/rollup/ledger/Slots.ts"
 
@@ -33,6 +33,8 @@ export interface SyntheticLedger {
   readonly addBlock: (content?: BlockContent) => Effect.Effect<Header>
   /** Makes several blocks. `contentOf` gets each block's number. */
   readonly addBlocks: (count: number, contentOf?: (block: number) => BlockContent) => Effect.Effect<Array<Header>>
+  /** Certifies the next checkpoints for L1's present validators, whose key pairs these are. */
+  readonly signWith: (pairs: ReadonlyArray<ValidatorKeyPair>) => Effect.Effect<void>
 }
 
 /** In wei. It makes updates profitable. */
@@ -43,15 +45,19 @@ const readBytes = (path: string): Stream.Stream<Uint8Array> =>
 
 /** Runs the ledger of a deployed rollup with one validator, until the scope closes. */
 export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRollup, validator: ValidatorKeyPair) {
-  const { domain } = yield* Rollup.readValidators(rollup)
+  const readSigners = (pairs: ReadonlyArray<ValidatorKeyPair>) =>
+    Effect.map(Rollup.readValidators(rollup), ({ domain, validators }) => {
+      return { domain, signers: findSigners(validators, pairs) }
+    })
+  let active = yield* readSigners([validator])
   const database = yield* Layer.build(Rollup.layerLedgerFile(rollup.at("ledger.db")))
   const { append, present, rebuild, source } = yield* Rollup.openLedger({
     genesis: rollup.genesis,
     tables: { load: () => Effect.void, drop: () => Effect.void },
     files: rollup.at("witnesses"),
     checkpointInterval: rollup.checkpointInterval,
-    domain: Effect.succeed(domain),
-    certify: (digest) => Effect.sync(() => certifyDigest(digest, new Map([[0, validator.secretKey]])))
+    domain: Effect.sync(() => active.domain),
+    certify: (digest) => Effect.sync(() => certifyDigest(digest, active.signers))
   }).pipe(Effect.provideContext(database))
 
   const ledger = Context.make(LedgerSource, source)
@@ -85,7 +91,8 @@ export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRo
 
   const synthetic: SyntheticLedger = {
     addBlock: (content = {}) => add(() => content),
-    addBlocks: (count, contentOf = () => ({})) => Effect.replicateEffect(add(contentOf), count)
+    addBlocks: (count, contentOf = () => ({})) => Effect.replicateEffect(add(contentOf), count),
+    signWith: (pairs) => Effect.map(Effect.orDie(readSigners(pairs)), (next) => void (active = next))
   }
   return synthetic
 })
