@@ -31,7 +31,7 @@ export const expectFollowing = Effect.fnUntraced(function*(checkouts: { prover?:
   const validator = yield* machineOf(team.folder, checkouts.server).start("validator", "run", ...own)
   yield* validator.says(/serves the ledger/)
   const { status } = yield* Effect.promise(() => fetch(`${url}/announcements`))
-  expect(status).toBe(checkouts.server ? 404 : 200)
+  expect(status).toBe(200)
 
   const stranger = machineOf(yield* temporaryFolder, checkouts.prover)
   expect(yield* stranger.run("init", "--join", link, "--l1", l1, "--development-keys")).toMatchObject({ code: 0 })
