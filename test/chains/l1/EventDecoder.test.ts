@@ -10,7 +10,12 @@ import {
   rewardVaultAbi,
   stateUpdateAbi
 } from "../../../src/chains/l1/contracts/abi.ts"
-import { decodeEvents, decodeEventsYielding, type TimedLog, topicsOf } from "../../../src/chains/l1/logs/EventDecoder.ts"
+import {
+  decodeEvents,
+  decodeEventsYielding,
+  type TimedLog,
+  topicsOf
+} from "../../../src/chains/l1/logs/EventDecoder.ts"
 
 const alice = toAddress(`0x${"a1".repeat(20)}`)
 const bob = toAddress(`0x${"b0".repeat(20)}`)
@@ -189,7 +194,10 @@ describe("RW-14: stretches", () => {
     }))
 
   it("a filter for credits matches both logs", () => {
-    assert.sameMembers(topicsOf(["Credited"]), [paid(9n, bob, 3n), credit(9n, bob, "leaf")].map(({ topics }) => topics[0]))
+    assert.sameMembers(
+      topicsOf(["Credited"]),
+      [paid(9n, bob, 3n), credit(9n, bob, "leaf")].map(({ topics }) => topics[0])
+    )
   })
 
   const opened = (sizes) => {
@@ -197,7 +205,13 @@ describe("RW-14: stretches", () => {
     const stretches = sizes.map((blocks, i) => {
       return { blocks, prover: [alice, bob][i], proverFees: 1n, proverGas: 1n, shortfall: 0n }
     })
-    return said(abi, "RedundancyOpened", { toHash: toHex32(4n), holder: bob, closesAt: 9n, stretches, shares: [7n, 8n] })
+    return said(abi, "RedundancyOpened", {
+      toHash: toHex32(4n),
+      holder: bob,
+      closesAt: 9n,
+      stretches,
+      shares: [7n, 8n]
+    })
   }
 
   it("a redundancy turn lists each block of its stretches", () => {

@@ -1,5 +1,6 @@
 import { encodeAbiParameters, keccak256, parseAbiParameters, size, toHex } from "viem"
 import { describe, expect, it } from "vitest"
+import { packedCall, plainCall } from "../../../src/chains/l1/Calls.ts"
 import { pack, unpack } from "../../../src/chains/l1/PackedCalls.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
@@ -31,6 +32,14 @@ describe("ST-13: a packed call", () => {
         expect(unpack(pack(call))).toBe(call)
       }
     }
+  })
+
+  it("is sent only if it is shorter, so that the largest proof still fits into a mempool", () => {
+    const leaves = callOf(Array.from({ length: 8 }, (_, i) => leafOf(i, "one")))
+    const withProof = leaves + Array.from({ length: 3_000 }, (_, i) => keccak256(toHex(i)).slice(2)).join("")
+    expect(size(packedCall(leaves))).toBeLessThan(size(leaves))
+    expect(plainCall(packedCall(leaves))).toBe(leaves)
+    expect(packedCall(withProof)).toBe(withProof)
   })
 
   it.each([

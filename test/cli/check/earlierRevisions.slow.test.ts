@@ -189,7 +189,10 @@ const seenByNode = (deployment, name, url, sendUrl) => {
     const { data } = parseTransaction(signed.raw)
     assert.deepStrictEqual(decodeUpdateWork(data).provers, [leaf.prover])
     assert.strictEqual("petitioned" in (yield* l1.signal), name === "third")
-    return [decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(data) }).functionName, (yield* l1.deployedRules).vaultRevision]
+    return [
+      decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(data) }).functionName,
+      (yield* l1.deployedRules).vaultRevision
+    ]
   }).pipe(Effect.provide(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), Effect.runPromise)
 }
 

@@ -78,7 +78,9 @@ ${table(["transaction", "Groth16", "merged, without its proof"], updates)}
 The leader has proven and merged all blocks, but in the row that says otherwise. Each change of the prover adds ${
   rounded(forkGas.Amsterdam.stretch.each)
 },
-and each merge ${rounded(forkGas.Amsterdam.mergeCredit)} once a second prover has merged. The fund refunds nearly all of both.
+and each merge ${
+  rounded(forkGas.Amsterdam.mergeCredit)
+} once a second prover has merged. The fund refunds nearly all of both.
 
 The merged proofs are UltraHonk's. A verifier that inherits WorkVerifier saves 1,200 for each block. For a merged proof, add
 [its verifier's gas](measurements.md#the-gas-of-verifiers).

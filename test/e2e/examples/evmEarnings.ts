@@ -48,9 +48,10 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
   ) {
     const { from, input } = await l1.getTransaction({ hash: event.transactionHash })
     const { baseFeePerGas, timestamp } = await l1.getBlock({ blockNumber: event.blockNumber })
-    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(input) }).args.find((
-      each
-    ) => each.leaves)
+    const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall(input) }).args
+      .find((
+        each
+      ) => each.leaves)
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
     const part = timestamp - updatedAt >= market.updateInterval ? 1 : Math.min(settled.length / market.updateBlocks, 1)
     const newMergers = mergers.slice(-settled.length)

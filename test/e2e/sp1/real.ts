@@ -68,7 +68,8 @@ const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, veri
     eventName: "StateUpdated",
     fromBlock: 0n
   })
-  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: plainCall((await l1.getTransaction({ hash })).input) }).args
+  const [sent] =
+    decodeFunctionData({ abi: stateUpdateAbi, data: plainCall((await l1.getTransaction({ hash })).input) }).args
   const headers = [batches[0].parent, ...batches.map(({ header }) => header)]
   const fixture = recordUpdate(join(kept, "update.json"), {
     headers,

@@ -40,7 +40,9 @@ export const leavesOf = (numbers: ReadonlyArray<number>, payees = provers) =>
 /** The newest redundancy turn of a `StateUpdate` contract, as a node decodes it. */
 export const readRedundancyTurn = async (client, address) => {
   const logs = await client.getLogs({ address, fromBlock: 0n })
-  return decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).findLast(({ _tag }) => _tag === "RedundancyOpened")
+  return decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).findLast(({ _tag }) =>
+    _tag === "RedundancyOpened"
+  )
 }
 
 export const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
