@@ -72,8 +72,8 @@ const gasOnL1 = Effect.fnUntraced(function*(
   const measured = yield* measureGas(options, system, options.checkpointInterval)
   const known = tableOf(options, system, fork)
   // The simulation measures neither a further merge credit nor a further stretch.
-  const { credits, stretch } = known
-  const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits, stretch }, system, fork, options)
+  const { credits, stretches } = known
+  const gas = withProofGas({ ...withOwnTree(measured, system, fork), credits, stretches }, system, fork, options)
   const reason = `its result differs from Ethereum's gas by more than a factor of ${maxDeviation}`
   yield* requireForDeployment("measuring an update's gas", isPlausible(gas, known), reason)
   return gas
