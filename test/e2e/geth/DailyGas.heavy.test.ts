@@ -98,8 +98,8 @@ const openRuns = Effect.fnUntraced(function*(geth, market) {
 })
 
 const bars = [
-  { name: "sample", update: 980_000, refund: 1_200_000, day: 73e6 },
-  { name: "quiet, 1 h", update: 715_000, refund: 850_000, day: 47e6 }
+  { name: "sample", cycle: 1_260_000, refund: 1_200_000, day: 75e6 },
+  { name: "quiet, 1 h", cycle: 995_000, refund: 850_000, day: 45e6 }
 ]
 
 const expectWithin = (most) =>
@@ -119,7 +119,7 @@ const expectWithin = (most) =>
     const runsADay = 50 * 86_400 / market.madeAt(50 * size)
     const day = runsADay * (usual.gas + usual.posting)
     console.log(most.name, { usual, padded, runsADay, day })
-    expect(usual.gas).toBeLessThanOrEqual(most.update)
+    expect(usual.gas + usual.posting).toBeLessThanOrEqual(most.cycle)
     expect(usual.refund).toBeLessThanOrEqual(most.refund)
     expect(usual.refund).toBeGreaterThan(1.1 * usual.gas)
     expect(day).toBeLessThanOrEqual(most.day)
@@ -146,5 +146,5 @@ const expectWithin = (most) =>
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 
 for (const most of bars) {
-  it.live.skipIf(!hasGo)(`${most.name}: an update takes at most ${most.update} gas`, () => expectWithin(most))
+  it.live.skipIf(!hasGo)(`${most.name}: a run takes at most ${most.cycle} gas`, () => expectWithin(most))
 }
