@@ -94,6 +94,11 @@ export class NodeUnfit extends Schema.TaggedError<NodeUnfit>()("NodeUnfit", { co
     ? listenExitCode(this.condition.reason)
     : 2
 
+  /** Another program or a reorg causes these conditions, and not the configuration. */
+  get isTransient(): boolean {
+    return this.condition._tag === "PortUnusable" || this.condition._tag === "ContractsMissing"
+  }
+
   override get message() {
     return `${explainCondition(this.condition)}. ${cureOf(this.condition)}`
   }

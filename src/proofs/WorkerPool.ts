@@ -4,9 +4,11 @@
  * A thread that computes inside WebAssembly receives no message and no interruption: the only way to stop it is to
  * terminate it. So an interrupted job costs its worker, and the pool starts another one in its place.
  */
-import { Deferred, Effect, Queue, Schema, type Scope } from "effect"
+import { type Cause, Deferred, Effect, Queue, Schema, type Scope } from "effect"
 import { Worker } from "node:worker_threads"
+import { oneLine } from "../platform/errors/Failure.ts"
 import { leaveDeletedFolder } from "../platform/process/Folders.ts"
+import { keepRunning } from "../platform/process/Supervisor.ts"
 
 /**
  * What a worker's script posts: `Ready` once, then for each job any number of `Progress` and one `Done` or `Refused`.
@@ -72,8 +74,8 @@ interface Thread<Reply> {
   handle: (event: FromWorker<Reply> | { readonly _tag: "Lost"; readonly reason: string }) => void
 }
 
-/** Longest wait between two attempts to start a worker, in milliseconds. */
-const longestPause = 30_000
+/** The backoff between attempts to start a worker. */
+const backoff = { pause: { first: "500 millis", longest: "30 seconds" }, window: "10 minutes" } as const
 
 /** Starts the pool and waits until every worker is ready. Fails with `WorkerLost` if a worker cannot start. */
 export const make = <Request, Reply>(
@@ -110,12 +112,10 @@ export const make = <Request, Reply>(
     const slot = (index: number, started: Deferred.Deferred<void, WorkerLost>) => {
       // Taken from the queue, but its worker had died while idle: the next one runs it.
       let held: Job<Request, Reply> | undefined
-      let failures = 0
 
       /** One worker's life, until it must be replaced. */
       const life = Effect.gen(function*() {
         const thread = yield* startThread<Reply>(options, index)
-        failures = 0
         yield* Effect.acquireRelease(Effect.sync(() => alive++), () => Effect.sync(() => alive--))
         yield* Deferred.succeed(started, undefined)
         for (let healthy = true; healthy;) {
@@ -125,27 +125,23 @@ export const make = <Request, Reply>(
           held = undefined
           healthy = yield* perform(thread, job)
         }
-      }).pipe(Effect.scoped)
+      })
 
       const failHeld = (reason: string) => {
         if (held !== undefined) fail(held, reason)
         held = undefined
       }
 
-      const pause = (lost: WorkerLost) =>
-        Effect.gen(function*() {
-          yield* Deferred.fail(started, lost)
-          failures++
-          failHeld(lost.reason)
-          // Fails the callers that wait: no other worker would run the job.
-          if (alive === 0) failWaiting(lost.reason)
-          yield* Effect.logWarning(`${options.name} worker ${index} does not start: ${lost.reason}`)
-          yield* Effect.sleep(Math.min(longestPause, 250 * 2 ** failures))
-        })
+      const onFailure = Effect.fnUntraced(function*(cause: Cause.Cause<WorkerLost>) {
+        const reason = oneLine(cause)
+        yield* Deferred.fail(started, new WorkerLost({ reason }))
+        failHeld(reason)
+        // Fails the callers that wait: no other worker would run the job.
+        if (alive === 0) failWaiting(reason)
+        yield* Effect.logWarning(`${options.name} worker ${index} does not start: ${reason}`)
+      })
 
-      return life.pipe(
-        Effect.catch(pause),
-        Effect.forever,
+      return keepRunning(life, { ...backoff, onFailure }).pipe(
         Effect.onInterrupt(() => Effect.sync(() => failHeld("the pool was closed")))
       )
     }

@@ -26,6 +26,7 @@ import { urlsOf } from "../l1/Providers.ts"
 import { failover } from "./Failover.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 import { canResume, type Resumable, resuming } from "./Resuming.ts"
+import { transience } from "../../platform/errors/Transient.ts"
 
 /** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
 const maxAnswer = 16 * 1024 * 1024
@@ -45,7 +46,10 @@ const silentFor = Duration.seconds(30)
 const silentAmongSeveral = Duration.seconds(20)
 
 /** Why the ledger has no answer. */
-class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", Struct.omit(LedgerUnavailable.fields, ["number"])) {}
+class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", {
+  ...Struct.omit(LedgerUnavailable.fields, ["number"]),
+  ...transience
+}) {}
 
 const decodeRefusal = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ reason: Schema.String })))
 
@@ -101,7 +105,7 @@ const linesOf = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Stream.Stream<stri
   })
 
 /** Converts a network or decompression error to a `NoAnswer` with its shortened innermost reason. */
-const broken = (error: unknown) => new NoAnswer({ reason: excerpt(innermostReason(error)) })
+const broken = (error: unknown) => new NoAnswer({ reason: excerpt(innermostReason(error)), isTransient: true })
 
 const headers = { "accept-encoding": "gzip", "user-agent": "lignum" }
 
@@ -138,7 +142,8 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
     if (response.status === 200) return bytes
     const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
     const quote = () => quoteRefusal(`it answered with status ${response.status}`, text, response.request.url)
-    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), quote) })
+    const isTransient = response.status >= 500 || response.status === 408 || response.status === 429
+    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), quote), isTransient })
   }))
 
 /** Fails if a stream sends nothing for some time. */

@@ -14,6 +14,7 @@ import { validatorsAt } from "../l1/contracts/Getters.ts"
 import { readParameters } from "../l1/contracts/UpgradableParameters.ts"
 import { readLineage, readVerifierAddress } from "../l1/contracts/Successors.ts"
 import { type L1Client, l1Reader, readL1 } from "../l1/L1Client.ts"
+import { transienceOf } from "../../platform/errors/Transient.ts"
 
 const step = "comparing the link's join.json with L1"
 
@@ -89,10 +90,14 @@ export const confirm = Effect.fnUntraced(function*(
   const { rollup, vault } = join
   // If this fails, one of the requirements reports the cause, such as another chain.
   const line = yield* Effect.result(readL1(step, (client) => readLineage(client, join)))
+  if (Result.isFailure(line) && line.failure.isTransient) return yield* line.failure
   const office = Result.getOrUndefined(line)?.served[0]
   const requirements = requirementsOf(yield* l1Reader, join, { office, parameters: rollup.parameters })
   for (const { name, problem } of requirements) {
-    const found = yield* Effect.mapError(problem, ({ reason }) => new L1StepFailed({ step, reason }))
+    const found = yield* Effect.mapError(
+      problem,
+      (error) => new L1StepFailed({ step, reason: error.reason, ...transienceOf(error) })
+    )
     if (found === undefined) continue
     if (name !== "chain" && name !== "contracts") return Result.fail(found)
     return yield* new L1StepFailed({ step, reason: `${found}. Set --l1 to a provider of the rollup's L1` })

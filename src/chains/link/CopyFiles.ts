@@ -19,6 +19,7 @@ import { JoinFile } from "../JoinFile.ts"
 import { WithBootstrap } from "../Multiaddress.ts"
 import { SignedAnnouncements } from "./Announcement.ts"
 import { announcementsPath } from "./Origin.ts"
+import { transienceOf } from "../../platform/errors/Transient.ts"
 
 type Step<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
@@ -48,7 +49,7 @@ export const writeCopyFile = (path: string, json: unknown, mode?: number): Effec
 > =>
   Effect.mapError(
     writeJson(path, json, mode),
-    (error) => new ConfigurationUnusable({ path, reason: describeError(error) })
+    (error) => new ConfigurationUnusable({ path, reason: describeError(error), ...transienceOf(error) })
   )
 
 /** Encodes a copy, and checks the result as the programs that read it do. */

@@ -10,6 +10,7 @@ import { publicPart } from "./Fields.ts"
 
 export interface RequestFailure {
   readonly reason: string
+  readonly isTransient?: boolean
 }
 
 /** The HTTP client of these requests. Only a simulation replaces it, because the default enforces the dialling rule. */
@@ -28,7 +29,8 @@ const maxAnnouncementsBytes = 4 * 1024 * 1024
 
 /** Runs an HTTP request with the `LinkHttp` client, and fails if it takes over 10 seconds. */
 const send = <A, E>(request: Effect.Effect<A, E, HttpClient.HttpClient>): Effect.Effect<A, E | RequestFailure> => {
-  const orElse = (): Effect.Effect<never, RequestFailure> => Effect.fail({ reason: "it took over 10 seconds" })
+  const orElse = (): Effect.Effect<never, RequestFailure> =>
+    Effect.fail({ reason: "it took over 10 seconds", isTransient: true })
   const limited = Effect.timeoutOrElse(request, { duration: "10 seconds", orElse })
   return Effect.flatMap(LinkHttp, (http) => Effect.provide(limited, http))
 }

@@ -8,6 +8,7 @@ import type { Caution } from "../../prover/checks/Check.ts"
 import { type Doubt, doubtsOf } from "../../rollup/trust/Doubts.ts"
 import { type LineageOptions, readLineage } from "../../rollup/trust/Lineage.ts"
 import { type Check, Finding, type Result, Unchecked } from "./Findings.ts"
+import { transienceOf } from "../../platform/errors/Transient.ts"
 
 const cure = "Audit that contract before you trust the rollup. " +
   "`lignum propose upgrade --resume-at` disowns all earlier contracts."
@@ -30,10 +31,11 @@ const checkOf = (subject: string, about: Doubt["about"], all: Effect.Effect<Read
     const problem = textIf("warning", doubts.filter(({ level }) => level !== "unchecked"))
     return problem === undefined ? undefined : { problem, cure: doubts[0]!.cure ?? cure }
   }
-  const finding = (problem: string): Finding => new Finding({ problem, advice: { rule: deploymentRules[about] } })
+  const finding = (problem: string, cause?: Error): Finding =>
+    new Finding({ problem, advice: { rule: deploymentRules[about] }, ...transienceOf(cause) })
   const look = Effect.gen(function*() {
     // A contract can make the reading fail, so that must not pass.
-    const doubts = yield* Effect.mapError(own, ({ message }) => finding(message))
+    const doubts = yield* Effect.mapError(own, (error) => finding(error.message, error))
     const problem = textIf("fault", doubts)
     if (problem !== undefined) return yield* finding(problem)
     const caution = cautionOf(doubts)

@@ -46,7 +46,7 @@ const readOwnFields = (given: Flags) =>
 /**
  * Returns the configured L1 URLs. Undefined if they must come from a prompt, or from a development chain's `join.json`.
  */
-export const readProviders = Effect.fnUntraced(function*(given: Flags): Step<string | undefined> {
+const readProviders = Effect.fnUntraced(function*(given: Flags): Step<string | undefined> {
   const url = valueAt(yield* readOwnFields(given), "l1.url")
   return url === undefined ? undefined : yield* decodeConfiguration(HttpUrls, "`l1.url`")(url)
 })

@@ -21,8 +21,10 @@ import { runChecks, type Result } from "../check/Findings.ts"
 import { InitStopped, type ScopedStep, type Step } from "../init/questions.ts"
 import { explainBudgets, explainOneProvider } from "../init/spendingLimits.ts"
 import { obstacles } from "../init/summary.ts"
+import { Unavailable } from "../launch/keepTrying.ts"
 import { readOutlook } from "../price/outlook.ts"
 import { table } from "../support/output.ts"
+import { isTransient } from "../../platform/errors/Transient.ts"
 
 type Lines = ReadonlyArray<string>
 
@@ -37,7 +39,12 @@ const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig
   const url = urlsOf(l1.url).join()
   const rollup = { file: l1.addressesFile, l1: url, config: Option.none(), verifiers: Array.getSomes(read) }
   const { all, l1Client } = yield* deploymentChecks({ ...rollup, asProver: true })
-  const results = yield* Effect.provideService(runChecks(all), L1Client, l1Client)
+  const outages: Array<string> = []
+  const noteOutage = (error: Error): Effect.Effect<unknown> =>
+    Effect.sync(() => isTransient(error) && outages.push(error.message))
+  const watched = all.map((check) => ({ ...check, look: Effect.tapError(check.look, noteOutage) }))
+  const results = yield* Effect.provideService(runChecks(watched), L1Client, l1Client)
+  if (outages.length > 0) return yield* new Unavailable({ reason: `cannot check the contracts: ${outages[0]}` })
   const fault = results.find(({ result }) => result === "missing")
   if (fault === undefined) return results
   const reason = `L1 does not confirm ${fault.subject}: ${fault.reason}. For all findings, run ${wholeCheck}`

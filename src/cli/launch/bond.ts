@@ -14,12 +14,13 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import { exactEther, gwei } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { type BondStep, type Newcomer, nextBondStep } from "../../domain/launch/Bonding.ts"
+import type { WaitLog } from "../../platform/telemetry/WaitLog.ts"
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { storeFile } from "../../prover/node/NodeFiles.ts"
 import { type AddressConsent, confirmEarnings } from "../support/dangers.ts"
 import { type RegistrationStatus, readRegistrationStatus } from "../support/registration.ts"
 import type { BondRecord } from "./BondFile.ts"
-import { pollInterval, type WaitLog } from "./keepTrying.ts"
+import { announce, pollInterval } from "./keepTrying.ts"
 import { checkNode, type PlannedNode } from "./preflight.ts"
 import { awaitLoss } from "./reorgs.ts"
 import type { StoredFile } from "./StoredFile.ts"
@@ -117,12 +118,14 @@ const announceWait = (
         `the bond is above the agreed amount. To accept it, start again with --max-bond "${exactEther(bond)}"`
       )
     case "AboveFeeLimit":
-      return waits.announce(
+      return announce(
+        waits,
         `Waiting for cheaper gas, to lock the bond: L1 asks for ${gwei(step.price, 3)}, and settling.maxFeePerGas in ` +
           `prover.json allows ${gwei(step.cap, 3)}.`
       )
     case "WaitForEther":
-      return waits.announce(
+      return announce(
+        waits,
         `For the bond and gas, send ${exactEther(step.amount)} to ${address}. Waiting for it.`,
         `balance ${balance}`
       )

@@ -12,8 +12,7 @@ import { tellServiceManager } from "../../platform/process/ServiceManager.ts"
 import { NamedWaits } from "../../platform/telemetry/NamedWaits.ts"
 import { usualFile } from "../support/configuration.ts"
 import { withPlainLog, withUntimedLog } from "../support/log.ts"
-import { keepTrying } from "./keepTrying.ts"
-import { judgeByProbes, probeDisk } from "./outages.ts"
+import { isPermanent, keepTrying } from "./keepTrying.ts"
 import { withPasswordCache, type Passwords } from "./passwords.ts"
 
 /**
@@ -44,7 +43,7 @@ export const runAsDaemon = <E, R>(folder: string, command: (passwords: Passwords
   const passwords: Passwords = new Map()
   return Effect.gen(function*() {
     yield* tellServiceManager
-    yield* keepTrying(lockFolder(folder), { what: "lock the folder", judge: judgeByProbes(true, [probeDisk(folder)]) })
+    yield* keepTrying(lockFolder(folder), { what: "lock the folder", isFinal: isPermanent })
     return yield* command(passwords).pipe(withUntimedLog, Effect.provideService(NamedWaits, new Set()))
   }).pipe(withPasswordCache(passwords), lasting, withPlainLog)
 }

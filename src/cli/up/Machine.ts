@@ -1,5 +1,5 @@
 /**
- * Supervises the programs of `lignum up`, polls their health, and reports the machine's.
+ * Runs the programs of `lignum up` under the supervisor, polls their health, and reports the machine's.
  *
  * One program serves the machine's page. It gets the health of all others, and adds that to its page, its `/readyz` and
  * its metrics.
@@ -8,8 +8,10 @@ import { Clock, Effect, Schedule, type Scope } from "effect"
 import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { type Health, isBlocking, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import type { Programs, RunningProgram, Secrets } from "../../platform/process/Programs.ts"
+import { keepRunning } from "../../platform/process/Supervisor.ts"
 import { LoggedRemedy } from "../../platform/telemetry/LoggedRemedy.ts"
-import { explainFailure, keepTrying, Unavailable, WaitLog } from "../launch/keepTrying.ts"
+import { WaitLog } from "../../platform/telemetry/WaitLog.ts"
+import { explainFailure, restartPolicy, Unavailable } from "../launch/keepTrying.ts"
 import { hasStarted, machineHealth, obstacleOf, type ProgramState } from "./verdict.ts"
 
 const healthPollInterval = "500 millis"
@@ -65,7 +67,7 @@ export class Machine {
       const attempt = Effect.scoped(life((words, secrets) => this.#run(slot, words, secrets), waits)).pipe(
         Effect.tapError((error) => Effect.sync(() => slot.failure = explainFailure(error)))
       )
-      yield* Effect.forkScoped(Effect.forever(keepTrying(attempt, { what: `run \`${name}\``, waits })))
+      yield* Effect.forkScoped(keepRunning(attempt, restartPolicy({ what: `run \`${name}\``, waits })))
     })
   }
 

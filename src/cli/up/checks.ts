@@ -9,7 +9,7 @@ import { openSigner } from "../../chains/l1/account/Signer.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { toAddress } from "../../domain/Hash.ts"
-import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import type { DeployedRollup } from "../../rollup/config/DeployedRollup.ts"
 import type { DeployOptions } from "../../rollup/creation/Deploy.ts"
 import { joinFileOf } from "../../rollup/deploy/DeployedContracts.ts"
@@ -19,7 +19,6 @@ import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import type { ScopedStep } from "../init/questions.ts"
 import { readEnlistment, recordOf } from "../launch/bond.ts"
 import { Unavailable } from "../launch/keepTrying.ts"
-import { succeedsInTime } from "../launch/outages.ts"
 import { checkNode, checkRemoteSigner } from "../launch/preflight.ts"
 import type { Flags } from "./flags.ts"
 import type { TeamFolder } from "./folder.ts"
@@ -48,12 +47,6 @@ const checkSource = Effect.fnUntraced(function*({ config }: TeamFolder, given: F
   const { finalHeight } = yield* openSource(source, given.source)
   yield* Effect.mapError(finalHeight, ({ reason }) => new Unavailable({ reason: `cannot read the L2 node: ${reason}` }))
 }, Effect.scoped)
-
-/** Probes the L2 node. A mistake in the file or in `--source` does not count as an outage. */
-export const probeSource = (folder: TeamFolder, given: Flags) =>
-  succeedsInTime(
-    Effect.catchIf(checkSource(folder, given), (error) => error instanceof ConfigurationUnusable, () => Effect.void)
-  )
 
 /**
  * Fails unless L1 serves a finalized block, by which a validator prices its batches. A development chain may lack one

@@ -10,11 +10,13 @@ import { readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 import { makeFolder } from "../files/Ownership.ts"
+import { transience } from "../errors/Transient.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message lists each wrong field. */
 export class ConfigurationUnusable extends Schema.TaggedError<ConfigurationUnusable>()("ConfigurationUnusable", {
   path: Schema.String,
-  reason: Schema.String
+  reason: Schema.String,
+  ...transience
 }) {
   override get message() {
     return `cannot use ${this.path}: ${this.reason}`

@@ -10,6 +10,7 @@ import { writeDurably } from "../files/DurableFile.ts"
 import { isExposed } from "./Exposure.ts"
 import { GivenSecrets } from "./GivenSecrets.ts"
 import { readSmallFile } from "./SmallFile.ts"
+import { transience, transienceOf } from "../errors/Transient.ts"
 
 /** Formats a file mode's permission bits as three octal digits, such as "644". */
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
@@ -19,7 +20,8 @@ export class PrivateFileUnusable extends Schema.TaggedError<PrivateFileUnusable>
   path: Schema.String,
   reason: Schema.String,
   /** What to do, as an instruction, if the reason does not say it. */
-  cure: Schema.optionalKey(Schema.String)
+  cure: Schema.optionalKey(Schema.String),
+  ...transience
 }) {
   override get message() {
     return `cannot use ${this.path}: ${this.reason}` + (this.cure === undefined ? "" : `. ${this.cure}`)
@@ -147,7 +149,11 @@ export const writePrivateFile = Effect.fnUntraced(function*(
   yield* refuseKeyAsName(path)
   yield* writeDurably(path, `${Redacted.value(text)}\n`, 0o600).pipe(
     Effect.mapError((error) =>
-      new PrivateFileUnusable({ path, reason: systemFault(error)?.reason ?? `it cannot be written (${error.message})` })
+      new PrivateFileUnusable({
+        path,
+        reason: systemFault(error)?.reason ?? `it cannot be written (${error.message})`,
+        ...transienceOf(error)
+      })
     )
   )
 })

@@ -7,11 +7,13 @@ import { open } from "node:fs/promises"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import { reasonOf } from "../errors/SystemFault.ts"
 import { passToOwner } from "./Ownership.ts"
+import { transience, transienceOf } from "../errors/Transient.ts"
 
 /** A file or folder cannot be written, for instance because its disk is full. */
 export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed", {
   path: Schema.String,
-  reason: Schema.String
+  reason: Schema.String,
+  ...transience
 }) {
   override get message(): string {
     return `cannot write ${this.path}: ${this.reason}`
@@ -20,7 +22,7 @@ export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed"
 
 /** Explains the error of an operation that writes to a path. */
 export const writeFailed = (path: string) => (error: unknown): WriteFailed =>
-  new WriteFailed({ path, reason: reasonOf(error) })
+  new WriteFailed({ path, reason: reasonOf(error), ...transienceOf(error) })
 
 /** Runs an operation that writes to a path, and explains its failure. */
 export const writing = <A>(path: string, write: () => Promise<A>): Effect.Effect<A, WriteFailed> =>

@@ -5,12 +5,13 @@
  * process can tell which folders are abandoned.
  */
 import { Effect, Scope, Semaphore } from "effect"
-import { execFile, spawn } from "node:child_process"
+import { execFile } from "node:child_process"
 import { accessSync, constants, existsSync } from "node:fs"
 import { mkdtemp, readdir, rename, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
 import { promisify } from "node:util"
+import { deleteIfOrphaned } from "../process/Watched.ts"
 import { type FileLock, tryLockFile } from "./FileLock.ts"
 import { type WriteFailed, writing } from "./HashedFile.ts"
 import { makeFolderSync, passToOwner } from "./Ownership.ts"
@@ -65,27 +66,9 @@ export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed
       )
   ).pipe(Effect.map(({ folder }) => folder))
 
-/** A shell script that deletes a folder when its input closes. A dying program may still write there. */
-const deleteAtEnd = `read -r _; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`
-
-/**
- * Makes a scratch folder, and starts a shell that deletes it at once if this process is killed. If that shell fails,
- * the next start deletes the folder.
- */
-const watchedFolder = Effect.fnUntraced(function*(parent: string) {
-  const folder = yield* scratchFolder(parent)
-  const watch = () =>
-    spawn("sh", ["-c", deleteAtEnd, "sh", folder], { detached: true, stdio: ["pipe", "ignore", "ignore"] })
-  yield* Effect.acquireRelease(
-    Effect.sync(() => watch().on("error", () => {})),
-    (watcher) => Effect.sync(() => watcher.kill())
-  )
-  return folder
-})
-
 /**
  * Deletes abandoned scratch folders in `parent`, and returns an effect that gives the path of this process's own. That
- * folder is made at first use, and again if it was deleted.
+ * folder is made at first use, and again if it was deleted. It goes at once if this process is killed.
  */
 export const lastingScratchFolder = Effect.fnUntraced(function*(
   parent: string
@@ -97,7 +80,8 @@ export const lastingScratchFolder = Effect.fnUntraced(function*(
   let root = ""
   return oneAtATime.withPermit(Effect.gen(function*() {
     // The system may have deleted a root that was not used for days.
-    if (root === "" || !existsSync(join(root, lockName))) root = yield* Scope.provide(watchedFolder(parent), scope)
+    if (root === "" || !existsSync(join(root, lockName)))
+      root = yield* Scope.provide(Effect.tap(scratchFolder(parent), deleteIfOrphaned), scope)
     return root
   }))
 })

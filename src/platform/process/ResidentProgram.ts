@@ -4,17 +4,8 @@
  */
 import { Deferred, Effect, type Scope } from "effect"
 import type { Readable } from "node:stream"
-import {
-  closeAfterExit,
-  explainEnd,
-  readProgramLog,
-  killProgram,
-  lateOutput,
-  longestOutput,
-  ProgramFailed,
-  type ProgramOptions,
-  spawnGuarded
-} from "./RunProgram.ts"
+import { explainEnd, longestOutput, ProgramFailed, type ProgramOptions, startLogged } from "./RunProgram.ts"
+import { lateOutput } from "./Watched.ts"
 
 export interface ResidentOptions extends Omit<ProgramOptions, "input"> {
   /** Receives the lines of standard output that are not blank. */
@@ -48,36 +39,20 @@ const readLines = (stream: Readable, onLine: (line: string) => void, onTooLong: 
 /** Starts a program. Closing the scope kills it, and waits until it is gone. */
 export const startProgram = Effect.fnUntraced(function*(
   command: readonly [string, ...ReadonlyArray<string>],
-  { onLine, onOutput, ...options }: ResidentOptions
+  { onOutput, ...options }: ResidentOptions
 ): Effect.fn.Return<ResidentProgram, ProgramFailed, Scope.Scope> {
-  const run = Effect.runForkWith(yield* Effect.context())
+  const { child, log } = yield* startLogged(command, options)
   const failure = yield* Deferred.make<never, ProgramFailed>()
   const closedPipe = yield* Deferred.make<string>()
-  const ended = yield* Deferred.make<void>()
   const fail = (reason: string): void => {
     Deferred.doneUnsafe(failure, Effect.fail(new ProgramFailed({ reason })))
   }
-  const end = (reason: string): void => {
-    fail(reason)
-    Deferred.doneUnsafe(ended, Effect.void)
-  }
-
-  const child = yield* Effect.acquireRelease(
-    Effect.try({
-      try: () => spawnGuarded(command, options).on("error", ({ message }) => end(message)),
-      catch: (error) => new ProgramFailed({ reason: String(error) })
-    }),
-    killProgram
-  )
-  // A program that could not be started may have no pipes.
-  if (child.pid === undefined) return yield* Deferred.await(failure)
-
-  const log = readProgramLog(child.stderr, (line) => void (onLine && run(onLine(line))))
   readLines(child.stdout, onOutput, () => fail(`it wrote a line of more than ${longestOutput} characters`))
   child.stdin.on("error", () => Deferred.doneUnsafe(closedPipe, Effect.succeed("input")))
   child.stdout.on("end", () => Deferred.doneUnsafe(closedPipe, Effect.succeed("output")))
-  closeAfterExit(child, run)
-  child.once("close", (code) => end(explainEnd({ exitCode: code ?? -1, lastWords: log.lastWords() })))
+  yield* Effect.forkScoped(
+    Effect.map(child.ended, (exitCode) => fail(explainEnd({ exitCode, lastWords: log.lastWords() })))
+  )
 
   // The pipes also close just before a program ends, and its exit code says more.
   yield* Deferred.await(closedPipe).pipe(
@@ -92,6 +67,6 @@ export const startProgram = Effect.fnUntraced(function*(
       child.stdin.write(`${line}\n`)
     },
     failure: Deferred.await(failure),
-    finish: Effect.andThen(Effect.sync(() => child.stdin.end()), Deferred.await(ended))
+    finish: Effect.andThen(Effect.sync(() => child.stdin.end()), Effect.asVoid(child.ended))
   }
 }, Effect.uninterruptible)

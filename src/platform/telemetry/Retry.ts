@@ -1,12 +1,14 @@
 /**
  * Retries effects and streams. It backs off by the Clock, keeps the last error, and reports a failure that lasts: as an
- * alarm where the program has `Alarms`, and otherwise in the log.
+ * alarm where the program has `Alarms`, and otherwise in the log. It repeats a call after an expected error, and lets
+ * a defect through to the supervisor, which restarts the whole caller.
  */
 import { Context, Duration, Effect, Function, Option, Result, Schedule, Stream } from "effect"
 import { type Condition, timesOf } from "../../domain/Condition.ts"
 import { describeError } from "../errors/InnermostReason.ts"
 import { uptime } from "../time/Uptime.ts"
 import { Alarms, observeIfWatched } from "./Alarms.ts"
+import { WaitLog } from "./WaitLog.ts"
 
 export interface FailureReport<E> {
   /** What is attempted. It completes "cannot …", as "read L1's newest block" does. */
@@ -51,7 +53,7 @@ export const OnLastingFailure = Context.Reference<(condition: Condition) => Effe
   }
 )
 
-const logAgainAfter = millis("10 minutes")
+const reminderInterval = "10 minutes"
 
 /**
  * Tracks the consecutive failures of one step, and raises its alarm or logs a warning when they last. Only a loop that
@@ -59,8 +61,8 @@ const logAgainAfter = millis("10 minutes")
  */
 export class Attempts<E> {
   readonly #report: FailureReport<E>
-  /** When the failures began and were last logged, by `uptime`. Undefined while attempts succeed. */
-  #failing: { readonly since: number; loggedAt?: number } | undefined
+  /** When the failures began, by `uptime`, and their log. Undefined while attempts succeed. */
+  #failing: { readonly since: number; readonly log: WaitLog } | undefined
 
   constructor(report: FailureReport<E>) {
     this.#report = report
@@ -71,21 +73,20 @@ export class Attempts<E> {
     return this.#failing !== undefined
   }
 
-  /** Records a failed attempt. Once the failures have lasted, it raises the alarm, or else warns every 10 minutes. */
+  /** Records a failed attempt. Once the failures have lasted, it raises the alarm, or else warns in the log. */
   readonly failed = (error: E): Effect.Effect<void> =>
     Effect.gen({ self: this }, function*() {
       const { alarm, reportAfter: after, what } = this.#report
       const now = yield* uptime
-      const { loggedAt, since } = this.#failing ??= { since: now }
+      const { log, since } = this.#failing ??= { since: now, log: new WaitLog(reminderInterval) }
       const step = { _tag: "StepFailing", step: what, failure: describeError(error) } as const
       const condition = alarm === undefined ? step : alarm(error)
       yield* observeIfWatched(this, condition, { after, since, isSample: true })
       const firstDue = since + millis(after ?? timesOf(condition ?? step).after)
       if (condition !== undefined && now >= firstDue) yield* (yield* OnLastingFailure)(condition)
       if (condition !== undefined && Option.isSome(yield* Effect.serviceOption(Alarms))) return
-      if (now < (loggedAt === undefined ? firstDue : loggedAt + logAgainAfter)) return
-      this.#failing = { since, loggedAt: now }
-      yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`)
+      if (now < firstDue && log.reason === undefined) return
+      yield* log.report(what, Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`))
     })
 
   /** Clears the failure and its alarm. Run it after a success, and when the loop ends. */
@@ -94,7 +95,7 @@ export class Attempts<E> {
     this.#failing = undefined
     if (failing === undefined) return Effect.void
     const line = Effect.logInfo(`no longer waits to ${this.#report.what}`)
-    return Effect.andThen(observeIfWatched(this, undefined), failing.loggedAt === undefined ? Effect.void : line)
+    return Effect.andThen(observeIfWatched(this, undefined), failing.log.reason === undefined ? Effect.void : line)
   })
 }
 

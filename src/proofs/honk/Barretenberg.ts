@@ -2,10 +2,11 @@
  * Barretenberg's `bb`, which proves and verifies UltraHonk proofs. Each call is a child process, so that a proof can be
  * killed at once and its memory returns to the system.
  */
-import { Effect, FileSystem, Schema, Stream } from "effect"
-import { ChildProcess, ChildProcessSpawner } from "effect/process"
+import { Effect, FileSystem, Schema } from "effect"
 import os from "node:os"
 import path from "node:path"
+import { lastingScratchFolder } from "../../platform/files/ScratchFolder.ts"
+import { runProgram } from "../../platform/process/RunProgram.ts"
 import { bbMissing, findBbBinary } from "./BbBinary.ts"
 import { isPackaged, readSetup, type Setup, setupFiles, trustedSetup } from "./Setup.ts"
 
@@ -60,7 +61,6 @@ export interface HonkProof {
 export const make = Effect.fn("Barretenberg.make")(
   function*({ niceness = 0, setup: folder = trustedSetup }: BarretenbergOptions = {}) {
     const files = yield* FileSystem.FileSystem
-    const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
     const installed = yield* Effect.promise(findBbBinary)
     const missing = new BarretenbergFailed({ task: "start", detail: bbMissing })
     // The lean package has neither the program nor its points.
@@ -72,7 +72,7 @@ export const make = Effect.fn("Barretenberg.make")(
       Effect.mapError((error: { readonly message: string }) =>
         error instanceof BarretenbergFailed ? error : new BarretenbergFailed({ task, detail: error.message })
       )
-    const own = yield* files.makeTempDirectoryScoped({ prefix: "lignum-bb-" }).pipe(failing("start"))
+    const own = yield* Effect.flatten(lastingScratchFolder(os.tmpdir())).pipe(failing("start"))
     // `bb` writes into the folder of the setup, which may be read-only.
     const links = path.join(own, "setup")
     yield* Effect.gen(function*() {
@@ -82,27 +82,15 @@ export const make = Effect.fn("Barretenberg.make")(
     }).pipe(failing("start"))
 
     /** Runs `bb` to its end, or kills it on interruption. Returns its exit code and what it printed last. */
-    const run = (task: string, args: ReadonlyArray<string>, threads = 1) =>
-      Effect.gen(function*() {
-        const env = { CRS_PATH: links, HARDWARE_CONCURRENCY: String(threads) }
-        const child = yield* ChildProcess.make(program, [task, ...args], {
-          stdin: "ignore",
-          killSignal: "SIGKILL",
-          env,
-          extendEnv: true
-        }).pipe(
-          Effect.provideService(ChildProcessSpawner.ChildProcessSpawner, spawner)
-        )
-        if (niceness > 0) yield* Effect.ignore(Effect.try(() => os.setPriority(child.pid, niceness)))
-        const [printed, exitCode] = yield* Effect.all([
-          child.all.pipe(
-            Stream.decodeText(),
-            Stream.runFold(() => "", (kept, text) => (kept + text).slice(-keptOutput))
-          ),
-          child.exitCode
-        ], { concurrency: 2 })
-        return { exitCode, printed: printed.trim() }
-      }).pipe(Effect.scoped, failing(task))
+    const run = (task: string, args: ReadonlyArray<string>, threads = 1) => {
+      const variables = { ...process.env, CRS_PATH: links, HARDWARE_CONCURRENCY: String(threads) }
+      return runProgram([program, task, ...args], { niceness, variables }).pipe(
+        Effect.map(({ exitCode, lastWords, output }) => {
+          return { exitCode, printed: `${output.slice(-keptOutput)}${lastWords}`.trim() }
+        }),
+        failing(task)
+      )
+    }
 
     const runOrFail = (task: string, args: ReadonlyArray<string>, threads?: number) =>
       Effect.flatMap(

@@ -33,6 +33,8 @@ export interface Facts {
 }
 
 export interface Circumstances extends Facts {
+  /** Why the traffic could not be measured. */
+  readonly sourceFault?: unknown
   /** Undefined before the deployment. */
   readonly deployed?: RollupValues | undefined
 }
@@ -74,9 +76,12 @@ const readChain = Effect.fnUntraced(function*(file: Located, deployed: RollupVal
     return yield* new ConfigurationUnusable({ path: file.document.name, reason })
   }
   const chain = yield* openSource(source, node)
-  const measuring = Effect.mapError(measureTraffic(chain, source.schedule), ({ reason }) => reason)
+  const measured = source.traffic === undefined
+    ? yield* Effect.result(measureTraffic(chain, source.schedule))
+    : undefined
   return {
-    traffic: source.traffic === undefined ? yield* Effect.result(measuring) : undefined,
+    traffic: measured && Result.mapError(measured, ({ reason }) => reason),
+    sourceFault: measured && Result.getOrUndefined(Result.flip(measured)),
     gasLimit: yield* Effect.orElseSucceed(chain.gasLimit ?? Effect.undefined, () => undefined)
   }
 }, Effect.scoped)

@@ -8,6 +8,7 @@ import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
 import type { StatedMarket } from "./MarketTerms.ts"
 import { StatedRollup } from "./RollupFile.ts"
 import type { Resolved, RollupValues } from "./RollupValues.ts"
+import { transienceOf } from "../../platform/errors/Transient.ts"
 
 type RawFields = { readonly [Name in keyof StatedRollup]?: unknown }
 
@@ -57,11 +58,19 @@ export const decodeStated = Effect.fnUntraced(function*<Fields extends { readonl
   return yield* new ConfigurationUnusable({ path: document.name, reason })
 })
 
-/** Turns the resolver's faults into an error that names the file, and the line of each fault. */
+/**
+ * Turns the resolver's faults into an error that names the file, and the line of each fault. The error is transient if
+ * `cause` is.
+ */
 export const reportFaults = <A>(
   { lines, name }: Document,
-  resolved: Resolved<A>
+  resolved: Resolved<A>,
+  cause?: unknown
 ): Effect.Effect<A, ConfigurationUnusable> =>
   Effect.mapError(Effect.fromResult(resolved), (faults) => {
-    return new ConfigurationUnusable({ path: name, reason: describeFaults(StatedRollup.ast, faults, lines) })
+    return new ConfigurationUnusable({
+      path: name,
+      reason: describeFaults(StatedRollup.ast, faults, lines),
+      ...transienceOf(cause)
+    })
   })

@@ -17,6 +17,7 @@ import { type Address, toAddress } from "../../domain/Hash.ts"
 import { bidFor, marketWithin, worstCostOf } from "../../domain/outbox/Bid.ts"
 import { gasLimit } from "../../domain/outbox/TransactionSize.ts"
 import type { Creation, Creator } from "../creation/ContractCreation.ts"
+import { transienceOf } from "../../platform/errors/Transient.ts"
 
 /** What creations cost. */
 export interface CreationCost {
@@ -119,7 +120,7 @@ export const measureCost = Effect.fn("measureCost")(function*(
   )
   const spendings = yield* Effect.mapError(
     readOtherSpendings(by.budget, { account: toAddress(address), nonce: next }),
-    ({ reason, step }) => new DeploymentFailed({ step, reason })
+    (error) => new DeploymentFailed({ step: error.step, reason: error.reason, ...transienceOf(error) })
   )
   const limits = limitsOf(by)
   const { baseFee, priorityFee } = marketWithin(limits, market)
@@ -131,7 +132,7 @@ export const measureCost = Effect.fn("measureCost")(function*(
   if (Result.isFailure(bid)) {
     const hold = bid.failure
     if (hold._tag !== "AccountEmpty") {
-      return yield* new DeploymentFailed({ step, reason: explainNoBid(hold, address), isPassing: true })
+      return yield* new DeploymentFailed({ step, reason: explainNoBid(hold, address), isTransient: true })
     }
     const { needed } = hold
     const reason = `${address} has ${ether(balance)}, and needs ${roughEther(needed)}, with room for a rising gas ` +
@@ -142,7 +143,7 @@ export const measureCost = Effect.fn("measureCost")(function*(
   const cap = yield* probeFeeCap(by, largest, baseFee + priorityFee)
   if (cap !== undefined) {
     const reason = explainFeeCap(cap, largest, baseFee + priorityFee)
-    return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason, isPassing: true })
+    return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason, isTransient: true })
   }
   const doubled = 2n * bid.success.fees.maxFeePerGas
   const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas

@@ -183,7 +183,7 @@ test("sends all requests of a round at once, so silent servers cost one timeout"
   expect((yield* Queue.takeAll(requests)).toSorted())
     .toEqual(["1/announcements", "1/join.json", "2/announcements", "2/join.json"])
   yield* TestClock.adjust("9 seconds")
-  expect(yield* Fiber.join(round)).toEqual({ reason: "it took over 10 seconds" })
+  expect(yield* Fiber.join(round)).toEqual({ reason: "it took over 10 seconds", isTransient: true })
 })
 
 test("a sequencer's copy without a ledger follows its peers, and asks for no announcements", function*(world) {

@@ -34,7 +34,7 @@ export const proverWith = (data, record, l1 = {}) => ({
 })
 
 /** Ends the step at its first wait, with the line that the operator would read. */
-export const stopAtWait = { announce: Effect.fail, warn: Effect.fail }
+export const stopAtWait = { report: Effect.fail, warn: Effect.fail }
 
 export const registers = "it registers"
 

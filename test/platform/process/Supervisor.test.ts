@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Exit, Fiber, Ref, type Scope, Stream } from "effect"
+import { Clock, Deferred, Effect, Exit, Fiber, Ref, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import {
   type Child,
@@ -121,6 +121,18 @@ describe("ND-1: the supervisor", () => {
       yield* supervise([noted("a", notes, 1), { name: "stuck", start: Effect.never }, noted("b", notes)], options)
       yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* Ref.get(notes), ["start a", "start b", "stop a", "start a"])
+    }))
+
+  it.effect("takes no end of a child for a failure while it stops", () =>
+    Effect.gen(function*() {
+      const isGone = yield* Deferred.make()
+      let starts = 0
+      const client = { name: "a", start: Effect.sync(() => (starts++, Effect.flip(Deferred.await(isGone)))) }
+      const slowStop = Effect.andThen(Deferred.succeed(isGone, undefined), Effect.sleep("10 seconds"))
+      const server = { name: "b", start: Effect.as(Effect.addFinalizer(() => slowStop), Effect.never) }
+      yield* Effect.forkChild(Effect.scoped(Effect.andThen(supervise([client, server], options), Effect.sleep(1))))
+      yield* TestClock.adjust("20 seconds")
+      assert.strictEqual(starts, 1)
     }))
 
   it.effect("forgets failures that are older than the window", () =>

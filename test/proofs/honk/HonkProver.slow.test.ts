@@ -16,8 +16,9 @@ const signalsOf = (prover: typeof alice): ReadonlyArray<bigint> => {
   return [BigInt(parent.hash), BigInt(hash), BigInt(prover), proverFees, proverGasUsed]
 }
 
-/** Child processes of this one that run `bb`. */
-const running = () => childrenOf(process.pid).map(({ name }) => name).filter((name) => name === "bb")
+/** The processes that run `bb`, each under a shell of this process. */
+const running = () =>
+  childrenOf(process.pid).flatMap(({ pid }) => childrenOf(pid)).map(({ name }) => name).filter((name) => name === "bb")
 
 describe("UltraHonk proofs of blocks", () => {
   it.live("are valid for their own block and prover, and for nothing else", () =>

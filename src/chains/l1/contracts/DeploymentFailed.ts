@@ -18,6 +18,7 @@ import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
 import { rpcErrorReason, findUnansweredCause } from "../Providers.ts"
 import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
+import { transience, transienceOf } from "../../../platform/errors/Transient.ts"
 
 /**
  * The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy
@@ -29,8 +30,7 @@ export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("De
   reason: Schema.String,
   /** Whether the contracts that exist can never be completed, so that only a new deployment helps. */
   isFinal: defaulting(Schema.Boolean, false),
-  /** Set if waiting alone can fix it, as when gas is too expensive. */
-  isPassing: Schema.optionalKey(Schema.Boolean)
+  ...transience
 }) {
   override get message() {
     return `the deployment failed at ${this.step}: ${this.reason}. Fix that, then deploy again.`
@@ -77,7 +77,10 @@ export const reasonOf = (error: unknown): string => {
 
 /** Runs one step of a deployment, and turns its rejection into a `DeploymentFailed`. */
 export const attempt = <A>(step: string, task: () => Promise<A>): Effect.Effect<A, DeploymentFailed> =>
-  Effect.tryPromise({ try: task, catch: (error) => new DeploymentFailed({ step, reason: reasonOf(error) }) }).pipe(
+  Effect.tryPromise({
+    try: task,
+    catch: (error) => new DeploymentFailed({ step, reason: reasonOf(error), ...transienceOf(error) })
+  }).pipe(
     waitingFor(`L1: ${step}`)
   )
 

@@ -183,6 +183,16 @@ const methodCodes = [-32_601, -32_004, -32_604]
 export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean =>
   methodCodes.includes(code) || noSuchMethod.test(reason)
 
+const switchedOff = anyOf("disabled", "not enabled", "upgrade", "paid", "(free|your|this) (plan|tier)")
+
+/** Whether a working provider does not serve a request, so that repeating it cannot help. An unknown error may pass. */
+export const refusesForGood = (error: ProviderError): boolean => {
+  const { reason, status = 400 } = error
+  if (refusesAll(error) || spent.test(reason)) return false
+  return [402, 403, 404, 405].includes(status) || refusesMethod(error) || notAllowed.test(reason) ||
+    switchedOff.test(reason)
+}
+
 /**
  * Whether an error shows that the client has decoded or validated the transaction, and so serves
  * `eth_sendRawTransaction`.

@@ -18,6 +18,7 @@ import {
   failure,
   type FailureCause,
   isEmpty,
+  isOutage,
   isPassing,
   paramsOf,
   type Reply,
@@ -152,7 +153,8 @@ export class Pool {
       if (reply._tag !== "Failure") return resultOf(reply)
       const failures = [{ provider: upstream.name, reason: reply.reason }]
       if (reply.cause === "history") return Effect.fail(new HistoryMissing({ failures }))
-      return Effect.fail(new ProvidersFail({ failures, tooLarge: reply.cause === "size", mayPass: isPassing(reply) }))
+      const causes = { tooLarge: reply.cause === "size", mayPass: isPassing(reply), isTransient: isOutage(reply) }
+      return Effect.fail(new ProvidersFail({ failures, ...causes }))
     })
 
   /**
@@ -199,7 +201,9 @@ export class Pool {
       const allSay = (what: FailureCause): boolean => working.length > 0 && working.every(({ cause }) => cause === what)
       if (allSay("history")) return Effect.fail(new HistoryMissing({ failures }))
       const mayPass = working.some(isPassing) && working.every(({ cause }) => cause !== "size")
-      return Effect.fail(new ProvidersFail({ failures, tooLarge: allSay("size"), mayPass }))
+      return Effect.fail(
+        new ProvidersFail({ failures, tooLarge: allSay("size"), mayPass, isTransient: all.some(isOutage) })
+      )
     })
   }
 }

@@ -3,6 +3,7 @@
  */
 import { type Effect, Schema } from "effect"
 import type { AdaptiveRateLimiter } from "./AdaptiveRateLimiter.ts"
+import { transience } from "../../../platform/errors/Transient.ts"
 
 export interface RpcRequest {
   readonly method: string
@@ -52,7 +53,8 @@ export class ProvidersFail extends Schema.TaggedError<ProvidersFail>()("Provider
   /** Whether every working provider has refused the request for its size. */
   tooLarge: Schema.optional(Schema.Boolean),
   /** Whether a provider lags or limits its rate, and none has refused the request for its size. */
-  mayPass: Schema.optional(Schema.Boolean)
+  mayPass: Schema.optional(Schema.Boolean),
+  ...transience
 }) {
   override get message() {
     return this.failures.map(({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`).join("; ")
@@ -72,6 +74,8 @@ export class ProvidersDisagree extends Schema.TaggedError<ProvidersDisagree>()("
   question: Schema.String,
   providers: Schema.Array(Schema.String)
 }) {
+  readonly isTransient = true
+
   override get message() {
     return `the L1 providers ${this.providers.join(" and ")} answer ${this.question} differently`
   }
@@ -81,6 +85,8 @@ export class ProvidersDisagree extends Schema.TaggedError<ProvidersDisagree>()("
 export class SecondProviderMissing extends Schema.TaggedError<SecondProviderMissing>()("SecondProviderMissing", {
   provider: Schema.String
 }) {
+  readonly isTransient = true
+
   override get message() {
     return `the L1 provider ${this.provider} does not answer, and it is too early to trust another one alone`
   }

@@ -11,11 +11,13 @@ import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
 import { flushFolder } from "../../../platform/files/DurableFile.ts"
 import { passToOwner } from "../../../platform/files/Ownership.ts"
+import { transience, transienceOf } from "../../../platform/errors/Transient.ts"
 
 /** The file with the node's identity among its peers is damaged, or cannot be read. */
 export class IdentityUnusable extends Schema.TaggedError<IdentityUnusable>()("IdentityUnusable", {
   file: Schema.String,
-  reason: Schema.String
+  reason: Schema.String,
+  ...transience
 }) {
   override readonly [Runtime.errorExitCode] = 2
 
@@ -64,7 +66,8 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
     catch: (cause) => {
       return new IdentityUnusable({
         file,
-        reason: systemFault(cause)?.reason ?? (cause instanceof Error ? cause.message : String(cause))
+        reason: systemFault(cause)?.reason ?? (cause instanceof Error ? cause.message : String(cause)),
+        ...transienceOf(cause)
       })
     }
   })
