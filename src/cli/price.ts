@@ -9,11 +9,12 @@ import { type Configuration, configuration, fileOf, readConfiguration } from "./
 import { explainEmptyBlocks } from "./price/emptyBlocks.ts"
 import { json, print } from "./support/output.ts"
 import { costFlags, readCosts } from "./price/costs.ts"
-import { assumptionLines, dayLines, highTipLine, outlookLines, skippingLines } from "./price/lines.ts"
+import { assumptionLines, dayLines, outlookLines, skippingLines } from "./price/lines.ts"
 import { readOutlook } from "./price/outlook.ts"
 import { isSmallSample } from "./price/sample.ts"
 import { speedFlags } from "./price/speed.ts"
 import { saveCost } from "./price/saveCost.ts"
+import { verdictLines } from "./price/verdict.ts"
 
 const noFile = new ConfigurationUnusable({
   path: "--save",
@@ -63,7 +64,7 @@ export const price = Command.make(
     const wanted = { ...statedSpeed, isService: statedCosts.costPerHour === undefined, isQuiet: json }
     const patience = { duration: "2 minutes", orElse: () => Effect.fail(noBlock) } as const
     const found = yield* readOutlook(node, { costs, otherProvers, patience, speed: wanted })
-    const { atHighTip, facts, fork, hasBatches, l1, outlook, speed } = found
+    const { facts, fork, hasBatches, l1, outlook, speed } = found
     const { reservationPrice } = outlook
     if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
     const unit = unitOf(hasBatches)
@@ -82,7 +83,7 @@ export const price = Command.make(
       ...skippingLines(reservationPrice, unit),
       "",
       ...dayLines(facts, outlook, unit),
-      ...outlook.day.offersLowTip ? [highTipLine(l1, atHighTip.day)] : []
+      ...verdictLines(found)
     ])
   }, Effect.scoped)
 ).pipe(

@@ -5,6 +5,7 @@ import { assumptionLines, outlookLines, skippingLines } from "../../src/cli/pric
 import { workOf } from "../../src/cli/price/otherWork.ts"
 import { isSmallSample, sampleHeaders } from "../../src/cli/price/sample.ts"
 import { batchUnit } from "../../src/domain/BatchWords.ts"
+import { verdictLines } from "../../src/cli/price/verdict.ts"
 
 const ledgerWith = (oldest, newest) => ({
   genesis: Effect.succeed({ number: 0 }),
@@ -70,3 +71,20 @@ it("it prints the gas and the priority fee that it assumes", () => {
     /L1 update +600,000 gas +by receipts[^]*priority fee +0.001 gwei .*first offer[^]*1 gwei/
   )
 })
+
+it.each([
+  [5n, false, 5n, [/^Proving pays: expect a profit of 0.005 ETH a day.$/]],
+  [-5n, false, -5n, [/^Proving does not pay: expect a loss of 0.005 ETH/]],
+  [5n, true, 2n, [/^Proving pays: /, /priority fee of 2 gwei, expect a profit of 0.002 ETH/]],
+  [5n, true, -90n, [/^Proving pays only at a low priority fee: /, /priority fee of 2 gwei, expect a loss of 0.09 ETH/]]
+])(
+  "the verdict of `price` and `join` on %s finney a day, with a low tip: %s",
+  (profit, offersLowTip, atHighTip, lines) => {
+    const finney = 10n ** 15n
+    expect(verdictLines({
+      outlook: { day: { profit: profit * finney, offersLowTip } },
+      atHighTip: { day: { profit: atHighTip * finney } },
+      l1: { suggestedPriorityFee: 2n * 10n ** 9n }
+    })).toEqual(lines.map((line) => expect.stringMatching(line)))
+  }
+)

@@ -10,7 +10,7 @@ import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { unitOf } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
-import { exactEther, shortAmount } from "../../domain/Ether.ts"
+import { exactEther } from "../../domain/Ether.ts"
 import { mockWarning } from "../../domain/MockProofs.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { waitingFor } from "../../platform/telemetry/NamedWaits.ts"
@@ -23,6 +23,7 @@ import { explainBudgets, explainOneProvider } from "../init/spendingLimits.ts"
 import { obstacles } from "../init/summary.ts"
 import { Unavailable } from "../launch/keepTrying.ts"
 import { readOutlook } from "../price/outlook.ts"
+import { verdictLines } from "../price/verdict.ts"
 import { table } from "../support/output.ts"
 import { isTransient } from "../../platform/errors/Transient.ts"
 
@@ -52,26 +53,25 @@ const verifyDeployment = Effect.fnUntraced(function*({ l1, proving }: NodeConfig
 }, waitingFor("L1 to confirm the rollup's contracts"))
 
 /**
- * Returns a sentence on whether proving pays, which says that this is unknown after a failure or 30 seconds. It makes
- * no proof, so a profit is stated as the maximum that the machine may cost.
+ * Returns the verdict of `lignum price` for a machine that costs nothing, because it makes no proof. After a failure or
+ * a timeout, it says that the verdict is unknown.
  */
-const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
+const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<Lines> {
   // Before a rollup's first block, its genesis stands for empty ones.
   const orElse = () => LedgerSource.use(({ genesis }) => Effect.map(genesis, Array.of))
-  const { facts, hasBatches, outlook: { day: { profit } } } = yield* readOutlook(node, {
+  const forecast = yield* readOutlook(node, {
     costs: { costPerHour: 0n, costPerProof: undefined },
     speed: { proofTime: undefined, gasPerSecond: undefined, runs: 1, isService: true, isQuiet: true },
     patience: { duration: "8 seconds", orElse }
   })
+  const { facts, hasBatches } = forecast
   const others = facts.otherProvers ? `beside ${countOf(facts.otherProvers, "other prover")}` : "as the only prover"
   const isEmpty = facts.headers.every(({ proverGasUsed }) => proverGasUsed === 0n)
   const situation = `${others}, ${isEmpty ? `with empty ${unitOf(hasBatches).many}` : "at the recent traffic"}`
-  return profit > 0n
-    ? `Proving should pay if your machine keeps up, and costs under ${shortAmount(profit)} a day. ` +
-      `That is what you earn after gas, ${situation}.`
-    : `Proving does not pay now: ${situation}, you lose ${shortAmount(-profit)} a day before your machine's cost.`
+  const basis = `That is after gas, ${situation}, if your machine keeps up. Subtract what the machine costs.`
+  return [...verdictLines(forecast), basis]
 }, (work) => {
-  const unknown = ({ message }: Error) => Effect.succeed(`It is unknown whether proving pays: ${message}.`)
+  const unknown = ({ message }: Error) => Effect.succeed([`It is unknown whether proving pays: ${message}.`])
   return work.pipe(Effect.timeout("30 seconds"), Effect.catch(unknown), waitingFor("the rollup's recent blocks"))
 })
 
@@ -112,6 +112,6 @@ export const review = Effect.fnUntraced(function*(node: NodeConfig, rollup: Join
     ...rollup.mockProofs ? [mockWarning] : [],
     ...warned.length === 0 ? [] : [`WARNING about ${warned.join("; ")}: see ${wholeCheck}.`],
     ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
-    yield* describeExpectedProfit(node)
+    ...yield* describeExpectedProfit(node)
   ]
 })

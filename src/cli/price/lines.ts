@@ -7,7 +7,7 @@ import { countText, type Unit } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import { gwei, shortAmount } from "../../domain/Ether.ts"
 import { gasText } from "../../domain/Gas.ts"
-import { type Day, earnedIn, type Outlook, type OutlookOptions } from "../../domain/planning/pay/Outlook.ts"
+import { earnedIn, type Outlook, type OutlookOptions } from "../../domain/planning/pay/Outlook.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { table } from "../support/output.ts"
 import type { Work } from "./otherWork.ts"
@@ -41,11 +41,6 @@ const gasRows = (
       : "as the provider suggests, within the node's limits"
   ]
 ]
-
-/** Returns the profit if the node must raise its low first offer to the suggested priority fee. */
-export const highTipLine = ({ suggestedPriorityFee }: GasAssumptions, { profit }: Day): string =>
-  `If builders demand a priority fee of ${gwei(suggestedPriorityFee, 3)}, expect ` +
-  (profit >= 0n ? `a profit of ${shortAmount(profit)} a day.` : `a loss of ${shortAmount(-profit)} a day.`)
 
 /**
  * Formats the forecast's assumptions as a table: sample, traffic, proving speed and L1 gas. Warns of a small sample.
@@ -112,13 +107,13 @@ export const outlookLines = (
   ])
 }
 
-/** Formats a table of a day's expected earnings and costs, followed by a sentence with the profit or loss. */
+/** Formats a table of a day's expected earnings and costs. */
 export const dayLines = (
   { otherProvers = 0, update }: OutlookOptions,
   { day }: Outlook,
   unit: Unit
 ): ReadonlyArray<string> => {
-  const { blocks, earnings, gas, profit, proving } = day
+  const { blocks, earnings, gas, proving } = day
   const amount = inOneUnit(earnedIn(day), gas, proving)
   const company = otherProvers === 0 ? "as the only prover" : `beside ${countOf(otherProvers, "other prover")}`
   const rows = [
@@ -132,10 +127,7 @@ export const dayLines = (
   ]
   return [
     `A day ${company}, at the present price and a base fee of ${gwei(update?.cover.baseFee ?? 0n, 3)}:`,
-    ...table(rows),
-    profit >= 0n
-      ? `Proving pays: expect a profit of ${amount(profit)} a day.`
-      : `Proving does not pay: expect a loss of ${amount(-profit)} a day.`
+    ...table(rows)
   ]
 }
 

@@ -4,11 +4,20 @@
 import { Effect, Option, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import { BlockNumber } from "../../domain/Amount.ts"
-import { stepsOf, type TimedStep } from "../../domain/settling/UpdateSteps.ts"
+import {
+  rightOf,
+  type Settlement,
+  settlingMilestones,
+  type SettlingRight,
+  stepsOf,
+  type TimedStep
+} from "../../domain/settling/UpdateSteps.ts"
 import { askAny } from "../../chains/ledger/Failover.ts"
 import { headerAt, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { findUpdate } from "../../chains/l1/account/HistoryQueries.ts"
+import { findLead } from "../../chains/l1/account/PastLead.ts"
+import type { Lead } from "../../domain/contracts/Lead.ts"
 import { configuration, readConfiguration } from "../support/configuration.ts"
 import { json, print, table } from "../support/output.ts"
 import { contractsIn } from "../support/proverAccount.ts"
@@ -34,6 +43,39 @@ const duration = (milliseconds: number): string =>
 /** Returns a copy of the steps, sorted by descending duration. */
 const longestFirst = (steps: ReadonlyArray<TimedStep>) => steps.toSorted((a, b) => b.milliseconds - a.milliseconds)
 
+const rights: Readonly<Record<SettlingRight, string>> = {
+  leader: " as the run's leader",
+  deputy: " as the run's deputy",
+  race: " in the race",
+  turn: " in a turn",
+  unknown: ""
+}
+
+/** Formats an L1 time in seconds. */
+const timeText = (seconds: bigint): string => new Date(1_000 * Number(seconds)).toISOString().replace(".000", "")
+
+/** Returns the lines that name a run's leader and deputy, each with the end of its time. */
+const leadLines = ({ lead, submitter }: Settlement, noun: string): ReadonlyArray<string> => {
+  if (lead === undefined) return []
+  if (lead === "unknown") return ["L1's logs do not show who led the run"]
+  const { deputy, endsAt, lastBlock, leader } = lead
+  return [
+    `${leader} led the run up to ${noun} ${lastBlock}, alone until ${timeText(deputy?.from ?? endsAt)}` +
+    (submitter === leader ? "" : ", and did not send this update"),
+    ...deputy === undefined
+      ? []
+      : [`${deputy.prover} was its deputy, and the run was open to all from ${timeText(endsAt)}`]
+  ]
+}
+
+/** Converts a lead to JSON, with times in milliseconds since 1970. */
+const leadJson = ({ deputy, endsAt, leader }: Lead) => ({
+  leader,
+  deputy: deputy?.prover ?? null,
+  endsAt: 1_000 * Number(deputy?.from ?? endsAt),
+  opensAt: 1_000 * Number(endsAt)
+})
+
 export const updatesExplain = Command.make(
   "explain",
   {
@@ -52,7 +94,8 @@ export const updatesExplain = Command.make(
       .pipe(
         Effect.provide(RemoteLedger.layer(node.ledger.url))
       )
-    const found = yield* findUpdate(yield* contractsIn(node), number, header.timestamp)
+    const contracts = yield* contractsIn(node)
+    const found = yield* findUpdate(contracts, number, header.timestamp)
     if (found === undefined) return yield* new BlockUnproven({ block: number, noun: one })
     const { checkpoint, turn, update } = found
     // Only the node that sent the update knows what came before L1, and only while it runs.
@@ -61,7 +104,10 @@ export const updatesExplain = Command.make(
       Effect.map(({ own }) => own),
       Effect.orElseSucceed(() => null)
     )
-    const included = 1_000 * Number(update.at.timestamp)
+    const { from, submitter, to } = update
+    const lead = yield* findLead(contracts, node.rollup.parameters, update)
+    const includedAt = 1_000 * Number(update.at.timestamp)
+    const settlement = { includedAt, isInTurn: turn !== undefined, lead, signedAt: own?.signedAt ?? null, submitter }
     const steps = stepsOf(1_000 * Number(header.timestamp), [
       { step: "proving the first block of the update", at: own?.firstProofAt ?? null },
       { step: "proving its other blocks", at: own?.lastProofAt ?? null },
@@ -69,13 +115,11 @@ export const updatesExplain = Command.make(
         step: "waiting for a checkpoint",
         at: checkpoint === undefined ? null : 1_000 * Number(checkpoint.at.timestamp)
       },
-      { step: turn === undefined ? "waiting in the race" : "waiting for a turn", at: own?.signedAt ?? null },
-      { step: own === null ? "proving and getting onto L1" : "getting onto L1", at: included },
+      ...settlingMilestones(settlement),
       { step: "waiting for confirmations", at: own?.confirmedAt ?? null }
     ])
     const total = steps.reduce((sum, { milliseconds }) => sum + milliseconds, 0)
     const [longest] = longestFirst(steps)
-    const { from, submitter, to } = update
     yield* print(json, {
       block,
       from: from.number,
@@ -83,15 +127,17 @@ export const updatesExplain = Command.make(
       transaction: update.at.transaction,
       submitter,
       inTurn: turn !== undefined,
+      settledAs: rightOf(settlement),
+      lead: typeof lead === "object" ? leadJson(lead) : null,
       steps
     }, [
       `${one} ${block} took ${duration(total)}, ${duration(longest!.milliseconds)} of it ${longest!.step}`,
       "",
       ...table(steps.map(({ milliseconds, step }) => [duration(milliseconds), step])),
       "",
-      `${submitter} settled ${many} ${from.number + 1} to ${to.number} ${
-        turn === undefined ? "in the race" : "in a turn"
-      }, by transaction ${update.at.transaction}`
+      ...leadLines(settlement, one),
+      `${submitter} settled ${many} ${from.number + 1} to ${to.number}${rights[rightOf(settlement)]}, ` +
+      `by transaction ${update.at.transaction}`
     ])
   })
 ).pipe(

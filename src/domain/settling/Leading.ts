@@ -8,6 +8,8 @@ import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
 import { TooSlow } from "../planning/sharing/LeaderPace.ts"
 import { type BookingFacts, Miss, restsUntil, unrepairedMiss } from "./Booking.ts"
+import { type Activity, explainActivity } from "./Activity.ts"
+import type { Unit } from "../BatchWords.ts"
 
 /** A prover's missed run, for the status. Times are L1's, in milliseconds since 1970. */
 export const MissedRun = Schema.Struct({ ...Struct.omit(Miss.fields, ["waitingSince"]), at: Schema.Finite }).annotate({
@@ -41,6 +43,25 @@ export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun =>
   lastBlock,
   at: milliseconds(at)
 })
+
+/** What a node has seen of a run that it has missed. */
+export interface MissObserver {
+  /** When its settler started, in milliseconds since 1970. */
+  readonly startedAt: number
+  /** What its settler did last before the run was settled, if that is known. */
+  readonly activity: Activity | undefined
+}
+
+/** Says why a node has missed its run: it did not run, or what it last did or waited for. */
+export const explainMiss = (
+  { at, waitingSince = at }: Miss,
+  { activity, startedAt }: MissObserver,
+  unit: Unit
+): string => {
+  if (startedAt >= milliseconds(at) || activity === undefined) return "the node was not running, or could not read L1"
+  const last = explainActivity(activity, unit)
+  return startedAt > milliseconds(waitingSince) ? `the node started after the lead had begun, and then: ${last}` : last
+}
 
 /**
  * Returns the first unsettled run that has a leader, or null. If leaders rotate, it checks only the run after the tip.

@@ -17,6 +17,7 @@ export type EventCode =
   | "TransactionSent"
   | "TransactionConfirmed"
   | "RaceLost"
+  | "RunMissed"
   | "RewardCredited"
   | "RewardFinal"
 

@@ -33,6 +33,10 @@ export const measures = {
     description: "Concluded transactions, by `kind` and `outcome`.",
     incremental: true
   }),
+  missedRuns: Metric.counter("lignum_missed_runs_total", {
+    description: "Booked runs of this prover that another account has settled. The log entry `RunMissed` says why.",
+    incremental: true
+  }),
   messages: Metric.counter("lignum_gossip_messages_total", {
     description: "Messages of other provers, by `kind` (hint or proof) and by this node's `verdict`.",
     incremental: true
@@ -57,13 +61,14 @@ export const measures = {
   })
 }
 
-/** Creates the counters of block proofs and of gas with the value 0, so that Prometheus sees their first increase. */
+/** Creates the counters of block proofs, gas and missed runs at 0, so that Prometheus sees their first increase. */
 export const countFromZero: Effect.Effect<void> = Effect.all([
   ...(["made", "failed", "stopped"] as const).flatMap((outcome) => [
     Metric.update(Metric.withAttributes(measures.proofs, { kind: "block", outcome }), 0),
     Metric.update(Metric.withAttributes(measures.proving, { kind: "block", outcome }), 0)
   ]),
-  Metric.update(measures.gasCost, 0n)
+  Metric.update(measures.gasCost, 0n),
+  Metric.update(measures.missedRuns, 0)
 ], { discard: true })
 
 /** Returns the seconds that have passed since a reading of the monotonic clock in nanoseconds. */
@@ -91,6 +96,8 @@ export const countTransaction = (kind: string, outcome: string, cost: bigint): E
     Metric.update(Metric.withAttributes(measures.transactions, { kind, outcome }), 1),
     Metric.update(measures.gasCost, cost)
   )
+
+export const countMissedRun: Effect.Effect<void> = Metric.update(measures.missedRuns, 1)
 
 /** Counts a message of another prover. */
 export const countMessage = (kind: string, verdict: string): Effect.Effect<void> =>

@@ -44,7 +44,7 @@ it.live("a prover earns without /join.json, through a hand-over, and through an 
 
     const stranger = yield* newMachine
     const joining = yield* stranger.start(...join, "--yes")
-    expect((yield* joining.says(/Proving (should pay|does not pay)/))[1]).toBe("should pay")
+    expect((yield* joining.says(/Proving (pays|does not pay)/))[1]).toBe("pays")
     const [, amount, account] = yield* joining.says(askedAmount)
     yield* fund(account, amount)
     yield* joining.says(/NodeRunning/)

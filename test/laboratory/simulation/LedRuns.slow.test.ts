@@ -1,6 +1,6 @@
 /** Whole nodes in a rollup with led runs. */
 import { assert, describe, expect } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Option, Ref, Result, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Logger, Metric, Option, Ref, References, Result, Stream } from "effect"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
@@ -22,6 +22,7 @@ import {
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
 import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
+import { measures } from "../../../src/platform/telemetry/Measures.ts"
 
 const inWorld = ({ blockTime = 10, checkpointInterval = 2, lead = 4 * minute, length, provers = 2, run, ...more }) => {
   const market = { ...noMarketRules, updateBlocks: run, leadTime: lead, ...more }
@@ -138,6 +139,44 @@ describe("OC-7: a node books only if it can lead", () => {
       yield* settledTo(30)
       expect((yield* line).toSorted()).toEqual([0, 1])
     }).pipe(inWorld({ run: 6, length: 30, provers: 3, blockTime: 30 })))
+})
+
+describe("a leader that misses its run", () => {
+  /** Runs a story, and returns its `RunMissed` entries and the metric. */
+  const missesIn = (story) => {
+    const logged = []
+    const logger = Logger.make(({ fiber }) => void logged.push(fiber.getRef(References.CurrentLogAnnotations)))
+    return Effect.andThen(story, Metric.value(measures.missedRuns)).pipe(
+      Effect.map(({ count }) => [logged.filter(({ code }) => code === "RunMissed"), count]),
+      Effect.provide(Logger.layer([logger])),
+      Effect.provideService(Metric.MetricRegistry, new Map())
+    )
+  }
+
+  virtual("reports once, after its restart, that it was stopped", () =>
+    Effect.gen(function*() {
+      const story = Effect.gen(function*() {
+        yield* bookFirstRuns(0, 1)
+        const [leader] = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 2 }, merging))
+        yield* Effect.andThen(leader.stop, settledTo(2))
+        for (let restarts = 0; restarts < 2; restarts++) {
+          yield* Effect.andThen(leader.start, pass(30)).pipe(Effect.andThen(leader.stop))
+        }
+      })
+      const reason = expect.stringContaining("not running")
+      expect(yield* missesIn(story)).toMatchObject([[{ to: 2, winner: accounts[1], reason }], 1])
+    }).pipe(inWorld({ run: 2, length: 2 })))
+
+  virtual("reports what it was waiting for", () =>
+    Effect.gen(function*() {
+      const story = Effect.gen(function*() {
+        yield* bookFirstRuns(0, 1)
+        yield* startSharing(0, { blocksPerUpdate: 2, maxFeePerGas: 1n }, merging)
+        yield* startSharing(1, { blocksPerUpdate: 2 }, merging)
+        yield* Effect.andThen(settledTo(2), pass(30))
+      })
+      expect(yield* missesIn(story)).toMatchObject([[{ to: 2, reason: expect.stringMatching(/gas|fee/) }], 1])
+    }).pipe(inWorld({ run: 2, length: 2 })))
 })
 
 describe("ST-12, OC-6: leaders and their helpers", () => {
