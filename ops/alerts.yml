@@ -1073,7 +1073,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Prometheus cannot read the node's metrics."
-          description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
+          description: "See whether the node runs: `systemctl status 'lignum*'`. If it ended with code 2, the last line of its log says what to do."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: RollupProgramDown
         expr: "up{job=~\"lignum-(watch|post|validator|rpc)\"} == 0"

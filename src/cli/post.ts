@@ -15,16 +15,26 @@ import { typedFlag } from "./support/typedFlag.ts"
 import { variablesBeside, warnOfIgnored } from "./support/ignoredVariables.ts"
 import { readDocument } from "../platform/config/ConfigurationFile.ts"
 import { statesL1Url } from "../rollup/config/Stated.ts"
+import { AskPassword } from "../platform/config/AskPassword.ts"
+import { passwordFileVariable, readNewPassword } from "../platform/config/Password.ts"
 
 /**
- * Warns of `LIGNUM_` variables that `post` ignores. It reads only `LIGNUM_L1_URL`, and only if the file has no
- * `l1.url`.
+ * Warns of `LIGNUM_` variables that `post` ignores. It reads only `LIGNUM_L1_URL` and `LIGNUM_L1_PASSWORD_FILE`, and
+ * only in the place of fields that the file lacks.
  */
 const warnOfIgnoredVariables = Effect.fnUntraced(function*(config: string) {
   const document = yield* Effect.option(readDocument(config))
   const statesUrl = Option.exists(document, statesL1Url)
-  const ignored = variablesBeside(statesUrl ? [] : ["LIGNUM_L1_URL"])
+  const ignored = variablesBeside(["LIGNUM_L1_PASSWORD", ...statesUrl ? [] : ["LIGNUM_L1_URL"]])
   yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
+})
+
+/** Returns a way to get the key's password: from the file in `LIGNUM_L1_PASSWORD_FILE`, or else by a prompt. */
+const askOrReadPassword = Effect.gen(function*() {
+  const file = passwordFileVariable()
+  if (file === undefined) return yield* AskPassword
+  const password = yield* readNewPassword(file)
+  return () => Effect.succeedSome(password)
 })
 
 /** The flags that let `post` install a successor contract. `lignum up` forwards them. */
@@ -68,7 +78,7 @@ export const post = Command.make(
         Stream.changes,
         Stream.runForEach((line) => Effect.logInfo(line))
       )
-    }).pipe(Effect.scoped, withServerLog(json))
+    }).pipe(Effect.provideServiceEffect(AskPassword, askOrReadPassword), Effect.scoped, withServerLog(json))
   })
 ).pipe(
   Command.withExamples([

@@ -17,12 +17,17 @@ export interface PreparedKey {
   readonly content?: Redacted.Redacted<string>
 }
 
+interface KeySources extends KeyFile {
+  /** Takes the place of a missing `passwordFile`. Unlike that one, it is no mistake beside a plain key. */
+  readonly usualPasswordFile?: string | undefined
+}
+
 /**
  * Opens an existing key file, and returns its address and whether it is encrypted. Fails if a password is given for a
  * plain key.
  */
-const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKey> {
-  const { keyFile, passwordFile } = files
+const existingKey = Effect.fnUntraced(function*(files: KeySources): Step<PreparedKey> {
+  const { keyFile, passwordFile, usualPasswordFile } = files
   const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
   if (passwordFile !== undefined && !isEncrypted) {
     return yield* new PrivateFileUnusable({
@@ -31,7 +36,8 @@ const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKe
       cure: "Omit --l1-password-file to keep it so, or name a new file with --l1-key-file."
     })
   }
-  return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(yield* readAccountKey(files))) }
+  const key = yield* readAccountKey({ keyFile, passwordFile: passwordFile ?? usualPasswordFile })
+  return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(key)) }
 })
 
 /**
@@ -52,8 +58,8 @@ export const newKey = Effect.fnUntraced(function*(
  *
  * @param worthless whether the account will only have test ether, so that no password is asked for
  */
-export const prepareKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolean): Step<PreparedKey> {
-  const { keyFile, passwordFile } = files
+export const prepareKey = Effect.fnUntraced(function*(files: KeySources, worthless: boolean): Step<PreparedKey> {
+  const { keyFile, passwordFile = files.usualPasswordFile } = files
   if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) return yield* existingKey(files)
   const typed = worthless ? Effect.undefined : askNewPassword(keyFile)
   const password = passwordFile === undefined ? yield* typed : yield* readNewPassword(passwordFile)

@@ -6,6 +6,7 @@ import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Array, Effect, Redacted } from "effect"
 import { isUtf8 } from "node:buffer"
 import { readSecretBytes } from "./PrivateFile.ts"
+import { readVariable } from "./Variables.ts"
 
 type Password = Redacted.Redacted<string>
 
@@ -47,3 +48,10 @@ export const readPasswords = (path: string) =>
 
 /** Reads the password for a new key: the file's text without the line ends after it. */
 export const readNewPassword = (path: string) => Effect.map(readBytes(path), (bytes) => Redacted.make(exactText(bytes)))
+
+/** Returns the path in `LIGNUM_L1_PASSWORD_FILE`, by which the shipped systemd units pass a sealed password. */
+export const passwordFileVariable = (): string | undefined => readVariable("LIGNUM_L1_PASSWORD_FILE")
+
+/** Whether systemd delivers this file, which then exists only while its unit runs. */
+export const isUnitCredential = (path: string): boolean =>
+  ["/run/credentials", readVariable("CREDENTIALS_DIRECTORY")].some((folder) => folder && path.startsWith(`${folder}/`))

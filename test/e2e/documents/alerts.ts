@@ -37,7 +37,7 @@ const others: ReadonlyArray<Rule> = [
     severity: "blocking",
     summary: "Prometheus cannot read the node's metrics.",
     description:
-      "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
+      "See whether the node runs: `systemctl status 'lignum*'`. If it ended with code 2, the last line of its log says what to do."
   },
   {
     alert: "RollupProgramDown",

@@ -66,6 +66,15 @@ describe("ops/", () => {
     assert.includeMembers(allowed, ["landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_self"])
   })
 
+  it.for(["lignum", "lignum-join", "lignum-up"])("gives %s.service the proving program's variables", (name) => {
+    assert.match(readFileSync(at(`${name}.service`), "utf8"), /^EnvironmentFile=-\/etc\/lignum\/lignum\.env$/m)
+  })
+
+  it.for(["lignum", "lignum-join", "lignum-post"])("passes the sealed password of %s.service by a variable", (name) => {
+    const uses = readFileSync(at(`${name}.service`), "utf8").match(/.*(%d|\/run\/credentials)\//g)
+    assert.deepStrictEqual(uses, ["Environment=LIGNUM_L1_PASSWORD_FILE=%d/"])
+  })
+
   it.skipIf(!hasSystemd)("stops the node before its provers, and gives them devices only with the drop-in", (test) => {
     const folder = mkdtempSync(join(tmpdir(), "lignum-ops-"))
     test.onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -2,9 +2,10 @@
  * The key of an L1 account, in a plain or an encrypted file.
  */
 import { Effect, Option, Redacted } from "effect"
+import { existsSync } from "node:fs"
 import { privateKeyToAddress } from "viem/accounts"
 import { AskPassword } from "../../../platform/config/AskPassword.ts"
-import { readingsOf, readPasswords } from "../../../platform/config/Password.ts"
+import { isUnitCredential, readingsOf, readPasswords } from "../../../platform/config/Password.ts"
 import { PrivateFileUnusable, privateKeyIn, readPrivateFile } from "../../../platform/config/PrivateFile.ts"
 import { keystoreAddress, decryptKey, isKeystore } from "./Keystore.ts"
 
@@ -14,8 +15,12 @@ export interface KeyFile {
   readonly passwordFile?: string | undefined
 }
 
-/** Reads the key of an L1 account. Decrypting it takes a second or two. */
-export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFile }: KeyFile) {
+/**
+ * Reads the key of an L1 account. Decrypting it takes a second or two. It asks for the password if there is no file
+ * with it, or only that of a systemd unit that does not run.
+ */
+export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFile: named }: KeyFile) {
+  const passwordFile = named !== undefined && isUnitCredential(named) && !existsSync(named) ? undefined : named
   const text = yield* readPrivateFile(keyFile)
   if (!isKeystore(Redacted.value(text))) return yield* privateKeyIn(keyFile, text)
   const unusable = (reason: string) => new PrivateFileUnusable({ path: keyFile, reason })

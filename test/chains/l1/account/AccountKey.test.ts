@@ -27,6 +27,12 @@ const read = (text: string, passwordFile?: string) =>
 const refused = (...args: Parameters<typeof read>) => Effect.map(Effect.flip(read(...args)), ({ message }) => message)
 
 describe("the key of an L1 account", () => {
+  it.effect("asks for the password while the systemd unit that has it is stopped", () =>
+    Effect.gen(function*() {
+      const message = yield* refused(textOf(Object.values(examples)[0]), "/run/credentials/stopped.service/l1-password")
+      assert.include(message, "in a terminal")
+    }))
+
   it.effect("can be in a file as geth, Foundry and others write it", () =>
     Effect.gen(function*() {
       for (const example of Object.values(examples)) assert.strictEqual(yield* read(textOf(example), passwordFile), key)
