@@ -13,14 +13,15 @@ import { generatePrivateKey, privateKeyToAccount } from "viem/accounts"
 import { activeStateUpdate, readOne, stateUpdateGetters } from "../../../src/chains/l1/contracts/Getters.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { serveSigner, transactionIn } from "../../chains/l1/web3signer.ts"
-import { blocksIn, commandsOf, textOf } from "../../e2e/documents/pages.ts"
+import { commandsOf } from "../../e2e/documents/pages.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { until } from "../../support/until.ts"
 import { askedAmount } from "../join/rollup.ts"
 import { configuredTeam, governor, hoodi, machineIn, paidOnce, paymentsOf, runsLine } from "./team.ts"
+import { blocksOf } from "../../e2e/documents/guideBlocks.ts"
 
-const [, start, confirm, propose, accept, decide, create] = blocksIn(textOf("docs/rollup/up.md"))
-  .filter(({ language }) => language === "sh").flatMap(({ text }) => commandsOf(text))
+const { accept, confirm, create, decide, propose, ...blocks } = blocksOf("docs/rollup/up.md")
+const start = commandsOf(blocks.start).at(-1)
 
 const signerOf = (privateKey) =>
   Effect.promise(async () => {

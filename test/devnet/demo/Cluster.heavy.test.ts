@@ -5,10 +5,10 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { lignum } from "../../cli/lignum.ts"
 import { hasScript, openTerminal } from "../../cli/terminal.ts"
-import { textOf } from "../../e2e/documents/pages.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { until } from "../../support/until.ts"
 import { chmodSync } from "node:fs"
+import { blocksOf } from "../../e2e/documents/guideBlocks.ts"
 
 it.live.skipIf(!hasScript)(
   "a visitor kills the settler's host, sees another take over, and brings it back",
@@ -17,7 +17,7 @@ it.live.skipIf(!hasScript)(
       const folder = yield* temporaryFolder
       // Postgres may run as another user.
       chmodSync(folder, 0o711)
-      const [, command] = /```sh\nlignum (.*)/.exec(textOf("docs/prover/hosts.md"))
+      const [, command] = /lignum (.*)/.exec(blocksOf("docs/prover/hosts.md").devnet)
       const { ended, forget, shown, type } = openTerminal(`${command} --mock-proofs --data ${folder}/data`, 80)
       const sees = (pattern) =>
         until(`the terminal shows ${pattern}`, shown, { holds: (text) => pattern.test(text), within: "5 minutes" })

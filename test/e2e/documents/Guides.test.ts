@@ -1,6 +1,9 @@
 /** Every command in a page's shell blocks is run by a test, or is listed here with the reason why it is not. */
+import { globSync } from "node:fs"
 import { describe, expect, it } from "vitest"
 import manifest from "../../../package.json" with { type: "json" }
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { blocksOf, guideBlocks } from "./guideBlocks.ts"
 import { blocksIn, commandsOf, pages, textOf } from "./pages.ts"
 
 /** These tests read a guide's `sh` blocks, and fail if they leave out a command. */
@@ -183,6 +186,22 @@ describe("the guides", () => {
     const name = guide.startsWith("examples/") ? `folder: "${guide.split("/")[1]}"` : guide
     expect(textOf(test)).toContain(name)
     expect(new Set(shellBlocksOf(guide).map(({ language }) => language))).toEqual(new Set(["sh"]))
+  })
+
+  it.each(Object.keys(guideBlocks))(
+    "%s has each block under the heading where its test looks, and no other",
+    (page) => {
+      const all = blocksIn(textOf(page)).filter(({ language }) => language === "sh").map(({ text }) => text)
+      expect(Object.values(blocksOf(page)).toSorted()).toEqual(all.toSorted())
+    }
+  )
+
+  it("have the headings that the tests of runbooks and of installations look up", () => {
+    const tests = globSync(["test/e2e/guides/lifecycle/*.ts", "test/e2e/install/*.ts"], { cwd: packageRoot })
+    const wanted = tests.flatMap((test) => textOf(test).match(/(?<=\b(?:section|commandsOf)\(")[^"]+/g) ?? [])
+    const headings = pages.flatMap((page) => textOf(page).match(/(?<=^#+ ).*/gm) ?? [])
+    expect(wanted.length).toBeGreaterThan(10)
+    expect(wanted.filter((heading) => !headings.includes(heading))).toEqual([])
   })
 
   it.each(Object.entries(listed))("%s has only the listed commands", (guide, groups) => {

@@ -26,6 +26,15 @@ export interface Block {
 export const blocksIn = (text: string): ReadonlyArray<Block> =>
   Array.from(text.matchAll(fence), ([, language, code]) => ({ language: language!, text: code!.trim() }))
 
+/** Returns the blocks between a heading and the next one of any level. */
+export const blocksUnder = (text: string, heading: string): ReadonlyArray<Block> => {
+  let current: string | undefined
+  return Array.from(text.matchAll(new RegExp(`^#+ (.*)$|${fence.source}`, "gm"))).flatMap(([all, title]) => {
+    current = title ?? current
+    return current === heading ? blocksIn(all) : []
+  })
+}
+
 export const withoutBlocks = (text: string): string => text.replaceAll(fence, "")
 
 /** The commands of a shell script, one a line, without comments. */
@@ -36,6 +45,6 @@ export const commandsOf = (script: string): ReadonlyArray<string> =>
 
 /** A prover's single steps for a devnet, which has no link. `test/cli/join` runs the one command that they replace. */
 export const stepByStep = (): string => {
-  const [, afterStart, steps] = textOf("docs/prover/join.md").split(/^## (?:2\. |Step by step)/m)
+  const [, afterStart, steps] = textOf("docs/prover/join.md").split(/^(?=## (?:2\. |Step by step))/m)
   return steps.replaceAll(" LINK", " join.json") + afterStart
 }

@@ -79,7 +79,7 @@ const writeJudgedKeys = (at) => {
 it.live.skipIf(!hasGo)(
   "one command builds geth, plays a round trip, and ends with all its programs",
   live(function*() {
-    const { at, commands: [play, , withdraw, check], run } = yield* copied
+    const { at, commands: { play, withdraw, check }, run } = yield* copied
     const refusalOf = (command) => Effect.map(run(`${command} 2>&1 && echo accepted || true`), ({ stdout }) => stdout)
     assert.include(yield* refusalOf("node start.ts --port 1"), "usage: node start.ts")
     assert.include(yield* refusalOf(withdraw), "usage: node withdraw.ts")
@@ -97,7 +97,7 @@ it.live.skipIf(!hasGo)(
 it.live.skipIf(!hasGo || !hasRust)(
   "with `evm` as the judge, each deposit and withdrawal is paid once through kills, reorgs and a flood, and an invented one never",
   live(function*() {
-    const { at, commands: [play, start, withdraw, check], run, said, start: keep } = yield* copied
+    const { at, commands: { play, start, withdraw, check }, run, said, start: keep } = yield* copied
     mkdirSync(at("bin"))
     symlinkSync(buildGeth(), at("bin/geth"))
     symlinkSync(buildGo("prover", "./prover"), at("bin/prover"))

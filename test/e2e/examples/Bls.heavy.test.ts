@@ -16,6 +16,7 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { until } from "../../support/until.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const example = { folder: "bls12-381" }
 const within = "10 minutes"
@@ -40,7 +41,8 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
         .replaceAll("node_modules/lignum/", packageRoot)
     const guide = local("docs/rollup/your-own-rollup.md")
     const readme = local(`examples/${example.folder}/README.md`)
-    const { commands: [build, decide, install], run, said, start } = yield* guideShell(readme, folder)
+    const { build, decide, install } = blocksOf("examples/bls12-381/README.md", readme)
+    const { run, said, start } = yield* guideShell(readme, folder)
     const write = (name, ...parts) => writeFileSync(join(folder, name), JSON.stringify(Object.assign({}, ...parts)))
     const chain = createPublicClient({ transport: http((yield* Anvil.start({ port: l1, chainId: 31_337 })).url) })
     const updates = () => chain.getContractEvents({ abi, eventName: "StateUpdated", fromBlock: 0n })

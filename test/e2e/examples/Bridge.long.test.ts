@@ -34,7 +34,7 @@ const copied = copyExample({
 
 it.live("the README's commands move ether from L1 to a rollup, which is killed meanwhile, and back to L1 exactly once (ST-9)", () =>
   Effect.gen(function*() {
-    const { at, commands: [chain, deployment, programs, use], run, said, start, urls: [l1] } = yield* copied
+    const { at, commands: { chain, deployment, programs, use }, run, said, start, urls: [l1] } = yield* copied
     const [sequencer, node] = programs!.split("\n")
     const [deposit, withdraw] = use!.split("\n")
 

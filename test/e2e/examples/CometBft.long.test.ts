@@ -18,7 +18,7 @@ it.live.skipIf(!hasGo)(
   "one command settles a CometBFT chain, also after two validators hung, and leaves nothing running",
   () =>
     Effect.gen(function*() {
-      const { commands: [all, pause, resume], run, said, start, urls } = yield* copied
+      const { commands: { all, pause, resume }, run, said, start, urls } = yield* copied
       const urlOf = (program) => new RegExp(`^${program} +(\\S+)`, "m").exec(said())[1]
       const settling = async () => (await (await fetch(`${urlOf("watch")}/status`)).json()).rollup.settling
       yield* Effect.gen(function*() {

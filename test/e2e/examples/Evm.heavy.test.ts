@@ -121,7 +121,7 @@ it.live.skipIf(!hasGo)(
   "by the README's commands, three provers share and settle 200 blocks of geth, and each is paid to the wei",
   () =>
     Effect.gen(function*() {
-      const { at, commands: [build, chains, deployment, programs, traffic], run, said, start, urls } = yield* copied
+      const { at, commands: { build, chains, deployment, programs, traffic }, run, said, start, urls } = yield* copied
       const [l1, geth] = urls.map((url) => createPublicClient({ transport: http(url), cacheTime: 0 }))
       const [validator, ...others] = programs.split("\n")
 

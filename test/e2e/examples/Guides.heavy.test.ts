@@ -14,6 +14,7 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { stepByStep, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const small = `--operators 1 --workers 1 --block-time "5 seconds" --blocks-per-update 1 --checkpoint-interval 1`
 
@@ -25,8 +26,9 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   // The steps go on with the later sections of docs/prover/join.md.
   const guide = [stepByStep(), textOf("docs/prover/maintenance.md")].join("\n")
     .replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
-  const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } =
-    yield* guideShell(guide, folder)
+  const { init, price, register, node, watch, jobs, money } = blocksOf("docs/prover/join.md", guide)
+  const { backUp, leave, withdraw } = blocksOf("docs/prover/maintenance.md", guide)
+  const { run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
   const address = toAddress(/account is (0x\w{40})/.exec((yield* run(`${init} --proving-keys "${keys}"`)).stdout)[1])
@@ -68,7 +70,8 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
 it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a devnet, earns and leaves", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)
+    const { devnet, report } = blocksOf("docs/start/devnet.md")
+    const { run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)
     const keys = yield* temporaryFolder
     writeStandIn(keys)
     const pace = `${small} --keys "${keys}"`

@@ -51,7 +51,7 @@ it.live.skipIf(!hasPython)(
   "the README's commands run a rollup in Python, which follows a revert, and whose blocks are settled on L1 (CP-4)",
   () =>
     Effect.gen(function*() {
-      const { at, commands: [chain, deployment, programs, use], run, said, start, urls: [l1, ledger] } = yield* copied
+      const { at, commands: { chain, deployment, programs, use }, run, said, start, urls: [l1, ledger] } = yield* copied
       const [post, sequencer, node] = programs!.split("\n")
       const witness = (block: number) =>
         Effect.retry(

@@ -5,6 +5,7 @@ import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 export interface ExampleOptions {
   /** Its name below `examples`. */
@@ -38,8 +39,11 @@ export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) 
   for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file)))
     writeFileSync(join(folder, name), changed(name))
 
+  const guide = options.guide ?? changed("README.md")
   return {
-    ...(yield* guideShell(options.guide ?? changed("README.md"), folder)),
+    ...(yield* guideShell(guide, folder)),
+    /** The README's shell blocks, by their names in `guideBlocks.ts`. */
+    commands: options.guide === undefined ? blocksOf(`examples/${options.folder}/README.md`, guide) : {},
     at: (name: string) => join(folder, name),
     /** What the copy serves at its ports. */
     urls: ports.map((port) => `http://127.0.0.1:${port}`)

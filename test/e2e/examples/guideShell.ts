@@ -54,8 +54,6 @@ export const guideShell = Effect.fnUntraced(function*(guide: string, folder: str
       : Effect.void
   })
   return {
-    /** The guide's shell blocks, in order. */
-    commands,
     /** Runs commands until all have ended. Fails if one of them fails. */
     run: (text: string) =>
       Effect.andThen(

@@ -9,14 +9,15 @@ import { join } from "node:path"
 import { makePowersOfTau } from "../../../src/proofs/keys/DevelopmentPowersOfTau.ts"
 import { smallCircuits, smallPower } from "../../proofs/circuits/smallCircuits.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
+import { commandsOf } from "../documents/pages.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 it.live("by docs/rollup/ceremony.md, three people make keys, and one of them verifies them", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const commands = blocksIn(textOf("docs/rollup/ceremony.md")).flatMap(({ text }) => commandsOf(text))
-    const [start, ada, ben, beacon, finish, verify, ...more] = commands
+    const { begin, contribute: ben, conclude, verify } = blocksOf("docs/rollup/ceremony.md")
+    const [start, ada, beacon, finish, ...more] = [begin, conclude].flatMap(commandsOf)
     assert.isEmpty(more)
     const run = Effect.fnUntraced(function*(command) {
       const words = command.replaceAll(/\S+\.(tar|ptau)\b|(?<=--directory )\S+/g, (name) => `"${join(folder, name)}"`)

@@ -11,10 +11,11 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { blocksIn, commandsOf, stepByStep } from "../documents/pages.ts"
+import { commandsOf, stepByStep } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { hasPython } from "../../support/python.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const enter = (folder) => {
   const before = process.cwd()
@@ -82,8 +83,9 @@ const followGuide = Effect.gen(function*() {
   yield* enter(folder)
   const guide = stepByStep().replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
     .replaceAll("https://l1.example", url)
-  const scripts = blocksIn(guide).filter(({ language }) => language === "sh")
-  const [[check, init], price, register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
+  const blocks = blocksOf("docs/prover/join.md", guide)
+  const named = ["init", "price", "register", "node", "watch", "jobs", "money"]
+  const [[check, init], price, register, [node], watch, ...rest] = named.map((name) => commandsOf(blocks[name]))
 
   yield* run(check)
   assert.include((yield* attempt(init)).stderr, "starts the program `python3 prove.py`")

@@ -15,6 +15,7 @@ import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { startDevnet } from "./devnet.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 let rollup, folder
 
@@ -51,7 +52,8 @@ live("the requests of docs/reference/api.md get their answers", function*() {
 
   const guide = textOf("docs/reference/api.md").replaceAll(":7710", `:${port}`).replaceAll(":7700", `:${quotePort}`)
     .replaceAll("jobs/JOB", "jobs/$job").replace("updates/120", `updates/${to}`)
-  const { commands: [read, follow, act, quote], run } = yield* guideShell(guide, folder)
+  const { read, follow, act, quote } = blocksOf("docs/reference/api.md", guide)
+  const { run } = yield* guideShell(guide, folder)
   const withCurl = (curl, commands) => run(`curl() { ${curl}; }\n${read.split("\n")[0]}\n${commands}`)
   // A node forgets a job when its block is settled, so each attempt takes the newest one.
   const withJob = (commands) =>
@@ -72,7 +74,8 @@ live("the requests of docs/reference/api.md get their answers", function*() {
 
 live("the commands of docs/prover/money.md print a forecast and a table of rewards", function*() {
   const guide = textOf("docs/prover/money.md").replace("https://archive.example", rollup.l1)
-  const { commands: [price, rewards], run } = yield* guideShell(guide, folder)
+  const { price, rewards } = blocksOf("docs/prover/money.md", guide)
+  const { run } = yield* guideShell(guide, folder)
   assert.match(
     (yield* run(price)).stdout,
     /^Assumptions:[^]*workers +4 [^]*sample is too small[^]*expect a (profit|loss)/
@@ -93,7 +96,8 @@ live("with the variables of docs/prover/providers.md, a node asks the proxy for 
   const { port } = proxy.address()
   const guide = textOf("docs/prover/providers.md").replace("proxy.example:3128", `127.0.0.1:${port}`)
     .replace("\nNODE_USE_ENV_PROXY", "\nenv NODE_USE_ENV_PROXY")
-  const { commands: [node], start } = yield* guideShell(guide, folder)
+  const { node } = blocksOf("docs/prover/providers.md", guide)
+  const { start } = yield* guideShell(guide, folder)
   // `NO_PROXY` does not name this address of the loopback interface.
   yield* start(`${node} --l1-url https://127.0.0.2:${port}`)
   yield* until("the proxy is asked", () => asked.includes(`127.0.0.2:${port}`), { every: "1 second" })
@@ -132,12 +136,13 @@ live("by docs/prover/hosts.md, hosts join, and join a restored database, too", f
     .replace("lignum.dump postgres://user@host/name", `lignum.dump ${database}`)
     .replace("--host=host --username=user", `--host=${hostname} --username=${username}`)
     .replace("--dbname=postgres://user@host/name", `--dbname=${restored}`)
-  const { commands: [dump, restore], run } = yield* guideShell(guide, folder)
+  const { dump, restore } = blocksOf("docs/prover/hosts.md", guide)
+  const { run } = yield* guideShell(guide, folder)
   const variables = `export PATH="${postgresPrograms()}:$PATH" PGPORT=${port} PGPASSWORD=${password}\n`
 
   const [, control] = yield* Effect.scoped(Effect.gen(function*() {
     const hosts = yield* guideShell(hostsGuide, folder)
-    const lines = hosts.commands[0].split("\n")
+    const lines = blocksOf("docs/prover/hosts.md", hostsGuide).addHosts.split("\n")
     yield* hosts.start("lignum node --config first.json")
     yield* logged(hosts, "other hosts reach it")
     for (const line of lines) yield* hosts.start(line)

@@ -7,12 +7,13 @@ import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { blocksIn, textOf } from "../documents/pages.ts"
+import { textOf } from "../documents/pages.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
 import { packClone } from "../install/user.ts"
 import { startDevnet } from "./devnet.ts"
 import { missingForMachine, startMachine } from "./machine.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const missing = missingForMachine()
 if (missing !== undefined) console.warn(`The commands of ops/README.md are not tested, because they need ${missing}.`)
@@ -48,9 +49,7 @@ it.live.skipIf(missing !== undefined)(
       )
 
       const guide = textOf("ops/README.md").replaceAll("https://l1.example", rollup.l1)
-      const blocks = blocksIn(guide).map(({ text }) => text)
-      const [giveFiles, makeKey, register, givePassword, startNode, _join, _up, startWatcher, ...more] = blocks
-      assert.isEmpty(more)
+      const { giveFiles, givePassword, makeKey, register, startNode, startWatcher } = blocksOf("ops/README.md", guide)
       yield* run(`cd /mnt/files/sent\n${giveFiles}`)
 
       // `init` asks for no password on a development chain, so it gets a file with one.

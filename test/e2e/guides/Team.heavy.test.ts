@@ -8,6 +8,7 @@ import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell } from "../examples/guideShell.ts"
 import { live } from "../../rollup/deploying.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 live(
   "by docs/rollup/sequencer.md, a team asks for its next header, and has a checkpoint signed",
@@ -25,7 +26,8 @@ live(
         /(?<=--json ').*(?=')/,
         JSON.stringify(genesis)
       )
-      const { commands: [restore, post, ask, certify], run, start } = yield* guideShell(guide, at("."))
+      const { restore, post, ask, certify } = blocksOf("docs/rollup/sequencer.md", guide)
+      const { run, start } = yield* guideShell(guide, at("."))
       yield* run("lignum validator create --key-file validator.key > alice.json\nlignum deploy --config rollup.json")
 
       yield* start(post)

@@ -13,6 +13,7 @@ import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { commandsOf, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { until } from "../../support/until.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint of a chain's finalized blocks", () =>
   Effect.gen(function*() {
@@ -30,7 +31,8 @@ it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint o
     writeStandIn(join(folder, "keys"))
     yield* mine(100)
 
-    const { commands: [create, configure, deploy, check, validate], run, said, start } = yield* guideShell(
+    const { create, configure, deploy, check, validate } = blocksOf("docs/rollup/deployment.md", guide)
+    const { run, said, start } = yield* guideShell(
       guide,
       folder
     )

@@ -22,10 +22,11 @@ import {
   smallDevnet,
   versionOf
 } from "./user.ts"
-import { blocksIn, textOf } from "../documents/pages.ts"
+import { blocksUnder, textOf } from "../documents/pages.ts"
 import { hasGo } from "../../support/go.ts"
 import { buildGeth } from "../evm/builds.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const isLongForm = process.env.LIGNUM_TEST_INSTALLS === "all"
 
@@ -125,18 +126,18 @@ describe("an install", () => {
       const shell = newShell()
       await shell.run(commandsOf("For the whole machine"))
       const [port] = await Effect.runPromise(freePorts(1))
-      const blocks = blocksIn(textOf("docs/rollup/rehearsal.md").replaceAll("9545", port)).map(({ text }) =>
-        text.trim()
-      )
-      const wrong = await shell.attempt(blocks[0])
+      const guide = textOf("docs/rollup/rehearsal.md").replaceAll("9545", port)
+      const { rehearse } = blocksOf("docs/rollup/rehearsal.md", guide)
+      const [{ text: geth }] = blocksUnder(guide, "If you have no L2 yet")
+      const wrong = await shell.attempt(rehearse)
       assert.strictEqual(wrong.code, 2)
       assert.match(wrong.stdout, /✗ final block: .*\n +Set --source to a running node/)
 
       const status = await shell.run(`test ! -e rehearsal
         trap 'kill $(jobs -p); wait; cat log >&2' EXIT
-        '${dirname(buildGeth())}'/${blocks.at(-1)} --ipcdisable > geth.log 2>&1 &
+        '${dirname(buildGeth())}'/${geth} --ipcdisable > geth.log 2>&1 &
         until grep -q 'HTTP server started' geth.log; do kill -0 $!; sleep 1; done
-        ${blocks[0]} --json 2> log &
+        ${rehearse} --json 2> log &
         until grep -q 'prover-1 .*, prover-2 ' log; do kill -0 $!; sleep 1; done
         kill $! && wait $!`)
       const { provers } = JSON.parse(status).rollup

@@ -29,7 +29,7 @@ export const copied = Effect.map(
     ports: [8545, 9545, 9547],
     changes: {}
   }),
-  ({ commands: [makeKeys, deploy, deployGame, propose], ...copy }) => ({
+  ({ commands: { makeKeys, deploy, deployGame, propose }, ...copy }) => ({
     ...copy,
     makeKeys,
     deploy,

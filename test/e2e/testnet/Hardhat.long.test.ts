@@ -14,9 +14,10 @@ import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { bundledMain } from "../../support/command.ts"
 import { succeeds, until } from "../../support/until.ts"
-import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
+import { commandsOf } from "../documents/pages.ts"
 import { callerOf } from "./ExecutionClient.ts"
 import { readerIn } from "./Reader.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 /** The date fixes the versions of Hardhat's dependencies. */
 const install =
@@ -69,8 +70,8 @@ it.live("a batch settles, and `doctor` passes", () =>
       const placeholders = new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g")
       const amend = (command) => command.replace(placeholders, (text) => values[text])
       const team = readerIn({ folder: join(folder, "team"), programs, env: {}, amend })
-      const blocks = blocksIn(textOf("docs/rollup/testnet.md")).filter(({ language }) => language === "sh")
-      const [configure, up] = blocks.flatMap(({ text }) => commandsOf(text))
+      const blocks = blocksOf("docs/rollup/testnet.md")
+      const [configure, up] = [blocks.configure, blocks.up].flatMap(commandsOf)
       assert.notMatch(amend(configure + up), /\.example/, "the page has a placeholder that this test does not know")
       const [, account] = /'s account is (0x\w{40})/.exec(yield* team.run(configure))
       yield* Effect.promise(() => l1.rpc("hardhat_setBalance", account, toHex(parseEther("50"))))

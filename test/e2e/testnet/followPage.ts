@@ -7,17 +7,15 @@ import { createPublicClient, http, isAddressEqual, parseEther } from "viem"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { until } from "../../support/until.ts"
-import { blocksIn, commandsOf } from "../documents/pages.ts"
+import { commandsOf } from "../documents/pages.ts"
 import { epochSlots, slotTime } from "./Consensus.ts"
 import type { Pace } from "./Pace.ts"
 import { readerIn } from "./Reader.ts"
 import { startQuietL2, startTestnet } from "./Testnet.ts"
+import { blocksOf } from "../documents/guideBlocks.ts"
 
 const hour = 3_600
 const warning = "anyone can forge this rollup's proofs"
-
-const commandsIn = (text: string): ReadonlyArray<string> =>
-  blocksIn(text).filter(({ language }) => language === "sh").flatMap((block) => commandsOf(block.text))
 
 const lastLine = (text: string): string => text.trim().split("\n").at(-1)
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, " ")
@@ -78,7 +76,8 @@ export const followPage = Effect.fnUntraced(
       })
     }
 
-    const [configure, up, joining] = commandsIn(page)
+    const blocks = blocksOf("docs/rollup/testnet.md", page)
+    const [configure, up, joining] = [blocks.configure, blocks.up, blocks.joining].flatMap(commandsOf)
     const watch = "lignum watch --join LINK --l1 https://l1.example --once"
     const [forRollup, forProver] = ["the rollup", "each prover"].map((who) => etherFor(who, page))
 
