@@ -108,13 +108,12 @@ export const updatesExplain = Command.make(
     const lead = yield* findLead(contracts, node.rollup.parameters, update)
     const includedAt = 1_000 * Number(update.at.timestamp)
     const settlement = { includedAt, isInTurn: turn !== undefined, lead, signedAt: own?.signedAt ?? null, submitter }
-    const steps = stepsOf(1_000 * Number(header.timestamp), [
+    const registeredAt = checkpoint === undefined ? null : 1_000 * Number(checkpoint.at.timestamp)
+    // A block is older than its checkpoint, even if the ledger's clock is ahead of L1's.
+    const steps = stepsOf(Math.min(1_000 * Number(header.timestamp), registeredAt ?? Infinity), [
       { step: "proving the first block of the update", at: own?.firstProofAt ?? null },
       { step: "proving its other blocks", at: own?.lastProofAt ?? null },
-      {
-        step: "waiting for a checkpoint",
-        at: checkpoint === undefined ? null : 1_000 * Number(checkpoint.at.timestamp)
-      },
+      { step: "waiting for a checkpoint", at: registeredAt },
       ...settlingMilestones(settlement),
       { step: "waiting for confirmations", at: own?.confirmedAt ?? null }
     ])

@@ -10,6 +10,7 @@ import type { ReadEvents } from "../L1.ts"
 import { withL1Client } from "../L1Client.ts"
 import { commandRetries, explainFailure, firstBlockSince, openHistory, requireAllLogs } from "../logs/Commands.ts"
 import { filtersOfKinds } from "../logs/Filters.ts"
+import { readNewest } from "../logs/Pages.ts"
 import { tallyBefore } from "../logs/ScanStart.ts"
 import { logsIncomplete, verifiedPages, makePageSources } from "../logs/VerifiedPages.ts"
 import { makeActiveContractTracker } from "../upgrades/ActiveContract.ts"
@@ -46,6 +47,9 @@ const updateAmong = (events: ReadonlyArray<L1Event>, block: number): UpdateOnL1 
 
 /** The maximum time by which L1's clock may be behind the ledger's, in seconds. */
 const clockSkew = 60n
+
+/** The maximum number of requests for a checkpoint that is older than `clockSkew` allows. */
+const maxCheckpointRequests = 2
 
 const updateEventKinds: ReadonlyArray<EventKind> = ["CheckpointRegistered", "UpdatedInTurn", "StateUpdated", "Resumed"]
 
@@ -89,6 +93,16 @@ export const findUpdate = Effect.fnUntraced(
       const read = yield* Stream.runCollect(Stream.takeUntil(pages, ({ events }) => events.some(isPast)))
       const seen = read.flatMap(({ events }) => events)
       const found = updateAmong(seen, block)
+      if (found !== undefined && found.checkpoint === undefined) {
+        // The ledger's clock is ahead of L1's, so the checkpoint seems older than its block.
+        const isEnough = (events: ReadonlyArray<L1Event>): boolean =>
+          !!updateAmong([...events, ...seen], block)!.checkpoint
+        const earlier = yield* readNewest(
+          (from, to) => eventsIn(client)(from, to, ["CheckpointRegistered"]),
+          { from: deployedAt, to: first - 1, mostRequests: maxCheckpointRequests, isEnough }
+        )
+        return updateAmong([...earlier.events, ...seen], block)
+      }
       const isKnown = found !== undefined || read[0]?.before.tip !== undefined || seen.find(isPast)?._tag === "Resumed"
       return isKnown ? found : yield* logsIncomplete(`it shows no update of block ${block}, which L1 has settled`)
     })

@@ -30,9 +30,6 @@ const leadEventKinds: ReadonlyArray<EventKind> = [
 
 const maxLogRequests = 20
 
-/** The number of L1 blocks in the first request, about a day. Most bookings are younger. */
-const firstWidth = 7_200
-
 /** Whether the events reach back to the booking of the update's run, and to the checkpoints before its blocks. */
 const reachesBack = (events: Events, { from }: StateUpdated, lastBlock: number): boolean =>
   events.some((event) => event._tag === "RunBooked" && event.booking.lastBlock <= lastBlock) &&
@@ -82,7 +79,7 @@ export const findLead = Effect.fnUntraced(
     const isEnough = (events: Events): boolean => {
       return reachesBack(events, update, endOfRun(update.from.number + 1, updateBlocks))
     }
-    const search = { from: deployment.block, to: update.at.block, mostRequests: maxLogRequests, firstWidth, isEnough }
+    const search = { from: deployment.block, to: update.at.block, mostRequests: maxLogRequests, isEnough }
     const { events, from } = yield* readNewest((from, to) => filtered(client, filters, { from, to }), search)
     return from <= deployment.block || isEnough(events) ? leadBefore(parameters, events, update) : "unknown" as const
   },
