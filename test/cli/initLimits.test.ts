@@ -35,9 +35,9 @@ it("writes and prints the limits of a rollup with a fund, which a later join.jso
   const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two, "--log-level=debug")
   expect(written()).toEqual({
     maxFeePerGas: "113 gwei",
-    dailyBudget: "0.68 ETH",
-    grossDailyBudget: "280 ETH",
-    claimAtLeast: "0.17 ETH"
+    dailyBudget: "0.684 ETH",
+    grossDailyBudget: "285 ETH",
+    claimAtLeast: "0.171 ETH"
   })
   for (const [name, value] of Object.entries(written()))
     expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))

@@ -109,7 +109,7 @@ describe("lignum simulate", () => {
 
   it("prints one figure", async () => {
     expect((await simulate("--figure", "cost")).stdout).toMatch(
-      /Amsterdam[^]*base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.388 /
+      /Amsterdam[^]*base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.389 /
     )
   })
 

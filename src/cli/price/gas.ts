@@ -4,6 +4,7 @@
 import type { PublicClient } from "viem"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { readVintage } from "../../chains/l1/contracts/Revisions.ts"
 import { readFork } from "../../chains/l1/gas/PresentFork.ts"
 import { readRecentGas } from "../../chains/l1/gas/RecentGas.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
@@ -40,7 +41,7 @@ export const readGas = async (
   const system = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
   if (system === undefined)
     return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
-  const expected = expectedGas(system, rulesOf(rollup.parameters), fork)
+  const expected = expectedGas(system, { ...rulesOf(rollup.parameters), ...await readVintage(client, deployment.vault) }, fork)
   const gas = worstGas(expected, stated.blocksPerUpdate, rollup.checkpointInterval)
   const settlementGas = { ...stated, update: gas.update, block: gas.block }
   return { fork, settlementGas, gasOrigin: `estimated for ${fork}, L1's present fork` }

@@ -4,6 +4,7 @@
 import { Duration, Struct } from "effect"
 import { ProverGas, type ProverPrice, type Wei } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { paidCheckpointGas } from "../../domain/fees/ForkGas.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { PriceRule, usualRule } from "../../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../../domain/fees/Quote.ts"
@@ -11,9 +12,10 @@ import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { callGasFor, type MarketFields } from "./MarketTerms.ts"
 import type { StatedTerms } from "./RollupFile.ts"
+import { vintageOf, type WithValidators } from "./Vintage.ts"
 
 /** The terms with all their defaults. */
-export interface RollupTerms extends MarketFields, Pick<StatedTerms, "reserve" | "settleWithin"> {
+export interface RollupTerms extends MarketFields, WithValidators, Pick<StatedTerms, "reserve" | "settleWithin"> {
   readonly price: NonNullable<StatedTerms["price"]> & { readonly floor: ProverPrice; readonly backlog: boolean }
 }
 
@@ -50,7 +52,9 @@ export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): Rollu
     settlementGas: {
       ...settlementGasOf(system, { blocksPerUpdate, blocksPerCheckpoint: checkpointInterval }),
       update,
-      block
+      block,
+      // A published link's fingerprint covers this figure.
+      checkpoint: paidCheckpointGas("Osaka", vintageOf(terms))
     }
   }
 }

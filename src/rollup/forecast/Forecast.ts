@@ -23,6 +23,7 @@ import type { RollupFile } from "../config/RollupFile.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { sizesOf, wishesOf } from "../config/Workload.ts"
+import { vintageOf } from "../config/Vintage.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
 import { forecastRedundancy, type Provers } from "./Redundancy.ts"
@@ -91,10 +92,9 @@ export const loadOf = (plan: Plan): DailyLoad => {
 }
 
 /** Extracts the price floor, market rules, checkpoint interval and L1 fork, from which a day's cost follows. */
-export const costTermsOf = (
-  { fork = newestFork, terms: { checkpointInterval, parameters, price } }: Plan
-): CostTerms => {
-  return { price: price.floor, rules: rulesOf(parameters), checkpointInterval, fork }
+export const costTermsOf = ({ fork = newestFork, terms }: Plan): CostTerms => {
+  const { checkpointInterval, parameters, price } = terms
+  return { price: price.floor, rules: { ...rulesOf(parameters), ...vintageOf(terms) }, checkpointInterval, fork }
 }
 
 /** Estimates what one day costs the rollup at a base fee. */

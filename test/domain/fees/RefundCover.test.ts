@@ -100,7 +100,7 @@ it("the gas of an old join.json follows the fork, and only once", () => {
   expect(reprice("Osaka", "Amsterdam")).toEqual(gasOf("Amsterdam"))
   expect(reprice("Amsterdam", "Amsterdam")).toEqual(gasOf("Amsterdam"))
   const { block, update } = gasOf("Amsterdam")
-  const settlementGas = { ...gasOf("Amsterdam"), update: update - 150_000n, block: block + 150_000n / 16n }
+  const settlementGas = { ...gasOf("Amsterdam"), update: update - 64_000n, block: block + 64_000n / 16n }
   const bookedByBlocks = { proofSystems: { groth16 }, rollup: { parameters: { market: led }, settlementGas } }
   expect(repricedGas(bookedByBlocks, "Amsterdam")).toEqual(settlementGas)
 })

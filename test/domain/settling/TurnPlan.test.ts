@@ -53,7 +53,7 @@ describe("RW-4: a turn's plan", () => {
 })
 
 it("RW-4: the first estimate for a rollup's own verifier counts the contracts' gas for each block", () => {
-  expect(expectedRedundantGas("own", 64, undefined) - expectedRedundantGas("own", 1, undefined)).toBe(63n * 8_400n)
+  expect(expectedRedundantGas("own", 64, undefined) - expectedRedundantGas("own", 1, undefined)).toBe(63n * 7_900n)
 })
 
 it("RW-4: blocks get nine tenths of the window, less the assembly, and never a negative time", () => {

@@ -5,7 +5,7 @@ import { settingOf } from "./markets.ts"
 
 it.each([
   ["Amsterdam", false, 400_000n],
-  ["Amsterdam", true, 550_000n],
+  ["Amsterdam", true, 465_000n],
   ["Osaka", true, 448_000n]
 ])(
   "with stated gas, an update pays for the booking that its refund includes (%s, led runs: %s)",

@@ -25,7 +25,7 @@ describe("what `configure` prints of the cap", () => {
     expect(setting.terms.blockGas).toBe(evmWitnessCap)
     expect(factsOf(setting)).toEqual([
       expect.stringMatching(/^batch cap 95 million gas .*`maxBlockGas`/),
-      expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 590 million gas/),
+      expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 200 million gas/),
       expect.stringMatching(/prevents \d+ h .* instead of (1 h )?\d+ min/)
     ])
   })

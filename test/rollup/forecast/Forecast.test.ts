@@ -5,6 +5,7 @@ import { defaultShares } from "../../../src/domain/contracts/Rewards.ts"
 import { assumedSpeed } from "../../../src/domain/source/Sizing.ts"
 import { readTerms } from "../../../src/laboratory/market/Study.ts"
 import { withMarketRules } from "../../../src/rollup/config/MarketTerms.ts"
+import { rollupConfigOf } from "../../../src/rollup/config/RollupTerms.ts"
 import { workloadOf } from "../../../src/rollup/config/Workload.ts"
 import { changedBy, costOf, forecastRollup } from "../../../src/rollup/forecast/Forecast.ts"
 import { priceForWorkers } from "../../../src/rollup/forecast/WorkerPrice.ts"
@@ -81,30 +82,37 @@ describe("a day's cost", () => {
     expect(cost).toMatchObject({ proverFees: 7_200n * 11_000n * 20n * gwei, topUps: 0n })
     expect(cost.refunds).toBe((7_200n * 18_147n + 225n * 997_000n / 2n) * gwei)
     // A deposit pays for one update of empty blocks, which lasts for 2.6 usual ones.
-    expect(Number(cost.posting / gwei)).toBeCloseTo(1_800 * 245_400 + 42.8 * 37_100, -4)
+    expect(Number(cost.posting / gwei)).toBeCloseTo(1_800 * 131_700 + 42.8 * 37_100, -4)
     expect(cost.total).toBe(cost.proverFees + cost.refunds + cost.posting)
     expect(textOf(plan)).toMatch(
-      /cost a day 2\.27\d+ ETH[^]*0\.396 ETH if all blocks are empty\ncost in a spike 70\.\d+ ETH[^]*Osaka/
+      /cost a day 2\.06\d+ ETH[^]*0\.396 ETH if all blocks are empty\ncost in a spike 49\.\d+ ETH[^]*Osaka/
     )
   })
 
   it("assumes Amsterdam unless L1 has told its fork", async () => {
     const plan = { ...await planOf({ ...sequenced, market: "none" }), fork: undefined }
-    expect(costOf(plan).posting).toBe(1_800n * 350_200n * gwei)
+    expect(costOf(plan).posting).toBe(1_800n * 236_600n * gwei)
     expect(textOf(plan)).toContain("L1's fork Amsterdam is assumed")
     expect(textOf({ ...plan, fork: "Osaka", isForkAssumed: false })).toContain(
       "Osaka sets these gas costs. Amsterdam raises"
     )
   })
 
+  it("has the dearer checkpoints of a rollup whose validators sign with BLS", async () => {
+    const plan = await planOf({ ...sequenced, market: "none" })
+    const terms = { ...plan.terms, validators: [{ publicKey: `0x${"11".repeat(256)}` }] }
+    expect(costOf({ ...plan, terms }).posting).toBe(1_800n * 245_400n * gwei)
+    expect(rollupConfigOf(terms, "groth16").settlementGas.checkpoint, "which its link covers").toBe(245_400n)
+  })
+
   it("has priority fees only for the account's own transactions", async () => {
     const cost = costOf({ ...await planOf(sequenced), gasPrice: { baseFee: 0n, priorityFee: gwei } })
-    expect([cost.refunds, cost.posting]).toEqual([0n, 1_800n * 245_400n * gwei])
+    expect([cost.refunds, cost.posting]).toEqual([0n, 1_800n * 131_700n * gwei])
   })
 
   it("has neither refunds nor a spike without a settlement fund", async () => {
     const plan = await planOf({ ...sequenced, market: "none" })
-    expect(costOf(plan)).toMatchObject({ refunds: 0n, topUps: 0n, posting: 1_800n * 245_400n * gwei })
+    expect(costOf(plan)).toMatchObject({ refunds: 0n, topUps: 0n, posting: 1_800n * 131_700n * gwei })
     expect(textOf(plan)).not.toMatch(/spike|small pots/)
   })
 
@@ -129,7 +137,7 @@ describe("a day's cost", () => {
 
 it.each([
   [{ dailyPayments: 2n * eth }, {}, /^`l1.dailyPayments` of 2 ETH lasts only 14 min/],
-  [{ dailyBudget: eth / 1_000n }, {}, /^`l1.dailyBudget` of 0.001 ETH lasts only 2 h/],
+  [{ dailyBudget: eth / 1_000n }, {}, /^`l1.dailyBudget` of 0.001 ETH lasts only 4 h/],
   [{}, { dailyLimit: 100n * eth }, /^`price.dailyLimit` of 100 ETH lasts only 12 h 20 min/],
   [{ dailyPayments: 195n * eth, dailyBudget: eth / 10n }, { dailyLimit: 195n * eth }, /^$/]
 ])("each daily limit is compared with the part of the cost that it counts (%#)", async (account, price, warning) => {
@@ -140,7 +148,7 @@ it.each([
 
 it("a limit that lasts a usual day says how long it lasts in a spike", async () => {
   expect(textOf({ ...await busyPlan("0.1 gwei"), account: { dailyBudget: eth / 10n } })).toMatch(
-    /l1.dailyBudget .* lasts only 2 h .* in a spike/
+    /l1.dailyBudget .* lasts only 4 h .* in a spike/
   )
 })
 

@@ -37,10 +37,10 @@ it("RW-11: a refund that is prepared for Amsterdam has that fork's booking and s
   const [osaka, amsterdam] = [undefined, "Amsterdam"].map((fork) => refundOf({ gas, fork }).figures)
   expect([osaka.updateGas, amsterdam.updateGas]).toEqual([500_000, 500_000])
   const moreForRun = (amsterdam.blockGas - osaka.blockGas) * parameters.market.updateBlocks
-  expect(moreForRun).toBeCloseTo((150_000 - 48_000) * 9 / 8, -2)
+  expect(moreForRun).toBeCloseTo((65_000 - 48_000) * 9 / 8, -2)
   expect(refundOf({ fork: "Amsterdam" })).toMatchObject({
     origin: "assumed",
-    figures: { updateGas: 533_000, ancestryGas: 194_000 }
+    figures: { updateGas: 524_000, ancestryGas: 194_000 }
   })
 })
 

@@ -15,7 +15,7 @@ const credit = (at, amount) => ({
 const claim = (at, amount) => ({ at, from: rival, events: [["Claimed", { account: me, amount }]] })
 const story = [credit(200, 3n), claim(300, 3n), credit(500, 9n), credit(2_299, 20n), credit(2_300, 40n)]
 
-const asksForCredits = (kind, details) => kind === "logs" && details.topics[0] === topicsOf(["Credited"])[0]
+const asksForCredits = (kind, details) => kind === "logs" && details.topics[0].includes(topicsOf(["Credited"])[0])
 
 const textOf = ({ creditAfter, creditBefore, from, to, unproven }) =>
   [

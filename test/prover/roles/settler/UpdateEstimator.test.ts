@@ -17,10 +17,10 @@ const record = (estimator, { plan }, dryRun, { bytes = 900, mergers = [] } = {})
 describe("an update's worth", () => {
   const led = { ...policy, parameters: { ...parameters, market: { ...market, leadTime: 60 } } }
 
-  // A booking takes 150,000 gas, so each earlier block of a run of eight was refunded 131,250 wei for it.
+  // A booking takes 65,000 gas, so each earlier block of a run of eight was refunded 56,875 wei for it.
   it.effect.each([
-    ["the last two blocks of the own run", 6, 8, 8, 1_740n + 787_500n],
-    ["the last seven blocks of the own run", 1, 8, 8, 6_090n + 131_250n],
+    ["the last two blocks of the own run", 6, 8, 8, 1_740n + 341_250n],
+    ["the last seven blocks of the own run", 1, 8, 8, 6_090n + 56_875n],
     ["the whole own run", 0, 8, 8, 6_960n],
     ["two blocks before the end of the own run", 5, 7, 8, 1_740n],
     ["the last two blocks of another prover's run", 6, 8, undefined, 1_740n]
@@ -55,7 +55,7 @@ describe("an update's worth", () => {
 })
 
 describe("an update's gas", () => {
-  it.effect.each([["without", false, 189_200n], ["with", true, 194_300n]])(
+  it.effect.each([["without", false, 188_700n], ["with", true, 192_900n]])(
     "is the contracts' minimum before any estimate, %s merges",
     ([, mergeWork, gas]) =>
       Effect.gen(function*() {
