@@ -8,7 +8,9 @@ import { raceTerms, updateCredits } from "../../../src/domain/contracts/UpdateRe
 import { emptyVault } from "../../../src/domain/contracts/Vault.ts"
 import { prover } from "../builders.ts"
 
-const [leader, second, helper] = [prover(1), prover(2), prover(3)]
+const leader = prover(1)
+const second = prover(2)
+const helper = prover(3)
 const minPot = 1_000_000n
 const market = {
   ...noMarketRules,

@@ -118,7 +118,9 @@ const earlyCalls = 9
 
 /** The call that keeps led runs going. A leader meets a deputy only after several of them. */
 const ledCall = (draft: Draft): Kind => {
-  const { office: { bookings = [] }, provers: { order } } = draft.state
+  const { office: { bookings = [] }, provers: { order }, vault } = draft.state
+  // Stretches get their refund and their top-ups only from a fund that has money (RW-14).
+  if (vault.settlementFund === 0n && draft.random.chance(1, 3)) return "FundSettlement"
   if (order.length < 3) return "RegisterProver"
   if (bookings.length < order.length - draft.random.integer(3)) return "Book"
   return provable(draft).length === 0 ? "RegisterCheckpoint" : "SubmitUpdate"

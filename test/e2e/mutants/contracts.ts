@@ -35,13 +35,16 @@ const withReason = (mutant: ContractMutant): ContractMutant => {
   return reason === undefined ? mutant : { ...mutant, equivalent: reason }
 }
 
+/** With a filter on tests, forge does not compile the example that these deploy. */
+const exampleTests = "contracts/test/CounterVerifier.t.sol"
+
 const fewRuns = { FOUNDRY_FUZZ_RUNS: "8", FOUNDRY_INVARIANT_RUNS: "2" }
 
 /** Runs Solidity tests with one mutant on, up to the first that fails. The number 0 is no mutant. */
 const runTests = (number: number, args: ReadonlyArray<string>, env: NodeJS.ProcessEnv) =>
   new Promise<{ readonly passed: boolean; readonly output: string }>((resolve, reject) => {
     const coinbase = `0x${number.toString(16).padStart(40, "0")}`
-    const testing = ["test", "--fail-fast", "--no-match-test", "_gas_", ...args]
+    const testing = ["test", "--fail-fast", "--no-match-test", "_gas_", "--no-match-path", exampleTests, ...args]
     const child = spawn(path.join(root, "node_modules", ".bin", "forge"), testing, {
       cwd: workshop,
       env: { ...process.env, FORGE_SNAPSHOT_CHECK: "false", FOUNDRY_BLOCK_COINBASE: coinbase, NO_COLOR: "1", ...env }
@@ -56,6 +59,7 @@ const runTests = (number: number, args: ReadonlyArray<string>, env: NodeJS.Proce
 /** With the cache, forge compiles only what the mutants touch. It needs the libraries inside the project for that. */
 const copied = [
   "contracts",
+  "examples/python/keys/CounterVerifier.sol",
   "foundry.toml",
   "package.json",
   "src/chains/l1/contracts/Solc.ts",
