@@ -60,7 +60,7 @@ export type NodeFields = {
           readonly stepGas: number | bigint
           readonly stepHeaders: number
         }>
-        readonly vaultRevision?: 2
+        readonly vaultRevision?: 2 | 3
       }
     }
     readonly price?: {

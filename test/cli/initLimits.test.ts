@@ -42,7 +42,7 @@ it("writes and prints the limits of a rollup with a fund, which a later join.jso
   for (const [name, value] of Object.entries(written()))
     expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
   expect(stdout).toMatch(
-    /An update costs 0\.\d+ ETH for each gwei.*Amsterdam[^]*Only to go on settling in a spike of 100 gwei, keep 0\.85 ETH/
+    /An update costs 0\.\d+ ETH for each gwei.*Amsterdam[^]*Only to go on settling in a spike of 100 gwei, keep 0\.855 ETH/
   )
   expect(stdout).not.toMatch(/One L1 provider|maxLoss/)
 

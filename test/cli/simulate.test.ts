@@ -33,7 +33,7 @@ describe("lignum simulate", () => {
     )
     expect(stdout).toMatch(/^The rollup is live at 0.1 gwei and 1 gwei, and late at 10 gwei\./)
     expect(stdout).toMatch(/two L1 providers for each node\. With one, the limit is 0\.1\d+ gwei/)
-    expect(stdout).toMatch(/the fund needs at most .* 1\.5\d? ETH/)
+    expect(stdout).toMatch(/the fund needs at most .* 1\.3\d? ETH/)
     expect(stdout).toMatch(/the rollup is +live +live +late, at a loss/)
     expect(stdout).toMatch(
       /10 gwei: change these\n  rollup.json +market.highestBaseFee +"150 gwei" .*\n.* checkpointInterval +64 .*\n  The rollup is then live\./

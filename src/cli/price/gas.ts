@@ -41,7 +41,10 @@ export const readGas = async (
   const system = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
   if (system === undefined)
     return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
-  const expected = expectedGas(system, { ...rulesOf(rollup.parameters), ...await readVintage(client, deployment.vault) }, fork)
+  const expected = expectedGas(system, {
+    ...rulesOf(rollup.parameters),
+    ...await readVintage(client, deployment.vault)
+  }, fork)
   const gas = worstGas(expected, stated.blocksPerUpdate, rollup.checkpointInterval)
   const settlementGas = { ...stated, update: gas.update, block: gas.block }
   return { fork, settlementGas, gasOrigin: `estimated for ${fork}, L1's present fork` }

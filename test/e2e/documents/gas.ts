@@ -82,7 +82,9 @@ and each merge ${
   rounded(forkGas.Amsterdam.mergeCredit)
 } once a second prover has merged. The fund refunds nearly all of both.
 
-The merged proofs are UltraHonk's. A verifier that inherits WorkVerifier saves ${rounded(forkGas.Amsterdam.plainTree)} for each block. For a merged proof, add
+The merged proofs are UltraHonk's. A verifier that inherits WorkVerifier saves ${
+  rounded(forkGas.Amsterdam.plainTree)
+} for each block. For a merged proof, add
 [its verifier's gas](measurements.md#the-gas-of-verifiers).
 
 In an open race, and in a rollup from before version 0.13.0, the vault pays each block by itself, which adds ${
