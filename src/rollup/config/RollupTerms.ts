@@ -12,10 +12,10 @@ import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { callGasFor, type MarketFields } from "./MarketTerms.ts"
 import type { StatedTerms } from "./RollupFile.ts"
-import { vintageOf, type WithValidators } from "./Vintage.ts"
+import { vintageOf } from "./Vintage.ts"
 
 /** The terms with all their defaults. */
-export interface RollupTerms extends MarketFields, WithValidators, Pick<StatedTerms, "reserve" | "settleWithin"> {
+export interface RollupTerms extends MarketFields, Pick<StatedTerms, "reserve" | "settleWithin"> {
   readonly price: NonNullable<StatedTerms["price"]> & { readonly floor: ProverPrice; readonly backlog: boolean }
 }
 
