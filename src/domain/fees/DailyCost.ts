@@ -6,6 +6,7 @@
  */
 import { min } from "effect/BigInt"
 import { creditsRefund, type MarketRules, refundedWei, refundGas, topUpDue } from "../contracts/MarketRules.ts"
+import { stretchesGas } from "../contracts/Stretches.ts"
 import type { GasMarket } from "../outbox/GasPolicy.ts"
 import { forkGas, type L1Fork, paidCheckpointGas } from "./ForkGas.ts"
 import { depositBatch } from "./FundDeposit.ts"
@@ -19,6 +20,8 @@ export interface DailyLoad {
   readonly proverGas: number
   /** The merge credits of an update that the fund refunds beside its blocks (RW-11). Default: 0. */
   readonly credits?: number
+  /** The stretches of an update, if the vault pays them (RW-14). Default: 1. */
+  readonly stretches?: number
 }
 
 export interface DailyCost {
@@ -49,13 +52,14 @@ const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.ro
  * transactions.
  */
 export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priorityFee }: GasMarket): DailyCost => {
-  const { blocks, checkpoints, credits = 0, updates } = load
+  const { blocks, checkpoints, credits = 0, stretches = 1, updates } = load
   const rules = averaged(terms.rules, terms.checkpointInterval)
   const proverFees = times(terms.price, load.proverGas)
   const topUps = times(topUpDue(rules, times(terms.price, load.proverGas / blocks)), blocks)
   // Provers send a partial update only once the fund refunds it in full.
   const gas = refundGas(rules, Math.round(blocks / updates), BigInt(rules.updateInterval))
-  const refunds = times(refundedWei(rules, gas + creditsRefund(rules, credits).gas, baseFee), updates)
+  const further = creditsRefund(rules, credits).gas + stretchesGas({ market: rules }, stretches)
+  const refunds = times(refundedWei(rules, gas + further, baseFee), updates)
 
   const postingGas = forkGas[terms.fork].posting
   const fromFund = topUps + refunds

@@ -27,8 +27,8 @@ const sharedCredits = ({ gas, terms, workload }: Plan, blocks: number): number =
 }
 
 /**
- * Returns the row with a day's cost at full blocks, `price` and the highest refunded base fee. It says "unknown"
- * without the L2's gas limit.
+ * Returns the row with a day's cost at full blocks, `price` and the highest refunded base fee, if provers take turns
+ * with each block and merge. It says "unknown" without the L2's gas limit.
  */
 const worstDay = (plan: Plan, price: bigint): Fact => {
   const { gasPrice, schedule = {}, terms, workload } = plan
@@ -44,7 +44,8 @@ const worstDay = (plan: Plan, price: bigint): Fact => {
   // Batches that cannot settle within the day are refunded later.
   const updates = Math.max(load.updates, load.blocks / terms.settling.blocksPerUpdate)
   const baseFee = rulesOf(terms.parameters).refundMaxBaseFee
-  const worst = { ...load, updates, credits: sharedCredits(plan, load.blocks / updates) }
+  const blocksPerUpdate = load.blocks / updates
+  const worst = { ...load, updates, credits: sharedCredits(plan, blocksPerUpdate), stretches: Math.round(blocksPerUpdate) }
   const { total } = dailyCost(worst, { ...costTermsOf(plan), price }, { ...gasPrice, baseFee })
   const blocks = `full blocks of ${gasText(gasLimit)}${factor > 1 ? `, times ${factor} by the schedule` : ""}`
   const unbounded = counters.filter((counter) => !countsCalls(counter))

@@ -101,6 +101,16 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expectRow("longest settlement latency", minutesOf, "settlement latency")
     expectRow("the same with an absent leader", minutesOf, "absent leader")
 
+    const expectTarget = (start, read, name) => {
+      const values = [printed.configure, printed.hurried].map((chain) => read(chain, name))
+      expectRounded(rowOf("docs/rollup/costs.md", start), values)
+    }
+    expectTarget("latency under steady traffic", minutesOf, "settlement latency")
+    expectTarget("latency with an absent leader", minutesOf, "absent leader")
+    expectTarget("gas on L1 in a day", etherOf, "L1 gas a day")
+    expectTarget("cost of a day at 1 gwei", etherOf, "cost a day")
+    expectTarget("cost of a day at 100 gwei", etherOf, "cost in a spike")
+
     const expectHeadline = (start, read, name) => {
       expectRounded(rowOf("README.md", start), [printed.configure, printed.quiet].map((chain) => read(chain, name)))
     }
@@ -136,7 +146,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       atTenGwei: [configure, printed.quiet, printed.patient].map(dayAtTenGwei),
       // The bond above which `register` wants consent, the examples of a day's gas and of a worker's cost,
       // and the defaults of `prover.json`.
-      others: [1, 5, 4, 0.002, 0.01, 0.1, 0.05]
+      others: [1, 5, 4.5, 0.002, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
     const guides = "docs/{start/how-it-works,prover/{join,money},rollup/{costs,deployment,fields}}.md"

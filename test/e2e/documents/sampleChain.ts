@@ -90,6 +90,7 @@ export const followGuides = Effect.gen(function*() {
     const printed = {
       quiet: await configure("quiet.json", 1e6, ...allFigures),
       patient: await configure("patient.json", 1e6, "--settle-within", "2 hours", ...allFigures),
+      hurried: await configure("hurried.json", 15e6, "--settle-within", "40 minutes", ...allFigures),
       race: await configure("race.json", 15e6, "--strangers", "no", ...allFigures),
       configure: await configure("long.json", 15e6, ...allFigures),
       briefConfigure: await configure("rollup.json", 15e6),

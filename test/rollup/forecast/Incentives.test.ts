@@ -68,7 +68,7 @@ it("the worst day has full blocks at the highest rate and the ceiling, and refun
   }
   const fees = 43_200 * 90e6 * 4 * 1e6 / 1e18
   expect(parseFloat(worst(90e6, 2_000_000n)) - parseFloat(worst(90e6, 1_000_000n))).toBeCloseTo(fees, 1)
-  expect(parseFloat(worst(90e6, 1_000_000n))).toBeGreaterThan(fees + 40)
+  expect(parseFloat(worst(90e6, 1_000_000n))).toBeGreaterThan(fees + 50)
   expect(worst(90e6, 1_000_000n, 10n ** 10n)).toBe(worst(90e6, 1_000_000n))
   expect(worst(undefined, 1n)).toBe("unknown")
 })
