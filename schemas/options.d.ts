@@ -462,7 +462,7 @@ export type RollupFields = {
     readonly gas?: {
       /** Gas without the blocks. */
       readonly update: number
-      /** Gas of each block. With led runs and merges, without the 3,000 of a merge credit. */
+      /** Gas of each block. With led runs, of one that the leader proves and merges itself. */
       readonly block: number
     }
     /** The gas of the rollup's own verifier, with the proof's calldata. `lignum deploy` measures the rest of an update. Needed for such a verifier, unless you state `gas`. */
