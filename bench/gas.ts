@@ -73,7 +73,7 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
         { id: "update-8-blocks-at-checkpoint", value: of(four, "atCheckpoint"), unit: "gas", atMost: 785_000 },
         { id: "update-8-blocks-with-ancestry", value: of(four, "withAncestry"), unit: "gas", atMost: 890_000 },
         { id: "checkpoint-4-validators", value: of(four, "checkpoint"), unit: "gas", atMost: 110_000 },
-        { id: "checkpoint-64-validators", value: of(sixtyFour, "checkpoint"), unit: "gas", atMost: 450_000 }
+        { id: "checkpoint-64-validators", value: of(sixtyFour, "checkpoint"), unit: "gas", atMost: 330_000 }
       ],
       details: { blocks: blockCount, checkpointsPassed: 2, four, sixtyFour }
     } satisfies Measurements
