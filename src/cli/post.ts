@@ -1,7 +1,7 @@
 /**
  * `lignum post`: registers a rollup's checkpoints on L1, and pays for their blocks.
  */
-import { Effect, Option, Stream } from "effect"
+import { Effect, type FileSystem, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/posting/PostRollup.ts"
 import { headOf } from "../chains/l1/view/Head.ts"
@@ -29,12 +29,17 @@ const warnOfIgnoredVariables = Effect.fnUntraced(function*(config: string) {
   yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
 })
 
-/** Returns a way to get the key's password: from the file in `LIGNUM_L1_PASSWORD_FILE`, or else by a prompt. */
+/**
+ * Returns a way to get the key's password: from the file in `LIGNUM_L1_PASSWORD_FILE`, or else by a prompt. It reads the
+ * file only for a key that needs it, because the variable may be meant for a prover on the same machine.
+ */
 const askOrReadPassword = Effect.gen(function*() {
+  const ask = yield* AskPassword
   const file = passwordFileVariable()
-  if (file === undefined) return yield* AskPassword
-  const password = yield* readNewPassword(file)
-  return () => Effect.succeedSome(password)
+  if (file === undefined) return ask
+  const read = Effect.provideContext(readNewPassword(file), yield* Effect.context<FileSystem.FileSystem>())
+  return (keyFile: string) =>
+    Effect.catch(Effect.asSome(read), ({ message }) => Effect.andThen(Effect.logWarning(message), ask(keyFile)))
 })
 
 /** The flags that let `post` install a successor contract. `lignum up` forwards them. */

@@ -3,6 +3,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { existsSync, writeFileSync } from "node:fs"
+import { vi } from "vitest"
 import { parseEther } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { readRollupFile } from "../../src/rollup/config/readRollupFile.ts"
@@ -11,6 +12,7 @@ import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider
 import { examples, key, password, textOf } from "../chains/l1/keystores.ts"
 import * as signer from "../chains/l1/web3signer.ts"
 import { live, transactions } from "./deploying.ts"
+import { lignumHere } from "../cli/lignum.ts"
 
 describe("a rollup's account", () => {
   live(
@@ -52,6 +54,27 @@ describe("a rollup's account", () => {
         assert.isDefined(yield* Effect.promise(() => chain.getCode({ address: deployment!.stateUpdate })))
         assert.isAbove(spent.asked.size, 0)
       })
+  )
+
+  live(
+    "gets its password in `post` from the variable of the systemd unit, unless rollup.json names a file",
+    ({ at, configuration: { l1 }, configure, deploy }) =>
+      Effect.gen(function*() {
+        yield* deploy
+        yield* Effect.addFinalizer(() => Effect.sync(() => vi.unstubAllEnvs()))
+        writeFileSync(at("deployer.key"), textOf(examples.foundry), { mode: 0o600 })
+        writeFileSync(at("password"), password, { mode: 0o600 })
+        const post = (variable, fields) => {
+          vi.stubEnv("LIGNUM_L1_PASSWORD_FILE", at(variable))
+          configure({ l1: { ...l1, ...fields }, ledger: undefined })
+          return Effect.promise(async () => (await lignumHere(["post", "--config", at("rollup.json")])).stderr)
+        }
+        // Without a ledger, `post` ends just after it has opened its key.
+        const opened = /^lignum: .*ledger/
+        assert.match(yield* post("password", {}), opened)
+        assert.match(yield* post("missing", { passwordFile: "password" }), opened)
+        assert.match(yield* post("missing", {}), /WARN cannot use .*password[^]*it is encrypted/)
+      }).pipe(Effect.scoped)
   )
 
   live(
