@@ -6,7 +6,7 @@ import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { forkGas } from "../../src/domain/fees/ForkGas.ts"
 import { statedGas } from "../../src/domain/fees/ReceiptGas.ts"
-import { withMargin } from "../../src/domain/fees/RefundSizing.ts"
+import { refundFor, withMargin } from "../../src/domain/fees/RefundSizing.ts"
 import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
 import { marketWarnings } from "../../src/rollup/deploy/MarketWarnings.ts"
@@ -215,11 +215,12 @@ describe("what follows from the highest base fee", () => {
       }
       const race = await rulesWith({})
       const led = await rulesWith({ ledRuns: true })
-      expect(led.refunds[0].updateGas).toBe(race.refunds[0].updateGas)
-      // Unless its gas is stated, a block of an open race includes a merge credit.
-      const { booking, mergeCredit } = forkGas.Amsterdam
-      const added = Number(booking) / led.updateBlocks - Number(gas.gas ? 0n : mergeCredit)
-      expect(led.refunds[0].blockGas - race.refunds[0].blockGas).toBeCloseTo(added * 9 / 8, -1)
+      // Unless its gas is stated, an open race also pays a second prover, and a pot and a merge credit for each block.
+      const { booking, mergeCredit, stretch } = forkGas.Amsterdam
+      const [once, each] = gas.gas ? [0, 0] : [Number(stretch.once), Number(mergeCredit + stretch.savedBlock)]
+      expect(led.refunds[0].updateGas).toBe(race.refunds[0].updateGas - once)
+      const added = (Number(booking) / led.updateBlocks - each) * 9 / 8 - once / led.updateBlocks / 8
+      expect(led.refunds[0].blockGas - race.refunds[0].blockGas).toBeCloseTo(added, -1)
       expect([led.refundUpdateGas, led.refundBlockGas]).toEqual([race.refundUpdateGas, race.refundBlockGas])
       expect(await rulesWith({ ledRuns: false, leadTime: "20 minutes" })).toEqual(race)
     }
@@ -315,12 +316,15 @@ describe("a section that cannot be used", () => {
     const rotating = { ...booked.parameters.market, rotates: true, refunds: race.refunds }
     const underOsaka = withExpectedRules(file, own, "Osaka").parameters.market
     // Version 0.11.0 refunded the booking with the fixed part.
-    const { block, update } = statedGas(gas, underOsaka, "Amsterdam")
+    const { block, update } = { block: 8_000n, update: 630_000n }
     const refund = { ...race.refunds[0], blockGas: Number(withMargin({ block, update }, race.updateBlocks)) }
+    const pace = { ...own, checkpointInterval: file.checkpointInterval, updateBlocks: race.updateBlocks }
+    const ofVersion12 = refundFor({ ...statedGas(gas), update, booking: 150_000n }, pace)
     for (const [rules, was] of [
       [booked.parameters.market, "480000, with any gas for bookings"],
       [underOsaka, "480000, with any gas for bookings"],
       [{ ...underOsaka, refunds: [{ ...refund, updateGas: 630_000 }] }, "630000, with any gas for bookings"],
+      [{ ...underOsaka, refunds: [ofVersion12] }, "480000, with any gas for bookings"],
       [rotating, 480_000]
     ]) {
       expect(changedGas({ file: booked, systems: [own] }, rules)).toBeUndefined()
