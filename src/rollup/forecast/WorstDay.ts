@@ -45,7 +45,12 @@ const worstDay = (plan: Plan, price: bigint): Fact => {
   const updates = Math.max(load.updates, load.blocks / terms.settling.blocksPerUpdate)
   const baseFee = rulesOf(terms.parameters).refundMaxBaseFee
   const blocksPerUpdate = load.blocks / updates
-  const worst = { ...load, updates, credits: sharedCredits(plan, blocksPerUpdate), stretches: Math.round(blocksPerUpdate) }
+  const worst = {
+    ...load,
+    updates,
+    credits: sharedCredits(plan, blocksPerUpdate),
+    stretches: Math.round(blocksPerUpdate)
+  }
   const { total } = dailyCost(worst, { ...costTermsOf(plan), price }, { ...gasPrice, baseFee })
   const blocks = `full blocks of ${gasText(gasLimit)}${factor > 1 ? `, times ${factor} by the schedule` : ""}`
   const unbounded = counters.filter((counter) => !countsCalls(counter))
