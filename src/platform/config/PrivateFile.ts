@@ -94,6 +94,7 @@ export const readSecretText = (what: string, path: string) => Effect.map(readSec
 
 /** What a text has in the place of 64 hexadecimal digits. It does not repeat the text. */
 const describeNonKey = (text: string, digits: string): string => {
+  if (digits.startsWith("secp256k1:")) return "this is a validator's key, and an account needs a key of its own"
   if (text === "") return "it is empty"
   if (text.startsWith("{")) return "it has JSON, as an encrypted key does"
   if (/^([a-z]+\s+){11,}[a-z]+$/i.test(text))
