@@ -424,7 +424,7 @@ groups:
           severity: warning
         annotations:
           summary: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas."
-          description: "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. To settle anyway, raise `settling.maxLoss`. Under Amsterdam, 64 debts cost 0.00704 ETH for each gwei of the gas price."
+          description: "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. To settle anyway, raise `settling.maxLoss`. Under Amsterdam, each debt costs 0.00011 ETH for each gwei of the gas price. An update records one for each pot."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevisionUnknown
         expr: "lignum_condition{code=\"RevisionUnknown\"} == 1"
@@ -1064,7 +1064,7 @@ groups:
           severity: warning
         annotations:
           summary: "The vault owes prover fees for settled blocks."
-          description: "Run `lignum post` or the sequencer with the paying account. If it runs, its log says what is left, or why it does not pay. Any account can pay with the vault's `fund()`. That credits 16 debts at most, and `payDebts(n)` up to n more. After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
+          description: "Run `lignum post` or the sequencer with the paying account. If it runs, its log says what is left, or why it does not pay. Any account can pay with the vault's `fund()`. That credits the debts of 16 blocks at most, and `payDebts(n)` those of n more. After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDown
         expr: "up{job=\"lignum\"} == 0"

@@ -52,7 +52,7 @@ export interface StatementEntry {
   readonly kind: string
   /** The rollup's block of a credit or a debt. */
   readonly block?: number
-  /** Set if a credit is for the proofs of several blocks, which end with `block`. */
+  /** Set if a credit or a recorded debt is for the proofs of several blocks, which end with `block`. */
   readonly blocks?: number
   /** Who got a payout, or the other side of a transfer. */
   readonly address?: Address

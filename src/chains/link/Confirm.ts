@@ -1,7 +1,8 @@
 /**
  * Checks against L1 the fields of a served `join.json` that an upgrade or a hand-over can change.
  */
-import { Effect, Equal, Record, Result } from "effect"
+import { Effect, Equal, Record, Result, Struct } from "effect"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { concat, pad } from "viem/utils"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
@@ -82,6 +83,15 @@ const confirmSwitchedOff = Effect.fnUntraced(function*(
   return Result.succeed({ ...join.proofSystems, ...Object.fromEntries(kept) })
 })
 
+/**
+ * Leaves out that a vault is of the third revision, as the team's own file does. A copy is served to other programs,
+ * and those of 0.12.0 refuse that value. Nodes read it from L1.
+ */
+const withoutThirdVault = (parameters: ProtocolParameters): ProtocolParameters =>
+  parameters.market?.vaultRevision === 3
+    ? new ProtocolParameters({ ...parameters, market: Struct.omit(parameters.market, ["vaultRevision"]) })
+    : parameters
+
 /** Returns the file with L1's parameters, or a text that says how it differs from the active `StateUpdate` contract. */
 export const confirm = Effect.fnUntraced(function*(
   join: JoinFile,
@@ -104,7 +114,8 @@ export const confirm = Effect.fnUntraced(function*(
   }
   const [stateUpdate] = (yield* Effect.fromResult(line)).served
   // The requirements leave out a few rules that only old contracts have.
-  const parameters = yield* readL1(step, (client) => readParameters(client, { stateUpdate, vault }, rollup.parameters))
+  const onL1 = yield* readL1(step, (client) => readParameters(client, { stateUpdate, vault }, rollup.parameters))
+  const parameters = withoutThirdVault(onL1)
   return Result.map(yield* confirmSwitchedOff(join, stateUpdate, options), (proofSystems) => {
     return new JoinFile({ ...join, proofSystems, rollup: { ...rollup, parameters } })
   })

@@ -13,7 +13,7 @@ import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { measuredGas } from "../../domain/fees/MeasuredGas.ts"
 import type { SettlementGas } from "../../domain/fees/Quote.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
-import { expectedGas, worstGas } from "../../domain/fees/ReceiptGas.ts"
+import { statedOrExpectedGas, worstGas } from "../../domain/fees/ReceiptGas.ts"
 
 export interface UpdateGas {
   readonly fork: L1Fork
@@ -41,7 +41,7 @@ export const readGas = async (
   const system = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
   if (system === undefined)
     return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
-  const expected = expectedGas(system, {
+  const expected = statedOrExpectedGas(system, {
     ...rulesOf(rollup.parameters),
     ...await readVintage(client, deployment.vault)
   }, fork)

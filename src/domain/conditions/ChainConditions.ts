@@ -24,7 +24,7 @@ const askForKeys =
 const unplannedScheme = "If the team has not planned this change, the keys of its governor or its validators are " +
   "stolen: see docs/rollup/decisions.md#recover-from-stolen-keys."
 
-const debtsAtOneGwei = ether(64n * forkGas.Amsterdam.debt * 10n ** 9n)
+const debtAtOneGwei = ether(forkGas.Amsterdam.debt * 10n ** 9n)
 
 export const chainConditions = {
   L1Unavailable: kind({
@@ -123,7 +123,7 @@ export const chainConditions = {
       `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
     cure: () =>
       "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. " +
-      `To settle anyway, raise \`settling.maxLoss\`. Under Amsterdam, 64 debts cost ${debtsAtOneGwei} for each gwei of the gas price.`
+      `To settle anyway, raise \`settling.maxLoss\`. Under Amsterdam, each debt costs ${debtAtOneGwei} for each gwei of the gas price. An update records one for each pot.`
   }),
   RevisionUnknown: kind({
     severity: "warning",

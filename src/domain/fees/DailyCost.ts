@@ -8,7 +8,7 @@ import { min } from "effect/BigInt"
 import { creditsRefund, type MarketRules, refundedWei, refundGas, topUpDue } from "../contracts/MarketRules.ts"
 import { stretchesGas } from "../contracts/Stretches.ts"
 import type { GasMarket } from "../outbox/GasPolicy.ts"
-import { forkGas, type L1Fork, paidCheckpointGas } from "./ForkGas.ts"
+import { forkGas, type L1Fork, registrationGas } from "./ForkGas.ts"
 import { depositBatch } from "./FundDeposit.ts"
 import { averaged } from "./RefundSizing.ts"
 
@@ -40,6 +40,8 @@ export interface CostTerms {
   readonly rules: MarketRules
   readonly checkpointInterval: number
   readonly fork: L1Fork
+  /** The validators that sign a checkpoint. Default: three. */
+  readonly signers?: number | undefined
 }
 
 const million = 1_000_000
@@ -63,7 +65,8 @@ export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priority
 
   const postingGas = forkGas[terms.fork].posting
   const fromFund = topUps + refunds
-  const checkpointGas = paidCheckpointGas(terms.fork, rules) - (proverFees > 0n ? 0n : postingGas.payment)
+  const checkpointGas = registrationGas(terms.fork, { ...rules, signers: terms.signers }) +
+    (proverFees > 0n ? postingGas.payment : 0n)
   const depositGas = fromFund === 0n ? 0n : min(
     postingGas.deposit * fromFund / depositBatch(rules, baseFee),
     times(postingGas.deposit, checkpoints)

@@ -4,6 +4,7 @@
 import { max, min } from "effect/BigInt"
 import type { GrantRule } from "../Allowance.ts"
 import { type MarketRules, refundDue, topUpDue } from "../contracts/MarketRules.ts"
+import { stretchesGas } from "../contracts/Stretches.ts"
 
 /** The fund, and what it will have to pay. */
 export interface FundFacts {
@@ -19,7 +20,7 @@ export interface FundFacts {
 /** About the gas of a deposit. */
 export const depositGas = 35_000n
 
-/** What the fund pays for a block with these prover fees. Small updates and a led run's shared merges take more. */
+/** What the fund pays for a block with these prover fees. Small updates and a led run's shared work take more. */
 export const blockCost = (rules: MarketRules, baseFee: bigint, proverFees: bigint = 0n): bigint => {
   if (rules.refundMaxBaseFee === 0n) return 0n
   const blocks = BigInt(rules.updateBlocks)
@@ -51,11 +52,12 @@ const rememberedBlocks = 2_048n
 
 /**
  * How a process's allowance for deposits grows. Each block that it checkpoints grants twice what a block can cost the
- * fund. The advance and two batches are granted `once`, at the start.
+ * fund, as a stretch of its own. The advance and two batches are granted `once`, at the start.
  */
 export const depositGrant = (rules: MarketRules, advance: bigint): GrantRule & { readonly once: bigint } => {
   const once = advance + 2n * depositBatch(rules, rules.refundMaxBaseFee)
-  const perUnit = 2n * blockCost(rules, rules.refundMaxBaseFee)
+  const stretch = stretchesGas({ market: rules }, rules.updateBlocks) / BigInt(rules.updateBlocks || 1)
+  const perUnit = 2n * (blockCost(rules, rules.refundMaxBaseFee) + stretch * rules.refundMaxBaseFee)
   return { once, perUnit, mostSaved: once + perUnit * rememberedBlocks }
 }
 

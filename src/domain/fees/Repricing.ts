@@ -6,12 +6,9 @@ import { max, min } from "effect/BigInt"
 import { builtInSystems } from "../BuiltInSystems.ts"
 import { rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { earlierVintage, type L1Fork, paidCheckpointGas } from "./ForkGas.ts"
+import { type L1Fork, paidCheckpointGas, vintageByGas } from "./ForkGas.ts"
 import type { SettlementGas } from "./Quote.ts"
-import { knownGas, underRevision } from "./ReceiptGas.ts"
-
-/** The revision of the `StateUpdate` contract that 0.12.0 deploys. */
-const earlierRevision = 8
+import { knownGas, underVintage } from "./ReceiptGas.ts"
 
 interface Joined {
   readonly proofSystems: Readonly<Record<string, { readonly id: number }>>
@@ -30,11 +27,8 @@ export const repricedGas = (
   if (fork === "Osaka") return settlementGas
   const builtIn = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
   const system = builtIn ?? { id: "own", merges: false, maxBlocks: settlementGas.blocksPerUpdate }
-  // The file names no revision, but only a rollup from before 0.13.0 states the gas of a BLS checkpoint.
-  const isEarlier = settlementGas.checkpoint >= paidCheckpointGas("Osaka", earlierVintage)
-  const rules = { ...rulesOf(parameters), ...isEarlier && earlierVintage }
-  const present = knownGas(system, rules, fork)
-  const { block, booking = 0n, update } = isEarlier ? underRevision(present, system, fork, earlierRevision) : present
+  const rules = { ...rulesOf(parameters), ...vintageByGas(settlementGas) }
+  const { block, booking = 0n, update } = underVintage(knownGas(system, rules, fork), system, fork, rules)
   // The file's figure for a block may include the run's booking: see `RefundSizing.ts`.
   const inBlocks = min(booking, max(settlementGas.block - block, 0n) * BigInt(settlementGas.blocksPerUpdate))
   return {

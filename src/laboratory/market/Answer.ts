@@ -3,7 +3,7 @@
  */
 import { Effect, Struct } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import type { L1Fork } from "../../domain/fees/ForkGas.ts"
+import { type L1Fork, registrationGas } from "../../domain/fees/ForkGas.ts"
 import { type LiveLimit, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
 import type { SizingReview } from "../../rollup/config/SizingReview.ts"
 import { sharingWarnings } from "../../rollup/deploy/MarketSummary.ts"
@@ -55,6 +55,8 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly provingTime: number
   readonly provingCost: bigint
   readonly fork: L1Fork
+  /** The gas of registering a checkpoint. */
+  readonly checkpointGas: number
   readonly gasSource: GasSource
   readonly seesPending: boolean
   readonly hasRelay: boolean
@@ -174,6 +176,7 @@ export const runStudy = Effect.fnUntraced(function*(
     etherPrice: setting.scenario.etherPrice,
     provingTime: market.usualTime / speed,
     provingCost,
+    checkpointGas: Number(registrationGas(market.gas.fork, rulesOf(market.rollup.parameters))),
     fork: market.gas.fork,
     gasSource: gasSourceOf(setting),
     seesPending: market.seesPending,

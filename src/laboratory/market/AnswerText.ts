@@ -177,7 +177,7 @@ export const assumedRows = (answer: Answer): Rows => {
   const countOf = (groups: ReadonlyArray<{ count: number }>) => groups.reduce((sum, { count }) => sum + count, 0)
   const provers = listOf([...byPlayer].map(([player, groups]) => `${countOf(groups)} ${player}`))
   const postingGas = forkGas[answer.fork].posting
-  const [checkpoint, payment] = [postingGas.checkpoint, postingGas.payment].map((gas) => threeDigits(Number(gas)))
+  const [checkpoint, payment] = [answer.checkpointGas, postingGas.payment].map((gas) => threeDigits(Number(gas)))
   const sending = answer.hasRelay ? "send through a relay" : `${seesPending ? "see" : "do not see"} pending updates`
   return [
     ["simulated", `${timeOf(seconds)}, seed ${seed}`],

@@ -37,7 +37,8 @@ const postL1Block = (
   for (const { error, paid, transaction: { call, sender } } of block.transactions) {
     // The model has rough gas for the rollup's own calls, and pays the prover fees without a transaction.
     const costOf = (gas: bigint): bigint => gas * (market.tips ? block.baseFee + market.tips.suggested : block.gasPrice)
-    if (call.kind === "checkpoint") books.checkpoint(costOf(paidCheckpointGas(market.gas.fork)))
+    if (call.kind === "checkpoint")
+      books.checkpoint(costOf(paidCheckpointGas(market.gas.fork, rulesOf(market.rollup.parameters))))
     if (call.kind === "fundSettlement") books.checkpoint(costOf(forkGas[market.gas.fork].posting.deposit))
     if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)
     if (call.kind === "update") books.counts.lostRaces++

@@ -23,7 +23,7 @@ import type { RollupFile } from "../config/RollupFile.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { sizesOf, wishesOf } from "../config/Workload.ts"
-import { vintageOf } from "../config/Vintage.ts"
+import { checkpointTermsOf } from "../config/Vintage.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
 import { forecastRedundancy, type Provers } from "./Redundancy.ts"
@@ -94,7 +94,8 @@ export const loadOf = (plan: Plan): DailyLoad => {
 /** Extracts the price floor, market rules, checkpoint interval and L1 fork, from which a day's cost follows. */
 export const costTermsOf = ({ fork = newestFork, terms }: Plan): CostTerms => {
   const { checkpointInterval, parameters, price } = terms
-  return { price: price.floor, rules: { ...rulesOf(parameters), ...vintageOf(terms) }, checkpointInterval, fork }
+  const { signers, ...vintage } = checkpointTermsOf(terms)
+  return { price: price.floor, rules: { ...rulesOf(parameters), ...vintage }, checkpointInterval, fork, signers }
 }
 
 /** Estimates what one day costs the rollup at a base fee. */

@@ -20,7 +20,14 @@ export interface DepositSources extends Pick<LogSource, "events"> {
   readonly payments: (range: BlockRange) => Effect.Effect<Events, L1Unavailable>
 }
 
-const ofWork: ReadonlyArray<EventKind> = [...unspammableKinds, "RunBooked", "Credited", "Released", "Lapsed"]
+const ofWork: ReadonlyArray<EventKind> = [
+  ...unspammableKinds,
+  "RunBooked",
+  "Credited",
+  "PotShort",
+  "Released",
+  "Lapsed"
+]
 
 /** The number of L1 blocks after a flood in which unknown accounts' deposits are not requested. */
 const pause = 64

@@ -36,10 +36,11 @@ export const proversIn = (events: Events, { proverCount, provers }: WatchedState
   const rewards = only(events, "Credited").filter(({ kind }) => kind !== "refund")
   const credits = Map.groupBy(rewards, ({ account }) => account)
   const updates = Map.groupBy(only(events, "StateUpdated"), ({ submitter }) => submitter)
+  const owedBlocks = new Map(only(events, "PotShort").map(({ block, blocks }) => [block, blocks]))
   const blocksIn = (some: typeof rewards): number => {
     // A pot can have a credit for its leaves, one for their bonus, and later ones for its debt.
     const pots = Map.groupBy(some.filter(({ kind }) => kind === "leaf" || kind === "bonus"), ({ block }) => block)
-    return pots.values().reduce((sum, [first]) => sum + (first!.blocks ?? 1), 0)
+    return pots.entries().reduce((sum, [block, [first]]) => sum + (first!.blocks ?? owedBlocks.get(block) ?? 1), 0)
   }
   const allBlocks = blocksIn(rewards)
   const records = Array.from(new Set([...provers, ...credits.keys(), ...updates.keys()]), (address): ProverRecord => {

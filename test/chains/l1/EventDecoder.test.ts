@@ -186,6 +186,11 @@ describe("RW-14: stretches", () => {
     assert.deepEqual(blocksIn(events), expected.map((blocks) => ["Credited", blocks]))
   })
 
+  it("a debt has the blocks of its own stretch, which the vault reports after it", () => {
+    const short = log(rewardVaultAbi, "PotShort", { number: 9n, proverFees: 5n, pot: 0n })
+    assert.deepEqual(blocksIn(decodeEvents([paid(5n, alice, 5n), short, paid(9n, bob, 4n)])), [["PotShort", 4]])
+  })
+
   it.effect("no credit loses its blocks between two portions of logs", () =>
     Effect.gen(function*() {
       const pairs = Array.from({ length: 200 }, () => [paid(9n, bob, 3n), credit(9n, bob, "leaf")]).flat()

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest"
-import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
+import { creditsRefund, noMarketRules, refundGas } from "../../../src/domain/contracts/MarketRules.ts"
+import { stretchesGas } from "../../../src/domain/contracts/Stretches.ts"
 import { allowedFor, startAllowance, withProgress, withSigned } from "../../../src/domain/Allowance.ts"
 import { depositDue, depositGrant, limitDeposit } from "../../../src/domain/fees/FundDeposit.ts"
 
@@ -58,4 +59,11 @@ describe("RW-11: the cap on deposits", () => {
   ])("keeps the ether for 20 checkpoints: %i due, and a balance of %i", (due, balance, deposit) => {
     expect(limitDeposit(due, 100n, balance, 10n)).toEqual(deposit)
   })
+})
+
+it("RW-14: the cap grants what a run takes whose provers alternate with each block and merge", () => {
+  const figures = { refundUpdateGas: 636_000, refundBlockGas: 3_966, updateBlocks: 128 }
+  const led = { ...rules, ...figures, leadTime: 480 }
+  const gas = refundGas(led, 128) + stretchesGas({ market: led }, 128) + creditsRefund(led, 126).gas
+  expect(128n * depositGrant(led, advance).perUnit).toBeGreaterThan(gas * led.refundMaxBaseFee)
 })

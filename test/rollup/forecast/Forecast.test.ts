@@ -98,6 +98,13 @@ describe("a day's cost", () => {
     )
   })
 
+  it("has the signatures of a quorum of the file's validators, which the link does not cover", async () => {
+    const plan = await planOf({ ...sequenced, market: "none" })
+    const terms = { ...plan.terms, validators: Array(64).fill({ publicKey: `0x${"11".repeat(20)}` }) }
+    expect(costOf({ ...plan, terms }).posting).toBe(1_800n * (131_700n + 40n * 5_420n) * gwei)
+    expect(rollupConfigOf(terms, "groth16").settlementGas.checkpoint).toBe(131_700n)
+  })
+
   it("has the dearer checkpoints of a rollup whose validators sign with BLS", async () => {
     const plan = await planOf({ ...sequenced, market: "none" })
     const terms = { ...plan.terms, validators: [{ publicKey: `0x${"11".repeat(256)}` }] }

@@ -5,6 +5,8 @@ import { Effect, Fiber } from "effect"
 import { readFileSync } from "node:fs"
 import { toHex } from "viem"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
+import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
+import { confirm } from "../../../src/chains/link/Confirm.ts"
 import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
 import { refundChecks } from "../../../src/prover/checks/LivenessCheck.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
@@ -143,6 +145,9 @@ for (const [name, test, release] of [["a new rollup", live], ["a rollup of 0.12.
         assertCovered({ gas: gas + Number(forkGas.Osaka.booking), refund })
         assert.match(await ok(checking()), /^✓ the refund$/m)
       })
+      const join = yield* readJoinFile(its.at("join.json"))
+      const copy = yield* withL1Client(confirm(join, {}), { url: its.url, deployment: join })
+      assert.deepStrictEqual(copy.success.rollup, join.rollup, "a copy from the link is the team's file")
     }))
 }
 

@@ -103,6 +103,7 @@ export const openLoggedEntries = Effect.fnUntraced(
           }]
         case "PotShort":
           return debt("recorded", event.block, event.proverFees - event.pot)
+            .map((entry) => ({ ...entry, ...event.blocks !== undefined && { blocks: event.blocks } }))
         case "DebtPaid":
           return debt("paid", event.block, -event.amount)
         case "Claimed": {
