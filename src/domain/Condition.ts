@@ -94,9 +94,10 @@ export class NodeUnfit extends Schema.TaggedError<NodeUnfit>()("NodeUnfit", { co
     ? listenExitCode(this.condition.reason)
     : 2
 
-  /** Another program or a reorg causes these conditions, and not the configuration. */
+  /** Another program, a reorg or an outage causes these conditions, and not the configuration. */
   get isTransient(): boolean {
-    return this.condition._tag === "PortUnusable" || this.condition._tag === "ContractsMissing"
+    const { _tag } = this.condition
+    return _tag === "PortUnusable" || _tag === "ContractsMissing" || _tag === "L1Unavailable"
   }
 
   override get message() {

@@ -6,6 +6,7 @@ import { BaseError, createPublicClient, defineChain, type PublicClient, type Tra
 import type { Address } from "../../../domain/Hash.ts"
 import { L1Unavailable, type ProofSystems } from "../L1.ts"
 import { isTooLarge, lacksHistory, isTransientError, reasonOf } from "../Providers.ts"
+import { transienceOf } from "../../../platform/errors/Transient.ts"
 
 /** The rollup's contracts. */
 export interface Contracts {
@@ -77,7 +78,7 @@ export class LogsUnusable extends Error {}
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
   if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
   const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error), mayPass: isTransientError(error) }
-  return new L1Unavailable({ operation, reason: shortReason(error), ...causes })
+  return new L1Unavailable({ operation, reason: shortReason(error), ...causes, ...transienceOf(error) })
 }
 
 /** Runs a viem request, and fails with `L1Unavailable` if it throws. */
