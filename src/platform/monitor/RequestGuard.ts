@@ -3,6 +3,7 @@
  * loopback port.
  */
 import { isIP } from "node:net"
+import { memoize } from "../../domain/Memoize.ts"
 
 /** Headers that tell browsers to load nothing from elsewhere. */
 export const securityHeaders = {
@@ -19,8 +20,10 @@ export interface Refusal {
 }
 
 /** Returns the normalized host name of a `Host` header, without the port. Empty if the header is invalid. */
-const hostnameOf = (authority: string): string =>
-  URL.canParse(`http://${authority}`) ? new URL(`http://${authority}`).hostname : ""
+const parseHostname = (authority: string): string => URL.parse(`http://${authority}`)?.hostname ?? ""
+
+/** The same with a cache, because parsing would take a twentieth of a proxied call's time. */
+const hostnameOf = memoize(parseHostname, (authority) => authority, 16)
 
 /** Whether a host name is an IP address. An IPv6 address may be in brackets. */
 const isAddress = (hostname: string): boolean => isIP(hostname.replace(/^\[|\]$/g, "")) !== 0

@@ -6,7 +6,8 @@
  * requested.
  */
 import { Effect, Schema } from "effect"
-import type { IncomingHttpHeaders } from "node:http"
+import type { IncomingHttpHeaders, ServerResponse } from "node:http"
+import type { Socket } from "node:net"
 import { type Dispatcher, EnvHttpProxyAgent, Pool } from "undici"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { proxyEnv } from "../../platform/net/GzipFetch.ts"
@@ -32,16 +33,29 @@ const requestHeaders = [
   "user-agent"
 ]
 
-/** The time after which a held answer counts as slow. */
-const slowAnswerMillis = 1_000
+/** A held answer counts as slow once it has lasted for a whole interval of this length. */
+const slowAnswerMillis = 500
 
-/** Keeps a socket from reading ahead of a paused answer, which would triple the memory of each such answer. */
-const connect = { highWaterMark: 0 } as Pool.Options["connect"] & object
+/** The buffer that all sockets to the node read into. Its size bounds what a paused answer holds beside the budget. */
+const readBuffer = Buffer.alloc(2 ** 14)
+
+/** Gives a socket's reader a copy of the bytes that have arrived. Returns false if the socket must stop reading. */
+function pushCopy(this: Socket, length: number): boolean {
+  return this.push(Buffer.from(readBuffer.subarray(0, length)))
+}
+
+/** Makes a socket read little at a time, and no further ahead of a paused answer than it must. */
+const connect = { highWaterMark: 0, onread: { buffer: readBuffer, callback: pushCopy } } as
+  & Pool.Options["connect"]
+  & object
 
 export class NodeRelay {
   readonly #url: URL
   readonly #ownHeaders: IncomingHttpHeaders
   readonly #dispatcher: Dispatcher
+  /** The answers that `fetch` waits for. They share one timer, which is cheaper than one for each call. */
+  readonly #underWay = new Map<HeldAnswer, { readonly response: ServerResponse; isSlow: boolean }>()
+  readonly #timer = setInterval(() => this.#sendSlowHeaders(), slowAnswerMillis).unref()
 
   constructor(url: URL) {
     const [, init] = passwordInHeader(url, { headers: { "content-type": "application/json" } })
@@ -65,9 +79,13 @@ export class NodeRelay {
    */
   async fetch(exchange: Exchange, body: string, mayCompress: boolean): Promise<HeldAnswer> {
     const answer = new HeldAnswer(exchange)
-    const timer = setInterval(() => sendHeadersAhead(exchange.response, answer), slowAnswerMillis)
-    await this.#sendFor(exchange, body, mayCompress, answer).finally(() => clearInterval(timer))
-    return answer
+    this.#underWay.set(answer, { response: exchange.response, isSlow: false })
+    try {
+      await this.#sendFor(exchange, body, mayCompress, answer)
+      return answer
+    } finally {
+      this.#underWay.delete(answer)
+    }
   }
 
   /** Like `fetch`, for an answer that only the proxy reads. */
@@ -109,7 +127,16 @@ export class NodeRelay {
     return answer.ended
   }
 
+  /** Sends the headers of each answer that was already under way at the timer's previous tick. */
+  #sendSlowHeaders(): void {
+    for (const [answer, waiting] of this.#underWay) {
+      if (waiting.isSlow) sendHeadersAhead(waiting.response, answer)
+      waiting.isSlow = true
+    }
+  }
+
   close(): Promise<void> {
+    clearInterval(this.#timer)
     return this.#dispatcher.destroy()
   }
 }

@@ -54,7 +54,7 @@ const replaceInMember = (holder: JsonObject, key: string | number, replace: Repl
 
 /** Returns all `method` fields of a call, in any case. Some forks of geth accept the name in capital letters. */
 const methodsOf = (call: JsonObject): ReadonlyArray<unknown> =>
-  Object.entries(call).filter(([name]) => name.toLowerCase() === "method").map(([, method]) => method)
+  Object.keys(call).filter((name) => name.toLowerCase() === "method").map((name) => call[name])
 
 /** Whether a call's method takes free text, such as a message to sign, in which no tag may be replaced. */
 const takesText = (call: JsonObject): boolean => {

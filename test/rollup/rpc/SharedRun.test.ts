@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises"
 import { expect, it, vi } from "vitest"
 import { shareRuns } from "../../../src/rollup/rpc/SharedRun.ts"
 
@@ -12,4 +13,16 @@ it("callers who arrive during a run share the next one, also after a failure", a
   await vi.waitUntil(() => runs.length === 2)
   runs[1].resolve("second")
   expect([await Promise.all(late), runs.length]).toEqual([["second", "second"], 2])
+})
+
+it("a run waits for callers that keep arriving, but not for ever", async () => {
+  let runs = 0
+  const shared = shareRuns(async () => ++runs)
+  const results = []
+  for (let round = 0; round < 40; round++) {
+    results.push(shared())
+    await setImmediate()
+  }
+  expect((await Promise.all(results)).slice(0, 10)).toEqual(Array(10).fill(1))
+  expect(runs).toBe(3)
 })
