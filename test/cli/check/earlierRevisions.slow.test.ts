@@ -206,7 +206,13 @@ const ledgerWithoutBlocks = Effect.provideService(serveLedger({ at: { host: "127
 const revisions = [
   { commit: "a59f82e", name: "first" },
   { commit: "8ac1db2a", name: "second", market: { highestBaseFee: "100 gwei" }, vaultRevision: 2 },
-  { commit: "1622caf2", name: "third", market: { highestBaseFee: "100 gwei" }, relayed: "submitOrRevert" }
+  {
+    commit: "1622caf2",
+    name: "third",
+    market: { highestBaseFee: "100 gwei" },
+    relayed: "submitOrRevert",
+    vaultRevision: 3
+  }
 ]
 
 for (const { commit, market, name, relayed = "submit", vaultRevision } of revisions) {
