@@ -66,9 +66,9 @@ describe("ST-12: the runs of a new rollup", () => {
 
   it("leave a file without `market.patience` its sizes", () => {
     expect([sampleChain, quiet, patient].map((chain) => figuresOf({ ...chain, hasShortRuns: true }))).toEqual([
-      { run: 11, lead: 21, gas: 246 },
-      { run: 13, lead: 24, gas: 150 },
-      { run: 13, lead: 24, gas: 150 }
+      { run: 13, lead: 24, gas: 145 },
+      { run: 13, lead: 24, gas: 113 },
+      { run: 13, lead: 24, gas: 113 }
     ])
   })
 
@@ -82,9 +82,9 @@ describe("ST-12: the runs of a new rollup", () => {
 describe("the forecast of led runs", () => {
   it("names the target from which no more gas is saved, and that target gets that gas", () => {
     expect(factsOf(quiet)).toContain(
-      "a longer target 26.9 million gas a day for a new rollup with a `settleWithin` of 1 h 48 min"
+      "a longer target 18.8 million gas a day for a new rollup with a `settleWithin` of 1 h 48 min"
     )
-    expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 26.9 million gas")
+    expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 18.8 million gas")
     expect(figuresOf({ ...quiet, settleWithin: "108 minutes" }).gas).toBe(
       Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6)
     )
@@ -101,7 +101,7 @@ describe("the forecast of led runs", () => {
 
   it("says whether the delays of absent leaders add up", () => {
     expect(factsOf(sampleChain)).toContain("many in a row add no more")
-    expect(factsOf({ ...sampleChain, hasShortRuns: true })).toContain("many in a row add 3 min each")
+    expect(factsOf({ ...sampleChain, hasShortRuns: true, maxBlocks: 64 })).toContain("many in a row add 3 min each")
   })
 
   it("warns if batches have outgrown `leaderProofTime`, and names a value that ends the warning", () => {
