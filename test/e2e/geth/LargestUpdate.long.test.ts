@@ -6,7 +6,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { startRig } from "../../../bench/rig/Rig.ts"
-import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { decodeEvents } from "../../../src/chains/l1/logs/EventDecoder.ts"
 import { gasCap } from "../../../src/domain/outbox/TransactionSize.ts"
 import { hasGo } from "../../support/go.ts"
 import { startGeth } from "./Geth.ts"
@@ -43,9 +43,10 @@ const settleLargest = Effect.fnUntraced(function*(fork, { config, l1 } = {}) {
   const updates = yield* rig.updates
   expect(updates.map(({ from, to }) => [from, to])).toEqual([[0, maxBlocks]])
   const { gasUsed } = yield* Effect.promise(() => geth.client.getTransactionReceipt({ hash: updates[0].transaction }))
-  const debts = { address: rig.deployment.vault, abi: rewardVaultAbi, eventName: "PotShort", fromBlock: 0n }
   console.log(`under ${fork}, the update took ${gasUsed} gas`)
-  return { gasUsed, debts: (yield* Effect.promise(() => geth.client.getContractEvents(debts))).length }
+  const logs = yield* Effect.promise(() => geth.client.getLogs({ address: rig.deployment.vault, fromBlock: 0n }))
+  const debts = decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).filter(({ _tag }) => _tag === "PotShort")
+  return { gasUsed, debts: debts.reduce((sum, { blocks = 1 }) => sum + blocks, 0) }
 })
 
 for (const fork of ["Osaka", "Amsterdam"]) {

@@ -81,7 +81,7 @@ describe("the cost and the refund of an update", () => {
 
   it("differ if gas is repriced after the deployment", () => {
     const repriced = marketOf(settingOf(1, { proving: { gas } }, { market }))
-    expect(costAndRefund(repriced)).toEqual({ cost: 6_760_000n, refund: 4_398_008n })
+    expect(costAndRefund(repriced)).toEqual({ cost: 6_760_000n, refund: 4_353_480n })
   })
 
   it("differ for deploy, too, if the refund leaves out the way to a distant checkpoint", () => {
@@ -89,7 +89,7 @@ describe("the cost and the refund of an update", () => {
     const termsAt = (checkpointInterval) => settingOf(1, {}, { market, settling, checkpointInterval }).terms
     expect([4, 320].map((each) => cautiousGasFor(termsAt(each), groth16, "Osaka").update)).toEqual([
       370_000n,
-      1_886_550n
+      1_888_550n
     ])
   })
 
@@ -120,7 +120,7 @@ describe("checkpoints", () => {
 
   it("cost their payment, too", async () => {
     const { perBlock } = await outcomeOf(settingOf(1, { duration: "612 seconds" }))
-    expect(perBlock.checkpoints).toBe(12n * 245_400n * 1_100_000_000n / 51n)
+    expect(perBlock.checkpoints).toBe(12n * 131_700n * 1_100_000_000n / 51n)
   })
 
   it("fall behind if an L1 block would need more than eight", async () => {
