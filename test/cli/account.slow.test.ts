@@ -104,7 +104,11 @@ describe("a prover's account", () => {
           "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth,blocks"
         )
         for (const [wei, ...added] of lines.map((line) => line.split(",").slice(5)))
-          assert.deepStrictEqual(added, ["wei", formatEther(BigInt(wei!)), "0", "0"], "another account paid the gas")
+          assert.deepStrictEqual(
+            added,
+            ["wei", formatEther(BigInt(wei!)), "0", "0", ""],
+            "another account paid the gas"
+          )
         assert.strictEqual(lines.reduce((sum, line) => sum + BigInt(line.split(",")[5]!), 0n), credit)
 
         // A thief of the node's key cannot take what it earns, once another address is named for it.

@@ -45,7 +45,9 @@ const settleLargest = Effect.fnUntraced(function*(fork, { config, l1 } = {}) {
   const { gasUsed } = yield* Effect.promise(() => geth.client.getTransactionReceipt({ hash: updates[0].transaction }))
   console.log(`under ${fork}, the update took ${gasUsed} gas`)
   const logs = yield* Effect.promise(() => geth.client.getLogs({ address: rig.deployment.vault, fromBlock: 0n }))
-  const debts = decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).filter(({ _tag }) => _tag === "PotShort")
+  const debts = decodeEvents(logs.map((log) => ({ blockTimestamp: 0n, ...log }))).filter(({ _tag }) =>
+    _tag === "PotShort"
+  )
   return { gasUsed, debts: debts.reduce((sum, { blocks = 1 }) => sum + blocks, 0) }
 })
 

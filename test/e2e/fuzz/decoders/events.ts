@@ -78,6 +78,15 @@ const argumentsFrom = (history: ReadonlyArray<L1Event>, toHash: Hex) => {
     if (type === "address") return accountOf(1)
     if (type === "address[]") return [accountOf(1), accountOf(2)]
     if (type === "uint256[]") return [5n, 7n]
+    if (name === "stretches") {
+      return [1, 2].map((each) => ({
+        blocks: 2n,
+        prover: accountOf(each),
+        proverFees: 2n,
+        proverGas: 2n,
+        shortfall: 0n
+      }))
+    }
     return /^uint(8|16|32|40|48)$/.test(type) ? 2 : 2n
   }
 }

@@ -135,7 +135,7 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
   })
 
 /** In the order of the getters in `viem/StoredFacts.ts`. */
-const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
+const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n], [0n, 4n], [0n]]
 const updateFacts = [[5n, 5n], [5n, 5n], [0n], [0n]]
 const otherFacts = [
   [5n],
@@ -163,6 +163,7 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_maxPriorityFeePerGas: "0x3b9aca00",
   eth_estimateGas: "0x5208",
   eth_sendRawTransaction: hash,
+  eth_getCode: "0x00",
   eth_getBalance: "0xde0b6b3a7640000",
   [multicall]: answerToAll(...registryFacts, ...updateFacts, ...otherFacts),
   [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n], [0n]),
