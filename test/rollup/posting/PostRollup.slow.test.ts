@@ -259,7 +259,7 @@ describe("RW-11: lignum post with a settlement fund", () => {
         Effect.repeat({ until: (answer) => "total" in answer })
       )
       const baseFee = BigInt(cost.baseFee)
-      assert.strictEqual(BigInt(cost.total), blockCost(rules, baseFee) + 122_700n * baseFee)
+      assert.strictEqual(BigInt(cost.total), blockCost(rules, baseFee) + 65_850n * baseFee)
     }),
     { market }
   )

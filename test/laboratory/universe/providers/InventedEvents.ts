@@ -29,6 +29,7 @@ const fieldsAfter = ({ number, state, timestamp }: ModelBlock, earlier: Readonly
   return {
     CheckpointRegistered: { checkpoint: new Checkpoint(child), certificate },
     ValidatorSetChanged: { validators: new ValidatorSet({ epoch, publicKeys: publicKeys.slice(0, 1) }) },
+    SchemeNamed: { epoch, scheme: stranger },
     RevertAnnounced: { tip: tip.number, dueAt },
     CheckpointsReverted: {
       generation: generationOf(registry) + 1,
