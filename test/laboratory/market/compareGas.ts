@@ -25,7 +25,8 @@ export const compare = (
       const update = gasOfUpdate(market.gas, shape) - missing.update
       const lost = gasOfLostRace(market.gas, shape) - missing.lost
       for (const [name, gas] of Object.entries({ ...forkGas[fork].posting, update, lost })) {
-        expect(Math.abs(Number(gas) / receipts[name] - 1), `${name} of ${JSON.stringify(shape)}`).toBeLessThan(0.05)
+        const what = `${name} of ${JSON.stringify(shape)} takes ${receipts[name]}, and ${gas} by the table`
+        expect.soft(Math.abs(Number(gas) / receipts[name] - 1), what).toBeLessThan(0.05)
       }
     }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer), Effect.runPromise)

@@ -72,6 +72,8 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
   if (l1) { for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* l1.fund(address) }
   const { prove, verifier } = yield* system.merges ? ultrahonk : groth16
   const deployed = yield* freshWorld("receipts", headerOf(0), 4, undefined, parameters, verifier, l1)
+  // With its first dry run, a node learns that the contract takes packed calls.
+  yield* Effect.ignore(deployed.l1.dryRun({ kind: "claim", account: provers[0] }))
   // An estimate repeats a hundred pairings many times, and times out on a busy machine. So the gas limit is fixed.
   const world = { ...deployed, l1: { ...deployed.l1, dryRun: () => Effect.succeed(8_000_000n) } }
   const pay = (functionName: string, value = 10n ** 18n) => {

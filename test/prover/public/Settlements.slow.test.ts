@@ -157,8 +157,8 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* settle
       yield* until("the update is new", () => seen.length === 2)
       let emptied = 0
-      // Only the stream asks for five kinds of logs.
-      const isOfStream = ({ topics }) => topics?.[0]?.length === 5
+      // Only the stream asks for six kinds of logs.
+      const isOfStream = ({ topics }) => topics?.[0]?.length === 6
       provider.lie("eth_getLogs", ([filter], ask) => isOfStream(filter) ? (emptied++, []) : ask())
       yield* settle
       yield* mine(70)

@@ -4,10 +4,11 @@ import { assert } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { readFileSync } from "node:fs"
 import { toHex } from "viem"
+import { send } from "../../../bench/L1World.ts"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { confirm } from "../../../src/chains/link/Confirm.ts"
-import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
+import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { refundChecks } from "../../../src/prover/checks/LivenessCheck.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
@@ -122,8 +123,9 @@ for (const [name, test, release] of [["a new rollup", live], ["a rollup of 0.12.
       const { checking, deploying, json, ok, pass, passDays, program } = commandsIn(its)
       const fields = {
         validators: release ? [blsEntry()] : usual.validators,
-        parameters: { successionDelay: "10 minutes" },
-        settling: { blocksPerUpdate: 64, maxBlocks: 64 },
+        parameters: { successionDelay: "10 minutes", bond: "1 ETH" },
+        checkpointInterval: 16,
+        settling: { blocksPerUpdate: 16, maxBlocks: 16 },
         market: { ...market, ledRuns: true, verifierGas: { update: 100 } }
       }
       its.configure({ ...fields, proofSystems: program(1) })
@@ -134,15 +136,17 @@ for (const [name, test, release] of [["a new rollup", live], ["a rollup of 0.12.
       yield* Effect.promise(async () => {
         await ok(deploying)
         const settle = await startSettling(its.url, json("join.json"), genesis, its.scheme)
-        await settle(64, 64, false)
+        await settle(16, 16, false)
         its.configure({ ...fields, proofSystems: program(2) })
         const { deciding } = await pass("upgrade")
         await passDays(1 / 144)
         for (const command of [deciding, deploying]) await ok(command)
-        await settle(64, 64, false)
-        const { gas, refund } = await settle(64, 64, false, [accounts[1].address])
-        // No prover has booked, so the update lacks the booking that its refund includes.
-        assertCovered({ gas: gas + Number(forkGas.Osaka.booking), refund })
+        const [, leader] = accounts
+        const booking = { address: json("proposal.json").decision.contract, abi: stateUpdateAbi, functionName: "book" }
+        await Effect.runPromise(send(its, { ...booking, args: [leader.address] }, leader))
+        // The leader's first run pays for new storage.
+        await settle(16, 16, false, [leader.address])
+        assertCovered(await settle(16, 16, false, [leader.address]))
         assert.match(await ok(checking()), /^✓ the refund$/m)
       })
       const join = yield* readJoinFile(its.at("join.json"))
