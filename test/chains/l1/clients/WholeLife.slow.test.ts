@@ -4,6 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { parseEther, parseGwei, parseTransaction, toHex } from "viem"
 import { fillSettlementFund } from "../../../../src/chains/l1/account/Registration.ts"
+import { decodeUpdateRange } from "../../../../src/chains/l1/Calls.ts"
 import { l1Accounts } from "../../../../src/devnet/Chain.ts"
 import { defaultParameters, ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { strictest } from "./profiles.ts"
@@ -41,7 +42,7 @@ function* life(
   const second = yield* makeProver(1)
   const { address } = first.account
   const updates = () =>
-    [...new Set(sent)].map((raw) => parseTransaction(raw)).filter(({ data = "" }) => data.length > 1_000)
+    [...new Set(sent)].map((raw) => parseTransaction(raw)).filter(({ data = "0x" }) => decodeUpdateRange(data))
   /** Waits for the next update, and prices it out of L1's blocks. */
   const holdUpdate = Effect.gen(function*() {
     for (const before = updates().length; updates().length === before;) yield* Effect.sleep(100)
