@@ -19,7 +19,7 @@ describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `scrip
     expect([code, newFiles()]).toEqual([0, ["l1.key", "prover.json"]])
     expect(writtenConfig()).toMatchObject({
       proving: { keys: ["keys"] },
-      settling: { dailyBudget: "0.68 ETH", grossDailyBudget: "280 ETH" }
+      settling: { dailyBudget: "0.684 ETH", grossDailyBudget: "285 ETH" }
     })
   })
 
