@@ -169,7 +169,7 @@ it("a text gives each scheme its own secret, and a set has one scheme", () => {
   assert.isFalse(Schema.is(ValidatorSet.fields.publicKeys)([pair.publicKey, old.publicKey]))
 })
 
-it("only the code that makes keys, or deploys and checks a registry, asks for the signature scheme", () => {
+it("only the code that makes keys, or deploys, prices and checks a registry, asks for the signature scheme", () => {
   const asks = /\bschemeOf\(|\bSchemeName\b|\bderiveFor\b|(set|[vV]alidators)\.scheme\b|scheme \} = .*validators/
   const cwd = `${import.meta.dirname}/../../src`
   const files = globSync("**/*.ts", { cwd }).filter((file) => asks.test(readFileSync(`${cwd}/${file}`, "utf8")))
@@ -178,6 +178,7 @@ it("only the code that makes keys, or deploys and checks a registry, asks for th
     "cli/validator/findScheme.ts",
     "domain/QuorumCertificate.ts",
     "domain/signatures/SignatureScheme.ts",
+    "rollup/config/Vintage.ts",
     "rollup/ValidatorKeyFile.ts",
     "rollup/creation/Deploy.ts"
   ])
