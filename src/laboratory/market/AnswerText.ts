@@ -176,8 +176,8 @@ export const assumedRows = (answer: Answer): Rows => {
   const byPlayer = Map.groupBy(cases[0]!.provers, ({ player }) => player)
   const countOf = (groups: ReadonlyArray<{ count: number }>) => groups.reduce((sum, { count }) => sum + count, 0)
   const provers = listOf([...byPlayer].map(([player, groups]) => `${countOf(groups)} ${player}`))
-  const postingGas = forkGas[answer.fork].posting
-  const [checkpoint, payment] = [answer.checkpointGas, postingGas.payment].map((gas) => threeDigits(Number(gas)))
+  const checkpoint = threeDigits(answer.checkpointGas)
+  const payment = threeDigits(Number(forkGas[answer.fork].posting.payment))
   const sending = answer.hasRelay ? "send through a relay" : `${seesPending ? "see" : "do not see"} pending updates`
   return [
     ["simulated", `${timeOf(seconds)}, seed ${seed}`],

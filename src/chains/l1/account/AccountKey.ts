@@ -17,7 +17,7 @@ export interface KeyFile {
 
 /**
  * Reads the key of an L1 account. Decrypting it takes a second or two. It asks for the password if there is no file
- * with it, or only that of a systemd unit that does not run.
+ * with it, or only the password file of a systemd unit that does not run.
  */
 export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFile: named }: KeyFile) {
   const passwordFile = named !== undefined && isUnitCredential(named) && !existsSync(named) ? undefined : named

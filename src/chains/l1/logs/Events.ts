@@ -180,7 +180,7 @@ export class BondReturned
 export class PotShort extends Schema.TaggedClass<PotShort>()("PotShort", {
   at: L1Position,
   block: BlockNumber,
-  /** Set if the pot is that of several blocks, which end with `block` (RW-14). */
+  /** Set if the pot covers several blocks, which end with `block` (RW-14). */
   blocks: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(1))),
   proverFees: Wei,
   pot: Wei
