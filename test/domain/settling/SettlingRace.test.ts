@@ -43,6 +43,13 @@ describe("the order of a race", () => {
     )
   })
 
+  it("a prover that has sent nothing in its turn waits for the others when a full update is ready", () => {
+    const inTurn = decide({ ...given, proven: 1, rollup: { provers, turn: turnOf(last) } })
+    assert.strictEqual(word(inTurn.step), "Submit to 1")
+    const { memory } = decide({ ...given, proven: 1, now: 10_000, memory: inTurn.memory })
+    assert.strictEqual(decide({ ...given, now: 60_000, memory }).goesAt, 62_000)
+  })
+
   it("no prover waits in a turn, or when patience has run out", () => {
     assert.strictEqual(word(decide({ ...given, rollup: { provers, turn: turnOf(last) } }).step), "Submit to 3")
     const { memory } = decide({ ...given, proven: 2 })
