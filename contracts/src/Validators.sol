@@ -60,8 +60,8 @@ abstract contract Validators is Governed {
         _requireDecision(SCHEME_TAG, _schemeDecisionHash(scheme, keys), validUntil, signers, signature);
         bytes32 digest = changeSchemeDigest(scheme, keys, validUntil);
         _install(scheme, keys, possessions, _set.epoch + 1);
-        // Without a governor, a set whose certificates fail could never be replaced. The type is not that of a
-        // decision, so that a member of both sets does not approve the change by proving that it can sign.
+        // Without a governor, a set whose certificates fail could never be replaced. A decision has another type,
+        // so that a member of both sets does not approve the change by proving that it can sign.
         if (!_isCertified(TypedData.POSSESSION, digest, newSigners, newSignature)) revert CP8_NewSignatureInvalid();
     }
 

@@ -3,7 +3,7 @@ pragma solidity ^0.8.37;
 
 /// @notice Checks the validators' keys and signatures in place of the registry's built-in scheme (CP-8). The registry
 /// still builds the messages and counts the quorum.
-/// @dev Whoever can change a scheme's answers can sign for the validators, so a scheme must be immutable.
+/// @dev A scheme must be immutable, because an account that can change its answers can sign for the validators.
 interface ISignatureScheme {
     /// @notice Reverts unless the keys are distinct, and each has a valid proof of possession.
     /// @param keys The concatenated keys of a set, at most 24,555 bytes.
