@@ -57,15 +57,18 @@ const portOf = Effect.fnUntraced(function*(url: string, { addresses }: World, pr
   return Context.get(yield* Layer.build(Layer.provide(ViemL1.layer, options)), L1) as Required<L1["Service"]>
 })
 
-/** Few random histories have a revert, so this draws until one has. */
-const drawWithRevert = (beginning) => {
+/** Few random histories have these emissions. Each gets a history of its own, under the parameters at that index. */
+const rare = [["CheckpointsReverted", histories], ["MultiplierRaised", 1]] as const
+
+/** Draws histories until one has the emission. */
+const drawWith = (emission: string, beginning) => {
   for (let attempt = 0;; attempt++) {
-    const history = drawHistory({ ...beginning, seed: `revert/${attempt}` }, calls)
+    const history = drawHistory({ ...beginning, seed: `${emission}/${attempt}` }, calls)
     let { state } = beginning
     for (const { event } of history) {
       const stepped = step(state, event)
       if (Result.isFailure(stepped)) continue
-      if (stepped.success.effects.some(({ _tag }) => _tag === "CheckpointsReverted")) return history
+      if (stepped.success.effects.some(({ _tag }) => _tag === emission)) return history
       state = stepped.success.state
     }
   }
@@ -135,7 +138,7 @@ describe("a view that starts from the contracts' state", () => {
       const met = new Set<string>()
 
       // Each history has its own chain, because anvil keeps few old states.
-      const check = Effect.fnUntraced(function*(i: number) {
+      const check = Effect.fnUntraced(function*(i: number, emission?: string) {
         const { url } = yield* Anvil.start({ port: 0, chainId: l1ChainId })
         const rpc = yield* Effect.acquireRelease(Effect.promise(() => connect(url)), ({ close }) => Effect.sync(close))
         const world =
@@ -150,7 +153,7 @@ describe("a view that starts from the contracts' state", () => {
           pairs,
           candidates: world.candidates
         }
-        const history = i < histories ? drawHistory(beginning, calls) : drawWithRevert(beginning)
+        const history = emission ? drawWith(emission, beginning) : drawHistory(beginning, calls)
         assert.isUndefined(yield* Effect.promise(() => world.run(history)))
         const account = accounts[i % accounts.length]!
         const l1 = yield* portOf(url, world, account)
@@ -259,7 +262,8 @@ describe("a view that starts from the contracts' state", () => {
           for (const [name, occurs] of Object.entries(cases)) if (occurs) met.add(name)
         }
       }, Effect.scoped)
-      for (let i = 0; i <= histories; i++) yield* check(i)
+      for (let i = 0; i < histories; i++) yield* check(i)
+      for (const [emission, i] of rare) yield* check(i, emission)
       assert.strictEqual(met.size, 10, [...met].join(", "))
     }).pipe(Effect.scoped), 600_000)
 })

@@ -2,8 +2,8 @@
  * Stands in for the JSON-RPC provider of the team's commands. It decodes their real transactions, verifies their
  * certificates, and has the model of the contracts execute each in a block of its own. It has no faults.
  */
-import { Effect, Result } from "effect"
-import { decodeFunctionData, getContractAddress, keccak256, numberToHex, parseTransaction } from "viem"
+import { Effect, Option, Result } from "effect"
+import { decodeFunctionData, getContractAddress, keccak256, numberToHex, parseTransaction, size } from "viem"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../../../../src/chains/l1/contracts/abi.ts"
 import { decodeValidators } from "../../../../src/chains/l1/logs/EventDecoder.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
@@ -112,7 +112,8 @@ export class DecisionL1 {
       return { validUntil, certificate, signatureHolds }
     }
     if (functionName === "handOver") {
-      const { publicKeys } = decodeValidators({ epoch: 0n, keys: args[0] })
+      const count = size(args[0]) / size(validatorsIn(blocks).publicKeys[0])
+      const { publicKeys } = Option.getOrThrow(decodeValidators({ epoch: 0n, keys: args[0], validators: count }))
       const validators = publicKeys.map((key) => ({ key, possessionHolds: true }))
       return { _tag: "HandOver", validators, ...signed(Quorum.handOverDigest(domain, publicKeys, validUntil)) }
     }
