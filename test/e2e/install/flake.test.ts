@@ -1,4 +1,4 @@
-/** What `flake.nix` expects of the lock files. `nix.long.test.ts` builds it. */
+/** What `flake.nix` expects of the lock file. `nix.long.test.ts` builds it. */
 import { assert, it } from "@effect/vitest"
 import lock from "../../../package-lock.json" with { type: "json" }
 import manifest from "../../../package.json" with { type: "json" }
@@ -19,8 +19,4 @@ it("each package has a hash, and needs no install script, because the flake only
   assert.isEmpty(foreign, "the flake fetches packages by name and version, so install these from the registry")
   const denied = Object.keys(manifest.allowScripts).filter((name) => manifest.allowScripts[name] === false)
   assert.sameMembers(placesWhere((entry) => entry.hasInstallScript), denied.map((name) => `node_modules/${name}`))
-})
-
-it("flake.lock has the flake's release of nixpkgs", () => {
-  assert.include(flake, `"github:NixOS/nixpkgs/${JSON.parse(textOf("flake.lock")).nodes.nixpkgs.original.ref}"`)
 })

@@ -36,6 +36,7 @@ beforeAll(async () => {
   shell = shellIn(join(folder, "clone"), { env: { NIX_CONF_DIR: folder, XDG_CACHE_HOME: join(folder, "cache") } })
   // Nix tells the flake its commit only if the lock file is committed.
   commit = await nix(`flake lock --override-input nixpkgs path:${folder}/nixpkgs
+    git add flake.lock
     git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --all --message stand-in
     git rev-parse HEAD`)
   await nix("build")
