@@ -41,5 +41,8 @@ for (const stage of stages) {
 
 console.log("\n== Summary")
 list(`The stages, with vitest's ${shard}`, results.map(withTime))
-list("These files did not run to their end, because the time was up", results.flatMap(({ unfinished }) => unfinished))
-sumUp([...mistyped, ...results.flatMap(({ first }) => first)], results.flatMap(({ second }) => second))
+sumUp(
+  [...mistyped, ...results.flatMap(({ first }) => first)],
+  results.flatMap(({ second }) => second),
+  results.flatMap(({ unfinished }) => unfinished)
+)
