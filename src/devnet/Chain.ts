@@ -16,6 +16,7 @@ import { devnetValidatorRegistration } from "./ledger/Validators.ts"
 import { oneLine } from "../platform/errors/Failure.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
+import { neededStates } from "../chains/l1/providers/Replies.ts"
 import { type DevnetConfig, l1ChainId, maxOperators } from "./DevnetConfig.ts"
 import type { DevnetProofs } from "./DevnetProofs.ts"
 
@@ -145,6 +146,9 @@ export const putContracts = Effect.fnUntraced(function*<E = never>(
   let deployment: Deployment
   if (yield* fs.exists(addresses)) {
     deployment = yield* readDeployment(addresses)
+    // A saved chain has only its newest state, and nodes warn of a provider without the earlier ones.
+    const anvil = createTestClient({ mode: "anvil", transport: http(url) })
+    yield* onL1Step("resuming L1", () => anvil.mine({ blocks: neededStates, interval: 0 }))
     yield* prepare({ url, deployment })
   } else {
     yield* Effect.logInfo("deploying the contracts")
