@@ -26,7 +26,7 @@ import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
 import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
 import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
 import { typedFlag } from "./support/typedFlag.ts"
-import { acceptUnusedFlag, type AddressConsent, confirmUnusedAddress, yesWithoutQuestion } from "./support/dangers.ts"
+import { acceptUnusedFlag, type AddressConsent, confirmUnusedAddress } from "./support/dangers.ts"
 import { toStderr, withUntimedLog } from "./support/log.ts"
 import { rollupFile } from "./support/rollupFile.ts"
 import { readAccountKind, unusedWarning } from "../chains/l1/contracts/Governance.ts"
@@ -238,7 +238,6 @@ const windDown = Command.make(
     config: rollupFile,
     to: typedFlag("to", Address).pipe(Flag.withDescription("Account that gets the fund and the reserve")),
     acceptUnused: acceptUnusedFlag,
-    yes: yesWithoutQuestion,
     ...output
   },
   ({ acceptUnused, to, ...flags }) =>

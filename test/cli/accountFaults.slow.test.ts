@@ -55,7 +55,6 @@ describe("commands about a prover's money", () => {
       const unused = await run("register", "--l1-earnings", cold)
       assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
       assert.match(unused.stderr, /nothing was sent.*add --accept-unused 0x/)
-      assert.include((await run("register", "--l1-earnings", cold, "--yes")).stderr, `add --accept-unused ${cold}`)
       assert.notInclude((await run("balance")).stdout, cold)
       await chain.setNonce({ address: cold, nonce: 1 })
       const used = await run("register", "--l1-earnings", cold)

@@ -53,7 +53,7 @@ if (hasScript) {
 }
 
 live(
-  "`register` pays no bond to a contract that is not lignum's, also with --yes",
+  "`register` pays no bond to a contract that is not lignum's",
   ({ at, chain, deploy, sent, url }) =>
     Effect.gen(function*() {
       const { provers, vault } = yield* deploy
@@ -78,7 +78,7 @@ live(
           "--l1-key-file",
           at("deployer.key")
         ]
-        const refused = yield* run("register", ...node, "--yes")
+        const refused = yield* run("register", ...node)
         assert.deepStrictEqual([refused.code, refused.stderr.includes(cause)], [2, true], refused.stderr)
       }
       assert.strictEqual(yield* sent, before)

@@ -81,6 +81,11 @@ describe("lignum --help", () => {
     assert.include(stderr, "Did you mean this? --l1-key-file")
   })
 
+  it("suggests every flag that fits", async () => {
+    const { stderr } = await lignumHere(["register", "--key-file", "l1.key"])
+    assert.sameMembers(stderr.match(/--\w+-key-file/g), ["--account-key-file", "--l1-key-file"])
+  })
+
   it.effect("does not depend on the folder that lignum is installed in", () =>
     Effect.gen(function*() {
       const root = fileURLToPath(new URL("../..", import.meta.url))

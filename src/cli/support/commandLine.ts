@@ -31,13 +31,13 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   return error instanceof CliError.ShowHelp ? (error.errors.length === 0 ? 0 : 2) : exitCodeOf(exit)
 }
 
-/** Suggests the flag that was probably meant: one with a longer name, or a hidden flag of a node's configuration. */
+/** Suggests the flag that was probably meant: each with a longer name, or a hidden flag of a node's configuration. */
 const suggestFlag = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
   if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0) return ""
   const typed = error.option.replace(/^-+/, "")
   const listed = flags.map(({ name }) => name)
-  const longer = listed.find((name) => name.endsWith(`-${typed}`))
-  if (longer !== undefined) return ` Did you mean this? --${longer}`
+  const longer = listed.filter((name) => name.endsWith(`-${typed}`)).map((name) => `--${name}`)
+  if (longer.length > 0) return ` Did you mean this? ${longer.join(" or ")}`
   if (!listed.includes("l1-key-file") || !listed.includes("data")) return ""
   const { nodeFields } = yield* Effect.promise(() => import("../../prover/node/NodeConfig.ts"))
   const meant = nearest(typed, nodeFields.map(({ flag }) => flag))

@@ -13,7 +13,6 @@ import { chooseSchedule } from "../../rollup/terms/ScheduleChoice.ts"
 import { readMaxBlockGas, refusalOf } from "../../rollup/terms/TermsRefusal.ts"
 import { readPlan, surveyTerms } from "../../rollup/terms/TermsSurvey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
-import { yesWithoutQuestion } from "../support/dangers.ts"
 import { toStderr } from "../support/log.ts"
 import { json, print, printLines } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
@@ -57,7 +56,6 @@ const flags = {
   ),
   dryRun: Shared.dryRun("Show the change, and write nothing"),
   consent: priceConsentFlags,
-  yes: yesWithoutQuestion,
   json
 }
 
