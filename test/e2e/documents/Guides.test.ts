@@ -182,6 +182,11 @@ describe("the guides", () => {
     for (const part of [imports, test.join("\n\n")]) expect(textOf("examples/testing/setting.test.ts")).toContain(part)
   })
 
+  it("the README's lines of a test are from one that runs", () => {
+    const [{ text }] = blocksIn(textOf("README.md")).filter(({ language }) => language === "ts")
+    expect(textOf("examples/testing/setting.test.ts").replaceAll(/^ +/gm, "")).toContain(text.trim())
+  })
+
   it.each(Object.entries(followed))("%s has its commands where %s finds them", (guide, test) => {
     const name = guide.startsWith("examples/") ? `folder: "${guide.split("/")[1]}"` : guide
     expect(textOf(test)).toContain(name)
