@@ -161,7 +161,7 @@ function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
     yield {
       text: "the chain has paused, and this rollup closes a batch only when a later block comes",
       cure: "The team must send a transaction on the chain, or set `source.closeOnPause` as " +
-        "\"Let a deployed rollup close its last batch\" in docs/start/upgrading.md says."
+        "\"Let a deployed rollup close its last batch\" in docs/reference/releases.md says."
     }
   } else if (wasReverted(evidence.reading)) {
     yield {

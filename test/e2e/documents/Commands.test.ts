@@ -6,10 +6,10 @@ import manifest from "../../../package.json" with { type: "json" }
 import { nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { helpOf } from "../../cli/help.ts"
 import { commandsPage } from "./commandsPage.ts"
-import { blocksIn, commandsOf, pages, textOf, withoutBlocks } from "./pages.ts"
+import { blocksIn, commandsOf, histories, pages, textOf, withoutBlocks } from "./pages.ts"
 
 /** Commands in the shell blocks and in the text of each page. */
-const shown = pages.filter((page) => page !== "CHANGELOG.md").flatMap((page) => {
+const shown = pages.filter((page) => !histories.includes(page)).flatMap((page) => {
   const blocks = blocksIn(textOf(page)).filter(({ language }) => language === "sh" || language === "")
   const inline = Array.from(withoutBlocks(textOf(page)).matchAll(/`([^`]+)`/g), ([, code]) => code)
   const lines = [...blocks.flatMap(({ text }) => commandsOf(text)), ...inline]

@@ -14,6 +14,9 @@ const patterns = [
 /** Their paths from the project's root. */
 export const pages: ReadonlyArray<string> = globSync(patterns, { cwd: packageRoot }).toSorted()
 
+/** These pages describe earlier versions, so they may name what is gone. */
+export const histories: ReadonlyArray<string> = ["CHANGELOG.md", "docs/reference/releases.md"]
+
 export const textOf = (page: string): string => readFileSync(join(packageRoot, page), "utf8")
 
 const fence = /^```(\w*)\n([^]*?)^```$/gm

@@ -5,7 +5,7 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 
 const userDocs = globSync(["README.md", "SECURITY.md", "docs/**/*.md", "examples/*/*.{md,ts}"], {
   cwd: packageRoot,
-  exclude: ["docs/contributor/**"]
+  exclude: ["docs/contributor/**", "docs/reference/releases.md"]
 }).map((path) => ({ path, text: readFileSync(join(packageRoot, path), "utf8") }))
 
 const wordsIn = (text: string, pattern: RegExp): Array<string> =>
