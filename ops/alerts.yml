@@ -743,7 +743,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final."
+          summary: "L1 has reverted a batch, and under the present terms that batch ends at another L2 block. The validator signs nothing until the revert is final."
           description: "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1FinalityStalled

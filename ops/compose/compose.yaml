@@ -38,9 +38,9 @@ services:
     environment:
       LIGNUM_API_HOST: 0.0.0.0
       LIGNUM_API_HOST_NAMES: node
-      LIGNUM_GOSSIP_LISTEN: /ip4/0.0.0.0/tcp/9000
+      LIGNUM_GOSSIP_LISTEN: /ip4/0.0.0.0/tcp/7720
     volumes: ["./node:/var/lib/lignum"]
-    ports: ["127.0.0.1:7710:7710", "9000:9000"]
+    ports: ["127.0.0.1:7710:7710", "7720:7720"]
 
   join:
     <<: *proving

@@ -10,7 +10,7 @@ spec:
   publishNotReadyAddresses: true
   ports:
     - { name: http, port: 7710 }
-    - { name: gossip, port: 9000 }
+    - { name: gossip, port: 7720 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -47,7 +47,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: LIGNUM_DATA, value: /var/lib/lignum }
             - { name: LIGNUM_PROVING_KEYS, value: /keys }
-            - { name: LIGNUM_GOSSIP_LISTEN, value: /ip4/0.0.0.0/tcp/9000 }
+            - { name: LIGNUM_GOSSIP_LISTEN, value: /ip4/0.0.0.0/tcp/7720 }
             - { name: LIGNUM_API_HOST, value: 0.0.0.0 }
             - name: LIGNUM_API_HOST_NAMES
               value: >-
@@ -57,7 +57,7 @@ spec:
             - secretRef: { name: lignum-proxy, optional: true }
           ports:
             - { name: http, containerPort: 7710 }
-            - { name: gossip, containerPort: 9000 }
+            - { name: gossip, containerPort: 7720 }
           startupProbe: { httpGet: { path: /livez, port: http }, timeoutSeconds: 10, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /livez, port: http }, timeoutSeconds: 10, failureThreshold: 18 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, timeoutSeconds: 10 }

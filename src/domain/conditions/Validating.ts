@@ -219,7 +219,8 @@ export const validatingConditions = {
   RevertNotFinal: kind({
     severity: "warning",
     meaning:
-      "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final.",
+      "L1 has reverted a batch, and under the present terms that batch ends at another L2 block. The validator signs " +
+      "nothing until the revert is final.",
     facts: { batch: Schema.Int },
     message: ({ batch }) =>
       `this validator cuts the batches from ${batch} on anew as soon as L1 has finalized its revert`,
