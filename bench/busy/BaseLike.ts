@@ -78,7 +78,7 @@ export const rollupJson = {
   settleWithin: "1 hour"
 }
 
-/** `maxBlocks` is that of the SP1 example, and the rate that of Ethereum's blocks on eight RTX 5090. */
+/** `maxBlocks` is that of the SP1 example, and the rate is lignum's assumed one. */
 export const manifestJson = {
   system: "stand-in",
   protocol: 2,

@@ -18,6 +18,8 @@ export interface StandInSettings {
   /** At least 32. */
   readonly proofBytes: number
   readonly seconds: Seconds
+  /** A block's proof also waits for its prover gas at this rate. */
+  readonly gasPerSecond?: number | undefined
 }
 
 /** Defaults: protocol 2, no merges, proofs of 256 bytes, no waiting. */
@@ -77,9 +79,9 @@ export const shareWithProgram = (file: string): void => {
 
 /** Writes the proving-key folder. With protocol 1 and small proofs, nodes that know no other protocol can read it. */
 export const writeStandIn = (folder: string, options: StandInOptions = {}): void => {
-  const { merges = false, proofBytes = 256, protocol = 2 } = options
+  const { gasPerSecond, merges = false, proofBytes = 256, protocol = 2 } = options
   const seconds = { start: 0, prove: 0, merge: 0, encode: 0, verify: 0, ...options.seconds }
-  const settings: StandInSettings = { protocol, merges, proofBytes, seconds }
+  const settings: StandInSettings = { protocol, merges, proofBytes, seconds, gasPerSecond }
   const verifier = merges ? "MergedHashVerifier.sol" : "HashVerifier.sol"
   const manifest = {
     system: "stand-in",

@@ -56,7 +56,6 @@ export const turnWarning = (
   return {
     problem: `the final proof takes ${proof}, and a turn lasts ${turn}. ` +
       "A prover that starts with its turn finishes too late for the bounty",
-    cure:
-      "Raise `parameters.turnLength` in rollup.json. If provers are faster, lower `durations.encode` in the proving-key folder's manifest"
+    cure: "Raise `parameters.turnLength` in rollup.json. If provers are faster, measure them with `lignum check prover`"
   }
 }

@@ -35,6 +35,7 @@ const printers = {
   "cli/check/CheckPurse.ts": ["check prover"],
   "cli/check/LedgerChecks.ts": ["check ledger"],
   "cli/check/ProverChecks.ts": ["check prover"],
+  "cli/check/TrialBlocks.ts": ["check prover"],
   "cli/check/Verifier.ts": ["check prover"],
   "cli/config/fields.ts": ["node"],
   "cli/jobs/desk.ts": ["jobs list", "jobs show", "jobs retry", "jobs forget", "jobs replay"],

@@ -27,7 +27,7 @@ interface Part {
 }
 
 interface Witness {
-  readonly header: { readonly number: number }
+  readonly header: { readonly number: number; readonly proverGasUsed: string }
   readonly data: BlockCost | null
   readonly file?: string
 }
@@ -93,7 +93,7 @@ const perform = async (task: Task, signal?: AbortSignal): Promise<Result> => {
       if (fileBytes !== undefined && fileBytes !== await bytesIn(task.witness.file)) {
         return { invalid: `it has no witness file of ${fileBytes} bytes` }
       }
-      await wait(seconds, signal)
+      await wait(seconds + Number(task.witness.header.proverGasUsed) / (settings.gasPerSecond ?? Infinity), signal)
       return { proof: proofOf(task.statement, proofBytes) }
     }
     case "merge":

@@ -9,7 +9,7 @@ export interface Work {
 }
 
 export interface WorkFacts {
-  /** What the proving-key folder's manifest says. */
+  /** The proving-key folder's measured or stated speed. */
   readonly stated: Partial<ProofSpeed>
   /**
    * A typical block's prover gas, and the milliseconds that one worker needs for it. 0 for a service of unknown speed.
@@ -26,8 +26,9 @@ export const workOf = (kind: "mergeTime" | "encodeTime", facts: WorkFacts): Work
   if (kind === "mergeTime" && !mergeWork) return { blocks: 0, isAssumed: false }
   const ownTime = workerTime || provingTime({ ...assumedSpeed, ...stated }, gas)
   const time = stated[kind]
-  // A manifest's times are those of another machine, so their ratio counts if it states both.
-  const statedBlockTime = stated.gasPerSecond === undefined ? stated.fixedTime : 1_000 * gas / stated.gasPerSecond
+  // These times may be another machine's, so their ratio counts if both are known.
+  const { fixedTime = 0, gasPerSecond = Infinity } = stated
+  const statedBlockTime = fixedTime + 1_000 * gas / gasPerSecond
   if (time !== undefined && (statedBlockTime || workerTime)) {
     return { blocks: time / (statedBlockTime || workerTime), isAssumed: false }
   }

@@ -149,7 +149,7 @@ export const findSpeed = Effect.fnUntraced(function*(
   const own = time === undefined
     ? yield* measure(node, deployment, mostTypical(headers, gas), options)
     : { mergeWork: yield* merges, workers: configured, workerTime: time }
-  const facts = { ...own, gas, hasBatches: options.hasBatches, stated: yield* readSpeed(folder) }
+  const facts = { ...own, gas, hasBatches: options.hasBatches, stated: yield* readSpeed(folder, node.data) }
   return {
     ...own,
     areWorkersOffered: own.workers !== configured,

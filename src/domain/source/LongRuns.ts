@@ -35,12 +35,15 @@ const leaderSlack = 3
  */
 export const minLongLead = (encodeTime: number): number => minute * (Math.floor(4 * encodeTime / minute) + 1)
 
+/** Whether a final proof is too slow for the default long lead. */
+export const needsLongerLead = (encodeTime: number): boolean => defaultLongLead < minLongLead(encodeTime)
+
 /**
  * The long leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a
  * slow final proof.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
-  const minutes = defaultLongLead >= minLongLead(encodeTime) ? [21, 18, 15, 12, 9, 6] : [24, 27]
+  const minutes = needsLongerLead(encodeTime) ? [24, 27] : [21, 18, 15, 12, 9, 6]
   return minutes.map((each) => each * minute).filter((lead) => lead >= minLongLead(encodeTime))
 }
 
@@ -73,6 +76,28 @@ export const suitsLead = (lead: number, { batchProof, busyTime, time }: Run, enc
   const longest = lead < defaultLongLead ? lead : longestRun
   const hold = holdInBacklog(toLeadRules(lead, patienceWithin(lead)), encodeTime)
   return time <= longest && busyTime >= hold && batchProof <= lead / 3
+}
+
+/**
+ * Whether a leader can finish its run within a long lead, also in a backlog. The run must also be no longer than that
+ * requires, unless it is within the usual maximum.
+ *
+ * @param lastProofs the planned time for the proof of a run's last batch, and for the merges after it
+ */
+export const canLeaderFinish = (lead: number, runTime: number, lastProofs: number, encodeTime: number): boolean => {
+  const neededLead = Math.max(lastProofs + encodeTime + inclusionTime, minLongLead(encodeTime))
+  const hold = holdInBacklog(toLeadRules(lead, patienceWithin(lead)), encodeTime)
+  return lead >= neededLead && runTime >= hold && runTime <= Math.max(longestRun, 1.5 * neededLead)
+}
+
+/**
+ * Returns the `targetLag` with which neither the proofs nor a leader and its deputy earn the age bonus (RW-6).
+ *
+ * @param delay from a checkpoint until L1 has its update
+ * @param lead 0 in an open race
+ */
+export const targetLagFor = (delay: number, lead: number): number => {
+  return toWholeMinutes(Math.max(delay * 5 / 4, lead * 7 / 6))
 }
 
 /**

@@ -9,7 +9,6 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { PositiveDuration as Timeout } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
-import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { Mebibytes, Verbatim } from "../../platform/config/TypedValues.ts"
@@ -91,16 +90,19 @@ export const CommandManifest = Schema.Struct({
   ),
   maxBlockGas: field("The most gas in one batch of an L2. Default: 1 billion", Schema.optionalKey(natural)),
   gasPerSecond: field(
-    "The L2 gas that one worker proves in a second. Default: 1.4 million",
+    "The L2 gas that one worker proves in a second. A measurement replaces it. Default: an assumed 1.4 million",
     Schema.optionalKey(natural)
   ),
   maxProofBytes: field(
     "The most bytes of one proof, up to 10 MiB. If it is stated, proofs above 4 kB travel as files. Default: 60000",
     Schema.optionalKey(MaxProofBytes)
   ),
-  memory: field("The MiB that a host needs for each request", Schema.optionalKey(Memory)),
-  durations: field("How long each request usually takes. Default: measured", Schema.optionalKey(Durations)),
-  timeouts: field("How long the command may take for one request", defaulting(Timeouts, Timeouts.make({})))
+  memory: field("The MiB that a host needs for each request. A measurement can raise them", Schema.optionalKey(Memory)),
+  durations: field("How long each request usually takes. A measurement replaces it", Schema.optionalKey(Durations)),
+  timeouts: field(
+    "How long the command may take for one request. A measurement can raise these limits",
+    defaulting(Timeouts, Timeouts.make({}))
+  )
 }).check(
   Schema.makeFilter(({ merges, protocol, recycleAfter }) =>
     protocol === 2 || !merges && recycleAfter === undefined ||
@@ -108,15 +110,6 @@ export const CommandManifest = Schema.Struct({
   )
 )
 export type CommandManifest = typeof CommandManifest.Type
-
-/**
- * Returns the usual milliseconds of a block's proof, a merge and the final proof, as far as the manifest states them.
- */
-export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: CommandManifest): ProofTimes => ({
-  ...prove && { block: Duration.toMillis(prove) },
-  ...merge && { merge: Duration.toMillis(merge) },
-  ...encode && { submission: Duration.toMillis(encode) }
-})
 
 /** Reads a text file of a proving-key folder, in UTF-8 or UTF-16. */
 export const readKeyText = (directory: string, name: string): Effect.Effect<string, KeyFileError> =>

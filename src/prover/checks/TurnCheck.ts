@@ -9,8 +9,8 @@ import type { Check } from "./Check.ts"
 
 /** Returns a warning for each proving-key folder whose final proof takes too long for a turn. */
 export const turnChecks = Effect.fnUntraced(
-  function*({ proving, rollup }: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>> {
-    const stated = yield* Effect.forEach(keyFolders(proving), readProofTimes)
+  function*({ data, proving, rollup }: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>> {
+    const stated = yield* Effect.forEach(keyFolders(proving), (folder) => readProofTimes(folder, data))
     return stated.flatMap((times) => turnWarning(times, rollup.parameters) ?? []).map(({ cure, problem }) => ({
       subject: "the length of a turn",
       look: Effect.undefined,

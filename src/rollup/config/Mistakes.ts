@@ -9,6 +9,7 @@ import { shortAmount } from "../../domain/Ether.ts"
 import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import type { RollupFile } from "./RollupFile.ts"
+import { findUnmeasured } from "./Unmeasured.ts"
 
 /** What a proof can cost, from 100 gwei to half an ether. A price alone says nothing: each rollup has its own gas. */
 const plausibleFees = { least: 10n ** 11n, most: 5n * 10n ** 17n } as const
@@ -73,7 +74,8 @@ export const likelyMistakes = Effect.fnUntraced(function*(
   const grave = [
     ...priceWarnings(file.price.floor, file.blockGas, file.source !== undefined),
     ...hasMock ? [] : witnessWarnings(file),
-    ...isShared ? [sharedKey] : []
+    ...isShared ? [sharedKey] : [],
+    ...yield* findUnmeasured(file, at)
   ]
   return { all: [...grave, ...providerWarnings(file)], grave }
 })

@@ -14,7 +14,7 @@ import {
 } from "../../domain/source/Sizing.ts"
 import { absenceFor } from "../../domain/source/LongRuns.ts"
 import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
-import { day, spanText } from "../../domain/SpanText.ts"
+import { day, minutesText, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "./Fact.ts"
 import { gasText } from "../../domain/Gas.ts"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
@@ -62,35 +62,68 @@ export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }:
   }
 }
 
-/**
- * Says why `deriveSizes` has found nothing, and what helps.
- *
- * @param withAbsence raises a target until it is also met while a leader is absent
- */
+/** What a new rollup with led runs can choose beside its sizes. */
+export interface LeadChoices {
+  /** The workload whose runs and `targetLag` grow with the time of the proofs. */
+  readonly forSlowProofs?: Workload | undefined
+  /** Raises a target until it is also met while a leader is absent. */
+  readonly withAbsence?: ((target: number) => number | undefined) | undefined
+}
+
+/** Returns the remedy that names a latency target. `advisedTargetIn` reads it back. */
+const setTarget = (target: number): string => `Set \`settleWithin\` to "${minutesText(target)}" or more`
+
+/** Returns the latency target that a refusal advises, as a file states it. Undefined if it advises none. */
+export const advisedTargetIn = (refusal: string): string | undefined => {
+  return /Set `settleWithin` to "([^"]+)" or more/.exec(refusal)?.[1]
+}
+
+/** Names the shortest target that works well, and a shorter one that has a drawback. Undefined if none is in a day. */
+const adviseTarget = (
+  workload: Workload,
+  stated: Partial<Sizes>,
+  { forSlowProofs, withAbsence }: LeadChoices
+): string | undefined => {
+  const timely = forSlowProofs === undefined ? Infinity : shortestWait(forSlowProofs, stated)
+  const shortest = Math.min(shortestWait(workload, stated), timely)
+  if (shortest > day) return undefined
+  const robust = withAbsence?.(shortest) ?? shortest
+  const advised = timely <= day ? Math.max(robust, timely) : robust
+  const drawback = advised > robust
+    ? "only by runs that are too short for their leaders"
+    : "only while no leader is absent"
+  const risky = advised > shortest ? `. A target of ${spanText(shortest)} is met ${drawback}` : ""
+  return `${setTarget(advised)}, or use faster proofs${risky}`
+}
+
+/** Says why `deriveSizes` has found nothing, and what helps. */
 export const explainNoSizes = (
   workload: Workload,
   wait: number,
   stated: Partial<Sizes> = {},
-  withAbsence?: (target: number) => number | undefined
+  choices: LeadChoices = {}
 ): string => {
   const { lead, longestLead, speed, system } = workload
   const failure = `no values settle twice this chain's traffic within ${spanText(wait)}`
   const names = Object.keys(stated).map((name) => `\`${name}\``).join(", ")
-  if (deriveSizes(workload, wait) !== undefined) return `beside the stated ${names}, ${failure}. Remove what is stated`
-  if (longestLead !== undefined && deriveSizes({ ...workload, longestLead: Infinity }, wait) !== undefined) {
-    return `${failure}, with a lead time below \`parameters.targetLag\`. Raise that, or set \`market.ledRuns\` to false`
+  if ([workload, choices.forSlowProofs ?? workload].some((each) => deriveSizes(each, wait) !== undefined)) {
+    return `beside the stated ${names}, ${failure}. Remove what is stated`
   }
-  const shortest = shortestWait(workload)
+  const anyLead = longestLead === undefined ? workload : { ...workload, longestLead: Infinity }
+  const isLagOpen = choices.forSlowProofs?.longestLead === Infinity
+  const raiseLag = "a lead time below `parameters.targetLag`. Raise that, or set `market.ledRuns` to false"
+  if (!isLagOpen && deriveSizes(anyLead, wait) !== undefined) return `${failure}, with ${raiseLag}`
   if (lead !== undefined) {
-    const longer = `Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or remove`
-    const cure = shortest <= day ? longer : "Remove"
+    const shortest = shortestWait(workload)
+    const cure = shortest <= day ? `${setTarget(shortest)}, or remove` : "Remove"
     return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\` ` +
       "before the deployment"
   }
-  if (shortest <= day) {
-    const advised = withAbsence?.(shortest) ?? shortest
-    const risky = advised > shortest ? `. A target of ${spanText(shortest)} is met only while no leader is absent` : ""
-    return `${failure}. Set \`settleWithin\` to "${advised / 60_000} minutes" or more, or use faster proofs${risky}`
+  const advice = adviseTarget(workload, stated, choices) ??
+    adviseTarget(workload, {}, choices)?.concat(`. Also remove ${names}`)
+  if (advice !== undefined) return `${failure}. ${advice}`
+  if (!isLagOpen && shortestWait(anyLead) <= day) {
+    return `${failure}. A target of ${spanText(shortestWait(anyLead))} fails only for ${raiseLag}`
   }
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${
     gasText(largestBatch(speed))

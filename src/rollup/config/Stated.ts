@@ -25,6 +25,10 @@ export const statesL1Url = (document: Document): boolean => Predicate.hasPropert
 export const statesLeadTime = (document: Document): boolean =>
   Predicate.hasProperty(rawFieldsOf(document).market, "leadTime")
 
+/** Whether the file itself says how provers share the work. */
+export const statesSharing = (document: Document): boolean =>
+  ["ledRuns", "assignedBlocks"].some((name) => Predicate.hasProperty(rawFieldsOf(document).market, name))
+
 /** The sections that a rollup can do without, but only if its file says "none". */
 export const waivable = ["governor", "market"] as const
 

@@ -18,6 +18,7 @@ import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
+import { findUnmeasured } from "../config/Unmeasured.ts"
 import { upgradeWarnings } from "../config/Incentives.ts"
 import { CreationSearch, maxBlocksPerHint } from "../../chains/l1/contracts/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
@@ -199,7 +200,10 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const successor = yield* withSuccessorLead(rollup, terms)
   const { file, speed: { encodeTime } } = successor
   const ofHeldRuns = Array.from(heldRunRisks(file, encodeTime), ({ cure, problem }) => `${problem}. ${cure}`)
-  for (const warning of [...leadWarnings(file, encodeTime), ...ofHeldRuns, ...unsafe]) yield* Effect.logWarning(warning)
+  // An urgent fix of a program must not wait for a measurement, so that draws only a warning.
+  const unmeasured = yield* findUnmeasured(file, successor.at)
+  const warnings = [...leadWarnings(file, encodeTime), ...ofHeldRuns, ...unsafe, ...unmeasured]
+  for (const warning of warnings) yield* Effect.logWarning(warning)
   return successor
 })
 

@@ -13,7 +13,7 @@ import { atPaceOf, maxHonestDayCost, type Pace } from "../../domain/fees/HonestD
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
-import { forecast, type Workload } from "../../domain/source/Sizing.ts"
+import { type ProofSpeed, forecast, type Workload } from "../../domain/source/Sizing.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { day } from "../../domain/SpanText.ts"
@@ -22,7 +22,7 @@ import { patienceOf } from "../config/MarketTerms.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
-import { sizesOf, wishesOf } from "../config/Workload.ts"
+import { sizesOf, speedFact, wishesOf } from "../config/Workload.ts"
 import { checkpointTermsOf } from "../config/Vintage.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
@@ -51,6 +51,8 @@ export interface Plan {
   readonly isForkAssumed?: boolean
   /** Whether to warn of sizes that waste gas. */
   readonly mindsGas: boolean
+  /** The figures of the workload's speed that are not assumed. With them, the forecast says where the speed is from. */
+  readonly speed?: Partial<ProofSpeed>
 }
 
 export interface RollupForecast {
@@ -145,6 +147,7 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
     redundantShare: redundancy.share,
     facts: [
       ...pace,
+      ...sizing && plan.speed ? [speedFact(plan.speed)] : [],
       ...runs?.facts ?? [],
       ...worst?.facts ?? [],
       ...costs,

@@ -83,9 +83,11 @@ function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fac
     : ["a longer target", "saves no gas", "because runs can grow no further"]
 }
 
+const longestSearched = 120 * minute
+
 /** The next longer target, up to two hours, for which a new rollup gets runs that allow for an absent leader. */
 export const targetWithAbsence = (led: Sizing.Workload, from: number): number | undefined => {
-  for (let target = toWholeMinutes(from); target <= 120 * minute; target += minute) {
+  for (let target = toWholeMinutes(from); target <= longestSearched; target += minute) {
     const runs = runsFor(led, target)
     if (runs !== undefined && runs.wait + absenceFor(runs.lead) <= target) return target
   }
@@ -100,7 +102,7 @@ function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: n
   const target = Duration.toMillis(terms.settleWithin ?? Duration.infinity)
   const absent = wait + keptTime(terms.parameters)
   if (absent <= target || wait > target || workload.lead !== undefined) return
-  const longer = targetWithAbsence(workload, target)
+  const longer = targetWithAbsence(workload, target) ?? (target > longestSearched && absent <= day ? absent : undefined)
   const anew = longer === undefined ? "`market.ledRuns` to false" : `\`settleWithin\` to "${minutesText(longer)}"`
   yield `if a leader is absent, its run settles after up to ${spanText(absent)}, which is longer than ` +
     `\`settleWithin\`. For a new rollup, set ${anew}. ` +

@@ -8,7 +8,7 @@ import type { ProtocolParameters } from "../../domain/contracts/ProtocolParamete
 import { longestHold } from "../../domain/settling/RaiseHold.ts"
 import { fitsTakeover, takeoverTime } from "../../domain/settling/Takeover.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
-import { minutesText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
+import { day, minutesText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import type { Risk } from "../config/Incentives.ts"
 import { leadName, withChangedRules } from "../config/MarketTerms.ts"
@@ -26,6 +26,12 @@ const votingTime = ({ signalEpoch }: ProtocolParameters): number => 1_000 * rais
  */
 const longestIdle = (parameters: ProtocolParameters): number => {
   return 1_000 * Number(longestHold(parameters)) - votingTime(parameters)
+}
+
+/** Returns the `idleFallback` whose `longestIdle` lets rivals settle a held run. A file can state at most a day. */
+export const fallbackForVotes = (parameters: ProtocolParameters, encodeTime: number): number => {
+  const idle = Math.min(toWholeMinutes(takeoverTime(parameters, encodeTime)), day)
+  return (idle + votingTime(parameters)) * parameters.idleFallback / Number(longestHold(parameters))
 }
 
 /**

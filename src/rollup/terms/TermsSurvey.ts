@@ -84,7 +84,17 @@ export const readPlan = (
     const file = yield* readRollupFile(config)
     const keys = resolve(dirname(config), file.proofSystems[0].keys)
     const l1 = yield* presentGas(file.l1)
-    const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), yield* readSpeed(keys), l1.fork)
+    const speed = yield* readSpeed(keys)
+    const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), speed, l1.fork)
     const terms = { ...file, checkpointInterval, parameters, settling }
-    return { terms, account: file.l1, hasSource: true, schedule: source?.schedule, workload, ...l1, mindsGas: false }
+    return {
+      terms,
+      account: file.l1,
+      hasSource: true,
+      schedule: source?.schedule,
+      workload,
+      speed,
+      ...l1,
+      mindsGas: false
+    }
   }).pipe(Effect.catch(({ message }) => Effect.as(Effect.logWarning(`there is no forecast: ${message}`), undefined)))

@@ -53,7 +53,7 @@ const check = async (
 }
 
 describe("lignum check prover", () => {
-  it.each([[{ protocol: 1 }, 16], [{ protocol: 2 }, 18], [{ merges: true }, 22]] as const)(
+  it.each([[{ protocol: 1 }, 20], [{ protocol: 2 }, 22], [{ merges: true }, 26]] as const)(
     "passes a correct folder: %o",
     async (options, count) => {
       const { checks } = await check(options)
@@ -162,7 +162,7 @@ describe("lignum check prover", () => {
     writeStandIn(join(folder, "plain"))
     assert.match(
       (await lignumHere(["check", "prover", join(folder, "plain")])).stderr,
-      /give --ledger URL or --witnesses FILE/
+      /give --source URL, --ledger URL or --witnesses FILE/
     )
   })
 
@@ -195,7 +195,7 @@ describe("lignum check prover", () => {
     writeStandIn(join(folder, "files"), { protocol: 2 })
     const run = () =>
       lignumHere(["check", "prover", join(folder, "files"), "--ledger", `http://127.0.0.1:${server.address().port}`])
-    assert.deepStrictEqual([(await run()).code, downloads], [0, 2])
+    assert.deepStrictEqual([(await run()).code, downloads], [0, 3], "the third block is larger, so it is timed")
     content = "wrong"
     assert.match(
       (await run()).stderr,

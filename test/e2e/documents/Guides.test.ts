@@ -17,6 +17,7 @@ const followed = {
   "docs/prover/join.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/rollup/real-proofs.md": "test/e2e/guides/RealProofs.long.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
   "docs/rollup/simulate.md": "test/e2e/documents/Simulations.slow.test.ts",
   "docs/rollup/up.md": "test/cli/up/Runbooks.long.test.ts",
@@ -222,6 +223,10 @@ describe("the guides", () => {
     const [installing] = textOf("docs/start/install.md").split("### The lean package")
     expect([introduction, installing, textOf(testnet)].join(" ").split(/\s+/).length).toBeLessThanOrEqual(1_500)
     expect(commandsIn(testnet).map((command) => command.split(" ")[1])).toEqual(["configure", "up", "join"])
+  })
+
+  it("the way on to real proofs has no more commands than the testnet", () => {
+    expect(commandsIn("docs/rollup/real-proofs.md").length).toBeLessThanOrEqual(commandsIn(testnet).length)
   })
 
   it("include every page that has commands", () => {

@@ -146,7 +146,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       atTenGwei: [configure, printed.quiet, printed.patient].map(dayAtTenGwei),
       // The bond above which `register` wants consent, the examples of a day's gas and of a worker's cost,
       // and the defaults of `prover.json`.
-      others: [1, 5, 4.5, 0.002, 0.01, 0.1, 0.05]
+      others: [1, 5, 4.5, 0.00025, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
     const guides = "docs/{start/how-it-works,prover/{join,money},rollup/{costs,deployment,fields}}.md"

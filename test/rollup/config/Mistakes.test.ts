@@ -20,7 +20,9 @@ it.each([
   write("l1.key", `0x${"01".repeat(32)}`)
   const validators = [await run(provideValidatorKey(at("validator.key")))]
   write("bare.key", Buffer.from(validators[0].secretKey.bytes).toString("hex"))
-  const { all, grave } = await run(likelyMistakes({ blockGas, validators, l1: { keyFile, url }, price: { floor } }, at))
+  const { all, grave } = await run(
+    likelyMistakes({ blockGas, validators, proofSystems: [], l1: { keyFile, url }, price: { floor } }, at)
+  )
   expect(all).toEqual(expected.map((text) => expect.stringMatching(text)))
   expect(grave).toEqual(given.url === undefined ? all : [])
 })

@@ -13,8 +13,10 @@ live(
       const takes = (encode) => writeStandIn(at("keys"), { manifest: { durations: { encode } } })
       const deploy = async (...flags) => (await lignumHere(["deploy", "--config", at("rollup.json"), ...flags])).stderr
       const doctor = async () => (await lignumHere(["doctor", "--config", at("prover.json")])).stdout
-      configure({ proofSystems: [{ keys: "keys" }] })
       takes("45 minutes")
+      configure({ proofSystems: [{ keys: "keys" }] })
+      assert.notInclude(await deploy("--dry-run"), "a turn lasts", "the default turn grows with the final proof")
+      configure({ proofSystems: [{ keys: "keys" }], parameters: { turnLength: "30 minutes" } })
       assert.match(await deploy(), /WARN the final proof takes 45m, and a turn lasts 30m\..*`parameters.turnLength`/)
       writeFileSync(
         at("prover.json"),
