@@ -24,6 +24,9 @@ import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
 import { keepCopy } from "../rollup/decisions/ReplacedFiles.ts"
 import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
 import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
+import { publishedLinkOf } from "../rollup/link/Link.ts"
+import { readCurrentDigest } from "../rollup/link/PublishedKeys.ts"
+import { publishKeys } from "./support/publishKeys.ts"
 import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
 import { typedFlag } from "./support/typedFlag.ts"
 import { acceptUnusedFlag, type AddressConsent, confirmUnusedAddress } from "./support/dangers.ts"
@@ -178,6 +181,20 @@ const revert = Command.make(
   }])
 )
 
+/** Publishes the successor's proving-key folders beside the active ones, and logs the link that brings them. */
+const publishSuccessor = Effect.fnUntraced(function*({ deployment, join }: RollupFiles): FileStep<void> {
+  const before = readCurrentDigest(join)
+  yield* publishKeys(join)
+  if (readCurrentDigest(join) === undefined) return
+  const link = publishedLinkOf(join, deployment) ?? `${publishedLinkOf(join, deployment, "https://SERVER")}, ` +
+      "where SERVER is the public address of `lignum watch --port`"
+  const isNew = readCurrentDigest(join) !== before
+  yield* Effect.logInfo(
+    `once the upgrade is decided, provers run \`lignum join\` with this ${isNew ? "new " : ""}link, ` +
+      `which brings the successor's proving keys: ${link}`
+  )
+})
+
 const upgrade = Command.make(
   "upgrade",
   {
@@ -204,7 +221,7 @@ const upgrade = Command.make(
       if (named !== undefined) return draftSuccessor(files, registry, named, fromBlock)
       if (files.config === undefined)
         return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
-      return draftUpgrade({ ...files, config: files.config }, registry, resumeAt)
+      return Effect.tap(draftUpgrade({ ...files, config: files.config }, registry, resumeAt), publishSuccessor(files))
     })
     if (named !== zeroAddress) toStderr(verifierCheckInstructions(flags.out))
   })

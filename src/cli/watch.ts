@@ -7,7 +7,7 @@ import { dirname, resolve } from "node:path"
 import logUpdate from "log-update"
 import { readJoinFile } from "../chains/JoinFile.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
-import { linkOf } from "../rollup/link/Link.ts"
+import { publishedLinkOf } from "../rollup/link/Link.ts"
 import { startRelay } from "../rollup/link/Relay.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
@@ -132,6 +132,7 @@ export const watch = Command.make(
         program: "watch",
         config,
         join,
+        joinPath: path,
         payer,
         running,
         terms,
@@ -144,7 +145,8 @@ export const watch = Command.make(
       const page = Option.isSome(port) ? yield* listenHttp(served, { host, port: port.value }, streamLimits) : undefined
       if (page !== undefined) yield* Effect.logInfo(`serves the rollup's page at ${page}`)
       // No validator of a sequencer's rollup has a server.
-      if (page !== undefined && join.source === undefined) yield* Effect.logInfo(`its link is ${linkOf(join, page)}`)
+      if (page !== undefined && join.source === undefined)
+        yield* Effect.logInfo(`its link is ${publishedLinkOf(path, join, page)}`)
       yield* tellServiceManager
       const statuses = Stream.fromEffectSchedule(status, Schedule.spaced("500 millis")).pipe(
         Stream.filter(() => !isBackedUp(process.stdout))

@@ -3,10 +3,14 @@
  */
 import { Duration, Effect, FileSystem, type PlatformError } from "effect"
 import { join } from "node:path"
-import { writeJson } from "../platform/config/ConfigurationFile.ts"
+import { isDeepStrictEqual } from "node:util"
+import { readJson, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { packageRoot } from "../platform/process/Folders.ts"
 
 const original = join(packageRoot, "examples/cometbft/keys")
+
+/** The fields in which the mock's manifest differs from the original. */
+const ownFields = { system: "stand-in", witnesses: false }
 
 /**
  * Writes the folder, and returns it. It copies only the contents, because an installation may be read-only.
@@ -25,9 +29,22 @@ export const writeMockKeys = Effect.fnUntraced(function*(
   const manifest = join(folder, "manifest.json")
   yield* writeJson(manifest, {
     ...JSON.parse(yield* fs.readFileString(manifest)),
-    system: "stand-in",
-    witnesses: false,
+    ...ownFields,
     ...proofTime && { command: [process.execPath, "prover.mjs", `${Duration.toSeconds(proofTime)}`] }
   })
   return folder
 })
+
+/** Whether a folder has the manifest and the program that `writeMockKeys` writes by default. */
+export const isUnchangedMock = Effect.fnUntraced(function*(
+  folder: string
+): Effect.fn.Return<boolean, Error, FileSystem.FileSystem> {
+  const fs = yield* FileSystem.FileSystem
+  const manifest = { ...(yield* readJson(join(original, "manifest.json"))) as object, ...ownFields }
+  if (!isDeepStrictEqual(yield* readJson(join(folder, "manifest.json")), manifest)) return false
+  const [own, shipped] = yield* Effect.forEach(
+    [folder, original],
+    (each) => fs.readFileString(join(each, "prover.mjs"))
+  )
+  return own === shipped
+}, Effect.orElseSucceed(() => false))

@@ -127,6 +127,20 @@ const pieces: Omit<Resumable<NoAnswer>, "askAgain"> = {
 export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> =>
   Effect.map(HttpClient.HttpClient, HttpClient.mapRequest(HttpClientRequest.prependUrl(url)))
 
+/** Streams a response's decompressed bytes, without resuming. */
+const wholeBody = (response: HttpClientResponse.HttpClientResponse): Stream.Stream<Uint8Array, NoAnswer> =>
+  bodyOf(response, Stream.mapError(response.stream, broken))
+
+/** Fails with the reason in a response that has an unexpected status. */
+export const refusalOf = Effect.fnUntraced(function*(
+  response: HttpClientResponse.HttpClientResponse
+): Effect.fn.Return<never, NoAnswer> {
+  const text = yield* Effect.orElseSucceed(collect(wholeBody(response)), () => "")
+  const quote = () => quoteRefusal(`it answered with status ${response.status}`, text, response.request.url)
+  const isTransient = response.status >= 500 || response.status === 408 || response.status === 429
+  return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), quote), isTransient })
+})
+
 /**
  * Sends a GET request, and streams the response's bytes. Fails if its status is not 200. The request ends with the
  * stream, and resumes after a break if the server allows it.
@@ -138,12 +152,7 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
     const response = yield* ask()
     if (response.status === 200 && canResume(response))
       return bodyOf(response, resuming(response, { ...pieces, askAgain: ask }))
-    const bytes = bodyOf(response, Stream.mapError(response.stream, broken))
-    if (response.status === 200) return bytes
-    const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
-    const quote = () => quoteRefusal(`it answered with status ${response.status}`, text, response.request.url)
-    const isTransient = response.status >= 500 || response.status === 408 || response.status === 429
-    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), quote), isTransient })
+    return response.status === 200 ? wholeBody(response) : yield* refusalOf(response)
   }))
 
 /** Fails if a stream sends nothing for some time. */
@@ -171,6 +180,14 @@ const answerTo = (client: HttpClient.HttpClient, question: string, most?: number
     orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
   })
 
+/** Fetches a text of at most `most` bytes from one server, within the time limits of a ledger's answer. */
+export const askText = (
+  url: string,
+  question: string,
+  most?: number
+): Effect.Effect<string, NoAnswer, HttpClient.HttpClient> =>
+  Effect.flatMap(clientOf(url), (client) => answerTo(client, question, most))
+
 /**
  * Fetches and decodes JSON from one server, within the limits of a ledger's answer. If the server refuses, the failure
  * has its reason.
@@ -183,7 +200,7 @@ export const askJson = <A, I>(
   schema: Schema.Codec<A, I>,
   most?: number
 ): Effect.Effect<A, { readonly reason: string }, HttpClient.HttpClient> =>
-  clientOf(url).pipe(Effect.flatMap((client) => answerTo(client, question, most)), Effect.flatMap(decoderOf(schema)))
+  Effect.flatMap(askText(url, question, most), decoderOf(schema))
 
 /** Makes the ledger of one server. Each question has a request of its own. */
 const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Duration) {

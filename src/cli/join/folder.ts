@@ -14,23 +14,29 @@ import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { readTexts, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { isFileLocked } from "../../platform/files/FileLock.ts"
 import { flagNameOf } from "../../prover/node/ConfigFlags.ts"
 import {
   keyFolders,
   merged,
+  type NodeConfig,
   nodeFields,
   readNodeConfig,
   readOwnFile,
   readOwnSources
 } from "../../prover/node/NodeConfig.ts"
+import { storeFile } from "../../prover/node/NodeFiles.ts"
 import { draftProver, type ProverDraft } from "../init.ts"
 import { provideMock } from "../init/keyConsent.ts"
 import { InitStopped, type ScopedStep, type Step } from "../init/questions.ts"
 import { plainKeyWarning } from "../init/summary.ts"
 import type { Prover } from "../launch/bond.ts"
 import { openBondFile } from "../launch/BondFile.ts"
+import { lockFile } from "../launch/daemon.ts"
 import { usualFile as config } from "../support/configuration.ts"
+import { printLines } from "../support/output.ts"
 import { configOverridesFromFlags, type Flags } from "./flags.ts"
+import { fetchForNewProver, followKeys, keyLinkOf } from "./keys.ts"
 
 export interface JoiningProver extends Prover {
   /** What the operator should know about a new key. */
@@ -56,13 +62,16 @@ const readProviders = Effect.fnUntraced(function*(given: Flags): Step<string | u
  * outside a development chain. The result's `write` saves them.
  */
 const draftNewProver = Effect.fnUntraced(
-  function*({ fields, link, ...given }: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+  function*(typed: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+    const { fields, link, ...given } = typed
     const texts = Record.getSomes(fields)
     const own = yield* readTexts(nodeFields, ({ name }) => texts[name], flagNameOf)
     const unset = { highestBaseFee: undefined, grossDailyBudget: undefined, provingCost: undefined }
     const keyFile = texts["l1.keyFile"] ?? "l1.key"
+    const keyLink = keyLinkOf(typed)
+    const fetched = keyLink && (yield* fetchForNewProver(typed, keyLink))
     const { address, key, ...draft } = yield* draftProver(
-      { ...given, ...unset, config, join: link, keyFile },
+      { ...given, ...unset, config, join: link, keyFile, ...fetched },
       own as object
     )
     const isSafe = key === undefined || key.isEncrypted || isDevelopmentChain(draft.rollup.chainId)
@@ -102,13 +111,17 @@ const warnOfStaleProviders = Effect.fnUntraced(function*({ l1 }: Flags): Step<vo
   yield* Effect.logWarning(`the node uses --l1, but other commands use the different \`l1.url\` in ${config}`)
 })
 
-/**
- * Loads the prover from the folder's `prover.json`, after restoring a missing `join.json` or mock proving-key folder.
- */
-const loadExistingProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+/** Reads the folder's `prover.json`, after restoring a missing `join.json` or mock proving-key folder. */
+const restoreNode = Effect.fnUntraced(function*(given: Flags): ScopedStep<NodeConfig> {
   yield* provideKnownCopy(given)
   const node = yield* readNodeConfig(config, configOverridesFromFlags(given))
   yield* provideMock(keyFolders(node.proving).map((folder) => relative(".", folder)))
+  return node
+})
+
+/** Loads the prover from the folder's `prover.json`. */
+const loadExistingProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<Omit<JoiningProver, "bondFile">> {
+  const node = yield* restoreNode(given)
   yield* warnOfStaleProviders(given)
   const address = node.l1.prover?.account ?? (yield* readSignerAddress(node.l1))
   return { node, address, rollup: yield* readJoinFile(node.l1.addressesFile), remarks: [], write: Effect.void }
@@ -128,5 +141,24 @@ export const openProverFolder = Effect.fnUntraced(function*(given: Flags): Scope
     } belongs to another rollup, with its data and its bond. Use another folder`
     return yield* new InitStopped({ reason })
   }
-  return { ...prover, bondFile }
+  yield* followKeys(given, prover.node)
+  return { ...prover, node: yield* readNodeConfig(config, configOverridesFromFlags(given)), bondFile }
 })
+
+/**
+ * Gives the link's new folders to a prover that already runs here. Returns false if none runs, or if the link brings
+ * nothing new. The node goes on proving meanwhile.
+ */
+export const updateRunningProver = Effect.fnUntraced(function*(given: Flags): ScopedStep<boolean> {
+  if (keyLinkOf(given) === undefined || !existsSync(config)) return false
+  const data = valueAt(yield* readOwnFields(given), "data")
+  const isJoinRunning = isFileLocked(lockFile)
+  if (!isJoinRunning && !(typeof data === "string" && isFileLocked(resolve(data, storeFile)))) return false
+  if (!(yield* followKeys(given, yield* restoreNode(given)))) return false
+  yield* printLines([
+    isJoinRunning
+      ? "The `lignum join` that runs in this folder now restarts its node with them, unless it has --keys."
+      : "Restart the node that runs in this folder, so that it uses them."
+  ])
+  return true
+}, Effect.scoped)

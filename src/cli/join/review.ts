@@ -75,7 +75,8 @@ const describeExpectedProfit = Effect.fnUntraced(function*(node: NodeConfig): Sc
   return work.pipe(Effect.timeout("30 seconds"), Effect.catch(unknown), waitingFor("the rollup's recent blocks"))
 })
 
-const keysCure = "A link brings no program. Get the proving-key folder from the rollup's team, and name it with --keys"
+const keysCure = "Get the rollup's current link from its team. If that link brings no proving-key folder, get the " +
+  "folder from the team, and name it with --keys"
 
 /**
  * Fails if the rollup allows keys whose proofs can be forged, the operator has not accepted them, and the node cannot

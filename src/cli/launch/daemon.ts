@@ -15,12 +15,15 @@ import { withPlainLog, withUntimedLog } from "../support/log.ts"
 import { isPermanent, keepTrying } from "./keepTrying.ts"
 import { withPasswordCache, type Passwords } from "./passwords.ts"
 
+/** The file that a running `lignum up` or `lignum join` keeps locked. */
+export const lockFile = "lignum.lock"
+
 /**
  * Locks the folder until the scope closes. The lock file is in the folder, because a service and a shell may have
  * different temporary folders.
  */
 const lockFolder = Effect.fnUntraced(function*(folder: string): Effect.fn.Return<void, Error, Scope.Scope> {
-  const file = resolve(folder, "lignum.lock")
+  const file = resolve(folder, lockFile)
   const lock = yield* Effect.try({ try: () => tryLockFile(file), catch: writeFailed(file) })
   if (lock === undefined) {
     const reason = "`lignum up` or `lignum join` already runs in this folder. Stop that command first"

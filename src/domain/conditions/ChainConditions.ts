@@ -13,13 +13,14 @@ import { accessCure } from "./Access.ts"
 import { kind } from "./Kind.ts"
 
 export const prepareUpgrade =
-  "Get the new proving-key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
-  "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. " +
+  "Get the new link from the rollup's team, and run `lignum join` with it in the node's folder. That fetches the new " +
+  "proving-key folder, and asks you. If the link brings none, get the folder from the team, add it to `proving.keys` " +
+  "beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. " +
   "Under `lignum up`, only restart `up`, which takes the folder from rollup.json."
 
 const askForKeys =
-  "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
-  "and restart the node. Until then, this node settles nothing."
+  "Ask the rollup's team which proving keys and which version of lignum to use. Run `lignum join` with its current " +
+  "link, or add new keys to `proving.keys` and restart the node. Until then, this node settles nothing."
 
 const unplannedScheme = "If the team has not planned this change, the keys of its governor or its validators are " +
   "stolen: see docs/rollup/decisions.md#recover-from-stolen-keys."

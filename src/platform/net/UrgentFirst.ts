@@ -37,6 +37,12 @@ export const pageTurn: Effect.Effect<void> = queueOf(roundsPerPage)
 /** Waits in the queue of file chunks. A download runs it before each chunk. */
 export const fileTurn: Effect.Effect<void> = queueOf(1)
 
+/**
+ * Waits in the queue of a proving-key folder's chunks, before `fileTurn`. All such downloads together then get no more
+ * turns than one download of a witness.
+ */
+export const keyTurn: Effect.Effect<void> = queueOf(2)
+
 const byRoute = new Map<string, Effect.Effect<void>>()
 
 /**

@@ -108,3 +108,28 @@ export const admitCommands = Effect.fnUntraced(function*(
   const commands = yield* expectAcceptedCommands(data, folders, code)
   if (commands !== undefined) yield* writeJson(join(data, commandsFile), { commands }, 0o600)
 })
+
+/**
+ * Returns a sentence for each command in folders that a link has brought, and the code that accepts those commands. The
+ * code covers the link's digest, so it accepts no other files.
+ */
+export const describeFetchedCommands = (
+  folders: ReadonlyArray<string>,
+  digest: string
+): Effect.Effect<{ readonly lines: ReadonlyArray<string>; readonly code: string }, never, FileSystem.FileSystem> =>
+  Effect.map(readCommands(folders), ({ found }) => ({
+    lines: found.map(describe),
+    code: codeOf([[digest], ...found.map(({ command }) => command)])
+  }))
+
+/** Adds the commands of folders that the operator has just allowed to the record of a node that has started before. */
+export const acceptCommands = Effect.fnUntraced(function*(
+  data: string,
+  folders: ReadonlyArray<string>
+): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
+  const file = join(data, commandsFile)
+  if (!existsSync(file)) return
+  const { commands } = yield* readConfigurationFile(Accepted, file)
+  const { found } = yield* readCommands(folders)
+  yield* writeJson(file, { commands: [...commands, ...found.map(({ command }) => command)] }, 0o600)
+})

@@ -56,8 +56,8 @@ const announce = Effect.fnUntraced(
     const consent = revivals.length === 0 ? "" : `. If its keys are sound, add ${switchOnFlags(revivals, named)}`
     yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}${consent}`)
     yield* Effect.logInfo(
-      `if the keys change, tell the provers to fetch the new keys before ${from}. ` +
-        "A node that has the new proving-key folder beside the present one in `proving.keys` changes over by itself"
+      `if the keys change, tell the provers to fetch the new keys before ${from}, by running \`lignum join\` with the ` +
+        "link that `propose upgrade` has printed. A node that has the new proving-key folder changes over by itself"
     )
   }
 )

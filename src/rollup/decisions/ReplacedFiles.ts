@@ -10,7 +10,7 @@ import { keccak256 } from "viem"
 import { JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { fingerprintOf, matchFingerprint, withEarlierValues } from "../../chains/link/Fields.ts"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
-import { linkOf } from "../link/Link.ts"
+import { publishedLinkOf } from "../link/Link.ts"
 import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
 import { writeDurably } from "../../platform/files/DurableFile.ts"
@@ -38,7 +38,7 @@ export const replaceJoinFile = Effect.fnUntraced(function*(path: string, stated:
   const isSame = before !== undefined && Schema.toEquivalence(JoinFile)(before, next)
   if (!isSame && (yield* (yield* FileSystem.FileSystem).exists(path))) yield* keepCopy(path, "earlier")
   yield* writeJoinFile(path, next)
-  const link = linkOf(next)
+  const link = publishedLinkOf(path, next)
   if (before === undefined || link === undefined || matchFingerprint(next, fingerprintOf(before))) return
   yield* Effect.logWarning(`newcomers can no longer use the rollup's earlier link. Publish the new one: ${link}`)
 })

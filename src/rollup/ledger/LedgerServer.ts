@@ -16,6 +16,7 @@ import {
   answer,
   answerBytes,
   answerLines,
+  answerRange,
   encoderOf,
   refuse,
   refuseForNow,
@@ -54,25 +55,6 @@ export const plainBytes = (number: BlockNumber, { bytes, isGzip }: StoredBytes):
   const onError = () => new LedgerUnavailable({ number, reason: `the witness file of block ${number} is damaged` })
   return isGzip ? NodeStream.pipeThroughDuplex(bytes, { evaluate: createGunzip, onError }) : bytes
 }
-
-/**
- * Sends a file, or its rest for a `Range: bytes=N-` request. HTTP lets a server answer any other kind of range with the
- * whole file.
- */
-const answerRange = Effect.fnUntraced(function*({ file: { sha256, size }, from }: Ranges) {
-  const { headers } = yield* HttpServerRequest.HttpServerRequest
-  const etag = `"${sha256}"`
-  const start = Number(/^bytes=(\d+)-$/.exec(headers["range"] ?? "")?.[1])
-  const isPart = start < size && (headers["if-range"] ?? etag) === etag
-  const response = yield* answerBytes(from(isPart ? start : 0))
-  if (response.status !== 200) return response
-  const offer = HttpServerResponse.setHeaders(response, { "accept-ranges": "bytes", etag })
-  if (!isPart) return offer
-  return HttpServerResponse.setStatus(
-    HttpServerResponse.setHeader(offer, "content-range", `bytes ${start}-${size - 1}/${size}`),
-    206
-  )
-})
 
 /** Sends a witness file. A compressed one stays compressed if the client accepts gzip. */
 const answerFile = Effect.fnUntraced(function*(open: OpenFile, number: BlockNumber) {

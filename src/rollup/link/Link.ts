@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import { JoinFile } from "../../chains/JoinFile.ts"
 import { fingerprintOf, publicPart, withoutPassword } from "../../chains/link/Fields.ts"
+import { readCurrentDigest } from "./PublishedKeys.ts"
 
 /**
  * Returns the rollup's link: a server's URL with the rollup's fingerprint.
@@ -15,6 +16,16 @@ export function linkOf(join: JoinFile, url: string): string
 export function linkOf(join: JoinFile, url?: string): string | undefined
 export function linkOf(join: JoinFile, url = join.validators?.[0]?.url): string | undefined {
   return url && `${withoutPassword(url).replace(/\/$/, "")}/#${fingerprintOf(join)}`
+}
+
+/**
+ * Like {@link linkOf}, with the digest of the proving-key folders that are published beside the file `joinPath`, if
+ * there are any.
+ */
+export const publishedLinkOf = (joinPath: string, join: JoinFile, url?: string): string | undefined => {
+  const link = linkOf(join, url)
+  const digest = readCurrentDigest(joinPath)
+  return link && digest ? `${link}-${digest}` : link
 }
 
 /** The answer to `GET /join.json`. */

@@ -14,6 +14,8 @@ export interface About {
   readonly leaveDelay: number
   /** The fingerprint of the rollup's current link. */
   readonly fingerprint: string
+  /** The digest in that link. Absent if this server has no proving-key folder to give out. */
+  readonly digest?: string
   /** Whether the fingerprint in the request is of this rollup. `null` if the request has none. */
   readonly isFingerprintValid: boolean | null
   /** What `/locate` takes at this server. */

@@ -3,6 +3,7 @@
  */
 import { Effect, Fiber, Schema, type Scope } from "effect"
 import { fingerprintOf, matchFingerprint } from "../../chains/link/Fields.ts"
+import { readCurrentDigest } from "../link/PublishedKeys.ts"
 import type { Source } from "../sources/Source.ts"
 import type { WatchOptions } from "../watch/Watcher.ts"
 import type { About } from "./About.ts"
@@ -20,7 +21,7 @@ const fetchChainId = (source: Source | undefined): Effect.Effect<number | null> 
 
 /** Returns a function from the fingerprint in a visitor's link to the answer. */
 export const makeAbout = Effect.fnUntraced(function*(
-  { join: first, own, running }: WatchOptions
+  { join: first, joinPath, own, running }: WatchOptions
 ): Effect.fn.Return<(fingerprint: string | undefined) => Effect.Effect<About>, never, Scope.Scope> {
   const scope = yield* Effect.scope
   const cached = yield* Effect.cachedWithTTL(fetchChainId(own?.source), "1 minute")
@@ -28,6 +29,7 @@ export const makeAbout = Effect.fnUntraced(function*(
   return Effect.fnUntraced(function*(given: string | undefined): Effect.fn.Return<About> {
     const join = running?.stated ?? first
     const { bond, leaveDelay } = join.rollup.parameters
+    const digest = joinPath && readCurrentDigest(joinPath)
     return {
       l2: join.source
         ? { kind: join.source.kind, chainId: yield* l2ChainId, startBlock: join.source.start.height }
@@ -35,7 +37,8 @@ export const makeAbout = Effect.fnUntraced(function*(
       bond: `${bond}`,
       leaveDelay: 1_000 * leaveDelay,
       fingerprint: fingerprintOf(join),
-      isFingerprintValid: given ? matchFingerprint(join, given.toLowerCase()) !== undefined : null,
+      ...digest && { digest },
+      isFingerprintValid: given ? matchFingerprint(join, given.toLowerCase().split("-")[0]!) !== undefined : null,
       locates: own === undefined ? null : own.source.findBlock ? "hashes" : "numbers"
     }
   })

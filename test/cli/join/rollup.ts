@@ -25,8 +25,9 @@ export const ok = Effect.fnUntraced(function*(...words: ReadonlyArray<string>) {
 /**
  * @param url of the validator
  * @param run runs the commands that make the key and deploy, and returns their standard output
+ * @param fields of `rollup.json` that replace the usual ones
  */
-export const deployedRollup = Effect.fnUntraced(function*(url: string, run = ok) {
+export const deployedRollup = Effect.fnUntraced(function*(url: string, run = ok, fields = {}) {
   const l1 = (yield* Anvil.start({ port: 0, chainId: hoodi })).url
   const chain = createTestClient({ mode: "anvil", transport: http(l1), cacheTime: 0 }).extend(publicActions)
   yield* Effect.forkScoped(mineEvery(l1, "500 millis"))
@@ -59,7 +60,8 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string, run = ok)
     blockGas: 30_000_000,
     blockTime: "6 seconds",
     checkpointInterval: 1,
-    settling: { blocksPerUpdate: 1, maxBlocks: 8 }
+    settling: { blocksPerUpdate: 1, maxBlocks: 8 },
+    ...fields
   }
   const configure = (changes: object = {}): void => {
     writeFileSync(team.at("rollup.json"), JSON.stringify({ ...file, ...changes }))

@@ -40,8 +40,9 @@ const earningsText = (summary: Summary): string => {
  * Returns the command to join, with the link quoted for a shell. The link has the address by which the visitor has
  * reached this page.
  */
-const joinCommandOf = ({ fingerprint, isFingerprintValid }: About): string => {
-  const link = location.origin + location.pathname + (isFingerprintValid ? location.hash : `#${fingerprint}`)
+const joinCommandOf = ({ digest, fingerprint, isFingerprintValid }: About): string => {
+  const current = digest === undefined ? `#${fingerprint}` : `#${fingerprint}-${digest}`
+  const link = location.origin + location.pathname + (isFingerprintValid ? location.hash : current)
   return `lignum join '${link.replaceAll("'", "%27")}'`
 }
 
