@@ -14,6 +14,7 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { mineEvery } from "../../../src/devnet/Chain.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { blocksOf } from "../../e2e/documents/guideBlocks.ts"
 import { textOf } from "../../e2e/documents/pages.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 import { writeCommandKeys } from "../../rollup/link/keyFolders.ts"
@@ -56,7 +57,7 @@ it.live("a stranger joins an EVM L2 whose prover is a command, and follows an up
     yield* killed.stop("SIGKILL")
     const refused = yield* stranger.run(...joinWith(link))
     expect(refused.code, refused.text).toBe(2)
-    expect(refused.text).toMatch(new RegExp(`starts the program node prover.mjs[^]*the digest ${digest}`))
+    expect(refused.text).toMatch(new RegExp(`starts the program .node prover.mjs[^]*the digest ${digest}`))
     expect(existsSync(stranger.at("prover.json"))).toBe(false)
     const first = [...joinWith(link), "--accept-command", codeIn(refused.text)]
     const joining = yield* stranger.start(...first)
@@ -76,9 +77,10 @@ it.live("a stranger joins an EVM L2 whose prover is a command, and follows an up
     yield* joining.says(/SuccessorNamed[^]*run `lignum join` with it/)
 
     const before = stranger.json("prover.json")
-    const withOldCode = yield* stranger.run("join", next, "--yes", "--accept-command", codeIn(refused.text))
+    const follow = blocksOf("docs/prover/maintenance.md").follow.trim().replace("LINK", next).split(" ").slice(1)
+    const withOldCode = yield* stranger.run(...follow, "--yes", "--accept-command", codeIn(refused.text))
     expect([withOldCode.code, stranger.json("prover.json")], withOldCode.text).toEqual([2, before])
-    const followed = yield* stranger.run("join", next, "--accept-command", codeIn(withOldCode.text))
+    const followed = yield* stranger.run(...follow, "--accept-command", codeIn(withOldCode.text))
     expect(followed.code, followed.text).toBe(0)
     const [active] = before.proving.keys
     const both = [active, expect.stringMatching(/^keys-\w{12}$/)]
@@ -100,7 +102,7 @@ it.live("a stranger joins an EVM L2 whose prover is a command, and follows an up
     const late = yield* newMachine
     const stale = yield* late.run(...joinWith(link))
     expect([stale.code, stale.text]).toEqual([2, expect.stringContaining("is from before an upgrade")])
-    expect((yield* late.run(...joinWith(next))).text).toContain("starts the program node prover.mjs 0")
+    expect((yield* late.run(...joinWith(next))).text).toContain("starts the program `node prover.mjs 0`")
     expect(globSync("**/proving.bin", { cwd: late.folder })).toEqual([])
   }).pipe(Effect.provide(NodeServices.layer)))
 
@@ -135,7 +137,9 @@ it.live("a stranger joins the counter example, and is paid for a real Groth16 pr
     yield* until("the sequencer answers", async () => (await fetch(`http://127.0.0.1:${port}`)).ok)
     const add = Effect.promise(() => fetch(`http://127.0.0.1:${port}`, { method: "POST", body: "1000" }))
     yield* Effect.forkScoped(Effect.forever(Effect.delay(add, "2 seconds")))
-    const [, link] = yield* (yield* team.start("watch", "--l1", l1, "--port", "0")).says(linkWithDigest)
+    const [, link] = yield* (yield* team.start("watch", "--join", "join.json", "--l1", l1, "--port", "0")).says(
+      linkWithDigest
+    )
 
     const stranger = yield* newMachine
     const joining = yield* stranger.start("join", link, "--l1", l1, "--yes")

@@ -21,6 +21,7 @@ export const guideBlocks = {
     node: ["Step by step", /lignum node/]
   },
   "docs/prover/maintenance.md": {
+    follow: ["A new program"],
     backUp: ["Back up and restore"],
     leave: ["Leave", /leave/],
     withdraw: ["Leave", /withdraw/]
