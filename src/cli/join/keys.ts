@@ -8,11 +8,11 @@
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Array, Effect, FileSystem, Option } from "effect"
 import { applyEdits, modify } from "jsonc-parser"
-import { existsSync } from "node:fs"
+import { existsSync, globSync } from "node:fs"
 import { basename, join, relative, resolve } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
-import { digestOf, type IndexedFolder, sizeOf } from "../../chains/link/KeyIndex.ts"
+import { digestOf, type IndexedFolder, type KeyIndex, sizeOf } from "../../chains/link/KeyIndex.ts"
 import { confineAddress, hostOf, parseLink, zonesOfLink } from "../../chains/link/Origin.ts"
 import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { transienceOf } from "../../platform/errors/Transient.ts"
@@ -79,6 +79,29 @@ const obtainIndex = Effect.fnUntraced(function*(link: KeyLink) {
   return { ...yield* decodeIndex(text), isFollowed, markFollowed }
 })
 
+/** A folder of an index, with the link under which the server has it. */
+interface Offered extends KeyFolder {
+  readonly entry: IndexedFolder
+  readonly link: KeyLink
+}
+
+/** Returns an index's folders. Of two with the same keys, the later one is a successor's, and has the newer program. */
+const foldersIn = ({ folders }: KeyIndex, link: KeyLink): ReadonlyArray<Offered> =>
+  Array.dedupeWith(folders.toReversed(), hasSameKeys).toReversed().map((entry) => {
+    return { ...entry, entry, link, folder: pathOf(entry) }
+  })
+
+/** Reads the folders of all links that the prover has followed. */
+const readFollowed = Effect.fnUntraced(function*({ server }: KeyLink): Step<ReadonlyArray<Offered>> {
+  const fs = yield* FileSystem.FileSystem
+  const read = Effect.fnUntraced(function*(path: string) {
+    const text = yield* fs.readFileString(path)
+    const digest = digestOf(text)
+    return basename(path, ".json") === digest ? foldersIn(yield* decodeIndex(text), { digest, server }) : []
+  })
+  return (yield* Effect.forEach(globSync(join(stateFolder, "*.json")), read)).flat()
+})
+
 /** Lets one command at a time fetch folders and edit `proving.keys`, until the scope closes. */
 const lockDownloads = Effect.fnUntraced(function*(): ScopedStep<void> {
   yield* makeFolder(stateFolder)
@@ -91,11 +114,9 @@ const lockDownloads = Effect.fnUntraced(function*(): ScopedStep<void> {
 
 /** Makes sure that an index's folder is on the disk, and that its manifest has the keys that L1 was asked about. */
 const provideFolder = Effect.fnUntraced(function*(
-  link: KeyLink,
-  entry: IndexedFolder,
+  { entry, folder, link }: Offered,
   similar: ReadonlyArray<string>
 ): Step<void> {
-  const folder = pathOf(entry)
   const name = basename(folder)
   if (!(yield* isIntact(folder, entry))) {
     const size = sizeOf(entry.files)
@@ -156,15 +177,19 @@ const fetchFolders = Effect.fnUntraced(function*(link: KeyLink, prover: Prover):
   const index = yield* Effect.catchTag(obtainIndex(link), "KeysRefused", Effect.succeed)
   if (index instanceof KeysRefused)
     return { folders: prover.folders, problem: index.message, markFollowed: Effect.void }
-  const { folders: entries, isFollowed, markFollowed } = index
+  const { isFollowed, markFollowed } = index
+  const offered = foldersIn(index, link)
   const present = yield* readFolders(prover.folders)
-  const isNeeded = Effect.fnUntraced(function*(entry: IndexedFolder) {
-    if (prover.folders.includes(pathOf(entry))) return !(yield* isIntact(pathOf(entry), entry))
-    return !present.some((each) => hasSameKeys(each, entry) && (isFollowed || !isFetched(each.folder)))
-  })
-  // A successor's folder comes later in the index, and has the newer program for the same keys.
-  const newest = Array.dedupeWith(entries.toReversed(), hasSameKeys).toReversed()
-  const needed = (yield* Effect.filter(newest, isNeeded)).map((entry) => ({ ...entry, entry, folder: pathOf(entry) }))
+  const isListed = ({ folder }: Offered): boolean => prover.folders.includes(folder)
+  const listed = Array.dedupeWith(
+    [...offered, ...yield* readFollowed(link)].filter(isListed),
+    (one, other) => one.folder === other.folder
+  )
+  const hasEquivalent = (keys: Keys): boolean =>
+    [...present, ...listed].some((each) => hasSameKeys(each, keys) && (isFollowed || !isFetched(each.folder)))
+  const lacking = offered.filter((each) => !isListed(each) && !hasEquivalent(each))
+  const damaged = yield* Effect.filter(listed, ({ entry, folder }) => Effect.map(isIntact(folder, entry), (is) => !is))
+  const needed = Array.dedupeWith([...lacking, ...damaged], hasSameKeys)
   if (needed.length === 0) return { folders: prover.folders, markFollowed }
 
   const { next, now } = yield* Effect.mapError(
@@ -174,7 +199,7 @@ const fetchFolders = Effect.fnUntraced(function*(link: KeyLink, prover: Prover):
   const isAccepted = (keys: Keys): boolean => [...now, ...next?.taken ?? []].some((each) => hasSameKeys(each, keys))
   const wanted = needed.filter(isAccepted)
   if (wanted.length > 0) yield* lockDownloads()
-  for (const { entry } of wanted) yield* provideFolder(link, entry, prover.folders)
+  for (const each of wanted) yield* provideFolder(each, prover.folders)
 
   const isKept = (folder: string): boolean => {
     // Without a new folder, only a damaged one of no use goes.
@@ -184,7 +209,7 @@ const fetchFolders = Effect.fnUntraced(function*(link: KeyLink, prover: Prover):
     return keys !== undefined && isAccepted(keys) && !wanted.some((each) => hasSameKeys(each, keys))
   }
   const folders = Array.dedupe([...prover.folders.filter(isKept), ...wanted.map(({ folder }) => folder)])
-  const problem = isAccepted(newest.at(-1)!) ? undefined : refusedByL1
+  const problem = offered.slice(-1).every(isAccepted) ? undefined : refusedByL1
   return { folders, problem, lacksActive: now.length === 0, markFollowed }
 })
 

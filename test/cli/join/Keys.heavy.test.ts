@@ -93,11 +93,14 @@ it.live("a stranger joins an EVM L2 whose prover is a command, and follows an up
     yield* until("the successor is installed", isInstalled, { every: "5 seconds" })
     yield* awaitCredit(chain, json.vault, account)
 
-    // A service still has the first link, and its operator has deleted the folder of no use.
+    // A service still has the first link, and its operator has deleted the old folder, and edited the new one.
     yield* joining.stop("SIGTERM")
     rmSync(stranger.at(active), { recursive: true })
-    yield* (yield* stranger.start(...first)).says(/NodeRunning/)
-    expect(stranger.json("prover.json").proving.keys).toEqual([expect.not.stringContaining(active)])
+    const [, successor] = stranger.json("prover.json").proving.keys
+    writeFileSync(stranger.at(`${successor}/prover.mjs`), "")
+    yield* (yield* stranger.start(...first)).says(/is restored[^]*NodeRunning/)
+    expect(stranger.json("prover.json").proving.keys).toEqual([successor])
+    expect(stranger.read(`${successor}/prover.mjs`)).toBe(team.read("keys-2/prover.mjs"))
 
     const late = yield* newMachine
     const stale = yield* late.run(...joinWith(link))
