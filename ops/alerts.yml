@@ -440,7 +440,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys."
-          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new proving-key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Under `lignum up`, only restart `up`, which takes the folder from rollup.json. Runbook: docs/prover/maintenance.md#a-new-program"
+          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new link from the rollup's team, and run `lignum join` with it in the node's folder. That fetches the new proving-key folder, and asks you. If the link brings none, get the folder from the team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself. Under `lignum up`, only restart `up`, which takes the folder from rollup.json. Runbook: docs/prover/maintenance.md#a-new-program"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumHostLacksKeys
         expr: "lignum_condition{code=\"HostLacksKeys\"} == 1"
@@ -456,7 +456,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 has no verifier for this node's proofs, as after an upgrade to other proving keys."
-          description: "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, and restart the node. Until then, this node settles nothing."
+          description: "Ask the rollup's team which proving keys and which version of lignum to use. Run `lignum join` with its current link, or add new keys to `proving.keys` and restart the node. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofRefused
         expr: "lignum_condition{code=\"ProofRefused\"} == 1"

@@ -8,7 +8,8 @@ import { readJoinFile } from "../../chains/JoinFile.ts"
 import { type IndexedFolder, KeyIndexText } from "../../chains/link/KeyIndex.ts"
 import { isUnchangedMock } from "../../devnet/MockKeys.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
-import { indexFolder, rewrittenFile } from "../../rollup/link/FolderIndex.ts"
+import { teamsFile } from "../../proofs/command/Measurement.ts"
+import { indexFolder } from "../../rollup/link/FolderIndex.ts"
 import { storePublication } from "../../rollup/link/PublishedKeys.ts"
 import { explainFailure } from "../launch/keepTrying.ts"
 
@@ -28,8 +29,9 @@ const describeFolder = Effect.fnUntraced(function*(base: string, folder: string)
   const listed = Array.from(leftOut, ([name, objection]) => `${name}, which ${objection}`)
   if (listed.length > 0) yield* Effect.logWarning(`the link brings ${folder} without ${listed.join("; ")}`)
   const fs = yield* FileSystem.FileSystem
+  // `check prover` may write the measurement again after the link is published.
   const kept = yield* Effect.forEach(
-    entry.files.filter(({ name }) => name === rewrittenFile),
+    entry.files.filter(({ name }) => name === teamsFile),
     ({ name, sha256 }) =>
       Effect.map(fs.readFile(resolve(path, name)), (bytes) => [sha256, Buffer.from(bytes).toString("base64")] as const)
   )

@@ -44,7 +44,7 @@ export const Measurement = Schema.Struct({
 })
 export type Measurement = typeof Measurement.Type
 
-const teamsFile = "measurement.json"
+export const teamsFile = "measurement.json"
 
 /**
  * Returns the path of a prover's own measurement, or without `data` the path of the team's.

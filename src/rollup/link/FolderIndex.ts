@@ -17,11 +17,9 @@ import {
 } from "../../chains/link/KeyIndex.ts"
 import { followLinks, isNamedLikeSecret, isWithin } from "../../platform/files/ResolveInside.ts"
 import { readCommandManifest, readManifestDocument } from "../../proofs/command/CommandManifest.ts"
+import { teamsFile } from "../../proofs/command/Measurement.ts"
 import { verifierSourceFile } from "../../proofs/honk/HonkManifest.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
-
-/** The team's measurement. `check prover` may write it again after a link is published. */
-export const rewrittenFile = "measurement.json"
 
 interface Selection {
   /** The paths of the files that travel, relative to the folder. */
@@ -95,7 +93,7 @@ const filesNamedIn = (json: unknown): ReadonlyArray<string> => {
 
 /** Selects the files of Groth16 or UltraHonk keys. Their manifest lists them, so no file of a ceremony travels. */
 const selectListed = (folder: string, manifest: unknown): Selection => {
-  const optional = [rewrittenFile, verifierSourceFile].filter((name) => existsSync(join(folder, name)))
+  const optional = [teamsFile, verifierSourceFile].filter((name) => existsSync(join(folder, name)))
   const names = ["manifest.json", ...optional, ...new Set(filesNamedIn(manifest))]
   for (const name of names) resolveFile(folder, name)
   return { names, leftOut: new Map() }
