@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** Strangers who have nothing but a rollup's link. No one edits or copies a file of theirs. */
+/** Strangers who have nothing but a rollup's link (LK-12). No one edits or copies a file of theirs. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"

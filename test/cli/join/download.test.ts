@@ -1,6 +1,6 @@
 /**
- * The download of a proving-key folder, against a hostile server on loopback. An interruption stands in for a kill, and
- * a write that stops halfway with ENOSPC for a full disk.
+ * The download of a proving-key folder (LK-11), against a hostile server on loopback. An interruption stands in for a
+ * kill, and a write that stops halfway with ENOSPC for a full disk.
  */
 import { expect, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, Logger, Random } from "effect"

@@ -1,4 +1,4 @@
-/** What a team's link brings of its proving-key folders, and what its server gives out. */
+/** What a team's link brings of its proving-key folders, and what its server gives out (LK-9, LK-10). */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -95,7 +95,7 @@ it.live.each([
   ["a program that looks secret", ({ at }) => chmodSync(at("keys/prover.mjs"), 0o600), /needs prover.mjs, which only/],
   ["the team's own files", ({ write }) => write("keys/rollup.json", "{}"), /a folder of their own/],
   ["9 GiB", ({ at, write }) => (write("keys/a", ""), truncateSync(at("keys/a"), 9 * 2 ** 30)), /over 8 GiB/]
-])("a folder with %s does not travel, and the team learns why", ([_, spoil, reason]) =>
+])("a folder with %s does not travel, and the team learns why", ([, spoil, reason]) =>
   Effect.gen(function*() {
     const team = yield* teamWithKeys
     yield* team.publish
