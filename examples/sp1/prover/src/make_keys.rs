@@ -200,7 +200,8 @@ fn add_program(draft: &Path, name: &str, file: &Path) -> Result<(statement::Prog
     Ok((sp1::program_key(&verifying_key)?, Hex(sha256(&elf))))
 }
 
-/// The limits of time and memory were measured with small blocks on two cores.
+/// The memory was measured with small blocks on a CPU. The time limits only let a first proof finish
+/// there, and lignum raises them by what `lignum check prover` measures.
 fn manifest(program: &Program, options: &Options, development: bool) -> Value {
     let quick = options.quick;
     let mut manifest = json!({
@@ -213,18 +214,14 @@ fn manifest(program: &Program, options: &Options, development: bool) -> Value {
         "developmentOnly": development,
         "maxBlocks": MAX_BATCHES,
         "maxHeaders": 256,
-        "timeouts": { "silence": "2 minutes", "encode": "3 hours" },
+        "timeouts": { "silence": "2 minutes", "prove": "2 hours", "encode": "3 hours" },
     });
     if options.genesis.is_some() {
         let is_op_evm = options.op_node_config.is_some();
         manifest["maxBlockGas"] = json!(if is_op_evm { MAX_GAS_OF_OP_EVM } else { MAX_GAS_OF_EVM });
-        // The costliest known batch takes about 90 minutes at the speed that lignum assumes.
-        manifest["timeouts"]["prove"] = json!("2 hours");
     }
     if !quick {
         manifest["maxProofBytes"] = json!(1_500_000);
-        manifest["durations"] =
-            json!({ "prove": "25 minutes", "merge": "12 minutes", "encode": "30 minutes" });
         manifest["memory"] = json!({ "prove": 21_500, "merge": 20_000, "encode": 17_500 });
     }
     manifest
