@@ -105,16 +105,38 @@ circuit() {
   "$out/bin/lignum-sp1" circuit contract "$folder"
 }
 
+# Finds within seconds what would stop the server's build, or its start, much later.
+check_cuda() {
+  local tool trial="$out/cuda/trial"
+  for tool in nvcc make g++ go; do
+    command -v "$tool" > /dev/null || fail "SP1's server for GPUs needs the CUDA toolkit, make, g++ and Go, and $tool is not on the PATH."
+  done
+  [[ $(nvcc --version) =~ release\ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 12)) ||
+    fail "SP1's server for GPUs needs CUDA 12 or later, and $(command -v nvcc) is older."
+  export CUDA_PATH="${CUDA_PATH:-$(dirname "$(dirname "$(realpath "$(command -v nvcc)")")")}"
+  mkdir -p "$out/cuda"
+  echo 'int main() {}' > "$trial.cu"
+  nvcc -std=c++20 -c "$trial.cu" -o "$trial.o" ||
+    fail "nvcc cannot compile with this machine's g++. Install a newer CUDA, or put a g++ that it accepts first on the PATH."
+  g++ "$trial.o" -o "$trial" -L"$CUDA_PATH/lib64" -L"$CUDA_PATH/lib" -Wl,--no-as-needed -lcudart -lcudadevrt -lgomp ||
+    fail "CUDA's libraries are not in $CUDA_PATH. Set CUDA_PATH to the toolkit's folder."
+  "$trial" || fail "programs do not find CUDA's libraries. Add their folder in $CUDA_PATH to LD_LIBRARY_PATH, for the node too."
+}
+
 # cargo checks the hash of each crate. SP1's own client would download a binary, and check nothing.
-cuda() {
-  command -v nvcc > /dev/null || fail "SP1's server for GPUs needs the CUDA toolkit, and nvcc is not on the PATH."
-  prover
-  command -v cmake > /dev/null || install_tools "$out/cmake" cmake
+gpu_server() {
   # The command's runner is built for a short compilation, and a GPU would wait for it.
   local runner="$out/bin/sp1-gpu-runner"
+  # The system's CMake may be too old.
+  install_tools "$out/cmake" 'cmake>=3.24'
+  CMAKE="$out/cmake/bin/cmake" host_cargo install --locked --root "$out" --target-dir "$out/cuda" sp1-gpu-server@6.10.0
   host_cargo build --locked --release --target-dir "$out/cuda" --package sp1-core-executor-runner-binary --bins
   install "$out/cuda/release/sp1-core-executor-runner-binary" "$runner"
-  PATH="$PATH:$out/cmake/bin" host_cargo install --locked --root "$out" --target-dir "$out/cuda" sp1-gpu-server@6.10.0
+}
+
+cuda() {
+  gpu_server
+  prover
 }
 
 stand-in() {
@@ -128,4 +150,5 @@ for part in "$@"; do
     fail "there is no part \"$part\". Name prover, programs, tests, circuit, cuda or stand-in."
 done
 command -v cargo > /dev/null || fail "it needs Rust 1.100, and finds no cargo."
+[[ " $* " != *" cuda "* ]] || check_cuda
 for part in "$@"; do "$part"; done
