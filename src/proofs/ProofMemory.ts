@@ -11,13 +11,14 @@ export type MemoryRule = (kind: ProofKind, gas: bigint) => number
 /** MiB for each request of a prover. An absent one fits any host. */
 export type StatedMemory = Partial<Readonly<Record<"prove" | "merge" | "encode", number>>>
 
+/** What a running prover states. `resident` is what it keeps between requests, and the others come on top of it. */
+export type OfferedMemory = StatedMemory & { readonly resident?: number }
+
 const requests = { block: "prove", merge: "merge", submission: "encode" } as const
 
-/**
- * Returns a rule that gives the stated MiB for each kind of proof. It gives 0 for ancestry proofs and unstated kinds.
- */
-export const statedMemory = (memory: StatedMemory = {}): MemoryRule => (kind) =>
-  kind === "ancestry" ? 0 : memory[requests[kind]] ?? 0
+/** Returns a rule that gives the stated MiB for each kind of proof, with the resident ones. Ancestry proofs need 0. */
+export const statedMemory = (memory: OfferedMemory = {}): MemoryRule => (kind) =>
+  kind === "ancestry" ? 0 : (memory.resident ?? 0) + (memory[requests[kind]] ?? 0)
 
 /** A circuit's prover gas is its constraints. They take about 100 MB per 2^15, beside an idle thread's 128. */
 export const circuitMemory: MemoryRule = (_, gas) => 128 + Number(gas / (2n ** 15n / 100n))

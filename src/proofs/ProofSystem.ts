@@ -8,7 +8,7 @@ import type { BlockWitness } from "../domain/BlockWitness.ts"
 import type { Address, Bytes32, HexBytes } from "../domain/Hash.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../domain/Proof.ts"
 import type { ProofTimes } from "../domain/ProofTimes.ts"
-import type { MemoryRule } from "./ProofMemory.ts"
+import type { MemoryRule, OfferedMemory } from "./ProofMemory.ts"
 
 /**
  * Proving did not end in a proof that verifies. `retry` tells whether the same inputs may succeed on another attempt
@@ -77,20 +77,19 @@ export interface Submission {
 
 export type SystemPart = "prover" | "verifier"
 
-/**
- * The capacity and the memory that a running prover reports for this host. They replace `capacity` and `memoryFor`
- * there.
- */
+/** What a running prover reports for this host. It replaces `capacity` there, and `memoryFor` follows it. */
 export interface ProverOffer {
   readonly capacity: number
-  /** The MiB of its largest proof. Undefined if they are as the system states. */
-  readonly memory: number | undefined
+  /** Undefined if it is as the system states. */
+  readonly memory: OfferedMemory | undefined
 }
 
 /** A prover that stays running from its first request on. */
 export interface Resident {
   /** Emits what the prover reports at each start. */
   readonly offers: Stream.Stream<ProverOffer>
+  /** The memory for a proof by the manifest, which counts for each host until its own prover has started. */
+  readonly usualMemoryFor: MemoryRule
   /** Starts it without a request. */
   readonly wake: Effect.Effect<void>
   /** Ends it until its next request, so that its GPUs are free. A prover with open requests keeps running. */
@@ -116,7 +115,7 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly maxHeaders?: number
   /** The maximum size of a proof's file, in bytes. Undefined if its proofs have no files. */
   readonly maxProofBytes?: number
-  /** The memory that a host needs for a proof. Undefined if any host may try. */
+  /** The memory that this host needs for a proof. A resident prover's start can change it. Undefined: any amount. */
   readonly memoryFor?: MemoryRule
   /** How long its proofs usually take, as far as that is known before the first one. */
   readonly usualTimes?: ProofTimes

@@ -4,6 +4,7 @@
 import { Clock, Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
 import { deadlineShare } from "../../domain/ProofTimes.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { keepMemory, machineMebibytes } from "../../platform/process/MachineMemory.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import { SteadyTime } from "../../platform/time/SteadyTime.ts"
 import type { OnProgress, ProvingFailed } from "../ProofSystem.ts"
@@ -118,12 +119,9 @@ export const startProcess = Effect.fnUntraced(function*(
     Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined))
   )
   const onLine = (line: string) => Effect.logInfo(`${system}: ${line}`)
-  const program = yield* sandbox.launch.pipe(
-    Effect.flatMap(({ command, variables }) =>
-      startProgram(command, { folder: keys, niceness, onLine, onOutput, variables })
-    ),
-    Effect.mapError(({ message }) => new ProcessLost({ reason: message, crashed: false }))
-  )
+  const unstarted = Effect.mapError(({ message }: Error) => new ProcessLost({ reason: message, crashed: false }))
+  const { command, isOutdated, variables } = yield* unstarted(sandbox.launch)
+  const program = yield* unstarted(startProgram(command, { folder: keys, niceness, onLine, onOutput, variables }))
   yield* Effect.addFinalizer(() =>
     Deferred.isDoneUnsafe(lost) ? Effect.void : Effect.timeoutOption(Effect.interruptible(program.finish), timeToEnd)
   )
@@ -153,6 +151,7 @@ export const startProcess = Effect.fnUntraced(function*(
     const deadline = Math.ceil(
       ((yield* Clock.currentTimeMillis) + deadlineShare * Duration.toMillis(limit.within)) / 1_000
     )
+    if (isOutdated()) retire()
     if (Deferred.isDoneUnsafe(lost) || conversation.asked >= maxRequests) return undefined
     let hasAdvanced = false
     const id = conversation.open(request.request, limit, {
@@ -222,12 +221,13 @@ export const startProcess = Effect.fnUntraced(function*(
     Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(sandbox.explain(reason))))
   )
   yield* Effect.forkScoped(watchDeadlines)
-  send(startLine(role, workers))
+  send(startLine(role, workers, machineMebibytes()))
   const tellWaiting = Effect.logInfo(
     `the command of ${system} that is to ${role} is not ready yet, and may take ${Duration.format(timeouts.start)}. ` +
       `It must answer \`start\` with the line {"ready": true}, and flush its output`
   )
   yield* Effect.raceFirst(unlessLost(ready), Effect.andThen(Effect.delay(tellWaiting, slowStart), Effect.never))
+  if (role === "prove") yield* keepMemory(conversation.ready!.memory?.resident ?? 0)
   // The line after `ready` may have broken the protocol already.
   if (Deferred.isDoneUnsafe(lost)) return yield* Deferred.await(lost)
   return { ready: conversation.ready!, ask, retire, spent: unlessLost(spent), gone: Deferred.await(gone) }

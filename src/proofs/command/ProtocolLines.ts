@@ -43,9 +43,9 @@ export type Request = typeof Request.Type
 
 const encodeRequest = Schema.encodeSync(Schema.toCodecJson(Request))
 
-/** Serializes the `start` request, which tells the command its role and its number of workers. */
-export const startLine = (role: Role, workers: number): string => {
-  return JSON.stringify({ request: "start", protocol: 2, role, workers, purchases: true })
+/** Serializes the `start` request, which tells the command its role, its workers and the host's MiB. */
+export const startLine = (role: Role, workers: number, memory: number): string => {
+  return JSON.stringify({ request: "start", protocol: 2, role, workers, memory, purchases: true })
 }
 
 /** The fields that every request can have. */
@@ -102,7 +102,9 @@ const mebibytes = Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqua
 const Ready = Schema.Struct({
   ready: yes,
   workers: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_024 }))),
-  memory: Schema.optionalKey(Schema.Struct({ prove: mebibytes, merge: mebibytes, encode: mebibytes }))
+  memory: Schema.optionalKey(
+    Schema.Struct({ resident: mebibytes, prove: mebibytes, merge: mebibytes, encode: mebibytes })
+  )
 })
 export type Ready = typeof Ready.Type
 

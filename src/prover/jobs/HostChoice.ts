@@ -66,11 +66,17 @@ export const freeWorkers = (
 ): number =>
   slots - Math.max(forUpdates, held.filter(isFinalProofJob).length) - held.filter((job) => !isFinalProofJob(job)).length
 
+export type Requirements = Pick<JobSpec, "kind" | "requires" | "size">
+
+/** The MiB that a job needs on a host. */
+export const memoryOn = ({ memoryFor }: Capabilities, { kind, requires }: Requirements): number =>
+  memoryFor?.[requires.proofSystem]?.[kind] ?? requires.memory
+
 /** Whether a host can do a job. The claim in `Leasing.ts` has the same conditions. */
-export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">): boolean => {
-  const { cores, memory, proofSystem } = job.requires
+export const canDo = (can: Capabilities, job: Requirements): boolean => {
+  const { cores, proofSystem } = job.requires
   return can.proofSystems.includes(proofSystem) && can.sizes.includes(job.size) && cores <= can.cores &&
-    memory <= can.memory
+    memoryOn(can, job) <= can.memory
 }
 
 type Peer = Pick<HostView, "can" | "draining">

@@ -12,9 +12,9 @@ import { ProofJobKind, proofSystemOf } from "./ProofJobs.ts"
 type System = ProofSystem["Service"]
 type Machine = Pick<Capabilities, "sizes" | "cores" | "memory">
 
-/** Returns the most memory that a proof system states for any kind of job at zero prover gas, in MiB, or 0. */
-const statedMemory = ({ memoryFor }: System): number =>
-  Math.max(...ProofJobKind.literals.map((kind) => memoryFor?.(kind, 0n) ?? 0))
+/** Returns the MiB that this host needs for each kind of job of a system, at zero prover gas. */
+const memoryByKind = ({ memoryFor }: System): Record<string, number> =>
+  Object.fromEntries(ProofJobKind.literals.map((kind) => [kind, memoryFor?.(kind, 0n) ?? 0]))
 
 export class HostProvers {
   readonly #systems: readonly [System, ...ReadonlyArray<System>]
@@ -26,22 +26,24 @@ export class HostProvers {
     this.#machine = machine
   }
 
-  /**
-   * The host's capabilities. Jobs require the manifest's memory, so a host whose prover needs less, and fits, reports
-   * that it has that amount.
-   */
+  /** Returns the system whose prover has started for this one. Keys before and after an upgrade have the same prover. */
+  #startedFor(system: System): System | undefined {
+    return this.#offers.has(system) ? system : this.#offers.keys().find(({ id }) => id === system.id)
+  }
+
   get can(): Capabilities {
     const systems = this.#systems
-    const machine = this.#machine
-    const fitting = systems.filter((system) => (this.#offers.get(system)?.memory ?? Infinity) <= machine.memory)
-    // Keys before and after an upgrade have one name, and the same prover.
-    const offerOf = (system: System) =>
-      this.#offers.get(system) ?? [...this.#offers].find(([{ id }]) => id === system.id)?.[1]
+    const offered = systems.flatMap((system) => {
+      const started = this.#startedFor(system)
+      return started === undefined ? [] : [[proofSystemOf(system), memoryByKind(started)] as const]
+    })
+    const slotsOf = (system: System): number =>
+      (this.#offers.get(this.#startedFor(system) ?? system) ?? system).capacity
     return {
-      ...machine,
-      memory: Math.max(machine.memory, ...fitting.map(statedMemory)),
+      ...this.#machine,
+      ...offered.length > 0 && { memoryFor: Object.fromEntries(offered) },
       proofSystems: systems.map(proofSystemOf),
-      slots: Math.max(...systems.map((system) => (offerOf(system) ?? system).capacity)),
+      slots: Math.max(...systems.map(slotsOf)),
       forUpdates: systems.some(({ updateWork }) => updateWork) ? 1 : 0
     }
   }
@@ -49,16 +51,20 @@ export class HostProvers {
   /** Reports each change of `can`. */
   readonly follow = Effect.fnUntraced(
     function*(this: HostProvers, onChange: (can: Capabilities) => Effect.Effect<void>) {
-      const [first] = this.#systems
-      // A host that seems too small gets no job, so no request would ever start its prover.
-      if ((first.memoryFor?.("block", 0n) ?? 0) > this.#machine.memory) yield* first.resident?.wake ?? Effect.void
+      // A host gets no job for which it seems too small, so no request might ever start its prover.
+      for (const [first] of Map.groupBy(this.#systems, ({ id }) => id).values()) {
+        const seemsTooSmall = Object.values(memoryByKind(first!)).some((needed) => needed > this.#machine.memory)
+        if (seemsTooSmall) yield* first!.resident?.wake ?? Effect.void
+      }
+      let announced = this.can
       const offers = this.#systems.map((system) =>
         Stream.map(system.resident?.offers ?? Stream.empty, (offer) => ({ system, offer }))
       )
       yield* Stream.runForEach(Stream.mergeAll(offers, { concurrency: "unbounded" }), ({ offer, system }) => {
-        const before = this.can
+        const before = announced
         this.#offers.set(system, offer)
-        return Equal.equals(before, this.can) ? Effect.void : onChange(this.can)
+        announced = this.can
+        return Equal.equals(before, announced) ? Effect.void : onChange(announced)
       })
     }
   )

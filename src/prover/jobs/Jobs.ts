@@ -95,6 +95,8 @@ export const Capabilities = Schema.Struct({
   cores: Schema.Int,
   /** MiB. */
   memory: Schema.Int,
+  /** By proof system and kind of job, the MiB that its running prover needs. They replace what a job requires. */
+  memoryFor: Schema.optionalKey(Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.Int))),
   /** Its median milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
   times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0)))),
   /** The dependencies for which its jobs have waited long enough to raise an alarm (`HostOutages.ts`). */

@@ -77,6 +77,17 @@ const fitting = (room: Room | undefined): string => {
   return `CASE WHEN kind = 'submission' THEN ${room.forL1} ELSE ${room.workers > 0} END`
 }
 
+/** Returns the SQL condition for the jobs that a host has the memory for. */
+const fitsMemory = ({ sql }: Database["Service"], { memory, memoryFor = {} }: Capabilities): Statement.Fragment => {
+  const own = Object.entries(memoryFor).flatMap(([system, kinds]) =>
+    Object.entries(kinds).map(([kind, needed]) =>
+      sql`WHEN proof_system = ${system} AND kind = ${kind} THEN ${sql.literal(String(needed <= memory))}`
+    )
+  )
+  const usual = sql`memory <= ${memory}`
+  return own.length === 0 ? usual : sql`CASE ${sql.join(" ", false)(own)} ELSE ${usual} END`
+}
+
 /** Builds the statement that marks the most urgent ready jobs that a host can do as running. */
 const claim = (database: Database["Service"], { can, most, only, session, within }: Claiming) => {
   const { dialect, sql } = database
@@ -86,7 +97,7 @@ const claim = (database: Database["Service"], { can, most, only, session, within
   const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${
     sql.in("proof_system", can.proofSystems)
   } AND ${sql.in("size", can.sizes)}
-    AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND memory <= ${can.memory} ${
+    AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND ${fitsMemory(database, can)} ${
       only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")
     } ORDER BY priority DESC, seq LIMIT ${most}`
   // An array is evaluated once. For a table, the query plan might do so for every row.

@@ -25,6 +25,7 @@ import {
   type Submission
 } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
+import type { MemoryRule } from "../../proofs/ProofMemory.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { currentBlockNoun } from "../../platform/telemetry/Speaker.ts"
 import { rangeText } from "../../domain/BatchWords.ts"
@@ -160,6 +161,10 @@ const systemFor = (
     () => `this host has no keys of ${proofSystem}`
   )
 
+/** A job may go to any host, so its memory does not follow this host's prover. */
+const usualMemoryOf = ({ memoryFor, resident }: ProofSystem["Service"]): MemoryRule | undefined =>
+  resident?.usualMemoryFor ?? memoryFor
+
 /** Builds a job's specification. Size and memory follow from the prover gas, and priority from the kind. */
 const spec = (
   kind: ProofJobKind,
@@ -180,7 +185,7 @@ const spec = (
     requires: {
       proofSystem: proofSystemOf(options.system),
       cores,
-      memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, maxMemoryMiB)
+      memory: Math.min(usualMemoryOf(options.system)?.(kind, options.gas) ?? 0, maxMemoryMiB)
     },
     priority: priorities[kind],
     input: options.input

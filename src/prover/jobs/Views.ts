@@ -6,15 +6,12 @@ import type { Database } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { fromRow, type SpecRow, specColumns, specFields } from "./JobRows.ts"
 import { type Attempt, type Capabilities, Job, JobId, type JobSpec, type JobState } from "./Jobs.ts"
+import { canDo, memoryOn, type Requirements } from "./HostChoice.ts"
 import { hostViews } from "./HostSessions.ts"
 
-type Requirements = Pick<JobSpec, "size" | "requires">
-
 /** Says what the hosts lack to do a job. Returns undefined if one of them can do it. */
-export const missingFor = (
-  { requires: { cores, memory, proofSystem }, size }: Requirements,
-  hosts: ReadonlyArray<Capabilities>
-): string | undefined => {
+export const missingFor = (job: Requirements, hosts: ReadonlyArray<Capabilities>): string | undefined => {
+  const { requires: { cores, proofSystem }, size } = job
   if (hosts.length === 0) return "no host is there to do it"
   const proving = hosts.filter(({ proofSystems }) => proofSystems.includes(proofSystem))
   if (proving.length === 0) return `no host has the proof system ${proofSystem}`
@@ -23,9 +20,10 @@ export const missingFor = (
   const most = (of: (can: Capabilities) => number) => Math.max(...sized.map(of))
   if (most((can) => can.cores) < cores)
     return `it needs ${cores} cores, and the largest host has ${most((can) => can.cores)}`
-  if (most((can) => can.memory) < memory)
+  const memory = memoryOn(sized.find((can) => can.memory === most((each) => each.memory))!, job)
+  if (sized.every((can) => can.memory < memoryOn(can, job)))
     return `it needs ${memory} MiB of memory, and the largest host has ${most((can) => can.memory)}`
-  return sized.some((can) => can.cores >= cores && can.memory >= memory)
+  return sized.some((can) => canDo(can, job))
     ? undefined
     : `no host has both ${cores} cores and ${memory} MiB of memory`
 }
@@ -105,12 +103,13 @@ export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"
   const hosts = yield* hostViews(database)
   const can = hosts.filter(({ view }) => !view.draining).map(({ view }) => view.can)
   const kinds = yield* sql<
-    { size: string; proof_system: string; cores: number; memory: number }
-  >`SELECT DISTINCT size, proof_system, cores, memory
+    { kind: string; size: string; proof_system: string; cores: number; memory: number }
+  >`SELECT DISTINCT kind, size, proof_system, cores, memory
     FROM jobs WHERE state = 'ready'`
   const unroutable: Array<{ readonly job: JobId; readonly missing: string }> = []
-  for (const { cores, memory, proof_system, size } of kinds) {
+  for (const { cores, kind, memory, proof_system, size } of kinds) {
     const missing = missingFor({
+      kind,
       size: size as JobSpec["size"],
       requires: { proofSystem: proof_system, cores, memory }
     }, can)
@@ -118,7 +117,9 @@ export const viewJobs = Effect.fnUntraced(function*(database: Database["Service"
     const jobs = yield* sql<
       { id: string }
     >`SELECT id FROM jobs WHERE state = 'ready' AND size = ${size} AND proof_system = ${proof_system}
-      AND cores = ${cores} AND memory = ${memory} ORDER BY seq LIMIT ${maxUnroutable - unroutable.length}`
+      AND kind = ${kind} AND cores = ${cores} AND memory = ${memory} ORDER BY seq LIMIT ${
+        maxUnroutable - unroutable.length
+      }`
     for (const { id } of jobs) if (id !== "") unroutable.push({ job: JobId.make(id), missing })
   }
   return { counts, hosts, unroutable }

@@ -91,5 +91,6 @@ describe("ops/", () => {
     assert.includeMembers(settings(), [...stopping, "PrivateDevices: yes"])
     cpSync(at("gpu.conf"), join(`${unit}.d`, "gpu.conf"))
     assert.deepStrictEqual(settings(), [...stopping, "PrivateDevices: no", "ProtectClock: no"])
+    assert.match(readFileSync(at("gpu.conf"), "utf8"), /^ExecStartPre=-\+\/usr\/bin\/nvidia-modprobe -u /m)
   })
 })

@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from "vitest"
 import { adviceFor } from "../../../src/platform/process/confinement/Advice.ts"
 import { chooseVariables } from "../../../src/platform/process/confinement/Environment.ts"
 import { listExposures } from "../../../src/platform/process/confinement/Exposures.ts"
+import { listDevices } from "../../../src/platform/process/confinement/Devices.ts"
 import { listPathRules, needsSockets } from "../../../src/platform/process/confinement/PathRules.ts"
 import { listPorts } from "../../../src/platform/process/confinement/Ports.ts"
 import { useFolder } from "../../support/files.ts"
@@ -43,6 +44,7 @@ const rulesFor = ({ allowRead = [], allowWrite = [], program = "gone", secrets =
     own: ["/work-of-the-program"],
     searchPath: [variables.PATH ?? []].flat().map(at),
     exchange: "/exchange",
+    devices: listDevices("/dev").map(({ path }) => path),
     variables: Object.fromEntries(Object.entries(variables).map(([name, path]) => [name, at(String(path))])),
     allowRead: allowRead.map(at),
     allowWrite: allowWrite.map(at),

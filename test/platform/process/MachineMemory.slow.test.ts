@@ -16,6 +16,7 @@ import { reserveMemory } from "../../../src/platform/process/MachineMemory.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
+import { start } from "../../proofs/command/resident.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
 import { alice } from "../../proofs/fixture.ts"
 
@@ -101,6 +102,18 @@ it.live.each([1, 2])(
       assert.include([...stages], "waiting for memory")
     }).pipe(Effect.scoped)
 )
+
+it.live("what an idle command keeps is counted until it ends, and never stops all work", () =>
+  Effect.gen(function*() {
+    yield* ownFolder
+    const command = yield* start()
+    command.write("ready", JSON.stringify({ memory: { resident: partOfMemory(0.7) } }))
+    yield* command.prove()
+    assert.strictEqual(command.starts("prove")[0].memory, partOfMemory(1))
+    const [first, second] = yield* Effect.forEach([0.4, 0.4], reserving)
+    assert.deepStrictEqual([first.outcome, second.outcome], ["runs", "waits"])
+    yield* Effect.andThen(command.resident.release, second.runs)
+  }).pipe(Effect.scoped))
 
 it("a host in a container offers the memory of its limit", ({ onTestFinished }) => {
   // A stand-in for the limit of a cgroup, which a test cannot set without rights.

@@ -11,6 +11,14 @@ const when = (name, then) => fs.existsSync(name) ? then() : setTimeout(when, 5, 
 const misdeeds = {
   refuse: ({ id }) => say({ id, invalid: "it breaks a rule" }),
   fail: ({ id }) => say({ id, failed: "out of GPU memory" }),
+  cuda: (request) => {
+    try {
+      for (const device of JSON.parse(fs.readFileSync("devices", "utf8"))) fs.closeSync(fs.openSync(device, "r+"))
+      answer(request)
+    } catch ({ message }) {
+      say({ id: request.id, failed: message })
+    }
+  },
   crash: () => {
     fs.writeSync(2, "out of luck\n")
     process.exit(3)

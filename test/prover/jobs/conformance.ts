@@ -308,6 +308,24 @@ export const conformance = (name: string, place: Place) => {
         )
       }))
 
+    test("F8: what a host's prover needs for a kind of job replaces the job's memory", ({ process }) =>
+      Effect.gen(function*() {
+        const jobs = yield* process()
+        const { requires } = spec("any")
+        yield* jobs.submit([
+          spec("smaller", { kind: "block", requires: { ...requires, memory: 8_192 } }),
+          spec("larger", { kind: "submission" }),
+          spec("unstated", { kind: "merge" })
+        ])
+        const memoryFor = { model: { block: 4_096, submission: 4_097 }, another: { merge: 4_097 } }
+        const host = yield* jobs.host({ name: "a", can: { ...can, memoryFor } })
+        assert.deepStrictEqual((yield* host.take(9)).map(({ job }) => job), ids("smaller", "unstated"))
+        assert.strictEqual(
+          (yield* job(jobs, "larger")).reason,
+          "it needs 4097 MiB of memory, and the largest host has 4096"
+        )
+      }))
+
     test("F9: a cancelled job has not failed: its host stops, and the same job can be requested again", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()

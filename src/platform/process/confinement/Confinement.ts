@@ -5,6 +5,7 @@
 import { Context, Effect, type Scope } from "effect"
 import { delimiter, join, resolve, sep } from "node:path"
 import { fileURLToPath } from "node:url"
+import { isDeepStrictEqual } from "node:util"
 import { type WriteFailed, writeFailed } from "../../files/HashedFile.ts"
 import { makeFolderSync } from "../../files/Ownership.ts"
 import { foldersIn, lastingScratchFolder, temporaryDisk } from "../../files/ScratchFolder.ts"
@@ -12,10 +13,11 @@ import { moduleUrl } from "../ModuleUrl.ts"
 import { runProgram } from "../RunProgram.ts"
 import { adviceFor } from "./Advice.ts"
 import { closeDebugger } from "./Debugger.ts"
+import { DriverFolders, listDevices, makeGpuDevices } from "./Devices.ts"
 import { chooseVariables, listSearchPath, type Variables } from "./Environment.ts"
 import { type Exposure, findCommandSockets, listExposures } from "./Exposures.ts"
 import type { Rules } from "./LandlockLauncher.ts"
-import { listPathRules, needsSockets } from "./PathRules.ts"
+import { listPathRules, needsSockets, usesGpu } from "./PathRules.ts"
 import { listPorts } from "./Ports.ts"
 
 type Command = readonly [string, ...ReadonlyArray<string>]
@@ -48,6 +50,8 @@ export interface SandboxOptions extends Allowances, Surroundings {
 export interface Launch {
   readonly command: Command
   readonly variables: Variables
+  /** Whether a GPU's devices have changed since, so that only a new start could use them. */
+  readonly isOutdated: () => boolean
 }
 
 export interface Sandbox {
@@ -139,6 +143,8 @@ export const openSandbox = Effect.fnUntraced(function*(
   closeDebugger()
   const isConfined = (yield* findObstacle) === undefined
   const maxVersion = yield* MaxLandlockVersion
+  const driver = yield* DriverFolders
+  const hasGpu = (): boolean => isConfined && usesGpu(chooseVariables(process.env, allowVariables))
   const scratch = yield* lastingScratchFolder(resolve(data ?? temporaryDisk()))
   const secrets = [...data === undefined ? [] : [data], ...options.secrets ?? []]
   // It lies directly in the scratch folder, because the path of a Unix socket has at most 107 bytes.
@@ -150,11 +156,13 @@ export const openSandbox = Effect.fnUntraced(function*(
     for (const each of [home, exchange]) makeFolderSync(each, 0o700)
     const chosen = chooseVariables(process.env, allowVariables)
     const variables = { HOME: home, TMPDIR: temporary, ...chosen }
-    if (!isConfined) return { command, variables }
+    if (!isConfined) return { command, variables, isOutdated: () => false }
     const { folder, program } = options
     const searchPath = listSearchPath()
     const own = { program, isInstalled: !command[0].includes(sep), folder, own: [home, temporary], exchange }
-    const needs = { ...own, searchPath, variables: chosen, allowRead, allowWrite, secrets }
+    const found = listDevices(driver.devices)
+    const devices = found.map(({ path }) => path)
+    const needs = { ...own, searchPath, devices, variables: chosen, allowRead, allowWrite, secrets }
     const rules: Rules = {
       paths: listPathRules(needs),
       ports: listPorts(chosen, allowPorts),
@@ -162,7 +170,8 @@ export const openSandbox = Effect.fnUntraced(function*(
       searchPath: searchPath.join(delimiter) || undefined,
       maxVersion
     }
-    return { command: withLandlock(rules, command), variables }
+    const isOutdated = (): boolean => usesGpu(chosen) && !isDeepStrictEqual(found, listDevices(driver.devices))
+    return { command: withLandlock(rules, command), variables, isOutdated }
   }
 
   const explain = (reason: string): string => {
@@ -173,8 +182,10 @@ export const openSandbox = Effect.fnUntraced(function*(
   }
 
   return {
-    launch: Effect.flatMap(makeTemporary, (temporary) => {
-      return Effect.try({ try: () => prepareLaunch(temporary), catch: writeFailed(temporary) })
+    launch: Effect.gen(function*() {
+      if (hasGpu()) yield* makeGpuDevices(driver)
+      const temporary = yield* makeTemporary
+      return yield* Effect.try({ try: () => prepareLaunch(temporary), catch: writeFailed(temporary) })
     }),
     makeFolder: foldersIn(scratch, exchangeName),
     scratch,

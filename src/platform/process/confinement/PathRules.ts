@@ -6,7 +6,7 @@
  */
 import { readdirSync, realpathSync, statSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { basename, dirname, join, sep } from "node:path"
+import { dirname, join, sep } from "node:path"
 import { followLinks, isNamedLikeSecret, isWithin } from "../../files/ResolveInside.ts"
 import { homeFolder, packageRoot } from "../Folders.ts"
 import { isUsualVariable, pathsIn, type Variables } from "./Environment.ts"
@@ -38,6 +38,7 @@ export interface Needs {
   readonly own: Paths
   /** Where it exchanges files with this process. It can plant no link there for this process to follow. */
   readonly exchange: string
+  readonly devices: Paths
   readonly variables: Variables
   readonly allowRead: Paths
   readonly allowWrite: Paths
@@ -50,8 +51,6 @@ const system = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/s
 
 /** The folders in which the shipped units keep passwords and providers' URLs. */
 const systemSecrets = ["/etc/lignum", "/etc/credstore", "/etc/credstore.encrypted"]
-
-const devices = /^(null|zero|full|u?random|shm|nvidia.*|dri|kfd|dxg)$/
 
 /** Resolves links, and leaves out the paths that do not exist. */
 const realPaths = (paths: Paths): Paths =>
@@ -160,7 +159,7 @@ export const listPathRules = (needs: Needs): PathRules => {
     makeSockets: hasGpu ? ["/tmp"] : [],
     write: [
       ...needs.own,
-      ...entriesIn("/dev").filter((path) => devices.test(basename(path))).flatMap(leaveOut(secrets)),
+      ...needs.devices.flatMap(leaveOut(secrets)),
       ...guessed(pathsIn(needs.variables["SP1_CACHE"])),
       ...chosen(needs.allowWrite)
     ]
