@@ -27,7 +27,7 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
   it.live("passes with GPUs", () =>
     Effect.gen(function*() {
       const stage = yield* openStage()
-      yield* setVariables({ SP1_GPU: "9005,9006", SP1_GPU_SERVER: standIn })
+      yield* setVariables({ SP1_GPU: "9005,9006", SP1_GPU_SERVER: standIn, SP1_GPU_MEMORY: "1000" })
       expect(check(stage)).toMatchObject({ status: 0 })
       expect(stage.events("begin").slice(-4).map(({ mode }) => mode)).toEqual([
         "COMPRESSED",

@@ -2,10 +2,13 @@
 /** `lignum-sp1` with STAND-INS for SP1's GPU server. No GPU takes part. */
 import { beforeAll, describe, expect, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Schema } from "effect"
+import { spawn } from "node:child_process"
+import { once } from "node:events"
 import fs from "node:fs"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { WitnessParts } from "../../../src/proofs/command/MissingParts.ts"
+import { startLine } from "../../../src/proofs/command/ProtocolLines.ts"
 import { WitnessFiles } from "../../../src/proofs/WitnessFile.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
@@ -28,7 +31,7 @@ const openProver = ({ keys }) =>
 describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
   beforeAll(buildEngines, 2 * 3_600_000)
 
-  it.live("four cards prove at once with four lasting servers, and all batches settle after one is killed and one frozen", () =>
+  it.live("four cards prove at once with four lasting servers, and all batches settle after one is killed and one hangs", () =>
     Effect.gen(function*() {
       const stage = yield* openStage()
       yield* useCards(cards.join(", "))
@@ -45,7 +48,7 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       expect([stage.events("start").length, stage.events("setup").length]).toEqual([4, 4])
       const forL1 = stage.events("begin").filter(({ mode }) => mode === "GROTH16")
       expect(new Set(forL1.map(({ device }) => device))).toEqual(new Set([cards[0]]))
-      const [killed, frozen] = stage.events("start")
+      const [killed, hung] = stage.events("start")
       expect(Object.keys(killed.variables).filter((name) => /^SP1_WORKER|CHUNK_THRESHOLD$/.test(name))).toEqual([])
 
       stage.set("hold")
@@ -53,21 +56,39 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       yield* rig.addBlocks(8)
       yield* stage.seen("begin", begun + 4)
       process.kill(killed.pid, "SIGKILL")
-      process.kill(frozen.pid, "SIGSTOP")
+      stage.set(`hang-${hung.device}`)
       stage.clear("hold")
       yield* rig.settled(40, "10 minutes")
-      expect(stage.events("start").slice(4).map(({ device }) => device)).toEqual([killed.device, frozen.device])
+      expect(stage.events("start").slice(4).map(({ device }) => device)).toEqual([killed.device, hung.device])
       const warnings = node.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)
       expect(warnings).toEqual([
         expect.stringMatching(/its server has ended/),
         expect.stringMatching(/its server has hung/)
       ])
+      const hasRemains = ({ pid, trace }) => isRunning(pid) || fs.existsSync(trace)
+      yield* rig.until("no executor is left", Effect.sync(() => !stage.events("executor").some(hasRemains)))
 
       yield* node.stop("SIGKILL")
       yield* rig.until(
         "all servers have ended",
         Effect.sync(() => !stage.events("start").some(({ pid }) => isRunning(pid)))
       )
+    }))
+
+  it.live("a host starts only the servers that its memory can keep", () =>
+    Effect.gen(function*() {
+      const stage = yield* openStage()
+      yield* setVariables({ SP1_GPU: cards.join(), SP1_GPU_SERVER: standIn })
+      fs.writeFileSync(stage.at("memory"), "36000")
+      const command = yield* Effect.acquireRelease(
+        Effect.sync(() => spawn("lignum-sp1", ["serve"], { cwd: stage.keys, stdio: ["pipe", "pipe", "inherit"] })),
+        (child) => Effect.promise(() => once(child.stdin.end() && child, "exit"))
+      )
+      command.stdin.write(`${startLine("prove", 1, 36_000)}\n`)
+      const [ready] = yield* Effect.promise(() => once(command.stdout, "data"))
+      yield* stage.seen("setup", 2)
+      const kept = Math.max(...stage.events("keep").map(({ mebibytes }) => mebibytes))
+      expect(JSON.parse(ready)).toMatchObject({ workers: 2, memory: { resident: kept } })
     }))
 
   it.live("the confined command starts its dry run", () =>

@@ -11,7 +11,6 @@ mod make_keys;
 mod memory;
 mod messages;
 mod op_evm;
-mod processes;
 mod provers;
 mod requests;
 mod schedule;

@@ -14,6 +14,8 @@ pub struct Start {
     pub workers: usize,
     /// Whether the node can store purchases.
     pub purchases: bool,
+    /// The MiB of the machine, or of its container.
+    pub memory: Option<u64>,
 }
 
 #[derive(Default, Deserialize)]
@@ -25,17 +27,13 @@ pub enum Role {
 }
 
 /// The MiB that each kind of request needs on this host.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub struct Memory {
-    prove: u64,
-    merge: u64,
+    /// What the command keeps for as long as it runs. The other amounts come on top of it.
+    pub resident: u64,
+    pub prove: u64,
+    pub merge: u64,
     pub encode: u64,
-}
-
-impl Memory {
-    pub fn each(mebibytes: u64) -> Self {
-        Self { prove: mebibytes, merge: mebibytes, encode: mebibytes }
-    }
 }
 
 #[derive(Deserialize)]

@@ -92,8 +92,11 @@ pub fn of(keys: &KeyFolder, start: &Start) -> Result<Box<dyn Prover>> {
         }
         _ => {}
     }
-    let engine: Box<dyn Engine> =
-        if is_local { Box::new(Cards::start(keys)?) } else { Box::new(Service::new(keys, start)?) };
+    let engine: Box<dyn Engine> = if is_local {
+        Box::new(Cards::start(keys, start)?)
+    } else {
+        Box::new(Service::new(keys, start)?)
+    };
     Ok(Box::new(Delegated { engine, verifier: keys.circuit.map(|_| Verifier::new()) }))
 }
 

@@ -4,11 +4,11 @@
 //! standard output, where the node allows only messages. A child process solves all three. Its
 //! price is SP1's start, about a minute of CPU for each step.
 
-use crate::processes::abandon;
 use crate::sp1::{PHASE_MARK, Run};
 use crate::task::{Stop, Task};
 use crate::{read, write};
 use anyhow::{Context, Result, bail};
+use processes::{Family, abandon};
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, BufReader, BufWriter};
 use std::os::unix::process::ExitStatusExt;
@@ -102,7 +102,9 @@ impl Step {
         let started = Instant::now();
         let settings = if matches!(self, Self::Measure(_)) { &[][..] } else { &ENVIRONMENT };
         // This path still leads to the running binary after an update has replaced its file.
-        let mut child = Command::new("/proc/self/exe")
+        let mut command = Command::new("/proc/self/exe");
+        let family = Family::of(&mut command);
+        let mut child = command
             .arg("step")
             .arg(output)
             .envs(settings.iter().copied().filter(|(name, _)| std::env::var_os(name).is_none()))
@@ -118,7 +120,9 @@ impl Step {
                     if line == PHASE_MARK { task.finish_phase() } else { eprintln!("{line}") }
                 }
             });
-            wait(&mut child, task)
+            let ended = wait(&mut child, task);
+            family.kill();
+            ended
         })?;
         if status.signal() == Some(libc::SIGKILL) {
             bail!("SP1 was killed while {}, most likely for lack of memory", self.name());

@@ -1,9 +1,11 @@
 //! Behaves as `server.rs` of the crate sp1-gpu-server does, without a card.
 
-use crate::{at, note, prove, wait_while};
+use crate::card::{self, Executor};
+use crate::{at, note, prove};
 use anyhow::{Result, ensure};
 use serde_json::json;
 use sp1_cuda::api::{Request, Response};
+use sp1_prover_types::network_base_types::ProofMode;
 use std::collections::HashMap;
 use std::io::{Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -30,7 +32,7 @@ pub fn serve() -> Result<()> {
 
 /// Keys belong to a connection.
 fn converse(device: u32, mut stream: UnixStream) -> Result<()> {
-    let mut programs = HashMap::new();
+    let (mut programs, mut has_groth16_keys) = (HashMap::new(), false);
     loop {
         let mut length = [0; 4];
         stream.read_exact(&mut length)?;
@@ -38,15 +40,29 @@ fn converse(device: u32, mut stream: UnixStream) -> Result<()> {
         stream.read_exact(&mut body)?;
         let response = match bincode::deserialize(&body)? {
             Request::Setup { elf, .. } => {
+                if programs.is_empty() {
+                    card::keep(card::BUFFERS)?;
+                }
                 note(json!({ "event": "setup", "device": device }));
                 let id = statement::sha256(&elf);
                 programs.insert(id, elf);
                 // The server runs in the proving-key folder. Computing the key would take a minute.
                 Response::Setup { id, vk: bincode::deserialize(&std::fs::read("program.vk")?)? }
             }
+            Request::ProveWithMode { key, .. } if !programs.contains_key(&key) => {
+                Response::InternalError("no proving key has this name".into())
+            }
             Request::ProveWithMode { mode, key, stdin, .. } => {
+                let _executor = Executor::start()?;
                 note(json!({ "event": "begin", "device": device, "mode": mode.as_str_name() }));
-                wait_while("hold");
+                card::work();
+                if std::fs::remove_file(at(&format!("hang-{device}"))).is_ok() {
+                    card::hang();
+                }
+                if mode == ProofMode::Groth16 && !std::mem::replace(&mut has_groth16_keys, true) {
+                    expect_circuit()?;
+                    card::keep(card::GROTH16_KEYS)?;
+                }
                 let made = prove(&programs[&key], stdin);
                 note(json!({ "event": "end", "device": device }));
                 let failed = |error: anyhow::Error| Response::ProverError(error.to_string());
@@ -57,4 +73,12 @@ fn converse(device: u32, mut stream: UnixStream) -> Result<()> {
         let body = bincode::serialize(&response)?;
         stream.write_all(&[&(body.len() as u32).to_le_bytes()[..], &body].concat())?;
     }
+}
+
+/// Without this file, the real one would download the circuit.
+fn expect_circuit() -> Result<()> {
+    let (folder, version) =
+        (std::env::var("SP1_GROTH16_CIRCUIT_PATH")?, sp1_prover::SP1_CIRCUIT_VERSION);
+    ensure!(std::fs::exists(format!("{folder}/{version}/.complete"))?, "the circuit is missing");
+    Ok(())
 }

@@ -3,6 +3,7 @@
 //! Both execute each program in SP1's VM, and return a mock with its public values. Files in the
 //! folder `STAND_IN` make them misbehave, and they write what happens to the file `events` there.
 
+mod card;
 mod files;
 mod gpu;
 mod network;
@@ -26,6 +27,7 @@ fn main() -> Result<()> {
     let run = move || match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => gpu::serve(),
         ["--version"] => Ok(println!("{}", sp1_primitives::SP1_CRATE_VERSION)),
+        ["executor", trace] => card::Executor::run(trace.as_ref()),
         [kind, port] => network::serve(kind == "network", port.parse()?),
         ["sdk", kind, url, elf] => sdk::request(kind == "network", url, &std::fs::read(elf)?),
         _ => anyhow::bail!("usage: stand-in [network PORT | cluster PORT | sdk KIND URL ELF]"),

@@ -13,11 +13,16 @@ const FIRST_REST: Duration = Duration::from_secs(60);
 pub struct Health {
     /// By card and by whether the proof is for L1: the failures, and the time of the last one.
     streaks: BTreeMap<(u32, bool), (u32, Instant)>,
+    /// The card that made the newest proof for L1.
+    keeper: Option<u32>,
 }
 
 impl Health {
     pub fn note(&mut self, device: u32, for_l1: bool, is_proven: bool, now: Instant) {
         let failures = self.failures(device, for_l1) + 1;
+        if for_l1 && is_proven {
+            self.keeper = Some(device);
+        }
         match is_proven {
             true => self.streaks.remove(&(device, for_l1)),
             false => self.streaks.insert((device, for_l1), (failures, now)),
@@ -26,9 +31,9 @@ impl Health {
 
     /// Whether a card should take a proof. One of the `running` cards always does.
     pub fn allows(&self, device: u32, for_l1: bool, running: &[u32], now: Instant) -> bool {
-        let best = running.iter().copied().min_by_key(|it| self.failures(*it, for_l1));
-        let best = best.unwrap_or(device);
-        // A server keeps the large Groth16 keys in memory, so only one card proves for L1.
+        let rank = |it: &u32| (self.failures(*it, for_l1), Some(*it) != self.keeper);
+        let best = running.iter().copied().min_by_key(rank).unwrap_or(device);
+        // A server keeps the large Groth16 keys until it fails, and the host has room for one copy.
         if for_l1 {
             return best == device;
         }
@@ -60,6 +65,14 @@ mod tests {
         health.note(0, false, true, now);
         assert_eq!(takers(&health, true, now), [1]);
         assert_eq!(takers(&health, false, now), [0, 1]);
+    }
+
+    #[test]
+    fn the_proof_for_l1_stays_with_the_card_that_has_its_keys() {
+        let (mut health, now) = (Health::default(), Instant::now());
+        assert!(health.allows(1, true, &[1], now));
+        health.note(1, true, true, now);
+        assert_eq!(takers(&health, true, now), [1]);
     }
 
     #[test]

@@ -8,32 +8,28 @@
 //! A card takes a proof only while its server is ready, and rests after failures (`health.rs`).
 //! So a broken card does not use up the attempts of jobs that the other cards could do.
 
+mod budget;
 mod health;
 mod server;
 
 use crate::key_folder::KeyFolder;
-use crate::messages::Memory;
+use crate::messages::{Memory, Start};
 use crate::provers::{Engine, Offer, Wanted, variable};
 use crate::sp1::Run;
 use crate::task::{TICK, Task, now};
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use budget::{Budget, USUAL_FOR_CARD};
 use health::Health;
 use server::{Launch, Server};
 use sp1_verifier::ProofFromNetwork;
 use statement::{Hash, sha256};
 use std::collections::{BTreeMap, VecDeque};
 use std::os::linux::net::SocketAddrExt;
-use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-
-/// The MiB of the host's memory that SP1's manual asks for each card.
-const USUAL_MEMORY: u64 = 16_000;
-
-/// The MiB that Groth16 needs besides, on the CPU.
-const GROTH16_MEMORY: u64 = 17_500;
 
 /// A proof for the next free card. It is abandoned when its request drops it.
 struct Ticket {
@@ -60,17 +56,17 @@ struct Shared {
 pub struct Cards {
     shared: Arc<Shared>,
     threads: Vec<JoinHandle<()>>,
-    memory: u64,
+    budget: Budget,
     needs_circuit: bool,
     _locks: Vec<UnixListener>,
 }
 
 impl Cards {
-    pub fn start(keys: &KeyFolder) -> Result<Self> {
-        let devices = devices(&variable("SP1_GPU").unwrap_or_default())?;
-        let memory = variable("SP1_GPU_MEMORY").map_or(Ok(USUAL_MEMORY), |text| text.parse());
-        let memory = memory.ok().filter(|it| *it >= 1_000);
-        let memory = memory.context("SP1_GPU_MEMORY must be at least 1000 MiB, like 16000")?;
+    pub fn start(keys: &KeyFolder, start: &Start) -> Result<Self> {
+        let mut devices = devices(&variable("SP1_GPU").unwrap_or_default())?;
+        let needs_circuit = keys.circuit.is_some();
+        let budget = budget(start.memory.unwrap_or(u64::MAX), devices.len(), needs_circuit)?;
+        devices.truncate(budget.cards);
         let locks = devices.iter().copied().map(lock).collect::<Result<_>>()?;
         let shared = Arc::new(Shared {
             launch: Launch::new(keys)?,
@@ -85,7 +81,7 @@ impl Cards {
             std::thread::Builder::new().stack_size(crate::STACK).spawn(move || card.run())
         };
         let threads = devices.into_iter().map(spawn).collect::<Result<_, _>>()?;
-        Ok(Self { shared, threads, memory, needs_circuit: keys.circuit.is_some(), _locks: locks })
+        Ok(Self { shared, threads, budget, needs_circuit, _locks: locks })
     }
 
     /// Why no card will take a ticket.
@@ -100,15 +96,18 @@ impl Cards {
 
 impl Engine for Cards {
     fn offer(&self) -> Offer {
-        let mut memory = Memory::each(self.memory);
-        if self.needs_circuit {
-            memory.encode += GROTH16_MEMORY;
-        }
+        let Budget { resident, proof, proof_for_l1, .. } = self.budget;
+        let memory = Memory { resident, prove: proof, merge: proof, encode: proof_for_l1 };
         Offer { workers: Some(self.threads.len()), memory: Some(memory), ..Offer::default() }
     }
 
     fn prove(&self, wanted: &Wanted, task: &Task) -> Result<Vec<u8>> {
         if wanted.for_l1 && self.needs_circuit {
+            let needed = self.budget.wanted;
+            ensure!(
+                self.budget.has_room_for_l1,
+                "this host has too little main memory for a final proof. Give it {needed} MiB"
+            );
             self.shared.launch.link_circuit()?;
         }
         let ticket = Arc::new(Ticket {
@@ -157,6 +156,28 @@ fn devices(list: &str) -> Result<Vec<u32>> {
     Ok(devices)
 }
 
+/// Decides how many of the listed cards the host has the memory for.
+fn budget(host: u64, listed: usize, needs_circuit: bool) -> Result<Budget> {
+    let for_card = variable("SP1_GPU_MEMORY").map_or(Some(USUAL_FOR_CARD), |it| it.parse().ok());
+    let for_card = for_card.filter(|it| (1_000..=u32::MAX.into()).contains(it));
+    let for_card = for_card.context("SP1_GPU_MEMORY must be at least 1000 MiB, like 16000")?;
+    let budget = Budget::new(host, listed, for_card, needs_circuit);
+    let Budget { cards, has_room_for_l1, wanted, .. } = budget;
+    let remedy = "Give the machine or its container more memory";
+    ensure!(
+        cards > 0,
+        "a GPU needs {for_card} MiB of main memory, and this host has {host}. {remedy}"
+    );
+    if host < wanted {
+        let but = if has_room_for_l1 { "" } else { ", and makes no final proofs" };
+        eprintln!(
+            "this host uses {cards} of its {listed} GPUs{but}, because it has {host} MiB of main \
+             memory, and needs {wanted}. {remedy}"
+        );
+    }
+    Ok(budget)
+}
+
 /// A second server would take the first one's socket, and find the card's memory full. The lock is
 /// an abstract socket: it ends with its process, and holds across users and private folders.
 fn lock(device: u32) -> Result<UnixListener> {
@@ -165,8 +186,7 @@ fn lock(device: u32) -> Result<UnixListener> {
     let Ok(lock) = UnixListener::bind_addr(&name) else {
         bail!("another node on this machine uses GPU {device}. {remedy}")
     };
-    let is_free = UnixStream::connect(sp1_cuda::client::socket_path(device)).is_err();
-    ensure!(is_free, "another program's sp1-gpu-server uses GPU {device}. {remedy}");
+    processes::server::expect_free(&sp1_cuda::client::socket_path(device))?;
     Ok(lock)
 }
 

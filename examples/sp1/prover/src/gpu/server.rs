@@ -2,12 +2,12 @@
 //! keys for as long as that connection lasts.
 
 use crate::key_folder::KeyFolder;
-use crate::processes::{Runs, abandon, cpu_ticks};
 use crate::provers::variable;
 use crate::sp1::{self, Run};
 use crate::task::TICK;
 use crate::{circuit, write};
 use anyhow::{Context, Result, bail, ensure};
+use processes::server::ServerProcess;
 use sp1_core_executor::SP1Context;
 use sp1_cuda::api::{Request, Response};
 use sp1_primitives::SP1_CRATE_VERSION;
@@ -19,9 +19,8 @@ use std::collections::HashMap;
 use std::io::{ErrorKind, Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// The time for CUDA's start, after which the server opens its socket.
@@ -29,9 +28,6 @@ const SOCKET_WITHIN: Duration = Duration::from_secs(120);
 
 /// The time in which the server builds its provers and keys.
 const SETUP_WITHIN: Duration = Duration::from_secs(600);
-
-/// The server reports no progress. But it feeds its card all the time, so it hangs if it uses no CPU.
-const LONGEST_STALL: Duration = Duration::from_secs(60);
 
 /// A compressed proof has 1.3 MB.
 const LARGEST_RESPONSE: usize = 64 << 20;
@@ -92,25 +88,13 @@ impl Launch {
         }
         Ok(())
     }
-}
 
-/// Dropping it kills the process.
-struct Process {
-    child: Child,
-    /// Its CPU time, and when that last grew.
-    activity: (u64, Instant),
-    /// Its present run's files in memory. A server that crashes leaves them behind.
-    runs: Runs,
-    socket: PathBuf,
-}
-
-impl Process {
     /// The server gets the operator's variables, and none of the settings for a small CPU host.
-    fn spawn(launch: &Launch, device: u32) -> Result<Self> {
-        let mut command = Command::new(&launch.program);
+    fn command(&self, device: u32) -> Command {
+        let mut command = Command::new(&self.program);
         command
             .env("CUDA_VISIBLE_DEVICES", device.to_string())
-            .env("SP1_GROTH16_CIRCUIT_PATH", launch.circuits.path())
+            .env("SP1_GROTH16_CIRCUIT_PATH", self.circuits.path())
             .env_remove("SP1_CIRCUIT_MODE")
             .stdin(Stdio::null())
             .stdout(std::io::stderr());
@@ -118,51 +102,12 @@ impl Process {
         for (name, value) in [("CUDA_DEVICE_ORDER", "PCI_BUS_ID"), ("GOMEMLIMIT", "15GiB")] {
             command.env(name, variable(name).unwrap_or(value.into()));
         }
-        // SAFETY: `prctl` may be called between fork and exec. It ends the server with this thread.
-        unsafe {
-            command.pre_exec(|| {
-                libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
-                Ok(())
-            })
-        };
-        let child = command.spawn().context("its server cannot be started")?;
-        let socket = sp1_cuda::client::socket_path(device);
-        Ok(Self { child, activity: (0, Instant::now()), runs: Runs::default(), socket })
-    }
-
-    fn expect_alive(&mut self) -> Result<()> {
-        match self.child.try_wait()? {
-            Some(status) => bail!("its server has ended ({status}). The log has its last words"),
-            None => Ok(()),
-        }
-    }
-
-    fn expect_working(&mut self) -> Result<()> {
-        self.expect_alive()?;
-        self.runs.note(self.child.id() as i32);
-        let ticks = cpu_ticks(self.child.id() as i32);
-        if ticks != self.activity.0 {
-            self.activity = (ticks, Instant::now());
-        }
-        ensure!(self.activity.1.elapsed() < LONGEST_STALL, "its server has hung for a minute");
-        Ok(())
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        if let Ok(None) = self.child.try_wait() {
-            abandon(self.child.id() as i32);
-            self.child.wait().ok();
-        }
-        self.runs.delete();
-        // Another user's server could not replace the socket.
-        std::fs::remove_file(&self.socket).ok();
+        command
     }
 }
 
 pub struct Server {
-    process: Process,
+    process: ServerProcess,
     stream: UnixStream,
     /// The server's name for each program's key, by the program's hash.
     keys: HashMap<Hash, [u8; 32]>,
@@ -171,8 +116,8 @@ pub struct Server {
 impl Server {
     /// Returns when the server has the keys of all programs.
     pub fn start(launch: &Launch, device: u32, watch: Watch) -> Result<Self> {
-        let (mut process, began) = (Process::spawn(launch, device)?, Instant::now());
-        let socket = process.socket.clone();
+        let (socket, began) = (sp1_cuda::client::socket_path(device), Instant::now());
+        let mut process = ServerProcess::spawn(launch.command(device), socket.clone())?;
         let stream = loop {
             // Any user can make a socket of this name.
             // SAFETY: `geteuid` has no arguments, and cannot fail.
@@ -230,8 +175,7 @@ impl Server {
         let body = bincode::serialize(&request)?;
         drop(request);
         let length = u32::try_from(body.len()).context("the input has more than 4 GiB")?;
-        self.process.activity.1 = Instant::now();
-        self.process.runs = Runs::default();
+        self.process.begin_request(Instant::now());
         for bytes in [length.to_le_bytes().to_vec(), body] {
             self.transfer(bytes.len(), watch, |stream, at| stream.write(&bytes[at..]))?;
         }
@@ -262,7 +206,7 @@ impl Server {
             match step(&mut self.stream, done).map_err(|error| error.kind()) {
                 Ok(count @ 1..) => done += count,
                 Err(ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-                    watch().and_then(|()| self.process.expect_working())?;
+                    watch().and_then(|()| self.process.expect_working(Instant::now()))?;
                 }
                 _ => {
                     // The socket closes just before the process ends, and its status says more.

@@ -86,7 +86,7 @@ impl Service {
 
 impl Engine for Service {
     fn offer(&self) -> Offer {
-        let memory = Some(Memory::each(0));
+        let memory = Some(Memory::default());
         Offer { workers: Some(self.workers), memory, needs_gas: true, ..Offer::default() }
     }
 
