@@ -1,7 +1,7 @@
 /**
  * Cuts batches of any size from an L2's newest blocks, so that `lignum check prover` needs no deployed rollup.
  */
-import { Array, Context, Duration, Effect, Option, Schema, type Scope } from "effect"
+import { Array, Context, Duration, Effect, Option, Schema } from "effect"
 import { join } from "node:path"
 import { ProverGas } from "../../domain/Amount.ts"
 import { signalOne } from "../../domain/Block.ts"
@@ -102,18 +102,22 @@ export const batchesOfSource = Effect.fnUntraced(function*(node: string, { manif
 
   const blockAt = (height: number): Effect.Effect<SourceBlock, WitnessesMissing> =>
     Effect.mapError(source.block(height), missing)
-  const last = yield* blockAt(newest)
   const first = yield* makeBatch([yield* blockAt(newest - 2)])
   const second = yield* makeBatch([yield* blockAt(newest - 1)], first.batch)
-  const third = yield* makeBatch([last], second.batch)
+  const third = yield* makeBatch([yield* blockAt(newest)], second.batch)
 
-  const withGas = Effect.fnUntraced(
-    function*(gas: number): Effect.fn.Return<BlockWitness, WitnessesMissing, Scope.Scope> {
-      if (gas > 0) return (yield* makeBatch(yield* blocksWithGas(source, last, gas, cap))).witness
-      const recent = yield* Effect.forEach(Array.range(Math.max(newest - 15, 2), newest), blockAt)
-      return (yield* makeBatch([recent.reduce((least, block) => block.gas < least.gas ? block : least)])).witness
-    }
-  )
+  /** Makes the batch that `TrialBlocks.withGas` describes, from the blocks up to a height. */
+  const batchUpTo = Effect.fnUntraced(function*(height: number, gas: number) {
+    if (gas > 0) return yield* makeBatch(yield* blocksWithGas(source, yield* blockAt(height), gas, cap))
+    const recent = yield* Effect.forEach(Array.range(Math.max(height - 15, 2), height), blockAt)
+    return yield* makeBatch([recent.reduce((least, block) => block.gas < least.gas ? block : least)])
+  })
+  // After slow proofs, a pruned node has lost the state of the blocks that were its newest at the start.
+  const withGas: TrialBlocks["withGas"] = (gas) =>
+    batchUpTo(newest, gas).pipe(
+      Effect.catch(() => Effect.flatMap(Effect.mapError(source.finalHeight, missing), (now) => batchUpTo(now, gas))),
+      Effect.map(({ witness }) => witness)
+    )
   return {
     witnesses: [first.witness, second.witness, third.witness],
     withGas,

@@ -84,6 +84,27 @@ test("proves a batch whose witnesses lack parts, or have headers in RLP", functi
   assert.strictEqual(yield* prove(geth, likeReth, { hasLedger: false }), "proven")
 })
 
+test("`check prover --source` cuts batches that the prover accepts, and fetches their missing parts", function*() {
+  const geth = yield* startChain(devChain)
+  const random = seededRandom("batches")
+  for (let i = 0; i < 8; i++) {
+    yield* Effect.promise(async () => geth.makeBlock([await randomTransaction(geth, random, { bystanders: 100 })]))
+  }
+  const { programs } = geth
+  const command = [buildGo("prover", "./prover"), ...manifest.command.slice(1)]
+  programs.write("keys/manifest.json", { ...manifest, command })
+  programs.write(
+    `keys/${manifest.verifier}`,
+    readFileSync(join(packageRoot, "examples/evm/keys", manifest.verifier), "utf8")
+  )
+  const words = ["check", "prover", programs.at("keys"), "--source", yield* changingWitnesses(geth, omitOne)]
+  const { code, stdout } = yield* Effect.promise(() => lignumHere(words))
+  assert.strictEqual(code, 0, stdout)
+  assert.notInclude(stdout, "was not proven")
+  const blockGas = (yield* Effect.forEach([6, 7, 8], (yield* sourceAt(geth.url)).block)).map(({ gas }) => Number(gas))
+  assert.isAbove(JSON.parse(programs.read("keys/measurement.json")).batchGas, Math.max(...blockGas))
+})
+
 test("refuses withdrawals, unless the proving-key folder allows them, and does not start without that choice", function*() {
   const geth = yield* startChain(devChain)
   yield* mint(geth)
