@@ -3,7 +3,7 @@
 import { NodeServices } from "@effect/platform-node"
 import { expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createTestClient, createWalletClient, http, publicActions, toHex } from "viem"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -42,6 +42,14 @@ const onMainnet = Effect.gen(function*() {
     command: [process.execPath, "prover.mjs"],
     verifier: "StandInVerifier.sol",
     developmentOnly: false
+  })
+  // A stand-in for what `lignum check prover` writes.
+  write("keys/measurement.json", {
+    verifyingKeys: sample.verifyingKeys,
+    batchGas: 60e6,
+    gasPerSecond: 1_400_000,
+    durations: { prove: "1 second", merge: "2 seconds", encode: "1 minute" },
+    timeouts: { prove: "2 hours", encode: "4 minutes" }
   })
   writeFileSync(at("l1.key"), toHex(account.getHdKey().privateKey), { mode: 0o600 })
   const created = yield* Effect.promise(() =>
@@ -126,10 +134,16 @@ it.live("no --yes and no program deploys a known loss, and the file of `configur
       if (node !== undefined)
         expect(yield* deploy("--yes")).toMatchObject({ code: 2, text: expect.stringContaining(cause) })
     }
+    write("rollup.json", sound)
+    const measurement = read("keys/measurement.json")
+    rmSync(at("keys/measurement.json"))
+    expect(yield* deploy("--yes")).toMatchObject({ code: 2, text: expect.stringContaining("were never measured") })
     expect(yield* sent).toBe(before)
 
-    write("rollup.json", sound)
+    write("keys/measurement.json", measurement)
     expect(yield* deploy()).toMatchObject({ code: 0, text: expect.not.stringContaining("WARN") })
+    rmSync(at("keys/measurement.json"))
+    expect(yield* deploy(), "a deployed rollup needs no measurement").toMatchObject({ code: 0 })
     const config = ["--config", at("rollup.json")]
     expect(yield* run("check", "deployment", ...config)).toMatchObject({
       code: 0,

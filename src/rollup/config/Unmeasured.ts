@@ -21,7 +21,7 @@ const whyUnmeasured = ({ blockGas, source }: RollupFile, keys: string, figures: 
       "Time it, and state `gasPerSecond` and `durations` in its manifest"
   }
   const blocks = source === undefined ? ["--witnesses", "FILE"] : ["--source", "URL"]
-  const measure = `\`${shellCommand("lignum", "check", "prover", keys, ...blocks)}\``
+  const measure = shellCommand("lignum", "check", "prover", keys, ...blocks)
   if (measurement === undefined) {
     return `the proofs of ${keys} were never measured, and permanent values follow from their speed. ` +
       `Run ${measure} on a machine like your provers'`
