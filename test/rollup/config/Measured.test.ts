@@ -59,7 +59,7 @@ describe("the speed", () => {
 
   it("has the team's rate and time limit for a prover that could not measure a rate", async () => {
     writeFolder({}, measurement, { ...ownWithoutRate, timeouts: { prove: "4 minutes", encode: "28 minutes" } })
-    const expected = { gasPerSecond: 200_000, encodeTime: 420_000, timeLimit: 8 * 3_600_000 }
+    const expected = { gasPerSecond: 200_000, fixedTime: 0, encodeTime: 420_000, timeLimit: 8 * 3_600_000 }
     expect(await run(readSpeed(at("keys"), at("data")))).toMatchObject(expected)
   })
 })
