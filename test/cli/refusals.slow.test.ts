@@ -151,15 +151,15 @@ it.live("no --yes and no program deploys a known loss, and the file of `configur
     })
 
     const change = (...flags) => run("terms", "change", ...config, "--from-batch", "5", ...flags)
-    expect(yield* change("--block-gas", "600000000", "--yes")).toMatchObject({
+    expect(yield* change("--block-gas", "600000000")).toMatchObject({
       code: 2,
       text: expect.stringContaining("at most 95000000")
     })
-    expect(yield* change("--price", "20 gwei", "--yes")).toMatchObject({
+    expect(yield* change("--price", "20 gwei")).toMatchObject({
       code: 2,
       text: expect.stringContaining("state a lower price")
     })
-    expect(yield* change("--price", "0.0001 gwei", "--yes")).toMatchObject({
+    expect(yield* change("--price", "0.0001 gwei")).toMatchObject({
       code: 2,
       text: expect.stringMatching(/the age bonus.*add --accept-price/)
     })
