@@ -93,7 +93,7 @@ export const askedIn = (text: string) => {
   return { account, value: parseEther(amount) }
 }
 
-export const runsLine = /The rollup runs.*?(http\S+#\w{32})/
+export const runsLine = /The rollup runs.*?(http\S+#\w{32}(?:-\w{64})?)/
 
 /** A folder after `configure --url`. Its L1 is anvil with Hoodi's chain id, and makes a block each half second. */
 export const configuredTeam = Effect.fnUntraced(function*(prepare = (_folder: string): ReadonlyArray<string> => []) {

@@ -7,6 +7,9 @@ import { chmodSync, cpSync, rmSync, symlinkSync, truncateSync } from "node:fs"
 import { isLink, parseLink } from "../../../src/chains/link/Origin.ts"
 import { writeMockKeys } from "../../../src/devnet/MockKeys.ts"
 import { devnetKeysDirectory } from "../../../src/proofs/keys/CircuitManifest.ts"
+import { publishedLinkOf } from "../../../src/rollup/link/Link.ts"
+import { makeAbout } from "../../../src/rollup/locate/DescribeRollup.ts"
+import { join } from "../../cli/launch/newProver.ts"
 import { teamWithKeys, writeCommandKeys } from "./keyFolders.ts"
 
 const usual = ["StandInVerifier.sol", "manifest.json", "prover.mjs"]
@@ -132,4 +135,14 @@ it.live("lignum's own mock gets no digest, and a successor's folder follows the 
     list(["keys"])
     list(["next"], "join.next.json")
     expect((yield* publish).folders.map(({ verifyingKeys }) => Number(verifyingKeys))).toEqual([1, 2])
+  }))
+
+it.live("the printed link and the link's page have the current digest", () =>
+  Effect.gen(function*() {
+    const { at, publish } = yield* teamWithKeys
+    const { digest } = yield* publish
+    const link = publishedLinkOf(at("join.json"), join, "https://team.example")
+    expect(parseLink(link)).toMatchObject({ server: "https://team.example", digest })
+    const about = yield* makeAbout({ join, joinPath: at("join.json") })
+    expect(yield* about(link.split("#")[1])).toMatchObject({ digest, isFingerprintValid: true })
   }))
