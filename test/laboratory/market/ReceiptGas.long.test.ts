@@ -28,6 +28,6 @@ it("a real UltraHonk proof adds the gas that the stand-in lacks", { timeout: 3_6
     const standIn = yield* receiptsWith(acceptingAll(verifier), "0x000101")
     for (const name of ["update", "lost"]) {
       const added = real[name] - standIn[name]
-      expect.soft(Math.abs(Number(forkGas.Osaka.honkProof[name]) / added - 1), name).toBeLessThan(0.01)
+      expect.soft(Math.abs(Number(forkGas.Osaka.honkProof[name]) / added - 1), `${name}: ${added}`).toBeLessThan(0.01)
     }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer), Effect.runPromise))
