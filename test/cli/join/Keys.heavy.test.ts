@@ -35,7 +35,7 @@ const awaitCredit = Effect.fnUntraced(function*(chain, vault: string, account: s
   yield* until("the stranger is paid", isCredited, { every: "1 second" })
 })
 
-it.live("a stranger joins an EVM L2 whose prover is a command, and follows an upgrade with one command", () =>
+it.live("LK-12: a stranger joins an L2 whose prover is a command, and follows an upgrade with one command", () =>
   Effect.gen(function*() {
     const [port] = yield* freePorts(1)
     const keys = join(yield* temporaryFolder, "keys")

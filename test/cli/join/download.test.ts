@@ -142,7 +142,7 @@ it.effect.each(Object.keys(answers))(
     })
 )
 
-it.effect("a damaged folder is restored, and only what no folder here has is fetched", () =>
+it.effect("LK-11: a damaged folder is restored, and only what no folder here has is fetched", () =>
   Effect.gen(function*() {
     const { download, requests, root } = yield* serve(() => "honest")
     yield* runFast(download)

@@ -29,7 +29,7 @@ it("a pasted link keeps its digest, and a digest that is cut off is refused", ()
   expect(isLink(link.replace("http://", ""))).toBe(true)
 })
 
-it.live("the digest is the index's hash, and covers content, names and the executable bit", () =>
+it.live("LK-9: the digest is the index's hash, and covers content, names and the executable bit", () =>
   Effect.gen(function*() {
     const { at, get, publish, write } = yield* teamWithKeys
     const { digest, files, warning } = yield* publish
@@ -106,7 +106,7 @@ it.live.each([
     expect(yield* team.publish).toMatchObject({ digest: undefined, warning: expect.stringMatching(reason) })
   }))
 
-it.live("a later measurement ends no link, and any other change ends the serving of that file", () =>
+it.live("LK-10: a later measurement ends no link, and any other change ends the serving of that file", () =>
   Effect.gen(function*() {
     const { at, get, publish, write } = yield* teamWithKeys
     write("keys/measurement.json", "{ \"first\": 1 }")
