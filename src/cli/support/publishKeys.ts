@@ -10,10 +10,13 @@ import { isUnchangedMock } from "../../devnet/MockKeys.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { teamsFile } from "../../proofs/command/Measurement.ts"
 import { indexFolder } from "../../rollup/link/FolderIndex.ts"
-import { storePublication } from "../../rollup/link/PublishedKeys.ts"
+import { readCurrentDigest, storePublication } from "../../rollup/link/PublishedKeys.ts"
 import { explainFailure } from "../launch/keepTrying.ts"
 
 type Step<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
+
+/** The most files of a folder that the log names. */
+const maxListed = 20
 
 interface Published {
   readonly folder: string
@@ -27,7 +30,14 @@ const describeFolder = Effect.fnUntraced(function*(base: string, folder: string)
   if (yield* isUnchangedMock(path)) return []
   const { entry, leftOut } = yield* indexFolder(path)
   const listed = Array.from(leftOut, ([name, objection]) => `${name}, which ${objection}`)
-  if (listed.length > 0) yield* Effect.logWarning(`the link brings ${folder} without ${listed.join("; ")}`)
+  if (listed.length > 0) {
+    yield* Effect.logWarning(
+      `the link brings ${folder} without ${
+        listed.join("; ")
+      }. If the program needs such a file, and it is no secret, ` +
+        "change its name, mode or form"
+    )
+  }
   const fs = yield* FileSystem.FileSystem
   // `check prover` may write the measurement again after the link is published.
   const kept = yield* Effect.forEach(
@@ -55,11 +65,20 @@ export const publishKeys = Effect.fnUntraced(
           return Effect.as(Effect.logWarning(warning), [])
         }))).flat()
     if (published.length === 0) return yield* storePublication(joinPath, undefined)
+    const before = readCurrentDigest(joinPath)
     yield* storePublication(joinPath, {
       index: yield* Schema.encodeEffect(KeyIndexText)({ folders: published.map(({ entry }) => entry) }),
       folders: published.map(({ folder }) => folder),
       kept: Object.fromEntries(published.flatMap(({ kept }) => kept))
     })
+    if (readCurrentDigest(joinPath) === before) return
+    for (const { entry: { files }, folder } of published) {
+      const names = files.slice(0, maxListed).map(({ name }) => name).join(", ")
+      const others = files.length > maxListed ? `, and ${files.length - maxListed} more` : ""
+      yield* Effect.logInfo(
+        `anyone who reaches the link's server can fetch these files of ${folder}: ${names}${others}`
+      )
+    }
   },
   Effect.catch((error) =>
     Effect.logWarning(`cannot publish the proving keys, so the link's digest stays as it is: ${explainFailure(error)}`)

@@ -31,8 +31,14 @@ interface Selection {
 /** The size up to which a file may be a private key, a keystore or a token. */
 const maxSecretBytes = 16 * 1_024
 
-/** Matches a bare private key, a key in PEM, and an encrypted keystore. */
-const secretContent = /^\s*(0x)?[\da-f]{64}\s*$|PRIVATE KEY-----|"ciphertext"\s*:/i
+const secretContents: ReadonlyArray<RegExp> = [
+  // A bare private key, a key in PEM, and an encrypted keystore.
+  /^\s*(0x)?[\da-f]{64}\s*$|PRIVATE KEY-----|"ciphertext"\s*:/i,
+  // A setting with a credential. It must have a digit, so that a program's `token = readToken()` is none.
+  /(private.?key|api.?key|secret|token|password)\w{0,20}["']?\s*[:=]\s*["']?(?=[\w+/-]*\d)[\w+/-]{16}/i,
+  // A URL with a password.
+  /:\/\/[^\s/:@"'`$]+:[^\s/@"'`$]+@/
+]
 
 /** Whether only its owner may read a file. */
 const isPrivate = ({ mode }: Stats): boolean => (mode & 0o044) === 0
@@ -40,7 +46,8 @@ const isPrivate = ({ mode }: Stats): boolean => (mode & 0o044) === 0
 /** Returns why a file or folder stays behind, judged by its path alone. Undefined if the path gives no reason. */
 const objectionToName = (name: string): string | undefined => {
   if (/(^|\/)\./.test(name)) return "is hidden"
-  if (isNamedLikeSecret(name) || /secret|toxic|entropy|mnemonic/i.test(basename(name))) return "is named like a secret"
+  if (isNamedLikeSecret(name) || /secret|toxic|entropy|mnemonic|(^|\.)(env|token)$/i.test(basename(name)))
+    return "is named like a secret"
   return /(^|\/)__pycache__$|\.(log|ptau|tmp|bak)$/.test(name) ? "is a leftover" : undefined
 }
 
@@ -50,7 +57,8 @@ const objectionToContent = (path: string, manifest: Stats): string | undefined =
   if (stats.size > maxSecretBytes) return undefined
   // Under a strict umask, every file is private, and the mode says nothing.
   if (isPrivate(stats) && !isPrivate(manifest)) return "only its owner may read"
-  return secretContent.test(readFileSync(path, "latin1")) ? "looks like a private key" : undefined
+  const content = readFileSync(path, "latin1")
+  return secretContents.some((pattern) => pattern.test(content)) ? "seems to hold a secret" : undefined
 }
 
 /** Returns the path below the folder at which an entry really lies. Throws unless that is a plain file in the folder. */
@@ -107,7 +115,9 @@ const hashSelection = async (
 ): Promise<ReadonlyArray<IndexedFile>> => {
   for (const [name, objection] of leftOut) {
     if (!needed.some((word) => isWithin(normalize(word), name))) continue
-    throw new Error(`its manifest needs ${name}, which ${objection}. If that is no secret, change its name or mode`)
+    throw new Error(
+      `its manifest needs ${name}, which ${objection}. If that is no secret, change its name, mode or form`
+    )
   }
   const odd = names.find((name) => !isPortableName(name)) ?? findClash(names)
   if (odd !== undefined) {

@@ -3,7 +3,7 @@
  * and the file `current` with the newest digest. The link's server serves only what these records list.
  */
 import { Effect, FileSystem, type PlatformError, Schema } from "effect"
-import { readFileSync } from "node:fs"
+import { existsSync, readFileSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { digestOf, isSha256 } from "../../chains/link/KeyIndex.ts"
 import { writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -24,6 +24,15 @@ const pathOf = (joinPath: string, name: string): string => resolve(dirname(joinP
 
 /** Returns the path of a digest's record. */
 export const publicationPath = (joinPath: string, digest: string): string => pathOf(joinPath, `${digest}.json`)
+
+/** Whether the team has ever published a folder, or has deployed with a version of lignum that does so. */
+export const isPublishing = (joinPath: string): boolean => existsSync(pathOf(joinPath, "."))
+
+/** Makes `isPublishing` true. */
+export const beginPublishing = (
+  joinPath: string
+): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem> =>
+  FileSystem.FileSystem.use((fs) => fs.makeDirectory(pathOf(joinPath, "."), { recursive: true }))
 
 /** Reads the digest that the rollup's link names at present. Undefined if the link brings no folder. */
 export const readCurrentDigest = (joinPath: string): string | undefined => {

@@ -61,16 +61,24 @@ it.live("secrets and leftovers stay behind, with a warning that names each", () 
       "sub/deployer": privateKey,
       "tls.pem": "-----BEGIN EC PRIVATE KEY-----",
       "account.json": `{"crypto":{"ciphertext":"00"}}`,
+      "service.env": "RPC=https://l1.example/abc",
+      "service.token": "abc",
+      "network.json": `{"privateKey":"${privateKey}"}`,
+      "settings.toml": `API_KEY = "a1b2c3d4e5f6a7b8c9"`,
+      "database.txt": "postgres://prover:hunter2@db.example/proofs",
       "pot12.ptau": "powers",
       "__pycache__/a.pyc": "code"
     }
     for (const [name, content] of Object.entries(secrets)) write(`keys/${name}`, content)
-    write("keys/token", "abc", 0o600)
+    write("keys/login", "abc", 0o600)
+    write("keys/read.mjs", "const token = process.env.PROVING_SERVICE_TOKEN")
     symlinkSync(".git/config", at("keys/innocent"))
     write("keys/proving.key", Buffer.alloc(20_000), 0o600)
-    const { digest, files, warning } = yield* publish
-    expect(Object.keys(files)).toEqual([...usual, "proving.key"])
-    for (const name of [...Object.keys(secrets), "token", "innocent"]) expect(warning).toContain(name.split("/")[0])
+    const { digest, files, notes, warning } = yield* publish
+    expect(Object.keys(files)).toEqual([...usual, "proving.key", "read.mjs"])
+    expect(notes).toEqual([expect.stringContaining(`can fetch these files of keys: ${Object.keys(files).join(", ")}`)])
+    expect((yield* publish).notes).toEqual([])
+    for (const name of [...Object.keys(secrets), "login", "innocent"]) expect(warning).toContain(name.split("/")[0])
     for (const path of [hash("sha256", privateKey), "l1.key", "..%2F..%2Fjoin.json", "__proto__"]) {
       expect((yield* get(`${digest}/${path}`)).status).toBe(404)
     }

@@ -45,12 +45,15 @@ export const teamWithKeys = Effect.gen(function*() {
     })
   const publish = Effect.gen(function*() {
     const warnings: Array<string> = []
-    const logger = Logger.layer([Logger.make(({ message }) => warnings.push(String(message)))])
+    const notes: Array<string> = []
+    const logger = Logger.layer([
+      Logger.make(({ logLevel, message }) => (logLevel === "Warn" ? warnings : notes).push(String(message)))
+    ])
     yield* Effect.provide(publishKeys(at("join.json")), [logger, NodeServices.layer])
     const digest = readCurrentDigest(at("join.json"))
     const { folders = [] } = digest === undefined ? {} : JSON.parse((yield* get(digest)).text)
     const files = Object.fromEntries((folders[0]?.files ?? []).map((file) => [file.name, file]))
-    return { digest, files, folders, warning: warnings.join("\n") }
+    return { digest, files, folders, notes, warning: warnings.join("\n") }
   })
   return { at, get, list, publish, url, write }
 })
