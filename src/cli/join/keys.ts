@@ -1,7 +1,7 @@
 /**
  * Gives a prover the proving-key folders of a link, with the operator's consent (LK-11, LK-12).
  *
- * A fetched folder is named after its content, such as `keys-3f9a1c0b7d2e`, so a new one never overwrites one that a
+ * A fetched folder is named after its content, such as `keys-3f9a1c0b…`, so a new one never overwrites one that a
  * node uses. `link-keys` has the drafts, and the index of each link that the prover has followed. A restart with such a
  * link needs no server, and undoes nothing that a later link has brought.
  */
@@ -47,11 +47,11 @@ export const keyLinkOf = ({ link, provingKeys }: Flags): KeyLink | undefined => 
   return digest === undefined || hasOwn ? undefined : { digest, server }
 }
 
-/** Returns the absolute path that an index's folder gets. */
-const pathOf = (entry: IndexedFolder): string => resolve(`keys-${digestOf(JSON.stringify(entry)).slice(0, 12)}`)
+/** Returns the absolute path of an index's folder. The consent goes by this name, so it must resist a collision. */
+const pathOf = (entry: IndexedFolder): string => resolve(`keys-${digestOf(JSON.stringify(entry)).slice(0, 40)}`)
 
 /** Whether a folder has the name of a fetched one. The operator has brought all others. */
-const isFetched = (folder: string): boolean => /^keys-[\da-f]{12}$/.test(relative(".", folder))
+const isFetched = (folder: string): boolean => /^keys-[\da-f]{40}$/.test(relative(".", folder))
 
 type Keys = Pick<KeyFolder, "system" | "verifyingKeys">
 

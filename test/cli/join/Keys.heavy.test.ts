@@ -83,7 +83,7 @@ it.live("LK-12: a stranger joins an L2 whose prover is a command, and follows an
     const followed = yield* stranger.run(...follow, "--accept-command", codeIn(withOldCode.text))
     expect(followed.code, followed.text).toBe(0)
     const [active] = before.proving.keys
-    const both = [active, expect.stringMatching(/^keys-\w{12}$/)]
+    const both = [active, expect.stringMatching(/^keys-\w{40}$/)]
     expect(stranger.json("prover.json")).toEqual({ ...before, proving: { ...before.proving, keys: both } })
     yield* joining.says(/restarts the node[^]*NodeRunning/)
     const isInstalled = Effect.gen(function*() {
