@@ -11,7 +11,7 @@ import { day, minute, minutesText, secondsText, spanText, toWholeMinutes } from 
 import type { Fact } from "../config/Fact.ts"
 import { leadName } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
-import { sizesOf } from "../config/Workload.ts"
+import { sizesOf, workloadOf } from "../config/Workload.ts"
 import { keptTime } from "./Sharing.ts"
 
 /** The factor by which a fixed lead may raise the gas, so that a short target is met although a leader is absent. */
@@ -102,7 +102,10 @@ function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: n
   const target = Duration.toMillis(terms.settleWithin ?? Duration.infinity)
   const absent = wait + keptTime(terms.parameters)
   if (absent <= target || wait > target || workload.lead !== undefined) return
-  const longer = targetWithAbsence(workload, target) ?? (target > longestSearched && absent <= day ? absent : undefined)
+  // A new rollup gets the sizes for the newest fork's gas, even if its L1 still has the fork before.
+  const { gas } = workloadOf(terms, workload.traffic, workload.system, workload.speed)
+  const longer = targetWithAbsence({ ...workload, gas }, target) ??
+    (target > longestSearched && absent <= day ? absent : undefined)
   const anew = longer === undefined ? "`market.ledRuns` to false" : `\`settleWithin\` to "${minutesText(longer)}"`
   yield `if a leader is absent, its run settles after up to ${spanText(absent)}, which is longer than ` +
     `\`settleWithin\`. For a new rollup, set ${anew}. ` +

@@ -15,6 +15,7 @@ import { withExpectedRules } from "../../../src/rollup/config/MarketTerms.ts"
 import { advisedTargetIn, reviewSizes } from "../../../src/rollup/config/SizingReview.ts"
 import { sizesOf, sourceWorkload, wishesOf } from "../../../src/rollup/config/Workload.ts"
 import { leadWarnings } from "../../../src/rollup/deploy/MarketSummary.ts"
+import { reviewRuns } from "../../../src/rollup/forecast/Runs.ts"
 import { keptTime } from "../../../src/rollup/forecast/Sharing.ts"
 import { idleWarnings } from "../../../src/rollup/forecast/VoteTime.ts"
 import { textOf } from "../../e2e/documents/pages.ts"
@@ -28,6 +29,21 @@ const rollupWith = (gas, settleWithin, market = {}) => ({
   price: { floor: "0.001 gwei" },
   market: { verifierGas: { update: 280_000 }, ...market },
   settleWithin
+})
+
+it("a target that is advised for an absent leader draws no such advice again, also before the newest fork", () => {
+  const system = { id: "sp1", merges: true, maxBlocks: 16 }
+  const speed = { gasPerSecond: 1.5e6, fixedTime: 3_060, mergeTime: 2_740, encodeTime: 6_100 }
+  const warningsAt = (target) => {
+    const document = documentOf("rollup.json", rollupWith(1e6, target, { verifierGas: { update: 3_817 } }))
+    const terms = withExpectedRules(
+      Effect.runSync(draftOf(document, { system: Result.succeed(system), speed })).terms,
+      system
+    )
+    return reviewRuns(terms, sourceWorkload(terms, system, speed, "Osaka")).warnings.join()
+  }
+  const [, advised] = /For a new rollup, set `settleWithin` to "([^"]+)"/.exec(warningsAt("4 minutes"))
+  expect(warningsAt(advised)).not.toContain("if a leader is absent")
 })
 
 it.each([
