@@ -7,7 +7,7 @@ import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import { gasText } from "../../domain/Gas.ts"
 import { deadlineShare } from "../../domain/ProofTimes.ts"
 import { evmWitnessCap } from "../../domain/source/BatchCap.ts"
-import { extremesOf, fitSpeed, isRateClear } from "../../domain/source/SpeedFit.ts"
+import { extremesOf, fitFinalProof, fitSpeed, isRateClear } from "../../domain/source/SpeedFit.ts"
 import { assumedCostliestGas } from "../../domain/source/WorstCase.ts"
 import { spanText, toWholeMinutes } from "../../domain/SpanText.ts"
 import { writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -78,7 +78,12 @@ const summarise = Effect.fnUntraced(
     const { costliest, maxBlockGas = evmWitnessCap } = yield* readSpeed(command.settings.keys)
     const costliestWork = maxBlockGas * (costliest?.gas ?? assumedCostliestGas)
     const costliestTime = (fixedTime + 1_000 * costliestWork / (gasPerSecond ?? Infinity)) / deadlineShare
-    const times = byRequest(command, (request) => request === "prove" ? fixedTime : peakOf(command, request, "time"))
+    const finalProofs = command.samples.filter(({ request }) => request === "encode")
+    const times = {
+      prove: fixedTime,
+      merge: peakOf(command, "merge", "time"),
+      encode: Array.isReadonlyArrayNonEmpty(finalProofs) ? fitFinalProof(finalProofs, command.manifest.maxBlocks) : 0
+    }
     const memory = byRequest(command, (request) => Math.ceil(memorySlack * peakOf(command, request, "mebibytes")))
     const hasMemory = !Object.values(memory).includes(0) && !(yield* statesMemory(command))
     const gas = yield* Effect.orElseSucceed(verifierGas, () => undefined)
@@ -86,10 +91,10 @@ const summarise = Effect.fnUntraced(
       verifyingKeys: command.manifest.verifyingKeys,
       batchGas: extremesOf(batchSamples(command))[1].gas,
       ...gasPerSecond !== undefined && { gasPerSecond },
-      durations: byRequest(command, (request) => Duration.millis(Math.max(Math.round(times[request]!), 1))),
+      durations: byRequest(command, (request) => Duration.millis(Math.max(Math.round(times[request]), 1))),
       timeouts: byRequest(command, (request) => {
         const longest = Math.max(
-          limitSlack * peakOf(command, request, "time"),
+          limitSlack * Math.max(peakOf(command, request, "time"), times[request]),
           request === "prove" ? costliestTime : 0,
           1
         )

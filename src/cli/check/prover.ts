@@ -14,7 +14,7 @@ import { typedFlag } from "../support/typedFlag.ts"
 import { checkPurse } from "./CheckPurse.ts"
 import { report } from "./Findings.ts"
 import { measurementChecks } from "./MeasurementCheck.ts"
-import { meterCommand } from "./MeteredCommand.ts"
+import { limitsForMeasuring, meterCommand } from "./MeteredCommand.ts"
 import { proverChecks } from "./ProverChecks.ts"
 import { batchesOfSource } from "./SourceBatches.ts"
 import { blocksOfFile, blocksOfLedger, WitnessesMissing } from "./TrialBlocks.ts"
@@ -149,7 +149,8 @@ export const checkProver = Command.make(
       const l1 = given.l1 ?? (yield* l1Variable) ?? (node && urlsOf(node.l1.url).join())
       const data = own?.isTeams ? undefined : node?.data
       const confinement = yield* readConfinement(keys, allowed, node)
-      const command = meterCommand(yield* openCommand({ ...confinement, keys, workers: 1, measuredIn: data }))
+      const timeouts = yield* limitsForMeasuring(keys)
+      const command = meterCommand(yield* openCommand({ ...confinement, keys, timeouts, workers: 1, measuredIn: data }))
       const blocks = yield* findBlocks(given, command, node)
       const document = command.manifest.protocol === 1
         ? "docs/rollup/proof-systems.md"

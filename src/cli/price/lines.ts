@@ -57,7 +57,7 @@ export const assumptionLines = (
   const workRow = (name: string, { blocks, isAssumed }: Work): ReadonlyArray<string> => [
     name,
     workerTime > 0 ? timeText(blocks * workerTime) : `${Number(blocks.toPrecision(2))} ${unit.one} proofs`,
-    isAssumed ? "assumed" : "by the manifest's `durations`"
+    isAssumed ? "assumed" : "by the proving-key folder's times"
   ]
   const machine = [
     ["workers", String(workers), areWorkersOffered ? "as your prover states" : "by proving.workers, or --workers"],

@@ -41,3 +41,24 @@ export const fitSpeed = (batches: Timed): Pick<ProofSpeed, "fixedTime"> & { read
   const perGas = Math.min(addedTime / (large.gas - small.gas), large.time / large.gas)
   return { fixedTime: large.time - perGas * large.gas, gasPerSecond: Math.max(Math.round(1_000 / perGas), 1) }
 }
+
+export interface TimedFinalProof {
+  /** The number of proofs that it has taken in. */
+  readonly parts: number
+  readonly time: number
+}
+
+/**
+ * Returns the time of a final proof with the most parts. Without merges, that time can grow with each batch of an
+ * update. A growth that noise could explain counts as none.
+ */
+export const fitFinalProof = (proofs: Array.NonEmptyReadonlyArray<TimedFinalProof>, maxParts: number): number => {
+  const byParts = Order.mapInput(Order.Number, ({ parts }: TimedFinalProof) => parts)
+  const few = Array.min(proofs, byParts)
+  const many = Array.max(proofs, byParts)
+  const addedTime = many.time - few.time
+  if (many.parts === few.parts || addedTime < Math.max(few.time / 4, 1_000)) {
+    return Math.max(...proofs.map(({ time }) => time))
+  }
+  return many.time + Math.max(maxParts - many.parts, 0) * addedTime / (many.parts - few.parts)
+}

@@ -9,8 +9,11 @@ import { type Figures, readFigures } from "../../proofs/command/Measurement.ts"
 import { holdsMock } from "../../proofs/command/VerifierFile.ts"
 import type { RollupFile } from "./RollupFile.ts"
 
-/** The factor by which a full batch may exceed the measured one, if that batch told no rate. */
-const maxExtrapolation = 4
+/**
+ * The factor by which a full batch may exceed the measured one, if that batch told no rate. Its gas then took
+ * at most a third of its time, so a full batch takes at most a sixth longer.
+ */
+const maxExtrapolation = 1.5
 
 /** Says why a folder's figures are no basis for the rollup, with the remedy. Undefined if they are one. */
 const whyUnmeasured = ({ blockGas, source }: RollupFile, keys: string, figures: Figures): string | undefined => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { fitSpeed, isRateClear } from "../../../src/domain/source/SpeedFit.ts"
+import { fitFinalProof, fitSpeed, isRateClear } from "../../../src/domain/source/SpeedFit.ts"
 
 const timed = (...pairs) => pairs.map(([gas, seconds]) => ({ gas, time: 1_000 * seconds }))
 
@@ -12,4 +12,12 @@ it.each([
   ["no rate from batches of one size", timed([30e6, 10], [31e6, 16]), { fixedTime: 16_000 }, false]
 ])("finds %s", (_, batches, speed, isClear) => {
   expect([fitSpeed(batches), isRateClear(batches)]).toEqual([speed, isClear])
+})
+
+it.each([
+  ["grows with each batch", [[2, 50], [1, 30]], 330],
+  ["differs only by noise", [[2, 33], [1, 30]], 33],
+  ["takes one merged proof", [[1, 30], [1, 90]], 90]
+])("finds the final proof of 16 batches if it %s", (_, proofs, seconds) => {
+  expect(fitFinalProof(proofs.map(([parts, time]) => ({ parts, time: 1_000 * time })), 16)).toBe(1_000 * seconds)
 })

@@ -2,6 +2,7 @@
 import { Duration } from "effect"
 import { rmSync } from "node:fs"
 import { beforeEach, describe, expect, it } from "vitest"
+import { limitsForMeasuring } from "../../../src/cli/check/MeteredCommand.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { readFigures } from "../../../src/proofs/command/Measurement.ts"
 import { likelyMistakes } from "../../../src/rollup/config/Mistakes.ts"
@@ -64,6 +65,11 @@ describe("the speed", () => {
   })
 })
 
+it("the measuring lifts only the time limits that the manifest does not state", async () => {
+  writeFolder({})
+  expect(await run(limitsForMeasuring(at("keys")))).toEqual({ prove: Duration.days(1), merge: Duration.days(1) })
+})
+
 it("a measurement raises time limits and memory, and lowers neither", async () => {
   writeFolder({}, measurement)
   const { memory, timeouts } = await run(readFigures(at("keys")))
@@ -80,7 +86,8 @@ it.each([
   ["a library without figures", [{ command: undefined }], {}, /cannot measure a library/],
   ["a library with figures", [{ ...stated, command: undefined }], {}],
   ["measured", [{}, measurement], {}],
-  ["as fast with nearly full batches", [{}, withoutRate], { blockGas: 60e6 }],
+  ["as fast with nearly full batches", [{}, withoutRate], { blockGas: 24e6 }],
+  ["measured with half-full batches", [{}, withoutRate], { blockGas: 32e6 }, /which was too little/],
   ["on a development chain", [{}], { l1: { chainId: 31_337, url: "https://a.example" } }]
 ])("with real money, `deploy` judges a zkVM that is %s", async (_, files, changes, ...expected) => {
   writeFolder(...files)
