@@ -133,7 +133,7 @@ it.live.each([mainnet, optimismSepolia])(
   "$name refuses a mock in spite of consent",
   ({ id }) =>
     onChain(id, async ({ configure, deploy }) => {
-      expect(await configure("--settle-within 1s")).toMatchObject(ending(2, "settleWithin"))
+      expect(await configure("--settle-within 1s")).toMatchObject(ending(2, "Pass --settle-within"))
       expect(readdirSync(".").toSorted()).toEqual(["a.json", "a.key", "chain.json"])
 
       const refusal = `chain ${id} is neither Sepolia nor Hoodi`

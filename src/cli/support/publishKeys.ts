@@ -29,7 +29,8 @@ const describeFolder = Effect.fnUntraced(function*(base: string, folder: string)
   const path = resolve(base, folder)
   if (yield* isUnchangedMock(path)) return []
   const { entry, leftOut } = yield* indexFolder(path)
-  const listed = Array.from(leftOut, ([name, objection]) => `${name}, which ${objection}`)
+  // No program needs its log.
+  const listed = [...leftOut].flatMap(([name, objection]) => name.endsWith(".log") ? [] : `${name}, which ${objection}`)
   if (listed.length > 0) {
     yield* Effect.logWarning(
       `the link brings ${folder} without ${
@@ -76,7 +77,7 @@ export const publishKeys = Effect.fnUntraced(
       const names = files.slice(0, maxListed).map(({ name }) => name).join(", ")
       const others = files.length > maxListed ? `, and ${files.length - maxListed} more` : ""
       yield* Effect.logInfo(
-        `anyone who reaches the link's server can fetch these files of ${folder}: ${names}${others}`
+        `anyone can now fetch ${folder}: ${names}${others}`
       )
     }
   },

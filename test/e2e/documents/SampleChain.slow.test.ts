@@ -55,7 +55,9 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expect(printed.oneProvider).toMatch(/is ready[^]*Send the account [\d.]+ ETH[^]*lignum register[^]*a day beyond/)
     expect(printed.termsShown).toMatch(/cost a day[^]*Validators with these terms/)
     for (const output of [printed.briefConfigure, printed.briefDeploy, printed.oneProvider, printed.termsShown]) {
-      expect(output.trim().split(/\s+/).length, output).toBeLessThanOrEqual(300)
+      // A command names a wait only if the machine is slow.
+      const words = output.replaceAll(/^waiting for .*/gm, "").trim().split(/\s+/)
+      expect(words.length, output).toBeLessThanOrEqual(300)
     }
   })
 

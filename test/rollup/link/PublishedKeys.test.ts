@@ -76,7 +76,7 @@ it.live("secrets and leftovers stay behind, with a warning that names each", () 
     write("keys/proving.key", Buffer.alloc(20_000), 0o600)
     const { digest, files, notes, warning } = yield* publish
     expect(Object.keys(files)).toEqual([...usual, "proving.key", "read.mjs"])
-    expect(notes).toEqual([expect.stringContaining(`can fetch these files of keys: ${Object.keys(files).join(", ")}`)])
+    expect(notes).toEqual([expect.stringContaining(`can now fetch keys: ${Object.keys(files).join(", ")}`)])
     expect((yield* publish).notes).toEqual([])
     for (const name of [...Object.keys(secrets), "login", "innocent"]) expect(warning).toContain(name.split("/")[0])
     for (const path of [hash("sha256", privateKey), "l1.key", "..%2F..%2Fjoin.json", "__proto__"]) {
