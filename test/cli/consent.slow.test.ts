@@ -92,7 +92,7 @@ live(
       configure({ parameters: { ...configuration.parameters, leaveDelay: "365 days" } })
       yield* deploy
       const node = ["--join", at("join.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
-      for (const more of [["--yes"], ["--max-leave-delay", "364 days"]]) {
+      for (const more of [[], ["--max-leave-delay", "364 days"]]) {
         const { stderr } = yield* run("register", ...node, ...more)
         assert.match(stderr, /returns only 365 days after you leave.*add --max-leave-delay "365 days"/)
       }
@@ -107,7 +107,7 @@ live("a script proposes a wind-down to an unused address only if it names it", (
     yield* run("deploy", ...config, ...accepting)
     const before = yield* its.sent
     const proposing = ["propose", "wind-down", "--to", governor, ...config, "--out", its.at("proposal.json")]
-    assert.match((yield* run(...proposing, "--yes")).stderr, /nothing was sent.*add --accept-unused/)
+    assert.match((yield* run(...proposing)).stderr, /nothing was sent.*add --accept-unused/)
     assert.strictEqual(yield* its.sent, before)
     assert.strictEqual((yield* run(...proposing, ...accepting)).code, 0)
   }))
