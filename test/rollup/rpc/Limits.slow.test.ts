@@ -127,6 +127,9 @@ test("a slow reader cuts no other call, although the node has a write deadline",
   const waiting = yield* answerWith(Buffer.from(reply(6e7)))
   const small = yield* answerWith(reply(1e5))
   assert.strictEqual(yield* Effect.promise(() => sizeOf(small.response)), reply(1e5).length)
+  // On a slow machine, the headers go ahead before the answer has filled the budget.
+  const sent = () => 6e7 - waiting.atNode.socket._handle.writeQueueSize
+  yield* waitUntil(() => sent() + large.length > 64 * 2 ** 20)
   // The node's deadline passes.
   waiting.atNode.destroy()
   assert.strictEqual(yield* Effect.promise(() => sizeOf(unread.response)), large.length)
