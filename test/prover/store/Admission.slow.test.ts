@@ -4,7 +4,7 @@
 /** What a running process does when its database's address leads somewhere else, or the server changes. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Fiber, Layer, ManagedRuntime, Redacted, Stream } from "effect"
+import { Context, Duration, Effect, Fiber, Layer, ManagedRuntime, Redacted, Stream } from "effect"
 import { afterAll } from "vitest"
 import { currentFormat } from "../../../src/platform/formats/Format.ts"
 import * as SharedConfig from "../../../src/prover/cluster/SharedConfig.ts"
@@ -139,6 +139,18 @@ describe("a process that uses Postgres", () => {
     const written = yield* waitsBecause(/its pooler shares sessions/)
     address.to = yield* pooler()
     yield* Effect.andThen(written, hearsNews)
+  }, ["pgbouncer"])
+
+  test("refuses an address that leads to several poolers that share sessions", function*({ asOwner, pooler, urlOf }) {
+    asOwner("CREATE DATABASE balanced OWNER prover")
+    const ports = [yield* pooler("pool_mode = transaction"), yield* pooler("pool_mode = transaction")]
+    const address = yield* movingAddress(ports[0])
+    Object.defineProperty(address, "to", { get: () => ports.reverse()[0] })
+    const url = Redacted.make(`${urlOf("balanced", address.port)}?sslmode=disable`)
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const refusal = yield* Effect.flip(PostgresDatabase.tryConnecting(url, Duration.minutes(1)))
+      assert.match(refusal.message, /its pooler shares sessions/)
+    }
   }, ["pgbouncer"])
 
   test("makes a pooler give up its read-only connections", function*({ asOwner, pooler, urlOf }) {

@@ -3,20 +3,44 @@
  * database. `Admission.ts` decides when.
  */
 import type { PgConnection } from "@effect/sql-pg"
-import { Effect, Schema, type Scope } from "effect"
+import { Effect, Option, Queue, Schema, type Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import { explainRefusal, refusalOf } from "../../../platform/formats/Format.ts"
-import type { Diagnosis } from "./Failures.ts"
+import { type Diagnosis, isReadOnly } from "./Failures.ts"
 import { formatOf } from "./PostgresFormat.ts"
 
 type Session = PgConnection.PgConnection
 
-// No statement here is prepared or changes a setting: behind a pooler, other clients may get the session next.
+// These statements are not prepared, and change no setting: behind a pooler, other clients may get the session next.
 const backendOf = (session: Session): Effect.Effect<unknown, SqlError.SqlError> =>
   Effect.map(session.queryValues("SELECT pg_backend_pid()", [], false), (rows) => rows[0]?.[0])
 
 /** Which of two connections asks next. A pooler that hands out backends in turn fails this order, too. */
 const turns = [0, 0, 1, 1, 0, 1, 1, 0] as const
+
+/**
+ * Whether a connection gets a notification that arrives while it is idle. A pooler that shares sessions drops it.
+ *
+ * Process ids cannot show that if a load balancer leads the two connections to two idle poolers.
+ */
+const hearsWhileIdle = Effect.fnUntraced(
+  function*(
+    session: Session,
+    sender: Session,
+    channel: string
+  ): Effect.fn.Return<boolean, SqlError.SqlError, Scope.Scope> {
+    const listener = yield* session.pin
+    const heard = yield* listener.listen(channel)
+    yield* sender.query("SELECT pg_notify($1, '')", [channel], false)
+    yield* Effect.sleep("100 millis")
+    // Postgres delivers a notification before its next answer, so a slow line cannot fail this check.
+    yield* backendOf(listener)
+    return Option.isSome(yield* Queue.poll(heard))
+  },
+  Effect.scoped,
+  // A replica refuses to listen, and `inspect` then explains that.
+  Effect.catchIf(isReadOnly, () => Effect.succeed(true))
+)
 
 /** Whether each connection has a backend of its own for as long as it lasts. */
 export const keepsSessions = Effect.fnUntraced(function*(
@@ -30,7 +54,7 @@ export const keepsSessions = Effect.fnUntraced(function*(
   const backends = [backend, yield* backendOf(connections[1])] as const
   if (backends[0] === backends[1]) return false
   for (const turn of turns) if ((yield* backendOf(connections[turn])) !== backends[turn]) return false
-  return true
+  return yield* hearsWhileIdle(...connections, `lignum_probe_${String(backend)}`)
 })
 
 const Rights = Schema.Struct({
