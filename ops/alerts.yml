@@ -864,7 +864,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for."
-          description: "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumChainIdle
         expr: "lignum_condition{code=\"ChainIdle\"} == 1"
@@ -880,7 +880,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Too few validators sign, so `lignum post` registers no checkpoint."
-          description: "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back. Validators may also have different batches. If their nodes have the same blocks, the gas schedule is the likely cause: clients trace some transactions differently. End it with `lignum terms change --schedule none --from-batch BATCH --replace`, and give terms.json to every validator. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back. Validators may also have different batches. If their nodes have the same blocks, the gas schedule is the likely cause: clients trace some transactions differently. End it with `lignum terms change --schedule none --from-batch BATCH --replace`, and give terms.json to every validator. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementLate
         expr: "lignum_condition{code=\"SettlementLate\"} == 1"
@@ -888,7 +888,7 @@ groups:
           severity: warning
         annotations:
           summary: "The oldest unsettled block has been final for longer than the latency target. At twice that time, `SettlementOverdue` takes over."
-          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#troubleshooting"
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it. Runbook: docs/rollup/recovery.md#settlement-is-late"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementOverdue
         expr: "lignum_condition{code=\"SettlementOverdue\"} == 1"
@@ -896,7 +896,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The oldest unsettled block has been final for over twice the time in which it should settle, usually `settleWithin` of rollup.json. The message says which step that block has reached, and what the validators and L1 show of the cause."
-          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md. Runbook: docs/rollup/watch.md#troubleshooting"
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it. Runbook: docs/rollup/recovery.md#settlement-is-late"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFinalityStalled
         expr: "lignum_condition{code=\"FinalityStalled\"} == 1"
@@ -912,7 +912,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks. The alarm is blocking if the other validators are no quorum."
-          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorSilent
         expr: "lignum_condition{code=\"ValidatorSilent\",severity=\"blocking\"} == 1"
@@ -920,7 +920,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator does not answer, or says that its L2 node does not. So it tells nothing about the chain's newest blocks. The alarm is blocking if the other validators are no quorum."
-          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "Tell its operator. If the validator itself does not answer, also check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL2Unreadable
         expr: "lignum_condition{code=\"L2Unreadable\"} == 1"
@@ -944,7 +944,7 @@ groups:
           severity: warning
         annotations:
           summary: "Blocks come faster than they settle, and the oldest checkpoint has waited for longer than `targetLag`, 30 minutes by default."
-          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit. Runbook: docs/rollup/watch.md#settlement-falls-behind"
+          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit. Runbook: docs/rollup/recovery.md#settlement-falls-behind"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"
@@ -952,7 +952,7 @@ groups:
           severity: warning
         annotations:
           summary: "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's `idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
-          description: "Check that provers can reach the validators or the sequencer. Ask them what `lignum status` says. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. Runbook: docs/rollup/watch.md#checkpoints-do-not-settle"
+          description: "Check that provers can reach the validators or the sequencer. Ask them what `lignum status` says. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md#when-proving-no-longer-pays. Runbook: docs/rollup/recovery.md#checkpoints-do-not-settle"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPriceRaised
         expr: "lignum_condition{code=\"PriceRaised\"} == 1"
@@ -1016,7 +1016,7 @@ groups:
           severity: warning
         annotations:
           summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle. The alarm is blocking if too few validators can sign. `watch` raises it at once if they contradict L1."
-          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"blocking\"} == 1"
@@ -1024,7 +1024,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle. The alarm is blocking if too few validators can sign. `watch` raises it at once if they contradict L1."
-          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
+          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer. Runbook: docs/rollup/recovery.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFundRunningOut
         expr: "lignum_condition{code=\"FundRunningOut\"} == 1"

@@ -23,22 +23,22 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/recovery.md#a-checkpoint-with-false-values": ["CheckpointDiffers"],
   "docs/rollup/recovery.md#a-lost-signing-record": ["SigningRecordIncomplete"],
   "docs/rollup/recovery.md#an-l2-node-is-down": ["L2Unreadable", "SourceDown"],
+  "docs/rollup/recovery.md#checkpoints-do-not-settle": ["TurnsNear"],
   "docs/rollup/recovery.md#l1s-finality-stops": ["L1FinalityStalled"],
-  "docs/rollup/recovery.md#restart-the-ledger": ["RestartIgnored", "SourceRestarted", "TotalsTooLow"],
-  "docs/rollup/recovery.md#the-chain-rolls-back": ["SourceForked"],
-  "docs/rollup/recovery.md#the-chains-finality-stops": ["FinalityStalled"],
-  "docs/rollup/sequencer.md#restore-a-backup": ["BackupSkipped"],
-  "docs/rollup/terms.md#provers-vote-for-a-higher-price": ["PriceAtCeiling", "PriceRaised"],
-  "docs/rollup/watch.md#2-keep-the-account-funded": ["PayerRunningOut"],
-  "docs/rollup/watch.md#checkpoints-do-not-settle": ["TurnsNear"],
-  "docs/rollup/watch.md#no-checkpoints-reach-l1": [
+  "docs/rollup/recovery.md#no-checkpoints-reach-l1": [
     "CheckpointsStalled",
     "PostingStalled",
     "QuorumMissing",
     "ValidatorSilent"
   ],
-  "docs/rollup/watch.md#settlement-falls-behind": ["BacklogGrowing"],
-  "docs/rollup/watch.md#troubleshooting": ["SettlementLate", "SettlementOverdue"]
+  "docs/rollup/recovery.md#restart-the-ledger": ["RestartIgnored", "SourceRestarted", "TotalsTooLow"],
+  "docs/rollup/recovery.md#settlement-falls-behind": ["BacklogGrowing"],
+  "docs/rollup/recovery.md#settlement-is-late": ["SettlementLate", "SettlementOverdue"],
+  "docs/rollup/recovery.md#the-chain-rolls-back": ["SourceForked"],
+  "docs/rollup/recovery.md#the-chains-finality-stops": ["FinalityStalled"],
+  "docs/rollup/sequencer.md#restore-a-backup": ["BackupSkipped"],
+  "docs/rollup/terms.md#provers-vote-for-a-higher-price": ["PriceAtCeiling", "PriceRaised"],
+  "docs/rollup/watch.md#2-keep-the-account-funded": ["PayerRunningOut"]
 }
 
 /** Returns the path and anchor of the docs section that resolves a condition, or undefined if there is none. */
