@@ -63,6 +63,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
 
   it("prints the guides' samples", () => {
     expectSamples("docs/rollup/costs.md", printed.configure)
+    expectSamples("docs/rollup/fields.md", printed.configure)
     expectSamples("docs/rollup/costly-blocks.md", printed.configure)
     expectSamples("docs/prover/money.md", printed.price)
     expectSamples("docs/rollup/terms.md", printed.terms)
