@@ -133,10 +133,10 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     const day = twoDigits(printed.configure, "cost a day")
     const once = twoDigits(printed.deploy, "cost to deploy")
     expectPhrases("docs/rollup/costs.md", [`costs ${day} a day`, `costs ${once} once`])
-    expectPhrases("docs/rollup/deployment.md", [`costs ${day} a day`, `needs ${once} to deploy`])
-    const lead = `For ${minutesOf(printed.deploy, "lead time")} minutes after the checkpoint`
-    for (const page of ["docs/start/design.md", "docs/start/how-it-works.md"]) expectPhrases(page, [lead])
-    expectPhrases("docs/start/design.md", [`have waited ${deployed.signalIdle}`])
+    expectPhrases("docs/rollup/fields.md", [
+      `\`market.leadTime\` | ${minutesOf(printed.deploy, "lead time")} minutes`,
+      `\`market.signalIdle\` | ${deployed.signalIdle}`
+    ])
   })
 
   it("has every other amount of ether that the guides state", () => {
@@ -145,7 +145,6 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     const run = 128 * batch
     const computed = {
       pots: [batch, run, ...[0.6, 0.15, 0.1, 0.05].map((share) => share * run)],
-      firstWeek: 7 * etherOf(configure, "cost a day"),
       atTenGwei: [configure, printed.quiet, printed.patient].map(dayAtTenGwei),
       // The bond above which `register` wants consent, the examples of a day's gas and of a worker's cost,
       // and the defaults of `prover.json`.
