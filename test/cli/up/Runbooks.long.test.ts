@@ -1,6 +1,6 @@
 // @module-tag realtime
 // @module-tag openssl
-/** Follows docs/rollup/up.md in a folder of `up`, with the page's commands. The signer is a stand-in for web3signer. */
+/** Follows docs/rollup/up.md and its runbooks in a folder of `up`. The signer is a stand-in for web3signer. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
@@ -15,13 +15,22 @@ import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { serveSigner, transactionIn } from "../../chains/l1/web3signer.ts"
 import { commandsOf } from "../../e2e/documents/pages.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { Manual } from "../../e2e/guides/lifecycle/manual.ts"
 import { until } from "../../support/until.ts"
 import { askedAmount } from "../join/rollup.ts"
 import { configuredTeam, governor, hoodi, machineIn, paidOnce, paymentsOf, runsLine } from "./team.ts"
 import { blocksOf } from "../../e2e/documents/guideBlocks.ts"
 
-const { accept, confirm, create, decide, propose, ...blocks } = blocksOf("docs/rollup/up.md")
-const start = commandsOf(blocks.start).at(-1)
+const manual = new Manual()
+const start = commandsOf(blocksOf("docs/rollup/up.md").start).at(-1)
+const confirm = `${start} ${manual.section("A lost signing record")("--confirm-record")}`
+const accept = `${start} --accept-command CODE`
+const propose = manual.section("Install a new program")("propose upgrade")
+const decide = manual.section("Install a new program")("lignum decide")
+const create = manual.section("Replace a validator")("validator create", {
+  "erin.key": "new.key",
+  "127.0.0.1:4604": "team.example:4600"
+})
 
 const signerOf = (privateKey) =>
   Effect.promise(async () => {

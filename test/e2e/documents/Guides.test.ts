@@ -203,7 +203,8 @@ describe("the guides", () => {
   )
 
   it("have the headings that the tests of runbooks and of installations look up", () => {
-    const tests = globSync(["test/e2e/guides/lifecycle/*.ts", "test/e2e/install/*.ts"], { cwd: packageRoot })
+    const patterns = ["test/e2e/guides/lifecycle/*.ts", "test/e2e/install/*.ts", "test/cli/up/Runbooks.long.test.ts"]
+    const tests = globSync(patterns, { cwd: packageRoot })
     const wanted = tests.flatMap((test) => textOf(test).match(/(?<=\b(?:section|commandsOf)\(")[^"]+/g) ?? [])
     const headings = pages.flatMap((page) => textOf(page).match(/(?<=^#+ ).*/gm) ?? [])
     expect(wanted.length).toBeGreaterThan(10)

@@ -71,12 +71,7 @@ export const guideBlocks = {
     joining: ["3. Add an independent prover"]
   },
   "docs/rollup/up.md": {
-    start: ["Operate `lignum up`"],
-    confirm: ["Back up, and restore the validator"],
-    propose: ["Upgrade the proving program", /propose/],
-    accept: ["Upgrade the proving program", /--accept-command/],
-    decide: ["Upgrade the proving program", /decide/],
-    create: ["Replace the validator's key"]
+    start: ["Operate `lignum up`"]
   },
   "docs/start/devnet.md": {
     devnet: ["1. Start it"],
