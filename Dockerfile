@@ -1,4 +1,4 @@
-# The image of all of lignum's programs: docs/prover/containers.md.
+# The image of all of lignum's programs: ops/README.md.
 # BASE can be any image with glibc, a shell, npm, and a current release of Node 26.
 ARG BASE=node:26.15.1-bookworm-slim
 

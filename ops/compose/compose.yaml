@@ -1,4 +1,4 @@
-# lignum's programs and Prometheus, for Docker Compose: docs/prover/containers.md.
+# lignum's programs and Prometheus, for Docker Compose: ops/README.md.
 # Each program has a profile, and a folder beside this file with its configuration, key and data.
 name: lignum
 

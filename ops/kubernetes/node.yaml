@@ -1,4 +1,4 @@
-# A prover's node for Kubernetes: docs/prover/containers.md. The ConfigMap lignum-rollup has join.json.
+# A prover's node for Kubernetes: ops/README.md. The ConfigMap lignum-rollup has join.json.
 # The Secret lignum-node has prover.json, l1.key and any password file. The image has the proving keys in /keys.
 apiVersion: v1
 kind: Service

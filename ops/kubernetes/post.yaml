@@ -1,4 +1,4 @@
-# `lignum post` for Kubernetes: docs/prover/containers.md. The ConfigMap lignum-rollup has join.json.
+# `lignum post` for Kubernetes: ops/README.md. The ConfigMap lignum-rollup has join.json.
 # The Secret lignum-post has rollup.json, and the key, password and validators' files that it names.
 apiVersion: v1
 kind: Service

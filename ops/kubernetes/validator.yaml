@@ -1,4 +1,4 @@
-# A validator for Kubernetes: docs/prover/containers.md. The ConfigMap lignum-rollup has join.json.
+# A validator for Kubernetes: ops/README.md. The ConfigMap lignum-rollup has join.json.
 # The Secret lignum-validator has validator.key, and the values L1_URL and SOURCE_URL.
 apiVersion: v1
 kind: Service

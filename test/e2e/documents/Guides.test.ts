@@ -79,20 +79,6 @@ const listed = {
       "npx lignum --version"
     ]
   },
-  "docs/prover/containers.md": {
-    "NOT RUN: they need Docker or Kubernetes. test/e2e/containers runs the programs as the files in ops/ state them": [
-      `docker build --build-arg COMMIT="$(git rev-parse HEAD)" --tag localhost/lignum .`,
-      `alias lignum='docker run --rm -it --user "$(id -u):$(id -g)" --volume "$PWD:/var/lib/lignum" localhost/lignum'`,
-      `echo "OWNER=$(id -u):$(id -g)" >> .env`,
-      "docker compose --profile node up --detach",
-      "docker compose exec node lignum status",
-      "kubectl create configmap lignum-rollup --from-file=join.json",
-      "kubectl create secret generic lignum-node --from-file=prover.json --from-file=l1.key",
-      "kubectl apply --filename ../../kubernetes/node.yaml",
-      "kubectl rollout status statefulset/lignum-node",
-      "kubectl exec lignum-node-0 -- lignum status"
-    ]
-  },
   "docs/rollup/costly-blocks.md": {
     "run by test/e2e/evm/Split.heavy.test.ts, with other batches and nodes": [
       `lignum terms change --schedule capped --in "2 hours"`,

@@ -126,7 +126,12 @@ export const guideBlocks = {
     makeKey: ["A cluster's host", /lignum init/],
     register: ["A cluster's host", /lignum register/],
     startNode: ["A cluster's host", /systemctl/],
-    startWatcher: ["A rollup's programs"]
+    startWatcher: ["A rollup's programs"],
+    // NOT RUN: they need Docker or Kubernetes. test/e2e/containers runs the programs as the files in ops/ state them.
+    buildImage: ["Containers"],
+    compose: ["Docker Compose"],
+    alias: ["Prepare a node's folder"],
+    kubernetes: ["Kubernetes"]
   }
 }
 
