@@ -2,7 +2,7 @@
 /**
  * Settles the updates of real runs of `npm run sp1` and `npm run op-stack`, without Rust. Each `update.json` has two
  * batches, the Groth16 proof, and the compiled verifier that SP1 (MIT, by Succinct Labs) generated for that run's
- * development keys.
+ * development keys. The proof of `op-stack` is of an earlier build of its program.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
