@@ -90,7 +90,19 @@ export const LedgerConfig = Schema.Struct({
 /** Confirmations that a transaction needs, unless a configuration says otherwise. */
 export const defaultConfirmations = 3
 
-/** How many earlier pairs of `payer` and `settleWithin` a `join.json` lists. */
+/**
+ * The fingerprinted values that a team can replace without ending its link. An absent `payer` or `settleWithin` means
+ * that there is none.
+ */
+export const ReplaceableValues = Schema.Struct({
+  payer: Schema.optionalKey(Address),
+  settleWithin: Schema.optionalKey(FiniteDuration),
+  /** `null` if there is none. If absent, as in all that 0.12.0 writes and signs, the value is unchanged. */
+  leaderProofTime: Schema.optionalKey(Schema.NullOr(PositiveDuration))
+})
+export type ReplaceableValues = typeof ReplaceableValues.Type
+
+/** How many earlier sets of replaceable values a `join.json` lists. */
 export const maxEarlierValues = 64
 
 /**
@@ -112,13 +124,8 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
    * The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register.
    */
   payer: Schema.optionalKey(Address),
-  /** Former values of those two fields, oldest first, with which a newcomer can check an earlier link. */
-  earlier: Schema.optionalKey(
-    Schema.Array(Schema.Struct({
-      payer: Schema.optionalKey(Address),
-      settleWithin: Schema.optionalKey(FiniteDuration)
-    })).check(Schema.isMaxLength(maxEarlierValues))
-  ),
+  /** Former replaceable values, oldest first, with which a newcomer can check an earlier link. */
+  earlier: Schema.optionalKey(Schema.Array(ReplaceableValues).check(Schema.isMaxLength(maxEarlierValues))),
   /** Absent if each prover has a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
   /** Multiaddresses of provers to connect to first. */

@@ -13,7 +13,7 @@ import type { ApiPort } from "./api/ApiPort.ts"
 import { expectFreePorts, mayChangeApiPort } from "./checks/NetworkChecks.ts"
 import { buildNode, type Control, type NodeOptions, openApi, loadOperatorSettings } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
-import { addressesIn, followJoinOf } from "./node/NodeAddresses.ts"
+import { followedValuesIn, followJoinOf } from "./node/NodeAddresses.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
 import { makeDataFolder, storeFile } from "./node/NodeFiles.ts"
 import { NodeService, setCosts } from "./node/NodeService.ts"
@@ -82,7 +82,7 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   const own = yield* Layer.build(Layer.merge(Alarms.layer, Layer.provide(SqliteDatabase.layer, file)))
   // The lock on the store shows that no other node has its address in this folder.
   const api = yield* Effect.provideContext(openOwnApi(config), own)
-  const addresses = yield* SubscriptionRef.make(addressesIn(config))
+  const addresses = yield* SubscriptionRef.make(followedValuesIn(config))
   yield* Effect.provideContext(followJoinOf(config, (moved) => SubscriptionRef.set(addresses, moved)), own)
   const plan = {
     ...options,

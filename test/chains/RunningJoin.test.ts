@@ -1,13 +1,15 @@
 /** Files that change under a running program. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Effect, FileSystem, Logger, Queue, Stream } from "effect"
+import { Duration, Effect, FileSystem, Logger, Queue, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { readJoinFile } from "../../src/chains/JoinFile.ts"
 import { RunningJoin } from "../../src/chains/RunningJoin.ts"
 import { validatorKeys } from "../../src/laboratory/ModelCertificates.ts"
 import { complete } from "../../src/platform/config/ConfigurationFields.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { followJoinOf } from "../../src/prover/node/NodeAddresses.ts"
+import { decodeNodeConfig } from "../../src/prover/node/NodeConfig.ts"
 import { followRollupFile } from "../../src/rollup/config/RunningRollupFile.ts"
 import { leastJoin } from "../prover/node/configurations.ts"
 
@@ -57,6 +59,25 @@ test("addresses are followed, and any other field stays with a warning until the
   assert.isTrue(running.isDisputed("payer"))
   assert.isUndefined(yield* edit({}))
   assert.deepStrictEqual([running.join, running.isDisputed("payer")], [before, false])
+})
+
+test("a node follows `leaderProofTime` without a warning, unless its operator states one", function*() {
+  for (const [own, expected] of [[{}, [300, undefined]], [{ rollup: { leaderProofTime: "7 seconds" } }, [7, 7]]]) {
+    const moves = yield* Queue.unbounded()
+    const { edit } = yield* follow(first, (path) =>
+      Effect.flatMap(
+        decodeNodeConfig({ join: path, data: `${path}.data`, l1: { url: "http://l1.example" }, ...own }, "the options"),
+        (config) => followJoinOf(config, ({ leaderProofTime }) => Queue.offer(moves, leaderProofTime))
+      ))
+    yield* Queue.take(moves)
+    const seen = []
+    for (const changes of [{ ...moved, rollup: { leaderProofTime: "5 minutes" } }, {}]) {
+      assert.isUndefined(yield* edit(changes))
+      const time = yield* Queue.take(moves)
+      seen.push(time && Duration.toSeconds(time))
+    }
+    assert.deepStrictEqual(seen, expected)
+  }
 })
 
 test("what an upgrade rewrites is neither taken nor warned of, because L1 shows it", function*() {

@@ -7,7 +7,7 @@
  */
 import { Equal, Struct } from "effect"
 import { maxValidators, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import { defaultMaxWitnessFile, JoinFile } from "../JoinFile.ts"
+import { defaultMaxWitnessFile, JoinFile, type ReplaceableValues } from "../JoinFile.ts"
 import { unknownUrl } from "./AddressForms.ts"
 import type { Announcement, SignedAnnouncement } from "./Announcement.ts"
 import { matchFingerprint, replaceableValuesOf, safeConfirmations, withReplaceableValues } from "./Fields.ts"
@@ -99,15 +99,22 @@ const chooseUrl = (publicKey: ValidatorKey, listings: ReadonlyArray<Listing>, fa
 }
 
 /**
- * Takes the paying account and the promised wait that all signed listings agree on. If they differ, the link's own
- * values apply, so that no single validator chooses the account that alarms tell people to fund.
+ * Takes each replaceable value that all signed listings agree on. Where they differ, the link's own value applies, so
+ * that no single validator chooses the account that alarms tell people to fund, or which provers may lead.
  */
 const withSignedValues = (copy: JoinFile, facts: Facts): JoinFile => {
-  const [first, ...others] = signedListings(facts).map(({ listing }) => replaceableValuesOf(listing))
   const ofLink = matchFingerprint(copy, facts.fingerprint)
-  if (first === undefined || ofLink === undefined) return copy
+  if (ofLink === undefined) return copy
   const published = replaceableValuesOf(ofLink)
-  const agreed = others.every((each) => Equal.equals(each, first)) ? first : published
+  const unchanged = Struct.pick(published, ["leaderProofTime"])
+  const [first, ...others] = signedListings(facts).map(({ listing }): ReplaceableValues => ({
+    ...unchanged,
+    ...listing
+  }))
+  if (first === undefined) return copy
+  const agreedOn = (name: keyof ReplaceableValues): ReplaceableValues =>
+    Struct.pick(others.every((each) => Equal.equals(each[name], first[name])) ? first : published, [name])
+  const agreed = { ...agreedOn("payer"), ...agreedOn("settleWithin"), ...agreedOn("leaderProofTime") }
   return withReplaceableValues(copy, agreed, Equal.equals(agreed, published) ? [] : [published])
 }
 

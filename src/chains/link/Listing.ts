@@ -3,13 +3,11 @@
  */
 import { Schema, Struct } from "effect"
 import { keccak256 } from "viem/utils"
-import { FiniteDuration } from "../../domain/FiniteDuration.ts"
-import { Address } from "../../domain/Hash.ts"
 import { maxValidators, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import type { JoinFile } from "../JoinFile.ts"
+import { type JoinFile, ReplaceableValues } from "../JoinFile.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { isPeerAddress, isServerUrl, PeerAddress, ServerUrl } from "./AddressForms.ts"
-import { maxConfirmations, maxWitnessFileMiB, publicPart } from "./Fields.ts"
+import { maxConfirmations, maxWitnessFileMiB, publicPart, replaceableValuesOf } from "./Fields.ts"
 
 /** The maximum number of ledger servers in one listing, and of peers. */
 export const maxListed = 16
@@ -23,8 +21,7 @@ export const Listing = Schema.Struct({
   validators: Schema.Array(Schema.Struct({ keyId: KeyId, url: ServerUrl })).check(Schema.isMaxLength(maxValidators)),
   ledgers: Schema.Array(ServerUrl).check(Schema.isMaxLength(maxListed)),
   peers: Schema.Array(PeerAddress).check(Schema.isMaxLength(maxListed)),
-  payer: Schema.optionalKey(Address),
-  settleWithin: Schema.optionalKey(FiniteDuration),
+  ...ReplaceableValues.fields,
   confirmations: Schema.optionalKey(upTo(maxConfirmations)),
   maxWitnessFile: Schema.optionalKey(upTo(maxWitnessFileMiB))
 })
@@ -56,7 +53,7 @@ export const listingOf = (join: JoinFile): Listing => {
     validators: reachable.map(({ publicKey, url }) => ({ keyId: keyIdOf(publicKey), url })),
     ledgers: urlsOf(ledger?.url ?? []).filter(isServerUrl).slice(0, maxListed),
     peers: bootstrap.filter(isPeerAddress).slice(0, maxListed),
-    ...Struct.pick(join, ["payer", "settleWithin"]),
+    ...replaceableValuesOf(join),
     ...Struct.pick(l1, ["confirmations"]),
     ...ledger && Struct.pick(ledger, ["maxWitnessFile"])
   }

@@ -5,11 +5,11 @@
  * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to
  * the database already controls what the hosts do.
  */
-import { Effect, Equal, Option, Redacted, Runtime, Schema, Stream, SubscriptionRef } from "effect"
+import { Effect, Equal, Option, Redacted, Runtime, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
+import { type FollowedValues, followedValuesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { NodeLimits } from "../node/NodeLimits.ts"
 import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
@@ -136,17 +136,20 @@ export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database
       ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
     }))))
 
-/** Changes the addresses of the ledger and of the bootstrap peers. All hosts apply them at once. */
-export const readdress = ({ bootstrap, ledger: url }: Addresses): Effect.Effect<void, never, Database> =>
+/** Changes the values that follow `join.json`. All hosts apply them at once. */
+export const readdress = (
+  { bootstrap, leaderProofTime, ledger: url }: FollowedValues
+): Effect.Effect<void, never, Database> =>
   Effect.asVoid(change(Effect.map(read, ({ gossip, ledger, ...rest }) => {
     const peers = gossip && { gossip: { ...gossip, bootstrap } }
-    return new SharedConfig({ ...rest, confined: confinements(), ledger: { ...ledger, url }, ...peers })
+    const rollup = { ...Struct.omit(rest.rollup, ["leaderProofTime"]), ...leaderProofTime && { leaderProofTime } }
+    return new SharedConfig({ ...rest, confined: confinements(), ledger: { ...ledger, url }, rollup, ...peers })
   })))
 
-/** Returns the addresses in a shared configuration, and confines the names from a link as the first host does. */
-export const takeAddresses = (config: SharedConfig): Addresses => {
+/** Returns the followed values in a shared configuration, and confines the names from a link as the first host does. */
+export const takeAddresses = (config: SharedConfig): FollowedValues => {
   confineAll(config.confined ?? {})
-  return addressesIn(config)
+  return followedValuesIn(config)
 }
 
 /** Keeps a host's addresses equal to those in the database. */

@@ -1,7 +1,8 @@
 /**
- * The addresses of a node's ledger and of its bootstrap peers, which may change while it runs.
+ * What a running node follows in `join.json`: the addresses of its ledger and of its bootstrap peers, and the rollup's
+ * `leaderProofTime`.
  */
-import { Effect, type FileSystem, Option, type Scope, Stream, SubscriptionRef } from "effect"
+import { type Duration, Effect, type FileSystem, Option, type Scope, Stream, SubscriptionRef } from "effect"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { followLink } from "../../chains/link/Follower.ts"
 import { RunningJoin } from "../../chains/RunningJoin.ts"
@@ -13,11 +14,21 @@ export interface Addresses {
   readonly bootstrap: ReadonlyArray<string>
 }
 
-export type NodeAddresses = SubscriptionRef.SubscriptionRef<Addresses>
+export interface FollowedValues extends Addresses {
+  readonly leaderProofTime: Duration.Duration | undefined
+}
+
+export type NodeAddresses = SubscriptionRef.SubscriptionRef<FollowedValues>
 
 export const addressesIn = ({ gossip, ledger }: Pick<NodeConfig, "gossip" | "ledger">): Addresses => ({
   ledger: ledger.url,
   bootstrap: gossip?.bootstrap ?? []
+})
+
+/** Returns the values with which a node starts, and which a later `join.json` may replace. */
+export const followedValuesIn = (config: Pick<NodeConfig, "gossip" | "ledger" | "rollup">): FollowedValues => ({
+  ...addressesIn(config),
+  leaderProofTime: config.rollup.leaderProofTime
 })
 
 /** Streams the ledger's comma-separated URLs: the current ones, then again whenever the addresses are set. */
@@ -34,24 +45,31 @@ const forTheTeam = ["validators", "payer", "settleWithin", "source"]
  */
 export const followJoinOf = Effect.fnUntraced(function*<R>(
   config: NodeConfig,
-  onMove: (addresses: Addresses) => Effect.Effect<void, never, R>
+  onMove: (values: FollowedValues) => Effect.Effect<void, never, R>
 ): Effect.fn.Return<void, never, FileSystem.FileSystem | R | Scope.Scope> {
   const first = config.join === undefined ? Option.none() : yield* Effect.option(readJoinFile(config.join))
   if (Option.isNone(first)) return
   yield* followLink(config.join!, first.value, config.l1.url)
-  const own = addressesIn(config)
+  const own = followedValuesIn(config)
   const hasOwnLedger = statesItself(config, "ledger.url")
   const hasOwnPeers = statesItself(config, "gossip.bootstrap")
+  const hasOwnProofTime = statesItself(config, "rollup.leaderProofTime")
   const { changes } = yield* RunningJoin.follow(config.join!, first.value, {
-    unused: [...forTheTeam, ...hasOwnLedger ? ["ledger"] : [], ...hasOwnPeers ? ["bootstrap"] : []],
+    unused: [
+      ...forTheTeam,
+      ...hasOwnLedger ? ["ledger"] : [],
+      ...hasOwnPeers ? ["bootstrap"] : [],
+      ...hasOwnProofTime ? ["rollup.leaderProofTime"] : []
+    ],
     // A node without any peer has not opened a port for them.
     fixed: config.gossip === undefined ? ["bootstrap"] : []
   })
   yield* changes.pipe(
-    Stream.runForEach(({ bootstrap, ledger }) => {
+    Stream.runForEach(({ bootstrap, ledger, rollup }) => {
       return onMove({
         ledger: hasOwnLedger ? own.ledger : ledger?.url ?? own.ledger,
-        bootstrap: hasOwnPeers ? own.bootstrap : bootstrap
+        bootstrap: hasOwnPeers ? own.bootstrap : bootstrap,
+        leaderProofTime: (hasOwnProofTime ? own : rollup).leaderProofTime
       })
     }),
     Effect.forkScoped

@@ -126,7 +126,7 @@ function* paceWarnings({ market, parameters }: RollupTerms, planned: number, enc
   } else if (planned > Duration.toMillis(market?.leaderProofTime ?? Duration.infinity)) {
     const seconds = Math.ceil(leaderProofTimeFor(planned, lead, encodeTime) / 1_000)
     yield `${takes}, which is more than \`market.leaderProofTime\`, so only the fastest provers book runs: ` +
-      `write "${seconds} seconds" there, run \`lignum deploy\`, and hand out the new join.json`
+      `write "${seconds} seconds" there, and run \`lignum deploy\`. Provers that have the link follow by themselves`
   }
 }
 

@@ -9,7 +9,7 @@ import {
   judgeAnnouncement,
   signAnnouncement
 } from "../../../src/chains/link/Announcement.ts"
-import { fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
+import { fingerprintOf, matchFingerprint, publicPart } from "../../../src/chains/link/Fields.ts"
 import { decideCopy } from "../../../src/chains/link/Following.ts"
 import { emptyListing, keyIdOf } from "../../../src/chains/link/Listing.ts"
 import { verifySignature } from "../../../src/domain/QuorumCertificate.ts"
@@ -160,6 +160,32 @@ describe("LK-3, LK-5: the copy", () => {
       expect([payer, earlier]).toEqual([copy.payer, undefined])
     }
     expect(decide([], { unsigned: changed, isLinkSigned: false }).payer).toBe(copy.payer)
+  })
+
+  const ofLink = copy.rollup.leaderProofTime
+  const raised = Duration.minutes(9)
+  it.each([
+    ["follows signed lists that agree", [raised, raised], raised],
+    ["ends if they all have none", [null], undefined],
+    ["is the link's own if they differ", [raised, null], ofLink],
+    ["is the link's own beside a list that lacks the field", [raised, undefined], ofLink],
+    ["is not ended by a list that lacks the field", [undefined], ofLink]
+  ])("`leaderProofTime` %s, and a new payer counts in any case", (_, times, expected) => {
+    const lists = times.map((time) => ({
+      ledgers: ["a"],
+      payer: whole.vault,
+      ...time !== undefined && { leaderProofTime: time }
+    }))
+    for (const from of [copy, decide([{ ledgers: ["a"], leaderProofTime: Duration.hours(1) }])]) {
+      const next = decide(lists, { from })
+      expect([next.rollup.leaderProofTime, next.payer]).toEqual([expected, whole.vault])
+      expect(matchFingerprint(next, fingerprintOf(copy)).rollup).toEqual(copy.rollup)
+    }
+  })
+
+  it("takes no `leaderProofTime` from an unsigned answer", () => {
+    const forgery = { unsigned: { ledgers: ["a"], leaderProofTime: raised }, isLinkSigned: false }
+    expect(decide([], forgery).rollup).toEqual(copy.rollup)
   })
 
   const forged = { unsigned: { confirmations: 128 }, isLinkSigned: false }

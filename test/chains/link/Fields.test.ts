@@ -4,6 +4,7 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import {
   fieldClasses,
   fingerprintOf,
+  linkEndingFields,
   matchFingerprint,
   publicPart,
   withEarlierValues
@@ -77,6 +78,36 @@ it("a link stays valid through new paying accounts and promises, and gives its o
   expect(matchFingerprint(files[3], fingerprintOf(files[1])).settleWithin).toEqual(files[1].settleWithin)
   expect(matchFingerprint(served, fingerprintOf(joinWith({ settling: { maxBlocks: 1 } })))).toBeUndefined()
   expect(withEarlierValues(joinWith(), files[0])).toEqual(joinWith())
+})
+
+it("each link stays valid while `leaderProofTime` is raised, removed and restored", () => {
+  const withTime = (leaderProofTime) => {
+    const { leaderProofTime: _, ...others } = whole.rollup
+    const rollup = { ...others, ...leaderProofTime && { leaderProofTime } }
+    return Schema.decodeSync(JoinFile)({ ...whole, payer: whole.vault, rollup })
+  }
+  const files = [joinWith()]
+  for (const time of ["1 minute", "5 minutes", undefined, "1 minute"]) {
+    files.push(withEarlierValues(withTime(time), files.at(-1)))
+    const served = Schema.decodeSync(Schema.fromJsonString(JoinFile))(servedJoin(files.at(-1)))
+    for (const file of files) expect(matchFingerprint(served, fingerprintOf(file)).rollup).toEqual(file.rollup)
+  }
+  const { earlier } = Schema.encodeSync(JoinFile)(files[1])
+  expect(earlier, "0.12.0 refuses any other field").toStrictEqual([{ payer: whole.payer, settleWithin: "5 minutes" }])
+})
+
+it("a field is named as ending the link if, and only if, its change does", () => {
+  const before = joinWith()
+  for (const { field, join } of altered) {
+    const survives = matchFingerprint(withEarlierValues(join, before), fingerprintOf(before)) !== undefined
+    expect(linkEndingFields(before, join).length === 0, field).toBe(survives)
+  }
+  const next = joinWith({
+    source: { finality: "safe" },
+    settleWithin: "1 hour",
+    rollup: { price: { ceiling: "9000000" } }
+  })
+  expect(linkEndingFields(before, next)).toEqual(["rollup.price.ceiling", "source.finality"])
 })
 
 it("the team's confirmations are served if they exceed the default, up to a limit", () => {

@@ -101,7 +101,7 @@ test("a name that turns private after its check is not called, also after a rest
   const names = ["ledger", "peer", "team", "own", "shared"].map((name) => `${name}.example`)
   resolving(Object.fromEntries(names.map((name) => [name, ["127.0.0.1"]])))
   yield* readJoinFile(path)
-  takeAddresses({ ledger: {}, confined: { "shared.example": confinements()["ledger.example"] } })
+  takeAddresses({ ledger: {}, rollup: {}, confined: { "shared.example": confinements()["ledger.example"] } })
 
   for (const host of ["ledger.example", "team.example", "shared.example"]) {
     expect((yield* Effect.flip(askServer(at(host), "genesis", Schema.Json))).reason).toMatch(/a link may not name/)

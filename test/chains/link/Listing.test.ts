@@ -77,6 +77,7 @@ it("a file's listing has its settings, and its first 16 well-formed ledgers and 
     peers: peers(16),
     payer: whole.payer,
     settleWithin: Duration.minutes(5),
+    leaderProofTime: Duration.minutes(1),
     confirmations: 9,
     maxWitnessFile: 9
   })

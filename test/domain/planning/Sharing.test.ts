@@ -461,6 +461,17 @@ describe("OC-6: led runs", () => {
       expect(starts(planner, now + 11 * minute)).toEqual([])
     })
 
+    it("a bound can be set, raised and removed while the node runs", () => {
+      const planner = beside({ bobNeeds: 10_000, leaderProofTime: undefined })
+      planner.setLeaderProofTime(bound)
+      const now = tries(planner, 10 * minute, bound + 1)
+      const verdicts = [bound, bound + 1, 1, undefined].map((millis) => {
+        planner.setLeaderProofTime(millis)
+        return planner.tooSlow(now)?.bound
+      })
+      expect(verdicts).toEqual([bound, undefined, 1, undefined])
+    })
+
     it("after a failed trial, a node says so, and waits for its next one", () => {
       const planner = beside()
       const [{ atom }] = planner.decide(minute, termsAt(0n)).start

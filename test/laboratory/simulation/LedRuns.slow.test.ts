@@ -92,6 +92,23 @@ describe("OC-7: a node books only if it can lead", () => {
   }
 
   virtual(
+    "a running node books once the bound is raised",
+    () =>
+      Effect.gen(function*() {
+        let bound = 6_000
+        const planning = { readLeaderProofTime: Effect.sync(() => bound) }
+        const proofs = { ...merging.proofs, blockTime: () => Duration.seconds(20) }
+        yield* startAt(0, () => 2)
+        const slow = yield* startSharing(1, { blocksPerUpdate: 6 }, { proofs, planning })
+        yield* settledTo(12)
+        expect([yield* bookingsBy(slow), (yield* verdictOf(slow)).bound]).toEqual([[], 6_000])
+        bound = 60_000
+        yield* pass(5 * minute)
+        expect([(yield* line).toSorted(), yield* verdictOf(slow)]).toEqual([[0, 1], undefined])
+      }).pipe(inWorld({ run: 6, length: 40, blockTime: 30 }))
+  )
+
+  virtual(
     "a slow node stays out across a restart, says why, and books once it is faster",
     () =>
       Effect.gen(function*() {

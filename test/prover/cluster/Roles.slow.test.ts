@@ -216,6 +216,11 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
         yield* SharedConfig.reprice(ProverPrice.make(99n))
         yield* Stream.runDrain(Stream.take(heard, 2))
         assert.strictEqual((yield* SharedConfig.read).work.reservationPrice, 99n)
+        for (const leaderProofTime of [Duration.minutes(5), undefined]) {
+          const followed = { ...SharedConfig.takeAddresses(written), leaderProofTime }
+          yield* SharedConfig.readdress(followed)
+          assert.deepStrictEqual(SharedConfig.takeAddresses(yield* SharedConfig.read), followed)
+        }
       }).pipe(Effect.provide(PostgresDatabase.layer(url)))
     }))
 

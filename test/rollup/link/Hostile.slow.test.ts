@@ -86,7 +86,7 @@ const play = (name, body, size = 4) =>
       }
       const expectTrueAddresses = () => {
         const { bootstrap, ledger, payer, validators: listed } = fileNow()
-        expect(readers.node.moved).toEqual({ ledger: ledger.url, bootstrap })
+        expect(readers.node.moved).toMatchObject({ ledger: ledger.url, bootstrap })
         for (const { addresses } of [readers.mirror, readers.watch, ...validators.slice(1, 3)]) {
           expect(addresses).toEqual({ ledger: ledger.url, validators: listed, payer })
         }

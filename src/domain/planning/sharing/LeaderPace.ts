@@ -73,14 +73,15 @@ export const isFastEnough = (pace: number, bound: number, rivals: ReadonlyArray<
 }
 
 export class LeaderPace {
+  /** The rollup's `leaderProofTime`. Undefined while the node may book at any pace. */
+  bound: number | undefined
   readonly #me: Address
-  readonly #bound: number
   readonly #startedAt: number
   #record: PaceRecord | undefined
 
-  constructor(me: Address, bound: number, record: PaceRecord | undefined, now: number) {
+  constructor(me: Address, bound: number | undefined, record: PaceRecord | undefined, now: number) {
     this.#me = me
-    this.#bound = bound
+    this.bound = bound
     this.#startedAt = now
     this.#record = record
   }
@@ -92,9 +93,10 @@ export class LeaderPace {
 
   /** Returns the node's pace and the bound if it is too slow to book, and otherwise undefined. */
   tooSlow(now: number): TooSlow | undefined {
+    const { bound } = this
     const { pace, passedAt = -Infinity } = this.#record ?? {}
-    const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.#bound
-    return mayBook ? undefined : { pace: pace ?? null, bound: this.#bound }
+    const mayBook = bound === undefined || now < passedAt + passLasts || (pace ?? Infinity) <= bound
+    return mayBook ? undefined : { pace: pace ?? null, bound }
   }
 
   /**
@@ -102,13 +104,15 @@ export class LeaderPace {
    * that is silent for a moment is still a rival.
    */
   timed(peers: Pick<Peers, "members" | "paces">, bookings: ReadonlyArray<Booking>, now: number): void {
+    const { bound } = this
+    if (bound === undefined) return
     const pace = peers.paces.of(this.#me).shown
     if (pace === undefined || (this.tooSlow(now) === undefined && !this.isStale(now))) return
     const heard = now < this.#startedAt + rivalsBookWithin ? peers.members(now) : []
     const provers = [...heard.map(({ prover }) => prover), ...bookings.map(({ leader }) => leader)]
     const rivals = provers.filter((prover) => prover !== this.#me).flatMap((rival) => peers.paces.of(rival).shown ?? [])
     const knowsRivals = now >= this.#startedAt + listensFor
-    const passes = knowsRivals ? isFastEnough(pace, this.#bound, rivals) : pace <= this.#bound
+    const passes = knowsRivals ? isFastEnough(pace, bound, rivals) : pace <= bound
     this.#record = { ...this.#record, pace: Math.ceil(pace), timedAt: now, ...passes && { passedAt: now } }
   }
 
